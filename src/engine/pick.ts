@@ -6,11 +6,10 @@ import {
   type WaitingTask,
 } from "../core/placement/waiting-line.ts";
 import { claimableInMs } from "../core/task/claimable-at.ts";
-import type { TaskRecord } from "../core/task/record.ts";
+import { isTask, type TaskRecord } from "../core/task/record.ts";
 import { createAgenda, type Agenda } from "./agenda.ts";
 import { hasExpired, typeFault } from "./claim.ts";
 import { startsFrom, type EngineContext } from "./context.ts";
-import { isKeySpace } from "./keys/is-key-space.ts";
 import type { LiveTask } from "./replica.ts";
 import { createTurns, type Turns } from "./turns.ts";
 import { whyHeld } from "./why-held.ts";
@@ -104,7 +103,7 @@ function reconsider(state: State, id: TaskId): void {
   if (task?.shown === undefined) return;
   const { working } = task;
   const { value, spec } = working.decided;
-  if (value.phase !== "OPEN" || working.forced || isKeySpace(working)) return;
+  if (value.phase !== "OPEN" || working.forced || !isTask(working)) return;
   if (context.unheard.has(id)) return;
   if (whyHeld(context, working) !== undefined) return void held.add(id);
   const now = context.ports.clock.now();

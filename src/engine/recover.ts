@@ -2,9 +2,8 @@ import type { NodeId, TaskId } from "../core/ids.ts";
 import type { JournalEntry } from "../core/journal.ts";
 import { recordDigest } from "../core/reconcile/digest.ts";
 import { isClaimedBy } from "../core/register/value.ts";
-import type { TaskRecord } from "../core/task/record.ts";
+import { isTask, type TaskRecord } from "../core/task/record.ts";
 import type { EngineContext } from "./context.ts";
-import { isKeySpace } from "./keys/is-key-space.ts";
 import {
   recoverAttempt,
   recoverStray,
@@ -100,7 +99,7 @@ async function readTasks(context: EngineContext): Promise<void> {
       replica.hide(value);
       continue;
     }
-    if (!isKeySpace(value)) replica.rows.load(key as TaskId, value);
+    if (isTask(value)) replica.rows.load(key as TaskId, value);
     if (value.decided.value.phase !== "CLOSED") live.push(value);
   }
   replica.rows.loaded();

@@ -1,9 +1,8 @@
 import type { TaskId } from "../core/ids.ts";
 import { limits } from "../core/limits.ts";
 import { newestAttempts } from "../core/task/attempts.ts";
-import type { TaskRecord } from "../core/task/record.ts";
+import { isTask, type TaskRecord } from "../core/task/record.ts";
 import type { Store, StoreOperation } from "../ports/store.ts";
-import { isKeySpace } from "./keys/is-key-space.ts";
 import { resolveId } from "./resolve-id.ts";
 import { createRows, type Row, type Rows } from "./rows.ts";
 import { createWatchers, type Watchers } from "./watchers.ts";
@@ -256,8 +255,7 @@ function withStarts(record: TaskRecord, shown: TaskRecord | undefined): TaskReco
 function show(state: State, task: LiveTask, record: TaskRecord): void {
   const { rows, watchers } = state;
   task.shown = record;
-  // That of the key space is in no list.
-  if (isKeySpace(record)) return watchers.tell(record);
+  if (!isTask(record)) return watchers.tell(record);
   rows.put(record);
   if (record.decided.value.phase === "CLOSED") rest(state, task);
   watchers.tell(record);

@@ -67,3 +67,14 @@ export interface TaskRecord {
 export function votersOf({ chain }: TaskRecord): readonly NodeId[] {
   return chain.at(-1)?.voters ?? [];
 }
+
+/** A type that no file can have: what marks a record as no task. */
+export const noType = "";
+
+/**
+ * False for the record of the key space, and for kinds of records that later versions bring: they
+ * are kept, digested and passed on like tasks, and never listed or run (PROTOCOL F21).
+ */
+export function isTask({ decided }: Pick<TaskRecord, "decided">): boolean {
+  return decided.spec.type !== noType;
+}

@@ -2,10 +2,9 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { givenUpReason, ownerAwayMs } from "../../core/task/lost-owner.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { isTask, votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { decideAfterClaim } from "../agreement/after-claim.ts";
 import { sentenceOf, type EngineContext } from "../context.ts";
-import { isKeySpace } from "../keys/is-key-space.ts";
 import type { KeyKeeper } from "../keys/key-keeper.ts";
 import type { Picker } from "../pick.ts";
 import type { LiveTask } from "../replica.ts";
@@ -90,7 +89,7 @@ function look(state: State): void {
       state.rest = replica.liveTasks()[Symbol.iterator]();
       return;
     }
-    if (task.shown === undefined || busy.has(task.id) || isKeySpace(task.working)) continue;
+    if (task.shown === undefined || busy.has(task.id) || !isTask(task.working)) continue;
     const care = careFor(state, task);
     if (care === undefined) continue;
     busy.add(task.id);

@@ -1,7 +1,7 @@
 import { pause } from "../../core/pause.ts";
 import { isOnlyVoter } from "../agreement/only-voter.ts";
 import { sentenceOf, type EngineContext } from "../context.ts";
-import { isKeySpace } from "../keys/is-key-space.ts";
+import { isTask } from "../../core/task/record.ts";
 import type { LiveTask } from "../replica.ts";
 import type { Runs } from "../runs.ts";
 import { teachVoters } from "./teach-voters.ts";
@@ -36,7 +36,7 @@ export async function handOver(context: EngineContext, runs: Runs): Promise<void
 }
 
 function isOwnToGive({ options, pendingKeys }: EngineContext, { id, working }: LiveTask): boolean {
-  if (working.decided.value.phase !== "OPEN" || isKeySpace(working)) return false;
+  if (working.decided.value.phase !== "OPEN" || !isTask(working)) return false;
   return isOnlyVoter(options.nodeId, working) && !pendingKeys.has(id) && !working.removed;
 }
 

@@ -7,7 +7,7 @@ import { limits } from "../../core/limits.ts";
 import type { Progress } from "../../core/task/show.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Members } from "../cluster/members.ts";
-import { isKeySpace } from "../keys/is-key-space.ts";
+import { isTask } from "../../core/task/record.ts";
 import type { Shown } from "../replica.ts";
 
 /** What has happened lately, whether anybody listens or not: who comes later may want to go on. */
@@ -60,7 +60,7 @@ export function createFeed({ self, clock, isSyncing, members }: FeedDeps): Feed 
   return {
     ring,
     shown({ record, before }) {
-      if (isSyncing() || isKeySpace(record)) return;
+      if (isSyncing() || !isTask(record)) return;
       add(taskEvents(before, record, clock.now(), members.nameOf));
     },
     progressed: (id, { percent, note }) =>

@@ -1,10 +1,9 @@
 import { sameData } from "../../core/compare.ts";
 import { taskIdOf, type Hash, type NodeId, type TaskId } from "../../core/ids.ts";
 import { initialValue } from "../../core/register/value.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { noType, votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { noRetry, specHash, type TaskSpec } from "../../core/task/spec.ts";
 import type { EngineContext } from "../context.ts";
-import { noType } from "./is-key-space.ts";
 
 /**
  * The key space decides which submission makes the task of an idempotency key (PROTOCOL section 8).
