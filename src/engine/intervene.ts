@@ -1,7 +1,7 @@
 import { BlanketError } from "../core/errors.ts";
 import type { NodeId, TaskId } from "../core/ids.ts";
 import { givenUpReason } from "../core/task/lost-owner.ts";
-import type { TaskRecord } from "../core/task/record.ts";
+import { votersOf, type TaskRecord } from "../core/task/record.ts";
 import {
   decideChange,
   gone,
@@ -80,25 +80,28 @@ async function cancel(
   const { value } = task.working.decided;
   if (value.phase !== "CLAIMED") return closed(state, id);
   if (value.owner === state.context.options.nodeId) state.runs.stop(id, value.n);
-  return closedUnlessAway(state, id, value.owner);
+  return closedUnlessAway(state, task, value.owner);
 }
 
 /**
- * An owner that is away ends the task once it is back, and one that can't store the end tells it
- * later: whoever asked is not kept waiting.
+ * An owner that is away ends the task once it is back, and one that can't store the end, or have it
+ * decided, tells it later: whoever asked is not kept waiting.
  */
-async function closedUnlessAway(state: State, id: TaskId, owner: NodeId): Promise<TaskRecord> {
-  const { members } = state.context;
+async function closedUnlessAway(state: State, task: LiveTask, owner: NodeId): Promise<TaskRecord> {
+  const { members, replica } = state.context;
+  const { id } = task;
   const away = new AbortController();
   const look = (): void => {
-    if (!members.isAlive(owner) || members.isStoreless(owner)) away.abort();
+    const { working } = replica.live(id) ?? task;
+    const isUndecided = members.whyUndecided(votersOf(working)) !== undefined;
+    if (isUndecided || !members.isAlive(owner) || members.isStoreless(owner)) away.abort();
   };
-  const stopLooking = members.onChange(look);
+  const stops = [members.onChange(look), replica.watch(id, look)];
   look();
   try {
     return await closed(state, id, away.signal);
   } finally {
-    stopLooking();
+    for (const stop of stops) stop();
   }
 }
 
@@ -164,7 +167,10 @@ async function remove(state: State, id: TaskId, isForced: boolean): Promise<Task
   const { value } = found.working.decided;
   if (value.phase === "CLAIMED" && !isForced) {
     replica.rest(found);
-    throw ownerAway(members, id, value.owner);
+    const undecided = members.whyUndecided(votersOf(found.working));
+    throw undecided === undefined
+      ? ownerAway(members, id, value.owner)
+      : endUndecided(id, undecided);
   }
   const isGivenUp = value.phase !== "CLOSED";
   const record = { ...found.working, removed: true, forced: found.working.forced || isGivenUp };
@@ -254,5 +260,13 @@ function ownerAway(members: Members, id: TaskId, owner: NodeId): BlanketError {
     "TRANSITION_ILLEGAL",
     `${id} runs on ${node}, which ${problem}: it is stopped once that is over; \`blanket rm --force ${id.slice(0, 8)}\` removes its record now.`,
     { id, node },
+  );
+}
+
+function endUndecided(id: TaskId, reason: string): BlanketError {
+  return new BlanketError(
+    "TRANSITION_ILLEGAL",
+    `${id} is cancelled, and its end can't be decided now: ${reason}; \`blanket rm --force ${id.slice(0, 8)}\` removes its record now.`,
+    { id },
   );
 }

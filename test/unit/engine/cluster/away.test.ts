@@ -5,6 +5,7 @@
  */
 import { beforeEach, expect, it } from "vitest";
 
+import { environmentOf } from "../../../sim/host/program.ts";
 import { startVirtualCluster, type VirtualCluster } from "../../../support/virtual-cluster.ts";
 
 let cluster: VirtualCluster<"rabbit" | "otter" | "badger">;
@@ -33,4 +34,25 @@ it("task types are listed though the only node that has one does not answer", as
     { name: "picky", digest: "picky", problems: [], nodes: { badger: "picky" } },
     { name: "plain" },
   ]);
+});
+
+it.each([
+  { action: "cancel", answer: /^HELD$/ },
+  { action: "remove", answer: /2 of its 3 voters are away.*rm --force/ },
+] as const)("$action is answered where voters go while the command ends", async (one) => {
+  const { rabbit, otter, badger } = cluster.machines;
+  const deaf = environmentOf(600_000, [0], true);
+  const { id } = await cluster.submit("rabbit", 0, { environment: deaf });
+  await cluster.reaches("rabbit", id, "RUNNING");
+  let answer: string | undefined;
+  rabbit
+    .ask((control) => control[one.action](id))
+    .then(
+      ({ state }) => (answer = state),
+      (error: unknown) => (answer = String(error)),
+    );
+  await cluster.pass(300);
+  otter.killDaemon();
+  badger.killDaemon();
+  expect(await cluster.until("it is answered", async () => answer)).toMatch(one.answer);
 });
