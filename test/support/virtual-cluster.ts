@@ -12,6 +12,7 @@ import { createMachine, type Machine } from "../sim/host/machine.ts";
 import { environmentOf } from "../sim/host/program.ts";
 import { createSimProcess } from "../sim/host/sim-process.ts";
 import { createSimNetwork } from "../sim/network/sim-network.ts";
+import { plainVoices, type Voice } from "../sim/network/voice.ts";
 import { createWeather, type Weather } from "../sim/network/weather.ts";
 import { createTrace } from "../sim/trace.ts";
 import { passTime } from "../sim/turns.ts";
@@ -24,6 +25,8 @@ export interface VirtualMember {
   readonly tags?: readonly string[];
   readonly types?: readonly SimType[];
   readonly slots?: number;
+  /** What others hear of its messages, where that is not what it says. */
+  readonly voice?: Voice;
 }
 
 /** Whole engines that reach each other, in virtual time: hours pass at once. */
@@ -62,7 +65,8 @@ export async function startVirtualCluster<Name extends string>(
   const trace = createTrace(timeline, false);
   const fits = (message: PeerMessage): boolean =>
     encodeFrame(message).length <= limits.frameBytesMax;
-  const network = createSimNetwork({ timeline, chance, weather, trace, fits });
+  const voices = (name: string) => members[name as Name]?.voice ?? plainVoices(name);
+  const network = createSimNetwork({ timeline, chance, weather, trace, fits, voices });
   const watch = {
     started() {},
     ended() {},

@@ -249,9 +249,12 @@ function whyUndecided(state: State, voters: readonly NodeId[]): string | undefin
     : `${away.length} of its ${voters.length} voters are away (${names})`;
 }
 
+/** How often others are asked for a copy before a task is accepted without one. */
+const copyTries = 5;
+
 /**
  * One that has it is enough. Several may have gone a moment ago, and still count as there: where
- * the first does not answer all others are asked at once.
+ * the first does not answer all others are asked at once, and then again whoever answers pings.
  */
 async function copy(state: State, record: TaskRecord): Promise<void> {
   const store = async (node: NodeId): Promise<boolean> => {
@@ -260,7 +263,11 @@ async function copy(state: State, record: TaskRecord): Promise<void> {
   };
   const [first, ...rest] = others(state);
   if (first === undefined || (await store(first))) return;
-  await enough(rest, 1, store);
+  let asked: readonly NodeId[] = rest;
+  for (let tries = 1; tries < copyTries; tries += 1) {
+    if ((await enough(asked, 1, store)).length > 0) return;
+    asked = others(state).filter((node) => known(state).get(node)?.status === "alive");
+  }
 }
 
 function idOfSeen({ member }: SeenMember): NodeId {

@@ -77,3 +77,22 @@ it("what a voter has accepted is not called removed, and runs once its key is de
   weather.clear();
   await cluster.reaches("rabbit", id, "SUCCESS");
 });
+
+it("the second of two nodes is asked again for its copy before a task is accepted", async () => {
+  let unheard = 2;
+  const { machines, ...cluster } = await startVirtualCluster({
+    rabbit: {
+      voice(message) {
+        const isStore = message.kind === "question" && message.question.kind === "store";
+        const isTold = isStore || message.kind === "news" || message.kind === "answer";
+        if (!isTold || unheard === 0 || !JSON.stringify(message).includes("nowhere"))
+          return message;
+        if (isStore) unheard -= 1;
+        return undefined;
+      },
+    },
+    otter: {},
+  });
+  const { id } = await cluster.submit("rabbit", 0, { tags: ["nowhere"] });
+  expect(machines.otter.disk().get("task", id)).toBeDefined();
+});
