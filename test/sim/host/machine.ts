@@ -138,7 +138,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   }
 
   function nodeId(): NodeId {
-    return copiedKey ?? (`${name}.${identity}` as NodeId);
+    return copiedKey ?? idOf(name, identity);
   }
 
   function startDaemon(): void {
@@ -206,8 +206,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     files: () => files,
     keeper: () => keeper,
     nodeId,
-    lostIds: () =>
-      Array.from({ length: identity - 1 }, (_, index) => `${name}.${index + 1}` as NodeId),
+    lostIds: () => Array.from({ length: identity - 1 }, (_, index) => idOf(name, index + 1)),
     isSuspended: () => isSuspended,
     hasDaemon: () => daemon !== undefined,
     daemons: () => daemons,
@@ -308,3 +307,8 @@ const hostStatus = {
   disk: { freeBytes: 1, totalBytes: 1 },
   openFilesMax: 1_024,
 };
+
+/** Of one length, as real ones are: users may name a node by the beginning of its id. */
+function idOf(name: string, identity: number): NodeId {
+  return `${name}.${identity.toString(36)}` as NodeId;
+}
