@@ -83,8 +83,8 @@ type RegisterQuestion = Extract<Question, { readonly kind: "register" }>;
 interface State {
   readonly deps: DecisionsDeps;
   readonly lanes: Lanes<TaskId>;
-  /** The greatest round seen of a register, while it is being decided about. */
-  readonly rounds: Map<TaskId, number>;
+  /** The greatest round seen of a register, for as long as its task is in memory. */
+  readonly rounds: WeakMap<LiveTask, number>;
   readonly askVoter: Decisions["askVoter"];
 }
 
@@ -104,7 +104,7 @@ export function createDecisions(deps: DecisionsDeps): Decisions {
     const answer = await deps.members.peers.ask(voter, question, waitMs);
     return answer?.kind === "register" ? answer.reply : undefined;
   };
-  const state: State = { deps, lanes: createLanes(), rounds: new Map(), askVoter };
+  const state: State = { deps, lanes: createLanes(), rounds: new WeakMap(), askVoter };
   return {
     askVoter,
     isBusy: state.lanes.isBusy,
@@ -114,10 +114,7 @@ export function createDecisions(deps: DecisionsDeps): Decisions {
       if (isLone && !isMove) return alone(state, task, wish);
       return state.lanes.run(task.id, () => together(state, task, wish));
     },
-    clear() {
-      state.rounds.clear();
-      state.lanes.clear();
-    },
+    clear: state.lanes.clear,
   };
 }
 
@@ -183,7 +180,7 @@ async function tryBallots(
     const result = await ballot(state, task, wish);
     noteVotes(asked, result);
     if (replica.live(task.id) !== task) return superseded(task, wish, before);
-    state.rounds.set(task.id, result.roundSeen);
+    state.rounds.set(task, result.roundSeen);
     switch (result.kind) {
       case "decided":
         if (result.value.phase !== "MOVED") {
@@ -243,7 +240,7 @@ function ballot(state: State, task: LiveTask, wish: Wish): Promise<ProposalResul
   const epoch = chain.length - 1;
   const { voters = [], init } = chain[epoch] ?? {};
   const own = votes.get(id, epoch);
-  const roundSeen = Math.max(state.rounds.get(id) ?? 0, own?.promised.round ?? 0);
+  const roundSeen = Math.max(state.rounds.get(task) ?? 0, own?.promised.round ?? 0);
   return runBallot(
     {
       clock,
@@ -262,7 +259,7 @@ function ballot(state: State, task: LiveTask, wish: Wish): Promise<ProposalResul
       command: wish.command,
       roundSeen,
       ...(wish.notBefore === undefined ? {} : { notBefore: wish.notBefore }),
-      fastAllowed: !state.rounds.has(id) && roundSeen === 0 && decided.value.seq === 0,
+      fastAllowed: !state.rounds.has(task) && roundSeen === 0 && decided.value.seq === 0,
       contents: contentsFor(task.working, wish),
     },
   );
@@ -323,7 +320,7 @@ async function moveOn(
     return ids.length + gone.length > 0;
   });
   if (holders.length < needed && members.whyUndecided(to) === undefined) return false;
-  state.rounds.delete(task.id);
+  state.rounds.delete(task);
   await votes.withOwed(next, (more) =>
     // Others may have found it too, and have gone on from there.
     replica.commit(task, joinRecords(task.working, next).record, { more }),
