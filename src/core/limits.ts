@@ -139,6 +139,8 @@ export const limits = {
   memberTypesMax: 250,
   /** Groups of workers with the same tags that it tells about, the oldest first; also for that. */
   memberGroupsBytesMax: 16 * 1024,
+  /** Records that are kept out and named; with more of them no comparison counts as whole. */
+  quarantinedMax: 1_000,
   /** How long a question to another node waits for its answer, in milliseconds. */
   answerMsMax: 1_000,
   /** How long the creation of a task waits for its voters before it is tried with others. */

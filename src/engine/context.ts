@@ -9,6 +9,7 @@ import type { Lanes } from "./agreement/lanes.ts";
 import type { Votes } from "./agreement/votes.ts";
 import type { Leases } from "./cluster/leases.ts";
 import type { Members } from "./cluster/members.ts";
+import type { Quarantine } from "./cluster/quarantine.ts";
 import type { EngineOptions, EnginePorts, ServedAt } from "./deps.ts";
 import type { Feed } from "./events/feed.ts";
 import type { ExternalRuns } from "./external/external-runs.ts";
@@ -78,6 +79,7 @@ export interface EngineContext {
   readonly unkept: Map<TaskId, number>;
   /** Digests of all records that are on disk. */
   readonly trie: DigestTrie;
+  readonly quarantine: Quarantine;
   /** Who may ask. */
   readonly tokens: Tokens;
   /** What has happened, for readers of events. */

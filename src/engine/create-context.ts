@@ -12,6 +12,7 @@ import { createLeases } from "./cluster/leases.ts";
 import { createMembers, type Members } from "./cluster/members.ts";
 import { createMembershipLoop, type MembershipLoop } from "./cluster/membership-loop.ts";
 import { createPeers } from "./cluster/peers.ts";
+import { createQuarantine } from "./cluster/quarantine.ts";
 import { createSelfFacts, type SelfFacts } from "./cluster/self.ts";
 import {
   canSettle,
@@ -91,7 +92,7 @@ export function createContext(
     feed.shown({ record, before });
     if (record.decided.value.phase === "CLOSED") votes.release(record.id);
   });
-  const records = { replica, gone, trie, tokens, feed };
+  const records = { replica, gone, trie, tokens, feed, quarantine: createQuarantine(ports) };
   const unheard = new Map<TaskId, UnheardStarts>();
   const shared = { ports, options, session, workers, external, unheard, ...records };
   const pendingKeys = createPendingKeys(store, replica);

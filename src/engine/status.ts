@@ -38,7 +38,8 @@ export function statusOf(parts: StatusParts): NodeStatus {
 }
 
 /** What the node can't do now, one sentence each; empty where all is well. */
-function problemsOf({ session, ports, members }: EngineContext): readonly string[] {
+function problemsOf({ session, ports, members, quarantine }: EngineContext): readonly string[] {
+  const keptOut = quarantine.ids();
   const { damaged, corrupted } = ports.store.status();
   return [
     ...(session.phase === "loading" ? ["it is starting"] : []),
@@ -47,6 +48,7 @@ function problemsOf({ session, ports, members }: EngineContext): readonly string
     ...(session.storeProblem === undefined ? [] : [session.storeProblem]),
     ...(damaged === 0 ? [] : [damageSentence(damaged)]),
     ...(corrupted ? ["the database reports that it lost records"] : []),
+    ...(keptOut.length === 0 ? [] : [quarantineSentence(keptOut)]),
   ];
 }
 
@@ -58,6 +60,11 @@ function damageSentence(damaged: number): string {
   return damaged === 1
     ? "1 record on disk is damaged and was left out"
     : `${damaged} records on disk are damaged and were left out`;
+}
+
+function quarantineSentence([first, ...others]: readonly string[]): string {
+  const more = others.length === 0 ? "" : ` and ${others.length} more`;
+  return `it can't handle what others say of task ${first}${more}, and goes on without it: upgrade this node`;
 }
 
 /** Closed tasks are counted by their lists; open ones one by one only where some do not wait. */

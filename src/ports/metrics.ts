@@ -21,6 +21,7 @@ export type CounterName =
   | "store_failures_total"
   | "records_damaged_total"
   | "records_conflicting_total"
+  | "records_quarantined_total"
   | "records_newer_total"
   | "requests_refused_total"
   | "handshakes_refused_total"

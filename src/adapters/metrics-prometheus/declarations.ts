@@ -18,6 +18,10 @@ export const counters: Readonly<
     help: "Task records that came with fields of a newer version, which are kept.",
     labelNames: [],
   },
+  records_quarantined_total: {
+    help: "Task records from other nodes that this version fails at, and keeps out.",
+    labelNames: [],
+  },
   requests_refused_total: { help: "Requests refused, by error code.", labelNames: ["code"] },
   handshakes_refused_total: {
     help: "Handshakes that failed, mostly for want of the cluster's secret.",

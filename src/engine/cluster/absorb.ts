@@ -22,8 +22,9 @@ export interface Absorbed {
  */
 export async function absorbRecords(
   context: EngineContext,
-  records: readonly TaskRecord[],
+  told: readonly TaskRecord[],
 ): Promise<Absorbed> {
+  const records = told.filter(context.quarantine.admits);
   const newer = records.filter(isNewer).length;
   if (newer > 0) context.ports.metrics.count("records_newer_total", [], newer);
   const outlived = await outlivedAmong(context, records);

@@ -1,7 +1,7 @@
 import { pause } from "../../core/pause.ts";
+import { isTask } from "../../core/task/record.ts";
 import { isOnlyVoter } from "../agreement/only-voter.ts";
 import { sentenceOf, type EngineContext } from "../context.ts";
-import { isTask } from "../../core/task/record.ts";
 import type { LiveTask } from "../replica.ts";
 import type { Runs } from "../runs.ts";
 import { teachVoters } from "./teach-voters.ts";

@@ -28,6 +28,7 @@ export interface Reconciler {
   seen(peer: NodeId, vitals: Pick<Vitals, "root" | "tokens" | "told">): void;
   /**
    * Whether all that the peer knew at the beginning is here at the end, and the other way round.
+   * Records in quarantine are excused, unless a key has made them.
    */
   compareWith(peer: NodeId): Promise<boolean>;
   /** Since when, in monotonic milliseconds, a peer's digest has differed from this node's. */
@@ -99,7 +100,7 @@ export function createReconciler(
       state.differing.set(peer, since);
       if (clock.monotonic() - since > differsMsMax) soon(state, peer);
     },
-    compareWith: (peer) => compareWith(state, peer),
+    compareWith: async (peer) => (await compareWith(state, peer)) && !context.quarantine.hasKeyed(),
     differsSince: (peer) => state.differing.get(peer),
     equalAt: (peer) => state.equal.get(peer),
     heldUpTo: (peer) => state.held.get(peer),
@@ -224,7 +225,8 @@ async function exchange(
   const owed = await readRecords(context, ids);
   const stored = await storeRecords(peers, peer, owed);
   collectOver(local, owed, stored.gone);
-  return fetched.isWhole && isAll(fetched.records, taken) && isAll(owed, stored);
+  const sound = fetched.records.filter(({ id }) => !context.quarantine.has(id));
+  return fetched.isWhole && isAll(sound, taken) && isAll(owed, stored);
 }
 
 function isAll(records: readonly TaskRecord[], { ids, gone }: Absorbed): boolean {
