@@ -23,7 +23,6 @@ it.each(seeds)("is so whoever is left in world %i", async (seed) => {
   for (const left of others) {
     await pass(30_000);
     for (const { name } of others) if (name !== left.name) network.move(name);
-    // With a key nobody hears of it as news.
     const submission = orderOf("plain", left.name, { key: left.name });
     const { task } = await ask(asked, (control) => control.submit(submission, "test"));
     judge.accepted({ machine: asked, askedAt: timeline.now() }, task, left.name);

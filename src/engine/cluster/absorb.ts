@@ -8,6 +8,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import { canSettle, type EngineContext } from "../context.ts";
 import { dropOutlived, hasPlace, isOutlived } from "../keys/outlived.ts";
+import type { Source } from "../replica.ts";
 
 /** Which of the records that were told are on disk here now, and which were collected here. */
 export interface Absorbed {
@@ -23,6 +24,7 @@ export interface Absorbed {
 export async function absorbRecords(
   context: EngineContext,
   told: readonly TaskRecord[],
+  source: Source = "heard",
 ): Promise<Absorbed> {
   const records = told.filter(context.quarantine.admits);
   const newer = records.filter(isNewer).length;
@@ -31,7 +33,7 @@ export async function absorbRecords(
   const gone = new Set(records.filter((one) => outlived.has(one) || isGone(context, one)));
   const known = records.filter((record) => !gone.has(record));
   for (const record of records) if (isRevived(context, record)) await rescind(context, record);
-  await Promise.all(known.map((record) => absorb(context, record)));
+  await Promise.all(known.map((record) => absorb(context, record, source)));
   return { ids: known.map(({ id }) => id), gone: [...gone].map(({ id }) => id) };
 }
 
@@ -101,13 +103,13 @@ async function rescind({ replica, decisions }: EngineContext, record: TaskRecord
   if (verdict.kind !== "decided") replica.forget(record.id);
 }
 
-async function absorb(context: EngineContext, heard: TaskRecord): Promise<void> {
+async function absorb(context: EngineContext, heard: TaskRecord, source: Source): Promise<void> {
   const { replica, pendingKeys, votes } = context;
   await replica.hold(heard.id, async () => {
     // A submission that waits for its key is in the lists, and is not the key's task.
     if (!pendingKeys.has(heard.id)) await reviveIfThere(context, heard.id);
-    if (heard.decided.value.phase === "CLOSED") return join(context, heard, []);
-    return votes.withOwed(heard, (owed) => join(context, heard, owed));
+    if (heard.decided.value.phase === "CLOSED") return join(context, heard, source, []);
+    return votes.withOwed(heard, (owed) => join(context, heard, source, owed));
   });
   // It may have been closed while it was held.
   votes.release(heard.id);
@@ -117,6 +119,7 @@ async function absorb(context: EngineContext, heard: TaskRecord): Promise<void> 
 async function join(
   context: EngineContext,
   heard: TaskRecord,
+  source: Source,
   owed: readonly StoreOperation[],
 ): Promise<void> {
   const { replica, ports, pendingKeys } = context;
@@ -132,7 +135,7 @@ async function join(
   const more = [...owed, ...draftDeletion(context, heard.id), ...settled];
   const isNew = task.shown === undefined && task.pending === 0;
   if (record !== task.working || isNew || more.length > 0) {
-    return replica.commit(task, record, { more, source: "heard" });
+    return replica.commit(task, record, { more, source });
   }
   await task.committed;
   replica.rest(task);

@@ -153,7 +153,7 @@ async function settleNew(
   voters: readonly NodeId[],
 ): Promise<KeyClaim> {
   const { members, options } = context;
-  await absorbRecords(context, [record]);
+  await absorbRecords(context, [record], "found");
   const { others, needed } = otherVoters(options.nodeId, voters);
   const told = await enough(others, needed, async (voter) => {
     const question = { kind: "store", records: [record] } as const;
