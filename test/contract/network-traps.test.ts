@@ -4,7 +4,7 @@
  * libp2p node under the adapter's own settings; where hours must pass, the clock is moved by hand.
  */
 import { once } from "node:events";
-import { type AddressInfo, createServer, type Socket } from "node:net";
+import { type AddressInfo, createServer, Socket } from "node:net";
 
 import type { Connection, Stream } from "@libp2p/interface";
 import { afterEach, describe, expect, it, vi } from "vitest";
@@ -259,6 +259,17 @@ describe("a control stream", () => {
       await eventually("it is heard", () => peer.messages.length === number);
     }
     expect(updates.mock.calls.length).toBeLessThan(3);
+  });
+
+  it("takes one write to the socket for a message, not one for each of its parts", async () => {
+    const { peer, bare } = await linkedWithBare();
+    const writes = vi.spyOn(Socket.prototype, "write");
+    ends.push(() => writes.mockRestore());
+    for (let number = 1; number <= 20; number += 1) {
+      bare.streams[0]?.send(framed(encodeFrame(sized(1_000))));
+      await eventually("it is heard", () => peer.messages.length === number);
+    }
+    expect(writes.mock.calls.length).toBeLessThan(30);
   });
 
   it("never gets a message over the limit to send", async () => {

@@ -6,6 +6,7 @@ import type {
 import { noise } from "@libp2p/noise";
 
 import { keptKeyCrypto } from "./kept-key-crypto.ts";
+import { writeWhole } from "./whole-writes.ts";
 
 /**
  * Noise with a prologue that both ends must know, telling the address of each end with which no
@@ -35,11 +36,15 @@ export function watchedNoise(
     return {
       protocol: encrypter.protocol,
       secureInbound: (connection, options) =>
-        watched(encrypter.secureInbound(connection, options), connection, options),
+        watched(encrypter.secureInbound(writeWhole(connection), options), connection, options),
       secureOutbound(connection, options) {
         // The muxer is agreed on afterwards: until then this end may still let go of the other.
         const later = { ...options, skipStreamMuxerNegotiation: true };
-        return watched(encrypter.secureOutbound(connection, later), connection, options);
+        return watched(
+          encrypter.secureOutbound(writeWhole(connection), later),
+          connection,
+          options,
+        );
       },
     };
   };
