@@ -167,6 +167,8 @@ describe("a block that can't be read", () => {
       oneOfEach.worker,
       oneOfEach.worker,
     ]);
+    const together = await Promise.all([store.get("worker", "b"), store.get("worker", "c")]);
+    expect(together).toStrictEqual([oneOfEach.worker, undefined]);
     expect(damaged).toStrictEqual(["worker a"]);
     expect(store.status()).toMatchObject({ open: true, damaged: 1, corrupted: true });
     await store.close();

@@ -4,6 +4,7 @@ import type { Store, StoreRange, StoreRow } from "../../ports/store.ts";
 import type { Availability } from "./availability.ts";
 import type { DamageList } from "./damage-list.ts";
 import type { Database } from "./database.ts";
+import { createGroupRead } from "./group-read.ts";
 import { boundsOf, keyOf, keyWithin } from "./keys.ts";
 import { readRows } from "./read-rows.ts";
 import { recordIn } from "./stored-record.ts";
@@ -28,9 +29,18 @@ interface ReaderParts {
  * is still there.
  */
 export function createReader(parts: ReaderParts): Reader {
+  const { database, availability, damages } = parts;
+  const read = createGroupRead(database);
   return {
     async get(table, key) {
-      const found = await find(parts, table, key);
+      availability.assertOpen();
+      const found = await read(keyOf(table, key)).then(
+        (stored) => understand(damages, table, key, stored),
+        (error: unknown) => {
+          availability.noteCorruption(error);
+          return find(parts, table, key);
+        },
+      );
       if (found.kind === "damaged") throw damagedError(table, key, found.why);
       return found.kind === "record" ? found.value : undefined;
     },
