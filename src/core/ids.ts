@@ -45,6 +45,14 @@ function uuidFrom(digest: Uint8Array): string {
   ].join("-");
 }
 
+/**
+ * The same id in memory of its own, for keeping. One that was decoded is a slice of the text of its
+ * whole frame, all of which V8 keeps for as long as the slice.
+ */
+export function detachedId(id: TaskId): TaskId {
+  return id.split("-").join("-") as TaskId;
+}
+
 /** Lower-case hexadecimal, two digits a byte. */
 export function hexOf(bytes: Uint8Array): string {
   let text = "";

@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { TaskId } from "../../core/ids.ts";
+import { detachedId, type TaskId } from "../../core/ids.ts";
 import { hasGone } from "../../core/register/gone.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { joinRecords } from "../../core/task/join.ts";
@@ -126,7 +126,7 @@ async function join(
   replica.damaged.delete(heard.id);
   // What was kept for its key stands back for what the key has made.
   const settled = pendingKeys.drop(heard.id);
-  const task = replica.live(heard.id) ?? replica.begin(heard);
+  const task = replica.live(heard.id) ?? replica.begin({ ...heard, id: detachedId(heard.id) });
   const { record, alarms } = joinRecords(task.working, heard);
   for (const alarm of alarms) {
     ports.log.error("two facts about a task exclude each other", { task: heard.id, alarm });
