@@ -1,11 +1,14 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { sideBySide } from "../../core/side-by-side.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { frameSize, tellable } from "./frame-size.ts";
 import type { Peers } from "./peers.ts";
 
-/** Ids asked for at once: their answers are cut to the size of a frame anyway. */
-const idsMax = 500;
+/** Ids in one question: about as many ordinary records fill a frame. */
+const idsMax = 24;
+/** Questions under way at once: a newcomer would take a round trip for each frame otherwise. */
+const fetchesMax = 8;
 
 /** `isWhole` is false where the other node stopped answering before all was said. */
 export interface Fetched {
@@ -19,16 +22,36 @@ export async function fetchRecords(
   from: NodeId,
   ids: readonly TaskId[],
 ): Promise<Fetched> {
+  const parts: (readonly TaskId[])[] = [];
+  for (let at = 0; at < ids.length; at += idsMax) parts.push(ids.slice(at, at + idsMax));
+  const atOnce = Math.min(parts.length, fetchesMax);
+  // On a thin line each answer waits for those before it.
+  const waitMs = atOnce * limits.answerMsMax;
+  let isWhole = true;
+  const found = await sideBySide(parts, atOnce, async (part) => {
+    if (!isWhole) return [];
+    const fetched = await fetchPart(peers, from, part, waitMs);
+    isWhole &&= fetched.isWhole;
+    return fetched.records;
+  });
+  return { records: found.flat(), isWhole };
+}
+
+async function fetchPart(
+  peers: Peers,
+  from: NodeId,
+  ids: readonly TaskId[],
+  waitMs: number,
+): Promise<Fetched> {
   const found: TaskRecord[] = [];
   let left = ids;
   while (left.length > 0) {
-    const asked = left.slice(0, idsMax);
-    const answer = await peers.ask(from, { kind: "fetch", ids: asked }, limits.answerMsMax);
+    const answer = await peers.ask(from, { kind: "fetch", ids: left }, waitMs);
     if (answer?.kind !== "records") return { records: found, isWhole: false };
     found.push(...answer.records);
     // An answer is cut to the size of a frame; an empty one says that it has none of them.
     const known = new Set(answer.records.map(({ id }) => id));
-    left = known.size === 0 ? left.slice(asked.length) : left.filter((id) => !known.has(id));
+    left = known.size === 0 ? [] : left.filter((id) => !known.has(id));
   }
   return { records: found, isWhole: true };
 }

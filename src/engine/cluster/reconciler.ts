@@ -135,7 +135,7 @@ function soon(state: State, peer: NodeId): void {
 
 async function run(state: State, peer: NodeId): Promise<void> {
   const { log, clock } = state.context.ports;
-  if (state.context.session.isSyncing && isComparing(state)) {
+  if (isNeedless(state, peer)) {
     state.busy.delete(peer);
     return;
   }
@@ -157,8 +157,12 @@ async function run(state: State, peer: NodeId): Promise<void> {
   if (isAgain) soon(state, peer);
 }
 
-/** A newcomer would get everything from each peer at once; the next round asks on. */
-function isComparing({ busy }: State): boolean {
+/**
+ * A newcomer compares by itself, with one peer at a time: it would get everything from each, and
+ * all would walk through everything that it lacks. The next round asks on.
+ */
+function isNeedless({ context, busy }: State, peer: NodeId): boolean {
+  if (!context.session.isSyncing) return context.members.find(peer)?.member.syncing === true;
   return [...busy.values()].some((step) => step !== "planned");
 }
 
