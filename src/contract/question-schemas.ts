@@ -81,6 +81,7 @@ export const question = Type.Union([
     id: text,
     change: Type.Union([Type.Literal("stop"), Type.Literal("pause"), Type.Literal("resume")]),
   }),
+  Type.Object({ kind: Type.Literal("checkpoint"), id: taskId, attempt: count, text }),
   Type.Object({ kind: Type.Literal("cordon"), isCordoned: Type.Boolean() }),
 ]);
 

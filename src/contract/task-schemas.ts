@@ -177,5 +177,6 @@ export const taskRecord = compiledOnce(
     forced: Type.Boolean(),
     retryOf: Type.Optional(taskId),
     imported: Type.Optional(Type.Object({ at: milliseconds, node: nodeId, names: namedTexts })),
+    checkpoint: Type.Optional(Type.Object({ attempt: count, number: count, text })),
   }),
 );

@@ -50,6 +50,22 @@ export function parseTags(given: readonly string[] | string | undefined): readon
   return tags;
 }
 
+/** @throws FIELD_INVALID for a checkpoint that is too long, or that no variable can hold */
+export function checkCheckpoint(text: string): void {
+  const { checkpointBytesMax } = limits;
+  if (text.includes("\0") || /\p{Surrogate}/u.test(text)) {
+    throw invalid(
+      "checkpoint",
+      "checkpoint holds a NUL or half a character; send such bytes as base64.",
+    );
+  }
+  if (!exceedsBytes(text, checkpointBytesMax)) return;
+  throw invalid(
+    "checkpoint",
+    `checkpoint is longer than ${checkpointBytesMax} bytes; keep the data elsewhere, and say here where it is.`,
+  );
+}
+
 /** The error for a field of a body that is of the right type and yet cannot be taken. */
 export function invalid(field: string, sentence: string): BlanketError {
   return new BlanketError("FIELD_INVALID", sentence, { field });

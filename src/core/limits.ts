@@ -107,6 +107,8 @@ export const limits = {
   progressLooksMax: 64,
   /** Bytes of one progress note. */
   progressNoteBytesMax: 200,
+  /** What an attempt leaves for the next one: it travels with the record, to all nodes. */
+  checkpointBytesMax: 4 * 1024,
   /**
    * Rumours of one message between nodes, as JSON: half a frame, which leaves room for the sender's
    * own description.

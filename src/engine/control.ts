@@ -5,6 +5,7 @@ import type { Control, Submitted } from "../ports/control.ts";
 import type { ExternalControl } from "../ports/external-control.ts";
 import { createAccess } from "./access/access.ts";
 import { archivedTasks } from "./archived-tasks.ts";
+import { saveCheckpoint } from "./checkpoint.ts";
 import type { Cluster } from "./cluster/cluster.ts";
 import { refuseUnlessReady, refuseWhileLoading, type EngineContext } from "./context.ts";
 import type { Editor } from "./edit.ts";
@@ -71,6 +72,10 @@ export function createControl(deps: ControlDeps): Control {
       refuseUnlessReady(context);
       const { record, created } = await importTask(context, task, archives);
       return { task: view.show(record), created, warnings: [] };
+    },
+    async checkpoint(idOrPrefix, text, attempt) {
+      const record = await findRecord(context, idOrPrefix);
+      return view.show(await saveCheckpoint(context, record, text, attempt));
     },
     joinToken: options.joinToken,
     status: () => statusOf(deps),

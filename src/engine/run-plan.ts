@@ -70,6 +70,7 @@ export function planRun(
         BLANKET_URL: served.url,
         BLANKET_TASK_TOKEN: taskCredential(context, record.id, attempt),
         BLANKET_PROGRESS_FILE: `${directory}/blanket.progress`,
+        ...(record.checkpoint && { BLANKET_CHECKPOINT: record.checkpoint.text }),
         BLANKET_APP_TASK_ID: record.id,
         BLANKET_APP_RESULTS_DIRECTORY: options.resultsDirectory,
         BLANKET_APP_TASK_RESULTS_DIRECTORY: directory,

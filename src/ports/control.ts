@@ -167,6 +167,12 @@ export interface Control extends Access, ExternalControl {
     note: string | null,
     attempt?: number,
   ): Promise<ShownTask>;
+  /**
+   * Leaves a text for later attempts; resolves once a majority of the voters has it on disk. With
+   * `attempt` only for that one.
+   * @throws TRANSITION_ILLEGAL unless it runs, TASK_UNDECIDED, NODE_AWAY
+   */
+  checkpoint(idOrPrefix: string, text: string, attempt?: number): Promise<ShownTask>;
 
   /** @throws TASK_UNKNOWN, STREAMS_TOO_MANY */
   log(

@@ -145,6 +145,7 @@ const questions: readonly Question[] = [
   { kind: "workers" },
   { kind: "add-workers", tags: ["gpu"], count: 2, workerKind: "attached" },
   { kind: "change-worker", id: "rabbit-1", change: "pause" },
+  { kind: "checkpoint", id, attempt: 1, text: "frame 1200" },
   { kind: "cordon", isCordoned: true },
 ];
 

@@ -11,6 +11,7 @@ export function shownTask(fields: Partial<ShownTask> = {}): ShownTask {
     reason: null,
     progress: 0,
     progressNote: null,
+    checkpoint: null,
     tags: ["bash", "unix"],
     defaultEnv: { DEFAULT_COMMAND: "env" },
     pid: 0,

@@ -51,6 +51,7 @@ export const Task = Type.Object(
     reason: maybeText("Why it waits, is held, or ended as it did."),
     progress: Type.Number({ description: "0 to 100." }),
     progressNote: maybeText("What the task last said beside its progress."),
+    checkpoint: maybeText("What an attempt last left for those after it."),
     tags: Type.Array(Type.String(), {
       description: "Capabilities that a worker must have.",
       examples: [["bash", "unix"]],

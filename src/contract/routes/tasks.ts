@@ -216,3 +216,27 @@ export const tellProgress = {
   answers: { 200: Task },
   errors: ["TRANSITION_ILLEGAL"],
 } as const satisfies Route;
+
+/** The body of `PUT /task/:id/checkpoint`. */
+export const CheckpointBody = Type.Object(
+  {
+    checkpoint: Type.String({
+      description: `Where to go on, in ${limits.checkpointBytesMax} bytes at most.`,
+      examples: ["frame 1200"],
+    }),
+    attempt,
+  },
+  { additionalProperties: false },
+);
+
+export const saveCheckpoint = {
+  method: "PUT",
+  path: "/task/:id/checkpoint",
+  scope: "submit",
+  isForTasks: true,
+  summary: "Stores a text that later attempts of a running task find in BLANKET_CHECKPOINT.",
+  params: IdParams,
+  body: CheckpointBody,
+  answers: { 200: Task },
+  errors: ["TRANSITION_ILLEGAL", "TASK_UNDECIDED", "NODE_AWAY"],
+} as const satisfies Route;

@@ -94,6 +94,13 @@ export type NodeQuestion =
       readonly id: string;
       readonly change: "stop" | "pause" | "resume";
     }
+  /** To the owner of the attempt. Answered by `records`. */
+  | {
+      readonly kind: "checkpoint";
+      readonly id: TaskId;
+      readonly attempt: number;
+      readonly text: string;
+    }
   /** Takes no new work from now on, or takes it again. Answered by `done`. */
   | { readonly kind: "cordon"; readonly isCordoned: boolean };
 

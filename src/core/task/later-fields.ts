@@ -27,7 +27,7 @@ const firstFields: ReadonlySet<string> = new Set<keyof TaskRecord>([
 ]);
 
 /** Later fields that this version knows: whoever adds one names it here, too. */
-const known: ReadonlySet<string> = new Set();
+const known: ReadonlySet<string> = new Set<keyof TaskRecord>(["imported", "checkpoint"]);
 
 const none: LaterFields = {};
 

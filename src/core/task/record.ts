@@ -25,6 +25,17 @@ export interface Started {
   readonly typeEnvironment: Readonly<Record<string, string>>;
 }
 
+/**
+ * What an attempt has left for those after it, told by its owner. Of two the later one holds: as
+ * plain data they are ordered by their members' names, which these are chosen for.
+ */
+export interface Checkpoint {
+  readonly attempt: number;
+  /** Grows with each one. */
+  readonly number: number;
+  readonly text: string;
+}
+
 /** The greatest value that this node knows to be decided, with the epoch it was decided in. */
 export interface Decided {
   readonly epoch: number;
@@ -61,6 +72,7 @@ export interface TaskRecord {
   readonly retryOf?: TaskId;
   /** It ran in another cluster, or in this one before a loss. */
   readonly imported?: Imported;
+  readonly checkpoint?: Checkpoint;
 }
 
 /** Who decides about the task now. */

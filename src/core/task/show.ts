@@ -41,6 +41,7 @@ export function showTask(record: TaskRecord, context: ShowContext): ShownTask {
     state: context.state,
     reason: context.reason ?? outcome?.reason ?? null,
     ...progressFields(context),
+    checkpoint: record.checkpoint?.text ?? null,
     tags: spec.tags,
     resultDir: context.resultDirectory,
     node: nodeOf(value, started, context),

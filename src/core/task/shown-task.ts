@@ -25,6 +25,8 @@ export interface ShownTask {
   readonly reason: string | null;
   readonly progress: number;
   readonly progressNote: string | null;
+  /** What an attempt last left for those after it. */
+  readonly checkpoint: string | null;
   readonly tags: readonly string[];
   /** The merged environment, values whose names look secret masked. */
   readonly defaultEnv: Readonly<Record<string, string>>;

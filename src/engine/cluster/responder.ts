@@ -40,6 +40,7 @@ const nodeQuestions: Readonly<Record<NodeQuestion["kind"], true>> = {
   workers: true,
   "add-workers": true,
   "change-worker": true,
+  checkpoint: true,
   cordon: true,
 };
 

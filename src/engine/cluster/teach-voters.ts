@@ -1,4 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import { enough } from "../agreement/enough.ts";
 import { otherVoters } from "../agreement/other-voters.ts";
 import type { EngineContext } from "../context.ts";
@@ -18,10 +19,19 @@ export async function teachVoters(
 ): Promise<boolean> {
   const { shown } = task;
   if (shown === undefined) return false;
-  const { others, needed } = otherVoters(context.options.nodeId, to);
+  return (await tellVoters(context, shown, to)) && moveFiles(context, task, to);
+}
+
+/** The same for a record that is on disk here, without its files. */
+export async function tellVoters(
+  { options, members }: EngineContext,
+  record: TaskRecord,
+  voters: readonly NodeId[],
+): Promise<boolean> {
+  const { others, needed } = otherVoters(options.nodeId, voters);
   const holders = await enough(others, needed, async (voter) => {
-    const { ids } = await storeRecords(context.members.peers, voter, [shown]);
+    const { ids } = await storeRecords(members.peers, voter, [record]);
     return ids.length > 0;
   });
-  return holders.length >= needed && moveFiles(context, task, to);
+  return holders.length >= needed;
 }

@@ -3,7 +3,8 @@ import type { NodeId } from "../../core/ids.ts";
 import type { Answer, NodeQuestion, RemoteResult } from "../../core/peer/questions.ts";
 import type { ShownWorker } from "../../core/worker.ts";
 import type { Files } from "../../ports/files.ts";
-import { firstThatFit } from "../cluster/frame-size.ts";
+import { storeCheckpoint } from "../checkpoint.ts";
+import { firstThatFit, tellable } from "../cluster/frame-size.ts";
 import { refuseUnlessReady, type EngineContext } from "../context.ts";
 import type { LocalWorkers } from "../local-workers.ts";
 import { specOf } from "../submission-spec.ts";
@@ -73,6 +74,8 @@ async function answer(hands: NodeHands, from: NodeId, question: NodeQuestion): P
     case "change-worker":
       refuseUnlessReady(context);
       return { kind: "workers", workers: [await workers[question.change](question.id)] };
+    case "checkpoint":
+      return { kind: "records", records: [tellable(await storeCheckpoint(context, question))] };
     case "cordon":
       await hands.cordon(question.isCordoned);
       return { kind: "done" };

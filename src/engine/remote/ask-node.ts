@@ -35,7 +35,7 @@ export function nodeAway({ members }: EngineContext, node: NodeId, isToAct: bool
 }
 
 function isChange({ kind }: NodeQuestion): boolean {
-  return kind === "cordon" || kind === "add-workers" || kind === "change-worker";
+  return ["cordon", "add-workers", "change-worker", "checkpoint"].includes(kind);
 }
 
 function isOfKind<K extends Answer["kind"]>(

@@ -117,6 +117,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/task/RUNNING/retry", "TRANSITION_ILLEGAL"],
     boundary: ["/task/WAITING/retry?force=false", "TRANSITION_ILLEGAL"],
   },
+  "PUT /task/{id}/checkpoint": {
+    right: ["/task/RUNNING/checkpoint", 200, { checkpoint: "x".repeat(4_096) }],
+    wrong: ["/task/WAITING/checkpoint", "TRANSITION_ILLEGAL", { checkpoint: "frame 3" }],
+    boundary: ["/task/RUNNING/checkpoint", "FIELD_INVALID", { checkpoint: "é".repeat(2_049) }],
+  },
   "PUT /task/{id}/progress": {
     right: ["/task/RUNNING/progress", 200, { progress: 100, note: "x".repeat(200) }],
     wrong: ["/task/WAITING/progress?progress=5", "TRANSITION_ILLEGAL"],

@@ -2,6 +2,7 @@ import type { FastifyInstance } from "fastify";
 
 import {
   cancelTask,
+  CheckpointBody,
   explainTask,
   findTask,
   listTasks,
@@ -10,10 +11,12 @@ import {
   removeTask,
   resumeTask,
   retryTask,
+  saveCheckpoint,
   tellProgress,
 } from "../../../contract/routes/tasks.ts";
 import { formatTaskCursor } from "../../../contract/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/task-query.ts";
+import { checkCheckpoint } from "../../../contract/text-checks.ts";
 import type { ShownTask } from "../../../core/task/shown-task.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
@@ -61,6 +64,13 @@ export function serveTasks(app: FastifyInstance, { control }: RouteDeps): void {
     const { progress, note, attempt } = checkProgress(given);
     checkNote(note);
     return control.progress(params.id, progress, note ?? null, attempt);
+  });
+  const readCheckpoint = createBodyCheck(CheckpointBody);
+  serve(app, saveCheckpoint, (request) => {
+    const given = readJsonBody(request, '{"checkpoint": "frame 1200"}') ?? {};
+    const { checkpoint, attempt } = readCheckpoint(given);
+    checkCheckpoint(checkpoint);
+    return control.checkpoint(request.params.id, checkpoint, attempt);
   });
 }
 
