@@ -174,6 +174,32 @@ test("a dead node that is removed is gone for good, and comes back as a new one"
   expect(after?.id).not.toBe(before?.id);
 });
 
+// The last one: nobody comes back after it.
+test("one of three that stays alone says how to settle what it holds, and that works", async () => {
+  const cli = createCli(rabbit.url);
+  const wanted = await rabbit.submit(bashTask("exit 0", { tags: ["gpu"] }));
+  const unwanted = await rabbit.submit(bashTask("exit 0", { tags: ["gpu"] }));
+  await Promise.all([otter, badger].map((node) => node.kill("SIGKILL")));
+  await sees(rabbit, "badger dead", "otter dead");
+  await rabbit.request("POST", "/worker/", { tags: wanted.tags });
+  const fresh = await rabbit.submit(bashTask("exit 0", { tags: ["gpu"] }));
+  await rabbit.reaches(fresh.id, "SUCCESS");
+
+  const settle = async ({ id }: ShownTask, verb: string): Promise<string> => {
+    const why = await cli.output("why", id);
+    expect(why).toContain("is held: 2 of its 3 voters are away");
+    const [advice = ""] = new RegExp(`(?<=blanket )${verb} \\S+ \\S+`).exec(why) ?? [];
+    return (await cli.output(...advice.split(" "), "-y", "-q")).trim();
+  };
+  await rabbit.reaches(await settle(wanted, "retry"), "SUCCESS");
+  await rabbit.reaches(await settle(unwanted, "cancel"), "LOST");
+
+  for (const name of ["otter", "badger"]) await cli.output("rm", "node", name);
+  const keyed = await rabbit.request("POST", "/task/", bashTask("exit 0", { key: "weekly" }));
+  await rabbit.reaches(((await keyed.json()) as ShownTask).id, "SUCCESS");
+  expect((await listed(rabbit)).filter((line) => line.endsWith(" HELD"))).toEqual([]);
+});
+
 /** Waits until the node lists these, each as its name and state. */
 async function sees(node: TestNode, ...wanted: readonly string[]): Promise<void> {
   await eventually(`${node.url} sees ${wanted.join(", ")}`, async () => {

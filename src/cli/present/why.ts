@@ -21,12 +21,20 @@ export function renderWhy(why: Why, screen: Screen & { readonly now: number }): 
   const isStuck = isWaiting && nodes.length > 0 && nodes.every(({ reason }) => reason !== "");
   const hope = isStuck ? "It starts by itself as soon as one of them can run it.\n" : "";
   const advice = tagsToRun === null ? "" : `${adviceFor(task.id, tagsToRun)}\n`;
-  return `${harmless(sentence)}\n${renderRows(rows, screen)}${hope}${advice}`;
+  const waysOut = task.state === "HELD" ? waysOutOf(shortId(task.id)) : "";
+  return `${harmless(sentence)}\n${renderRows(rows, screen)}${hope}${advice}${waysOut}`;
 }
 
 function adviceFor(id: string, tags: readonly string[]): string {
   const command = shellLine(["blanket", "edit", shortId(id), "--tags", tags.join(",")]);
   return `To change what it needs: ${harmless(command)}`;
+}
+
+function waysOutOf(id: string): string {
+  return `If that is for good, you decide:
+  blanket retry --force ${id}   submits it anew: it may then run twice
+  blanket cancel --force ${id}  gives it up
+`;
 }
 
 function stateText({ state, lastSeenAt }: NodeWhy, now: number): string {

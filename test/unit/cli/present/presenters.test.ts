@@ -19,7 +19,6 @@ import {
 } from "../../../../src/cli/present/sentence.ts";
 import { renderTask } from "../../../../src/cli/present/show-task.ts";
 import { renderTemplate } from "../../../../src/cli/present/template.ts";
-import { renderWhy } from "../../../../src/cli/present/why.ts";
 import type { NodeId } from "../../../../src/core/ids.ts";
 import { shownNode, shownTask, shownWorker } from "../../../support/shown.ts";
 
@@ -217,42 +216,6 @@ describe("blanket ls", () => {
         "badger  dead,cordoned  1 of 2      4m    -      1,200  4m     2     0        1 B of 2 B  0.1.0    linux",
         "",
       ].join("\n"),
-    );
-  });
-});
-
-describe("blanket why", () => {
-  const badger = { node: "badger", state: "dead", lastSeenAt: "2026-11-24T10:06:00.000Z" } as const;
-  const rabbit = { ...badger, node: "rabbit", state: "alive" } as const;
-
-  test("says of each node why it does not run a task", () => {
-    const summary = "no live node has tag gpu";
-    const task = shownTask({ type: "render", reason: summary });
-    const nodes = [
-      { ...rabbit, reason: "lacks gpu" },
-      { ...badger, reason: "runs it when it is back" },
-    ];
-    const said = `0e4f61d2 render waits: no live node has tag gpu
-  rabbit  alive    lacks gpu
-  badger  away 4m  runs it when it is back
-It starts by itself as soon as one of them can run it.
-`;
-    const render = (tagsToRun: readonly string[] | null): string =>
-      renderWhy({ task, summary, nodes, tagsToRun }, pipe);
-    expect(render(null)).toBe(said);
-    const advice = "To change what it needs: blanket edit 0e4f61d2 --tags";
-    expect(render(["linux", "node:rabbit"])).toBe(`${said}${advice} linux,node:rabbit\n`);
-    expect(render([])).toBe(`${said}${advice} ''\n`);
-  });
-
-  test("says how a task stands that does not wait, or is about to start", () => {
-    const running = shownTask({ ...started, state: "RUNNING" });
-    expect(renderWhy({ task: running, summary: "", nodes: [], tagsToRun: null }, pipe)).toBe(
-      "0e4f61d2 runs on rabbit\n",
-    );
-    const nodes = [{ ...rabbit, reason: "" }];
-    expect(renderWhy({ task: shownTask(), summary: "", nodes, tagsToRun: null }, pipe)).toBe(
-      "0e4f61d2 waits\n  rabbit  alive  can run it\n",
     );
   });
 });

@@ -1,0 +1,62 @@
+/**
+ * Goal: what `blanket why` says, word for word.
+ * Method: made-up values at a fixed time; whole outputs are compared.
+ */
+import { describe, expect, test } from "vitest";
+
+import { renderWhy } from "../../../../src/cli/present/why.ts";
+import { shownTask } from "../../../support/shown.ts";
+
+const now = Date.parse("2026-11-24T10:10:00.000Z");
+const started = { node: "rabbit", startedAt: "2026-11-24T10:09:46.000Z" } as const;
+const pipe = { columns: undefined, colour: false, now } as const;
+
+describe("blanket why", () => {
+  const badger = { node: "badger", state: "dead", lastSeenAt: "2026-11-24T10:06:00.000Z" } as const;
+  const rabbit = { ...badger, node: "rabbit", state: "alive" } as const;
+
+  test("says of each node why it does not run a task", () => {
+    const summary = "no live node has tag gpu";
+    const task = shownTask({ type: "render", reason: summary });
+    const nodes = [
+      { ...rabbit, reason: "lacks gpu" },
+      { ...badger, reason: "runs it when it is back" },
+    ];
+    const said = `0e4f61d2 render waits: no live node has tag gpu
+  rabbit  alive    lacks gpu
+  badger  away 4m  runs it when it is back
+It starts by itself as soon as one of them can run it.
+`;
+    const render = (tagsToRun: readonly string[] | null): string =>
+      renderWhy({ task, summary, nodes, tagsToRun }, pipe);
+    expect(render(null)).toBe(said);
+    const advice = "To change what it needs: blanket edit 0e4f61d2 --tags";
+    expect(render(["linux", "node:rabbit"])).toBe(`${said}${advice} linux,node:rabbit\n`);
+    expect(render([])).toBe(`${said}${advice} ''\n`);
+  });
+
+  test("says how to settle a task that is held", () => {
+    const summary = "its only voter is away (badger)";
+    const task = shownTask({ state: "HELD", reason: summary });
+    const nodes = [{ ...badger, reason: "lacks gpu" }];
+    expect(renderWhy({ task, summary, nodes, tagsToRun: null }, pipe)).toBe(
+      `0e4f61d2 is held: its only voter is away (badger)
+  badger  away 4m  lacks gpu
+If that is for good, you decide:
+  blanket retry --force 0e4f61d2   submits it anew: it may then run twice
+  blanket cancel --force 0e4f61d2  gives it up
+`,
+    );
+  });
+
+  test("says how a task stands that does not wait, or is about to start", () => {
+    const running = shownTask({ ...started, state: "RUNNING" });
+    expect(renderWhy({ task: running, summary: "", nodes: [], tagsToRun: null }, pipe)).toBe(
+      "0e4f61d2 runs on rabbit\n",
+    );
+    const nodes = [{ ...rabbit, reason: "" }];
+    expect(renderWhy({ task: shownTask(), summary: "", nodes, tagsToRun: null }, pipe)).toBe(
+      "0e4f61d2 waits\n  rabbit  alive  can run it\n",
+    );
+  });
+});
