@@ -74,7 +74,7 @@ test("a log is followed through another node while its own is killed and comes b
   await badger.kill("SIGKILL");
   await sees(rabbit, "badger dead");
   const late = await createCli(otter.url).blanket("logs", "-f", id);
-  expectFailed(late, 1, "only badger has this, and it is away");
+  expectFailed(late, 1, "only badger has this, and it is away since ");
   badger = await badger.restart([]);
   writeFileSync(release, "");
   expect(await follower.ended).toEqual({ code: 0, out: "one\ntwo\n", err: "" });

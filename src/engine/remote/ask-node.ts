@@ -1,3 +1,4 @@
+import { formatDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Answer, NodeQuestion } from "../../core/peer/questions.ts";
@@ -29,7 +30,8 @@ export async function askNode<K extends Answer["kind"]>(
 /** For a node that gives no answer; `isToAct`: it is to do something, rather than to tell. */
 export function nodeAway({ members }: EngineContext, node: NodeId, isToAct: boolean): BlanketError {
   const name = members.nameOf(node);
-  const why = members.isAlive(node) ? "does not answer" : "is away";
+  const awayMs = members.awayMs(node);
+  const why = awayMs === undefined ? "does not answer" : `is away since ${formatDuration(awayMs)}`;
   const what = isToAct ? `${name} ${why}` : `only ${name} has this, and it ${why}`;
   return new BlanketError("NODE_AWAY", `${what}; try again when it is back.`, { node: name });
 }

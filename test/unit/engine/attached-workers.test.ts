@@ -153,6 +153,6 @@ describe("a worker of another node", () => {
     other.kill();
     networks.crash(otter);
     await clock.run(60_000);
-    await expect(attach("otter")).rejects.toThrow("otter is away; try again when it is back.");
+    await expect(attach("otter")).rejects.toThrow(/^otter is away since .+; try again/);
   });
 });

@@ -22,8 +22,9 @@ beforeEach(async () => {
 it("a node that is away can't be told to take no work, and that is what is said", async () => {
   cluster.machines.badger.killDaemon();
   await cluster.sees("rabbit", "badger", "dead");
+  await cluster.pass(240_000);
   await expect(cluster.ask("rabbit", (control) => control.cordon("badger", true))).rejects.toThrow(
-    /^badger is away; try again when it is back\.$/,
+    /^badger is away since 4m; try again when it is back\.$/,
   );
 });
 
