@@ -72,10 +72,12 @@ function stillThere({ id, name }: ShownNode): BlanketError {
 
 function self({ ports, options, session, workers }: EngineContext): ShownNode {
   const { load, disk } = ports.host();
+  const valid = ports.types.all().filter(({ type }) => type !== undefined);
   return {
     id: options.nodeId,
     name: options.name,
     state: "alive",
+    evidence: "self",
     syncing: session.isSyncing,
     cordoned: session.isCordoned,
     lag: 0,
@@ -85,6 +87,7 @@ function self({ ports, options, session, workers }: EngineContext): ShownNode {
     rttMs: null,
     clockOffsetMs: null,
     ...capacityOf(workers.summary(), workers.free()),
+    types: Object.fromEntries(valid.map(({ name, digest }) => [name, digest])),
     addresses: ports.network.addresses(),
     version: options.version.version,
     boot: session.boot,
@@ -110,7 +113,7 @@ function other(
   { agreement }: Pick<Cluster, "agreement">,
   seen: SeenMember,
 ): ShownNode {
-  const { member, status, statusSince, lastHeardAt, vitals, rttMs } = seen;
+  const { member, status, evidence, statusSince, lastHeardAt, vitals, rttMs } = seen;
   const { clock, network } = ports;
   const now = clock.monotonic();
   const { differsSince, equalAt, gaps } = agreement(member.id);
@@ -120,6 +123,7 @@ function other(
     id: member.id,
     name: member.name,
     state: status === "retired" ? "left" : status,
+    evidence,
     syncing: member.syncing,
     cordoned: member.cordoned,
     lag: differsSince === undefined ? 0 : Math.round((now - differsSince) / 1_000),
@@ -129,6 +133,7 @@ function other(
     rttMs: rttMs === undefined ? null : Math.round(rttMs * 10) / 10,
     clockOffsetMs: offsetMs === undefined ? null : Math.round(offsetMs),
     ...capacityOf(groupsOf(seen), vitals?.free ?? 0),
+    types: member.types,
     addresses: member.addresses,
     version: member.version,
     boot: member.boot,

@@ -65,6 +65,14 @@ test("two of three go on without the third, and it knows all once it is back", a
   expect(await listedByAll()).toEqual(ids.map((id) => `${id} SUCCESS`));
 });
 
+test("a node that is stopped in order is known to be gone by its goodbye", async () => {
+  await badger.kill("SIGTERM");
+  await sees(rabbit, "badger left");
+  const table = await createCli(rabbit.url).output("ls", "nodes", "-o", "wide");
+  badger = await badger.restart([]);
+  expect(table).toMatch(/^badger +left .* goodbye /m);
+});
+
 test("a log is followed through another node while its own is killed and comes back", async () => {
   const release = join(await tempDirectory(), "release");
   const talk = `echo one; until [ -e ${release} ]; do sleep 0.05; done; echo two`;

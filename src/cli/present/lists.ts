@@ -123,13 +123,14 @@ export function renderNodes(nodes: readonly ShownNode[], screen: ListScreen): st
     ...ifRoom(node.version),
     ...ifWide(
       screen,
+      node.evidence,
       node.load.map((average) => average.toFixed(2)).join(" "),
       node.addresses.join(","),
     ),
     tagText(node.tags),
   ]);
   const agreement = ["LAG", ...ifRoom("EQUAL", "GAPS", "REFUSED")];
-  const more = [...ifRoom("VERSION"), ...ifWide(screen, "LOAD", "ADDRESSES")];
+  const more = [...ifRoom("VERSION"), ...ifWide(screen, "EVIDENCE", "LOAD", "ADDRESSES")];
   const first = ["NAME", "STATE", "FREE SLOTS", "SEEN", "RTT"];
   const headings = [...first, ...agreement, "FREE DISK", ...more, "TAGS"];
   return renderTable(headings, rows, screen);

@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 
+import { evidences } from "../../core/membership/evidence.ts";
 import { Disk } from "./operations.ts";
 import type { Route } from "./route.ts";
 import { Rfc3339 } from "./shared.ts";
@@ -12,6 +13,7 @@ export const Node = Type.Object(
     id: Type.String({ description: "Peer id.", examples: [peerId] }),
     name: Type.String({ examples: ["rabbit"] }),
     state: Type.Enum(["alive", "suspect", "dead", "left"]),
+    evidence: Type.Enum(evidences, { description: "How its state is known." }),
     syncing: Type.Boolean(),
     cordoned: Type.Boolean(),
     lag: Type.Number({ description: "Seconds for which its tasks have differed from those here." }),
@@ -21,6 +23,10 @@ export const Node = Type.Object(
     rttMs: Type.Union([Type.Number(), Type.Null()]),
     clockOffsetMs: Type.Union([Type.Number(), Type.Null()]),
     tags: Type.Array(Type.String({ examples: ["linux"] })),
+    types: Type.Record(Type.String(), Type.String(), {
+      description: "The task types that it holds and that load: name to SHA-256 of the file.",
+      examples: [{ render: "9f86d081…" }],
+    }),
     slots: Type.Object({ total: Type.Integer(), free: Type.Integer() }),
     addresses: Type.Array(Type.String({ examples: ["/ip4/192.168.1.20/tcp/8774"] })),
     version: Type.String({ examples: ["0.1.0"] }),

@@ -1,9 +1,13 @@
+import type { Evidence } from "./evidence.ts";
+
 /** A member of the cluster as the node that is asked sees it. */
 export interface ShownNode {
   /** Peer id. */
   readonly id: string;
   readonly name: string;
   readonly state: "alive" | "suspect" | "dead" | "left";
+  /** How that is known. */
+  readonly evidence: Evidence;
   readonly syncing: boolean;
   readonly cordoned: boolean;
   /** Seconds for which its tasks have differed from those here. */
@@ -18,6 +22,8 @@ export interface ShownNode {
   /** How far its clock is ahead of this node's; null where that is not known. */
   readonly clockOffsetMs: number | null;
   readonly tags: readonly string[];
+  /** The task types that it holds and that load: name to digest. */
+  readonly types: Readonly<Record<string, string>>;
   /** Workers that take tasks, and how many of them are free. */
   readonly slots: { readonly total: number; readonly free: number };
   readonly addresses: readonly string[];

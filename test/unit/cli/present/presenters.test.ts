@@ -168,7 +168,7 @@ describe("blanket ls", () => {
       ["ID", "STATE", "TAGS", "TYPE", "NODE", "PRIORITY", "AGE"],
       ["NAME", "VALID", "TAGS", "TIMEOUT", "FILE", "NODES", "DESCRIPTION"],
       ["ID", "NODE", "STATE", "TASK", "KIND", "AGE", "TAGS"],
-      expect.arrayContaining(["LOAD", "ADDRESSES", "TAGS"]),
+      expect.arrayContaining(["EVIDENCE", "LOAD", "ADDRESSES", "TAGS"]),
     ]);
   });
 

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 
 import { renderPsTable } from "../../../../src/cli/ps/ps-table.ts";
 import type { ShownNode } from "../../../../src/core/membership/shown-node.ts";
-import { shownTask } from "../../../support/shown.ts";
+import { shownNode, shownTask } from "../../../support/shown.ts";
 
 const now = Date.parse("2026-11-24T10:10:00.000Z");
 
@@ -63,27 +63,7 @@ const tasks = [
 ];
 
 function node(name: string, total: number, free: number): ShownNode {
-  return {
-    id: name,
-    name,
-    state: "alive",
-    syncing: false,
-    cordoned: false,
-    lag: 0,
-    equalAt: null,
-    gaps: 0,
-    refused: 0,
-    clockOffsetMs: null,
-    rttMs: null,
-    tags: [],
-    slots: { total, free },
-    addresses: [],
-    version: "0.1.0",
-    boot: 1,
-    lastSeenAt: before(0),
-    load: [],
-    disk: { freeBytes: 1, totalBytes: 1 },
-  };
+  return shownNode({ id: name, name, slots: { total, free } });
 }
 
 const nodes = [node("rabbit", 2, 1), node("otter", 2, 2)];

@@ -13,7 +13,13 @@ import { memberOf } from "../../../support/lone-member.ts";
 const self = "m" as NodeId;
 
 function seen(id: string, fields: Partial<Member> = {}, more: Partial<SeenMember> = {}) {
-  const heard = { lastHeardAt: 0, vitals: undefined, rttMs: undefined, isConnected: true };
+  const heard = {
+    evidence: "heard",
+    lastHeardAt: 0,
+    vitals: undefined,
+    rttMs: undefined,
+    isConnected: true,
+  } as const;
   return {
     member: memberOf(id, fields),
     status: "alive",
