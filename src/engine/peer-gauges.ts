@@ -29,4 +29,8 @@ export function declarePeerGauges(
   declare("peer_lag_seconds", ({ member }) => sinceMs(agreement(member.id).differsSince) ?? 0);
   declare("peer_equal_seconds", ({ member }) => sinceMs(agreement(member.id).equalAt));
   declare("peer_clock_offset_seconds", (seen) => clockOffsetMs(clock, seen));
+  metrics.peerGauge(
+    "peer_gaps",
+    () => new Map(members.others().map((id) => [members.nameOf(id), agreement(id).gaps])),
+  );
 }

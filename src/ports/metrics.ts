@@ -48,4 +48,5 @@ export type PeerGaugeName =
   | "peer_rtt_seconds"
   | "peer_lag_seconds"
   | "peer_equal_seconds"
+  | "peer_gaps"
   | "peer_clock_offset_seconds";

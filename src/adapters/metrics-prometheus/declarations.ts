@@ -71,5 +71,6 @@ export const peerGauges: Readonly<Record<PeerGaugeName, string>> = {
   peer_rtt_seconds: "How long a node's last answer to a ping took.",
   peer_lag_seconds: "For how long a node's tasks have differed from those here.",
   peer_equal_seconds: "How long ago a node's tasks were last the same as those here.",
+  peer_gaps: "News of a node that did not come here, and were made up for.",
   peer_clock_offset_seconds: "How far a node's clock is ahead of this one's.",
 };

@@ -1,5 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { ShownNode } from "../../core/membership/shown-node.ts";
+import { countText } from "../present/count.ts";
 import { age } from "../present/times.ts";
 import type { Finding } from "./finding.ts";
 
@@ -45,4 +46,16 @@ export function recordFindings(nodes: readonly ShownNode[], now: number): readon
   const there = nodes.filter(({ state }) => state !== "left").length;
   const text = there === 0 ? "this node alone has them" : `the same here and on ${there} more`;
   return [{ about: "records", state: "ok", text }];
+}
+
+/** How well this node gets on with each of those that are there. */
+export function peerFindings(nodes: readonly ShownNode[], now: number): readonly Finding[] {
+  const there = nodes.filter(({ state }) => state === "alive");
+  return there.map(({ name, rttMs, equalAt, gaps }) => {
+    const trip = rttMs === null ? "no answer yet" : `round trip ${rttMs.toFixed(1)}ms`;
+    const equal = equalAt === null ? "not equal yet" : `equal ${age(equalAt, now)} ago`;
+    const missed = `${countText(gaps)} ${gaps === 1 ? "gap" : "gaps"} in its news`;
+    const state = rttMs === null || equalAt === null ? "note" : "ok";
+    return { about: "peers", state, text: `${name}: ${trip}, tasks ${equal}, ${missed}` };
+  });
 }

@@ -2,7 +2,7 @@ import type { ShownStatus, ShownVersion } from "../../contract/routes/operations
 import type { ShownNode } from "../../core/membership/shown-node.ts";
 import type { ShownTaskType } from "../../core/task-type/shown-type.ts";
 import { countText } from "../present/count.ts";
-import { clockFindings, recordFindings } from "./examine-others.ts";
+import { clockFindings, peerFindings, recordFindings } from "./examine-others.ts";
 import type { Finding } from "./finding.ts";
 
 /** What a node answers about itself. */
@@ -41,6 +41,7 @@ export function examine(answers: Answers): readonly Finding[] {
     ...clockFindings(others),
     ...typeFindings(answers, own),
     ...recordFindings(others, answers.now),
+    ...peerFindings(others, answers.now),
   ];
 }
 

@@ -4,7 +4,16 @@
  * - `bad`: somebody should do something
  */
 export interface Finding {
-  readonly about: "node" | "keeper" | "disk" | "files" | "ports" | "clocks" | "types" | "records";
+  readonly about:
+    | "node"
+    | "keeper"
+    | "disk"
+    | "files"
+    | "ports"
+    | "clocks"
+    | "types"
+    | "records"
+    | "peers";
   readonly state: "ok" | "note" | "bad";
   readonly text: string;
 }

@@ -10,7 +10,14 @@ import { shownNode } from "../../../support/shown.ts";
 
 const now = Date.parse("2026-11-24T10:10:00.000Z");
 const rabbit = shownNode({ tags: ["linux", "bash"] });
-const otter = shownNode({ id: "otter", name: "otter", rttMs: 1, clockOffsetMs: -40 });
+const otter = shownNode({
+  id: "otter",
+  name: "otter",
+  rttMs: 1,
+  clockOffsetMs: -40,
+  equalAt: "2026-11-24T10:09:58.000Z",
+  gaps: 3,
+});
 const type = {
   name: "render",
   configFile: "/types/render.toml",
@@ -58,6 +65,7 @@ ok  ports    REST at http://127.0.0.1:8773, other nodes at /ip4/192.0.2.7/tcp/87
 ok  clocks   at most 40ms from those of other nodes
 ok  types    1 of 1 can run here
 ok  records  the same here and on 1 more
+ok  peers    otter: round trip 1.0ms, tasks equal 2s ago, 3 gaps in its news
 All is well.
 `,
   );
@@ -89,6 +97,10 @@ describe("a fault", () => {
 it.each<[string, Partial<Answers>]>([
   ["commands are started by fork", { status: { ...status, runner: { spawner: "fork" } } }],
   ["render can't run here: the node lacks gpu", { types: [{ ...type, tags: ["gpu"] }] }],
+  [
+    "no answer yet, tasks not equal yet",
+    { nodes: [rabbit, { ...otter, rttMs: null, equalAt: null }] },
+  ],
   ["only otter has its file", { types: [{ ...type, nodes: { otter: "beef" } }] }],
 ])("notes what is no fault: %s", (text, answers) => {
   const told = examine({ ...sound, ...answers }).filter(({ state }) => state !== "ok");

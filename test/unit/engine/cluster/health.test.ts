@@ -43,6 +43,7 @@ it("counts news that did not come, and makes up for them", async () => {
   const gaps = nodes.find(({ name }) => name === "otter")?.gaps ?? 0;
   expect(gaps).toBeGreaterThan(0);
   expect(cluster.machines.rabbit.metrics().counted("news_missed_total")).toBe(gaps);
+  expect(cluster.machines.rabbit.metrics().peerValues("peer_gaps").get("otter")).toBe(gaps);
 });
 
 it("keeps, passes on and counts a field that only a newer version knows", async () => {
