@@ -40,7 +40,7 @@ type Kind = (typeof kinds)[number];
 export class Ls extends Command {
   static override summary = "List tasks, task types, workers or nodes.";
   static override description =
-    "Tasks by state and tags, red where no live worker has the tags; task types with whether they are valid; workers of all nodes with what they do; nodes with their free slots, how long ago (SEEN) and how fast (RTT) they answered, and how well their tasks agree with those here: docs/operations.md#what-blanket-ls-nodes-says has more on the columns. --states and --types are for tasks alone.";
+    "Tasks by state and tags, red where no live worker has the tags and the type; task types with whether they are valid; workers of all nodes with what they do; nodes with their free slots, how long ago (SEEN) and how fast (RTT) they answered, and how well their tasks agree with those here: docs/operations.md#what-blanket-ls-nodes-says has more on the columns. --states and --types are for tasks alone.";
   static override examples = [
     "blanket ls tasks -s WAITING",
     "blanket ls types",
@@ -95,15 +95,16 @@ const lists: Readonly<Record<Kind, (client: Client, filter: Filter) => Promise<L
 };
 
 async function listTasks(client: Client, filter: Filter): Promise<List> {
-  const [newestFirst, workers] = await Promise.all([
+  const [newestFirst, workers, nodes] = await Promise.all([
     client.tasks({ ...filter, reverseSort: true }),
     client.workers(),
+    client.nodes(),
   ]);
   const rows = newestFirst.toReversed();
   return {
     rows,
     names: rows.map(({ id }) => id),
-    render: (screen) => renderTasks(rows, workers, screen),
+    render: (screen) => renderTasks(rows, workers, nodes, screen),
   };
 }
 
@@ -114,7 +115,7 @@ async function listArchived(client: Client, filter: Filter): Promise<List> {
   return {
     rows,
     names: rows.map(({ id }) => id),
-    render: (screen) => renderTasks(rows, [], screen),
+    render: (screen) => renderTasks(rows, [], [], screen),
   };
 }
 

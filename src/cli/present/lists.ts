@@ -21,10 +21,11 @@ function ifWide<T>({ isWide }: ListScreen, ...columns: readonly T[]): readonly T
   return isWide === true ? columns : [];
 }
 
-/** Tasks by state and tags. One that waits and that no live worker has the tags for stands out. */
+/** Tasks by state and tags. One that waits and that no live worker can run stands out. */
 export function renderTasks(
   tasks: readonly ShownTask[],
   workers: readonly ShownWorker[],
+  nodes: readonly ShownNode[],
   screen: ListScreen,
 ): string {
   const short = shortIds(tasks.map(({ id }) => id));
@@ -32,7 +33,7 @@ export function renderTasks(
     screen.isWide === true ? task.id : short(task.id),
     {
       text: task.state,
-      colour: isUnrunnable(task, workers) ? ("red" as const) : colourOf(task.state),
+      colour: isUnrunnable(task, workers, nodes) ? ("red" as const) : colourOf(task.state),
     },
     screen.columns === undefined ? tagText(task.tags) : fit(tagText(task.tags), tagColumnsMax),
     task.type,
@@ -52,11 +53,18 @@ function byStateAndTags(a: ShownTask, b: ShownTask): number {
   return 0;
 }
 
-function isUnrunnable({ state, tags }: ShownTask, workers: readonly ShownWorker[]): boolean {
+function isUnrunnable(
+  { state, type, tags }: ShownTask,
+  workers: readonly ShownWorker[],
+  nodes: readonly ShownNode[],
+): boolean {
   if (state !== "WAITING") return false;
+  const there = nodes.filter((node) => node.state === "alive" || node.state === "suspect");
+  const holders = new Set(there.filter(({ types }) => type in types).map(({ name }) => name));
   return !workers.some(
     (worker) =>
       (worker.state === "idle" || worker.state === "running") &&
+      holders.has(worker.node) &&
       tags.every((tag) => worker.tags.includes(tag)),
   );
 }

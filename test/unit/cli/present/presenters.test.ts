@@ -140,7 +140,7 @@ describe("blanket ls", () => {
         createdAt: started.startedAt,
       }),
     ];
-    expect(renderTasks(tasks, [shownWorker()], pipe)).toBe(
+    expect(renderTasks(tasks, [shownWorker()], [shownNode()], pipe)).toBe(
       [
         "ID        STATE    TAGS       TYPE       AGE",
         "1ab03c11  WAITING  -          bash_task  14s",
@@ -149,9 +149,26 @@ describe("blanket ls", () => {
         "",
       ].join("\n"),
     );
-    const coloured = renderTasks(tasks, [shownWorker()], { ...pipe, colour: true }).split("\n");
+    const coloured = renderTasks(tasks, [shownWorker()], [shownNode()], {
+      ...pipe,
+      colour: true,
+    }).split("\n");
     expect(coloured[1]).not.toContain("\u001B");
     expect(coloured[2]).toContain("\u001B[31mWAITING\u001B[39m");
+  });
+
+  test("a task stands out whose type is only where no worker can take it", () => {
+    const types = { render: "beef" };
+    const nodes = [
+      shownNode(),
+      shownNode({ name: "otter", types }),
+      shownNode({ state: "dead", types }),
+    ];
+    const tasks = [shownTask({ type: "render", tags: [] })];
+    const render = (node: string): string =>
+      renderTasks(tasks, [shownWorker({ node })], nodes, { ...pipe, colour: true });
+    expect(render("rabbit")).toContain("\u001B[31mWAITING");
+    expect(render("otter")).not.toContain("\u001B[31m");
   });
 
   test("wide lists have more columns", () => {
@@ -159,7 +176,7 @@ describe("blanket ls", () => {
     const type = { name: "render", configFile: "/t/a.toml", versionHash: "", loadedTs: 0 };
     const types = [{ ...type, nodes: { rabbit: "" }, valid: true, problems: [] }];
     const headings = [
-      renderTasks([shownTask()], [], wide),
+      renderTasks([shownTask()], [], [], wide),
       renderTypes(types, wide),
       renderWorkers([shownWorker()], wide),
       renderNodes([shownNode()], wide),
