@@ -18,8 +18,8 @@ import { readPrintedCommands, type PrintedCommand } from "../support/printed-com
 /** By page and beginning. */
 const notRun: readonly (readonly [page: string, start: string, why: string])[] = [
   ["README.md", "npm ", "installs and starts the checkout that these tests run in"],
-  ["README.md", "blanket node", "stays; test/e2e/cli/cluster.test.ts starts such nodes"],
-  ["README.md", "blanket token |", "stays; test/e2e/cli/cluster.test.ts joins nodes so"],
+  ["README.md", "blanket node", "stays; test/faults/cluster-readme.test.ts runs it as printed"],
+  ["README.md", "blanket token |", "the same"],
   ["README.md", "curl ", "test/e2e/readme.test.ts runs the quick start and looks at its answers"],
   ["README.md", "blanket ps -q |", "the same"],
   ["README.md", "blanket worker", "the same"],
