@@ -82,10 +82,11 @@ async function bareNode(
 async function linkedWithBare(clock?: Clock) {
   const [low, high] = await identities();
   const bare = await bareNode(high);
-  const peer = await started(libp2pPeer(low, {}, clock === undefined ? {} : { clock }));
+  const log = createSilentLog();
+  const peer = await started(libp2pPeer(low, {}, clock === undefined ? { log } : { log, clock }));
   peer.network.seek(high.id, bare.node.listening());
   await eventually("the link is there", () => peer.isConnected(high.id));
-  return { peer, bare, other: high.id };
+  return { peer, bare, log, other: high.id };
 }
 
 /** Takes connections and says nothing. */
@@ -247,6 +248,18 @@ describe("a control stream", () => {
     await eventually("there is another", () => bare.streams.length === 2);
     expect(peer.network.status().refusedFrames).toBe(1);
     expect(peer.messages).toEqual([]);
+  });
+
+  it("logs garbage and frames over the limit once each, however often they come", async () => {
+    const { peer, bare, log } = await linkedWithBare();
+    for (let round = 0; round < 2; round += 1) {
+      const stream = await eventually("there is a stream", () => bare.streams[round]);
+      stream.send(framed(Buffer.from("no message")));
+      stream.send(frameHeader(limits.frameBytesMax + 1));
+    }
+    await eventually("all are counted", () => peer.network.status().refusedFrames === 4);
+    const said = log.entries.filter(({ message }) => message.startsWith("a frame was refused"));
+    expect(said).toHaveLength(2);
   });
 
   it("does not answer each message by a packet", async () => {

@@ -34,6 +34,10 @@ export interface VirtualCluster<Name extends string> {
   readonly machines: Readonly<Record<Name, Machine>>;
   /** What lies between them. */
   readonly weather: Weather;
+  /** How many commands were started there so far. */
+  starts(name: Name): number;
+  /** The machine gets another address; its connections end. */
+  move(name: Name): void;
   /** Starts the daemons of these, and waits until they answer. */
   start(...names: readonly Name[]): Promise<void>;
   /** Lets that much time pass. */
@@ -67,8 +71,8 @@ export async function startVirtualCluster<Name extends string>(
     encodeFrame(message).length <= limits.frameBytesMax;
   const voices = (name: string) => members[name as Name]?.voice ?? plainVoices(name);
   const network = createSimNetwork({ timeline, chance, weather, trace, fits, voices });
+  const startedOn: Name[] = [];
   const watch = {
-    started() {},
     ended() {},
     synced() {},
     crashed(error: unknown) {
@@ -81,8 +85,9 @@ export async function startVirtualCluster<Name extends string>(
     names.map((name) => {
       const { tags = [], types = simTypes, slots = 1 } = members[name];
       const seeds = () => (name === founder ? [] : [network.addressOf(founder)]);
+      const started = () => void startedOn.push(name);
       const machine = createMachine(
-        { timeline, chance, weather, network, trace, watch },
+        { timeline, chance, weather, network, trace, watch: { ...watch, started } },
         {
           name,
           tags,
@@ -121,6 +126,8 @@ export async function startVirtualCluster<Name extends string>(
   const cluster: VirtualCluster<Name> = {
     machines,
     weather,
+    starts: (name) => startedOn.filter((each) => each === name).length,
+    move: network.move,
     async start(...more) {
       for (const name of more) machines[name].startDaemon();
       await until(`${more.join()} serve`, async () =>
