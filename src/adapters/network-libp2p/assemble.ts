@@ -54,9 +54,7 @@ export async function assemble(
       },
       refused: (address) => refusals.handshake(address),
       found(peer, addresses) {
-        // Once: it is found again every few seconds while it is there.
-        const signal = AbortSignal.timeout(foundDialMs);
-        if (links.get(peer) === undefined) void firstToAnswer(clock, addresses, node.dial, signal);
+        if (links.get(peer) === undefined) dialFound(clock, node, peer, addresses);
       },
     },
   );
@@ -93,6 +91,20 @@ export async function assemble(
   });
 
   return { node, links, seeker };
+}
+
+/** Once: it is found again every few seconds while it is there. */
+function dialFound(
+  clock: Clock,
+  node: Libp2pNode,
+  peer: NodeId,
+  addresses: readonly string[],
+): void {
+  const dial = async (address: string, signal: AbortSignal): Promise<void> => {
+    // It names loopback, too, where this node itself may answer.
+    if ((await node.dial(address, signal)) !== peer) throw new Error("another node is there");
+  };
+  void firstToAnswer(clock, addresses, dial, AbortSignal.timeout(foundDialMs));
 }
 
 function receive({ refusals, listener }: PartsDeps, peer: NodeId, bytes: Uint8Array): void {

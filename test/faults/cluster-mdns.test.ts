@@ -1,0 +1,24 @@
+/**
+ * Goal: with `--mdns` nodes find each other although all of them have new addresses.
+ * Method: three hosts in one network, whose nodes have the same port, as they do by default.
+ */
+import { expect, it, onTestFinished } from "vitest";
+
+import { canUnshare } from "../support/hosts/can-unshare.ts";
+import { startHostCluster } from "../support/hosts/host-cluster.ts";
+import { untilWhole } from "../support/hosts/views.ts";
+
+it.runIf(canUnshare())("a cluster that has moved as a whole finds itself", async () => {
+  const cluster = await startHostCluster(["rabbit", "otter", "badger"], ["--mdns"]);
+  onTestFinished(() => cluster.dispose());
+  const { hosts, nodes } = cluster;
+  await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
+  for (const [index, host] of hosts.entries()) {
+    host.run("ip addr flush dev eth0");
+    host.run(`ip addr add 10.78.0.${index + 1}/24 dev eth0`);
+    // Multicast goes where the default route leads.
+    host.run("ip route add default dev eth0");
+  }
+  await Promise.all(hosts.map(cluster.restart));
+  expect(await untilWhole(nodes, 60_000)).toHaveLength(3);
+});
