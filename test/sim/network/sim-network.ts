@@ -44,6 +44,8 @@ interface State {
 
 /** Between dials, doubled each time. */
 const redialMs = { first: 250, most: 8_000 };
+/** What was sent last, a goodbye most of all, has so long to arrive before streams are closed. */
+const lingerMs = 50;
 
 export function createSimNetwork({
   voices = plainVoices,
@@ -118,9 +120,11 @@ function portOf(state: State, station: Station, address: () => string): Network 
       for (const seek of station.seeks) reach(state, station, seek);
       return Promise.resolve();
     },
-    stop() {
+    async stop() {
+      station.isOpen = false;
+      station.listener = undefined;
+      if (station.ends.size > 0) await linger(state, station);
       close(state, station);
-      return Promise.resolve();
     },
     addresses: () => [address()],
     seek: (peer, addresses) => seekFrom(state, station, peer, addresses),
@@ -149,6 +153,10 @@ function portOf(state: State, station: Station, address: () => string): Network 
       refusedHandshakes: 0,
     }),
   };
+}
+
+function linger({ deps }: State, { process }: Station): Promise<void> {
+  return new Promise((resolve) => deps.timeline.after(lingerMs, () => process.enter(resolve)));
 }
 
 function close({ streams }: State, station: Station): void {

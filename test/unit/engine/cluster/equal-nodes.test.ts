@@ -44,6 +44,13 @@ it.each([
   await runTasks(1);
 });
 
+it("one that is stopped in order is known to have said goodbye", async () => {
+  cluster.machines.otter.stopDaemon(false);
+  await cluster.pass(5_000);
+  const otter = await cluster.ask("rabbit", (control) => control.node("otter"));
+  expect(otter).toMatchObject({ state: "left", evidence: "goodbye" });
+});
+
 /** Hands them all to one node, and waits until each node shows them as run once. */
 async function runTasks(count: number): Promise<void> {
   const ids: string[] = [];
