@@ -47,10 +47,12 @@ export async function startCrew(types: string): Promise<Crew> {
     await leaver.kill("SIGTERM");
     await expectDone(cli.blanket("rm", "node", name));
     const newcomer = await recruit();
+    const joinedAt = performance.now();
     nodes[index] = await joinTestCluster(guide, newcomer);
+    const seconds = Math.round((performance.now() - joinedAt) / 1_000);
     names[index] = newcomer.name;
     await leaver.dispose();
-    return `${name} has left, ${newcomer.name} has joined`;
+    return `${name} has left, ${newcomer.name} has joined in ${seconds} s`;
   }
 
   async function restart(index: number, signal: "SIGKILL" | "SIGTERM"): Promise<string> {

@@ -105,9 +105,9 @@ async function work(
       const told = await crew.change();
       const { accepted, open, lost } = ledger.counts();
       const minutes = Math.round(elapsedMs() / 60_000);
-      console.log(
-        `${minutes} min: ${told}; ${accepted} accepted, ${open} open, ${lost.length} lost`,
-      );
+      const heapsMb = [...samples.values()].map((all) => all.at(-1)?.heapMb.toFixed(1));
+      const tasks = `${accepted} accepted, ${open} open, ${lost.length} lost`;
+      console.log(`${minutes} min: ${told}; ${tasks}; heaps ${heapsMb.join(" ")} MB`);
     }
     await pause(Math.max(0, durationMs - elapsedMs()));
   };
@@ -123,9 +123,9 @@ async function work(
 
 /** Does it again and again until the signal; rejects with what it rejects with. */
 async function repeat(everyMs: number, signal: AbortSignal, act: () => Promise<void>) {
-  while (!signal.aborted) {
+  for (let next = performance.now() + everyMs; !signal.aborted; next += everyMs) {
     await act();
-    await pause(everyMs);
+    await pause(Math.max(0, next - performance.now()));
   }
 }
 
