@@ -1,3 +1,4 @@
+import type { Value } from "../../../src/core/register/value.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { isFinal, type TaskState } from "../../../src/core/task/shown-state.ts";
 import type { ShownTask } from "../../../src/core/task/shown-task.ts";
@@ -19,6 +20,8 @@ export interface Answer {
   readonly cluster: Cluster;
   /** Whether a majority of its voters has its end on disk. */
   readonly isClosed: boolean;
+  /** All that a node may have taken for decided so far. */
+  readonly decided: readonly Value[];
 }
 
 /** What is wrong with an answer, as the end of a sentence; undefined where it may be true. */
@@ -68,8 +71,14 @@ const rules: readonly Rule[] = [
   },
 ];
 
-/** What must have happened for a state to be true. */
+/** What must have happened for a state to be true, or to have been: a node may be behind. */
 const reasons: Partial<Record<TaskState, (answer: Answer) => boolean>> = {
+  PAUSED: ({ decided, task }) =>
+    decided.some((value) => value.phase === "OPEN" && value.paused && value.rev === task.revision),
+  CLAIMED: ({ decided, task }) =>
+    decided.some((value) => value.phase === "CLAIMED" && showsAttempt(task, value.n, value.owner)),
+  RUNNING: ({ facts, task }) =>
+    facts.runs.some(({ attempt, machine }) => showsAttempt(task, attempt, machine.name)),
   SUCCESS: (answer) => endOf(answer)?.exitCode === 0,
   ERROR: (answer) => (endOf(answer)?.exitCode ?? 0) !== 0,
   TIMEDOUT: (answer) => endOf(answer)?.cause === "timedout",
@@ -81,6 +90,12 @@ const reasons: Partial<Record<TaskState, (answer: Answer) => boolean>> = {
     return record === undefined || (expires !== undefined && hasCome(cluster, record, expires));
   },
 };
+
+/** A node whose name is not known is shown by its id, which has the name of its machine in it. */
+function showsAttempt(task: ShownTask, attempt: number, node: string): boolean {
+  const [shown, real] = [task.node, node].map((text) => text?.match(/n\d+/)?.[0]);
+  return task.attempt === attempt && shown === real;
+}
 
 /** After so long without a word of its node an attempt is given up, wherever that is allowed. */
 const ownerAwayMs = 25_000;

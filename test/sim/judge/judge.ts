@@ -177,7 +177,8 @@ export function createJudge(cluster: Cluster): Judge {
     if (votes.isForgotten(id)) return;
     const record = machine.disk().get("task", id);
     const isClosed = votes.isClosed(id);
-    const answer = { facts, task, machine, askedAt, record, cluster, isClosed };
+    const decided = votes.believable(id);
+    const answer = { facts, task, machine, askedAt, record, cluster, isClosed, decided };
     hold(`${machine.name} says that ${id} is ${task.state}`, () => answerFault(answer));
     if (isFinal(task.state)) {
       facts.ends.set(machine.nodeId(), { state: task.state, at: cluster.timeline.now() });

@@ -2,7 +2,7 @@ import { sameData } from "../../../src/core/compare.ts";
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
 import type { RegisterState } from "../../../src/core/register/acceptor-state.ts";
 import { hasGone } from "../../../src/core/register/gone.ts";
-import { compareBallots, quorum } from "../../../src/core/register/value.ts";
+import { compareBallots, quorum, type Value } from "../../../src/core/register/value.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import { createOracle, type Oracle } from "../../support/register-sim/oracle.ts";
 import type { SimDisk } from "../host/sim-disk.ts";
@@ -18,6 +18,11 @@ export interface Votes extends Pick<Oracle, "started" | "isClosed"> {
   recordDamaged(node: NodeId, id: TaskId): void;
   /** A majority of its voters lost what they knew: nothing was promised about it any more. */
   isForgotten(id: TaskId): boolean;
+  /**
+   * What nodes may take for decided: what is, and a claim that rode on the Create. Where its origin
+   * was interrupted, whoever voted for that one shows it until the voters are asked (PROTOCOL 5).
+   */
+  believable(id: TaskId): readonly Value[];
 }
 
 export function createVotes(): Votes {
@@ -29,6 +34,7 @@ export function createVotes(): Votes {
   const lost = new Set<NodeId>();
   const damaged = new Set<string>();
   const forgotten = new Set<TaskId>();
+  const firstClaims = new Map<TaskId, Value | undefined>();
 
   function look(id: TaskId, ids: readonly NodeId[]): void {
     const left = ids.filter((voter) => !lost.has(voter) && !damaged.has(`${voter} ${id}`));
@@ -49,6 +55,7 @@ export function createVotes(): Votes {
       look(id, voters.get(id) ?? [node]);
     },
     isClosed: oracle.isClosed,
+    believable: (id) => oracle.valuesOf(id).concat(firstClaims.get(id) ?? []),
     synced(node, disk, operations) {
       for (const operation of operations) {
         if (operation.table !== "register") continue;
@@ -64,6 +71,8 @@ export function createVotes(): Votes {
         if (before !== undefined) checkStep(node, before, state);
         checkNotGone(node, disk, state);
         latest.set(place, state);
+        const { round, node: proposer } = state.acceptedBallot;
+        if (round === 0 && proposer === state.origin) firstClaims.set(state.id, state.accepted);
         oracle.voted(state);
         oracle.stored(node, state);
       }

@@ -40,6 +40,8 @@ export interface Oracle {
   saidCollected(id: TaskId): void;
   /** Whether a majority has the end of the task on disk. */
   isClosed(id: TaskId): boolean;
+  /** All values that a majority has had on disk; of a move, the one that it carries. */
+  valuesOf(id: TaskId): readonly Value[];
   /** The attempt's command is started. */
   started(node: NodeId, id: TaskId, attempt: number): void;
   counts(): Counts;
@@ -49,6 +51,8 @@ export function createOracle(isUnsafe: (id: TaskId) => boolean): Oracle {
   const values = new Map<string, Value>();
   const votes = new Map<string, Set<NodeId>>();
   const decisions = new Map<string, Decision[]>();
+  const histories = new Map<TaskId, readonly Value[]>();
+  const valuesOf = (id: TaskId) => histories.get(id) ?? [];
   const owners = new Map<string, NodeId>();
   const starts = new Map<TaskId, string[]>();
   const closed = new Set<TaskId>();
@@ -86,6 +90,7 @@ export function createOracle(isUnsafe: (id: TaskId) => boolean): Oracle {
     const earlier = decisions.get(place) ?? [];
     for (const other of earlier) checkOrder(place, other, { ballot, value });
     decisions.set(place, [...earlier, { ballot, value }]);
+    histories.set(id, [...valuesOf(id), value.phase === "MOVED" ? value.carry : value]);
     if (value.phase === "CLAIMED") {
       const attempt = `${id}/${value.n}`;
       const owner = owners.get(attempt) ?? value.owner;
@@ -99,6 +104,7 @@ export function createOracle(isUnsafe: (id: TaskId) => boolean): Oracle {
   return {
     voted,
     stored,
+    valuesOf,
     told(id, epoch, ballot, value) {
       const known = (decisions.get(`${id}/${epoch}`) ?? []).find(
         (decision) => compareBallots(decision.ballot, ballot) === 0,
