@@ -13,6 +13,7 @@ import { nearest } from "../../src/core/nearest.ts";
 import { rfc3339 } from "../../src/core/rfc3339.ts";
 import { createSortedList } from "../../src/core/sorted-list.ts";
 
+const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 100) };
 const hash = (bytes: Uint8Array): Uint8Array => createHash("sha256").update(bytes).digest();
 const text = (value: Canonical): string => new TextDecoder().decode(canonicalBytes(value));
 
@@ -34,6 +35,7 @@ describe("canonical bytes", () => {
         const isSame = JSON.stringify(sorted(a)) === JSON.stringify(sorted(b));
         expect(text(a) === text(b)).toBe(isSame);
       }),
+      runs,
     );
   });
 
@@ -69,6 +71,7 @@ describe("task ids", () => {
         expect(isTaskId(idOf(a))).toBe(true);
         expect(idOf(a) === idOf(b)).toBe(a === b);
       }),
+      runs,
     );
   });
 

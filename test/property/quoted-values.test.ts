@@ -27,7 +27,7 @@ describe.each(installedShells())("values in %s", (shell) => {
   it("arrive as they are, each in its own word", () => {
     const reading = parseTemplate(template, shell);
     if (reading.kind === "problems") throw new Error(reading.problems[0]?.message);
-    const values = sample(hostile, 2_000);
+    const values = sample(hostile, Number(process.env["BLANKET_RUNS"] ?? 2_000));
     const pairs = values.map((value, index) => [value, values.at(-index) ?? ""] as const);
     const script = pairs.map(([A, B]) => renderTemplate(reading.template, { A, B })).join("");
     const run = spawnSync(shell, ["-s"], { input: script, maxBuffer: 1 << 26 });

@@ -110,7 +110,7 @@ const stored = constantFrom(...tables).chain((table) =>
   })),
 );
 const damaged = { kind: "damaged", why: "its checksum fails" };
-const runs = { numRuns: 2_000 };
+const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 2_000) };
 
 describe("a stored record", () => {
   it.each(tables)("of the table %s comes back as it was", (table) => {

@@ -7,6 +7,7 @@ import { expect, it } from "vitest";
 
 import { firstFrame, frameHeader, joined } from "../../../src/contract/framing.ts";
 
+const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 100) };
 const bytesMax = 40;
 
 /** All frames of a stream that arrives in these pieces. */
@@ -39,6 +40,7 @@ it("gives the frames that were written, wherever the stream is cut", () => {
         expect(framesOf(pieces).map((each) => [...each])).toEqual(frames.map((each) => [...each]));
       },
     ),
+    runs,
   );
 });
 
