@@ -23,7 +23,7 @@ import type { Host } from "../support/hosts/network.ts";
 import { canFakeTime, createParts, type Parts } from "../support/hosts/parts.ts";
 import { untilAllEnded, untilWhole, viewOf } from "../support/hosts/views.ts";
 import { createWitness } from "../support/hosts/witness.ts";
-import { expectPromisesKept, submitMany } from "../support/hosts/workload.ts";
+import { expectPromisesKept, submitMany, tally } from "../support/hosts/workload.ts";
 
 const rounds = Array.from({ length: Number(process.env["BLANKET_ROUNDS"] ?? 3) }, (_, n) => n + 1);
 const tasks = 200;
@@ -64,6 +64,7 @@ describe.skipIf(!canUnshare() || !canMount() || !canFakeTime)("havoc among five 
     console.log(`round ${round}:`, Object.fromEntries(counts));
     const left = `${open.length} of ${view.size} neither ended nor held after 30 s`;
     console.log(`whole after ${whole} s, ${left}, at rest after ${seconds()} s`);
+    console.log(tally(accepted, view, witness));
     expectPromisesKept(accepted, view, witness, { areKeepersLost: true, killed });
   });
 });

@@ -16,7 +16,7 @@ import { canUnshare } from "../support/hosts/can-unshare.ts";
 import { startHostCluster } from "../support/hosts/host-cluster.ts";
 import { untilAlike, untilAllEnded, untilWhole } from "../support/hosts/views.ts";
 import { createWitness } from "../support/hosts/witness.ts";
-import { expectPromisesKept, submitMany } from "../support/hosts/workload.ts";
+import { expectPromisesKept, submitMany, tally } from "../support/hosts/workload.ts";
 
 const rounds = Array.from({ length: Number(process.env["BLANKET_ROUNDS"] ?? 1) }, (_, n) => n + 1);
 const tasks = Number(process.env["BLANKET_TASKS"] ?? 500);
@@ -51,6 +51,7 @@ describe.skipIf(!canUnshare())("five hosts of which three are lost for a minute"
     const alike = seconds();
     const view = await untilAllEnded(nodes, 300_000);
     console.log(`round ${round}: whole after ${whole} s, alike ${alike} s, at rest ${seconds()} s`);
+    console.log(tally(accepted, view, witness));
     expectPromisesKept(accepted, view, witness);
   });
 });

@@ -48,6 +48,21 @@ export async function submitMany(
   return accepted;
 }
 
+/** How many tasks were started how often, and how many that were accepted are not known. */
+export function tally(accepted: readonly string[], view: View, witness: Witness): string {
+  const seen = witness.read();
+  const unsafe: Record<number, number> = {};
+  const safe: Record<number, number> = {};
+  for (const { id, onLost } of view.values()) {
+    const starts = (seen.get(id) ?? []).filter(({ what }) => what === "start").length;
+    const tasks = onLost === "rerun" ? safe : unsafe;
+    tasks[starts] = (tasks[starts] ?? 0) + 1;
+  }
+  const lost = accepted.filter((id) => !view.has(id)).length;
+  const histogram = JSON.stringify({ unsafe, safe });
+  return `tasks by starts: ${histogram}, lost 201s: ${lost} of ${accepted.length}`;
+}
+
 /** What may have kept tasks from their end, beside faults that they have to outlive. */
 interface Excuses {
   /** How tasks ended that nobody else saw may be lost. */
