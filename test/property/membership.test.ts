@@ -15,9 +15,12 @@ import { liveThroughChaos } from "../support/membership-sim/chaos.ts";
 import type { SimNode } from "../support/membership-sim/node.ts";
 import { createWorld, type MembershipWorld } from "../support/membership-sim/world.ts";
 
-const seeds = Math.ceil(Number(process.env["BLANKET_RUNS"] ?? 300) / 10);
+const runs = Number(process.env["BLANKET_RUNS"] ?? 300);
+const seeds = Math.ceil(runs / 10);
 const firstSeed = Number(process.env["BLANKET_SEED"] ?? 1);
 const allSeeds = Array.from({ length: seeds }, (_, index) => firstSeed + index);
+/** More than a cluster takes, in the long run: it is the engine that turns a newcomer away. */
+const crowd = runs >= 10_000 ? 200 : 100;
 const minute = 60_000;
 
 /** A cluster of 3 to 12 nodes that know each other. */
@@ -87,13 +90,13 @@ describe("a cluster", () => {
     expect(world.nodes.map(({ boot }) => boot)).toEqual(world.nodes.map(() => 1));
   });
 
-  it("of a hundred nodes finds together, and sees who is gone within 30 s", () => {
-    const world = settled(firstSeed, 100);
+  it(`of ${crowd} nodes finds together, and sees who is gone within 30 s`, () => {
+    const world = settled(firstSeed, crowd);
     world.cutPower(anyNode(world));
     expect(world.until(world.isAgreed, 30_000)).toBeLessThan(30_000);
     const before = world.surroundings.sent;
     world.run(10_000);
-    expect((world.surroundings.sent - before) / 99 / 10).toBeLessThan(3);
+    expect((world.surroundings.sent - before) / (crowd - 1) / 10).toBeLessThan(3);
   });
 });
 
