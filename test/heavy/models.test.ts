@@ -1,6 +1,7 @@
 /**
  * Goal: whatever order messages, crashes and ballots come in, a task has one history: each attempt
- * one owner, one start in all, and none after a user was told that it never starts.
+ * one owner, one start in all but for retries, and none after a user was told that it never starts;
+ * and what runs is the last revision that was decided before its claim.
  * Method: Spin looks at every state of the models in test/model, within the bounds that they name;
  * and at some of them with a rule taken away, of which it has to find an example.
  */
@@ -29,10 +30,12 @@ const flaws: readonly (readonly [name: string, model: string, flaw: Flaw])[] = [
     "move",
     ["v = v | MOVED", "epoch[e + 1].ballot[0].value = v; v = v | MOVED"],
   ],
+  ["a claim that does not name its revision", "edit", [" && revision(v) == r", ""]],
+  ["a retry that leaves no trace", "edit", ["v = RETRIED | ", "v = "]],
 ];
 
 describe("the model of the voters", () => {
-  it.each(["register", "move"])(
+  it.each(["register", "move", "edit"])(
     "%s.pml has no state in which a promise is broken",
     async (name) => {
       const found = await verifyModel(name);

@@ -6,4 +6,6 @@
 #define EPOCHS 2
 #define ballots(epoch) (3 - epoch)
 #define ATTEMPTS 2
+#define EDITS 0
+#define RETRIES 0
 #include "voters.pml"

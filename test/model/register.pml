@@ -5,4 +5,6 @@
 #define EPOCHS 1
 #define ballots(epoch) 4
 #define ATTEMPTS 2
+#define EDITS 0
+#define RETRIES 0
 #include "voters.pml"
