@@ -5,11 +5,12 @@
  * commands that write down what they see, NUL-separated, so that no value can hide another.
  */
 import { existsSync, readFileSync, realpathSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import { launcher } from "../support/cli.ts";
 import { keeperPid, startTestNode, type TestNode } from "../support/node.ts";
 import { multipartBody } from "../support/rest.ts";
 import { bashTask } from "../support/tasks.ts";
@@ -54,7 +55,7 @@ describe("the environment of a command", () => {
     for (const name of nonces) delete rest[name];
     expect(nonces).toHaveLength(1);
     expect(rest).toEqual({
-      PATH: process.env["PATH"],
+      PATH: `${process.env["PATH"]}:${dirname(launcher)}`,
       HOME: "/home/of-the-node",
       USER: "somebody",
       LOGNAME: "somebody",

@@ -26,8 +26,8 @@ beforeAll(async () => {
 afterAll(() => node.dispose());
 
 test("a task tells its progress, with a note", async () => {
-  const command = `"$LAUNCHER" progress 40 'half way' && exec sleep 600`;
-  const { id } = await node.submit(bashTask(command, { environment: { LAUNCHER: launcher } }));
+  const command = "blanket progress 40 'half way' && exec sleep 600";
+  const { id } = await node.submit(bashTask(command));
   await eventually("it is told", async () => (await node.task(id)).progress === 40);
   expect(await node.task(id)).toMatchObject({ state: "RUNNING", progressNote: "half way" });
 });
