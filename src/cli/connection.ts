@@ -12,19 +12,21 @@ export interface Connection {
 }
 
 /**
- * Flags over environment over default.
+ * Flags over environment over what is `configured` over default.
  *
  * @throws COMMAND_INVALID
  */
 export function readConnection(
   { url, port, token, ca }: GivenFlags<typeof connectionFlags>,
   environment: Readonly<Record<string, string | undefined>>,
+  configured?: (variables: typeof environment) => string | undefined,
 ): Connection {
   if (url !== undefined && port !== undefined) {
     throw new BlanketError("COMMAND_INVALID", "--url and --port both name a node; give one.");
   }
   return {
-    url: urlOf(url, port) ?? (environment["BLANKET_URL"] || defaultUrl),
+    url:
+      urlOf(url, port) ?? (environment["BLANKET_URL"] || configured?.(environment) || defaultUrl),
     token: token ?? (environment["BLANKET_TOKEN"] || undefined),
     caFile: ca ?? (environment["BLANKET_CA"] || undefined),
   };

@@ -46,7 +46,7 @@ export const connectionFlags = {
     value: "URL",
     summary: "Any node; rabbit:8773 means http://rabbit:8773.",
     environment: "BLANKET_URL",
-    fallback: "http://127.0.0.1:8773",
+    fallback: "`http` of the configuration, else http://127.0.0.1:8773",
   },
   port: { kind: "text", char: "p", value: "N", summary: "A node on this machine, by its port." },
   token: {

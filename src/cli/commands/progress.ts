@@ -3,6 +3,7 @@ import { Command } from "@oclif/core/command";
 
 import { createClient } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { configuredUrl } from "../configured-url.ts";
 import { readConnection } from "../connection.ts";
 import { connectionFlags } from "../flag-table.ts";
 import { oclifFlags } from "../oclif-flags.ts";
@@ -26,7 +27,9 @@ export class Progress extends Command {
     const id = env["BLANKET_TASK_ID"];
     if (id === undefined || id === "") throw notInTask();
     const token = env["BLANKET_TASK_TOKEN"] || env["BLANKET_TOKEN"];
-    const client = createClient(readConnection(flags, { ...env, BLANKET_TOKEN: token }));
+    const client = createClient(
+      readConnection(flags, { ...env, BLANKET_TOKEN: token }, configuredUrl),
+    );
     await client.tellProgress(id, {
       progress: readPercent(args.percent),
       ...(args.note === undefined ? {} : { note: args.note }),

@@ -5,6 +5,7 @@ import type { ShownNode } from "../../core/membership/shown-node.ts";
 import type { ShownTaskType } from "../../core/task-type/shown-type.ts";
 import type { ShownTask } from "../../core/task/shown-task.ts";
 import type { ShownWorker } from "../../core/worker.ts";
+import { configuredUrl } from "../configured-url.ts";
 import { readConnection, type Connection } from "../connection.ts";
 import { askNode } from "../fast/ask-node.ts";
 import type { GetJson } from "../fast/pipeline.ts";
@@ -33,7 +34,9 @@ export async function answerLine(
 ): Promise<string> {
   const { typed, kept, values, given } = readLine(await readOutlines(), line);
   if (values.asked?.kind === "files") return `${filesMark}\n`;
-  const found = await findOut(values.asked, typed, () => reach(readConnection(given, environment)));
+  const found = await findOut(values.asked, typed, () =>
+    reach(readConnection(given, environment, configuredUrl)),
+  );
   return [...(values.words ?? []), ...found]
     .filter(({ word }) => word.startsWith(typed) || word.startsWith(typed.toUpperCase()))
     .map(({ word, text }) => `${kept}${harmless(word)}\t${harmless(text)}\n`)

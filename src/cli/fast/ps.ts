@@ -1,4 +1,5 @@
 import { taskListPath } from "../../client/task-query.ts";
+import { commandPlaces, directoriesOf } from "../../config/places.ts";
 import type { ShownNode } from "../../core/membership/shown-node.ts";
 import type { ShownTask } from "../../core/task/shown-task.ts";
 import { readConnection, type Connection } from "../connection.ts";
@@ -18,6 +19,8 @@ export async function fastPs(
 ): Promise<string | undefined> {
   const given = parseFlags(psFlags, argv);
   if (given === undefined || given.watch === true) return undefined;
+  const isNamed = Boolean(given.url ?? given.port ?? environment["BLANKET_URL"]);
+  if (!isNamed && mayBeConfigured(environment)) return undefined;
   try {
     const wish = readPsWish(given);
     const source = sourceOf(readConnection(given, environment));
@@ -26,6 +29,15 @@ export async function fastPs(
   } catch {
     return undefined;
   }
+}
+
+function mayBeConfigured(environment: Readonly<Record<string, string | undefined>>): boolean {
+  if (environment["BLANKET_HTTP"]) return true;
+  if (environment["BLANKET_CONFIG"]) return environment["BLANKET_CONFIG"] !== "/dev/null";
+  const { existsSync } = process.getBuiltinModule("node:fs");
+  return directoriesOf(environment, commandPlaces(environment)).some(
+    (place) => existsSync(`${place}/blanket.toml`) || existsSync(`${place}/blanket.json`),
+  );
 }
 
 function sourceOf(connection: Connection): PsSource | undefined {

@@ -1,20 +1,15 @@
 import { isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
+import type { Places } from "../../config/places.ts";
 import type { NodeOptions } from "../../contract/config.ts";
 import { limits } from "../../core/limits.ts";
 import type { Settings } from "./layer.ts";
 
 /** What the defaults depend on. */
-export interface Machine {
+export interface Machine extends Places {
   readonly hostName: string;
   readonly cpuCount: number;
-  readonly homeDirectory: string;
-  readonly currentDirectory: string;
-  /** Where machine-wide configuration lies: /etc. */
-  readonly systemDirectory: string;
-  /** Of who runs this; undefined where users have no numbers. */
-  readonly userId: number | undefined;
 }
 
 type Environment = NodeOptions["environment"];

@@ -1,16 +1,23 @@
 import { resolve } from "node:path";
 
-import type { ConfigFile } from "../../contract/config-file.ts";
+import type { ConfigText } from "../../config/read-config-file.ts";
+import {
+  readAddress,
+  readName,
+  readPath,
+  readStoreModule,
+  readTags,
+} from "../../config/read-setting.ts";
+import { parseConfigFile, type ConfigFile } from "../../contract/config-file.ts";
 import { readRetention } from "../../contract/retention.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { given, present, type Layer, type Settings } from "./layer.ts";
-import type { ConfigText } from "./read-config-file.ts";
 import { readJoin, readSecretFile } from "./read-join.ts";
 import { readAdvertised, readListenAddresses } from "./read-peer-address.ts";
-import { readAddress, readName, readPath, readStoreModule, readTags } from "./read-setting.ts";
 
 /** Paths in a file are relative to it, so that a node means the same wherever it is started. */
-export function fileLayer({ path, directory, values: file }: ConfigText): Layer {
+export function fileLayer({ path, directory, values }: ConfigText): Layer {
+  const file = parseConfigFile(path, values);
   return present({
     name: given(file.name, (text) => readName(text, `name in ${path}`)),
     dataDirectory: given(file.data, (text) => readPath(text, `data in ${path}`, directory)),

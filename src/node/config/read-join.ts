@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 
+import { readText } from "../../config/read-text.ts";
 import { parseSecret } from "../../contract/cluster.ts";
 import type { JoinWish } from "../../contract/config.ts";
 import { looksLikeJoinToken, parseJoinToken, type JoinToken } from "../../contract/join-token.ts";
@@ -7,7 +8,6 @@ import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { sha256 } from "../sha256.ts";
 import { parsePeerAddress } from "./read-peer-address.ts";
-import { readText } from "./read-text.ts";
 
 /**
  * What was given for `--join`: join tokens, addresses, and `@FILE` with any of these, relative to

@@ -1,14 +1,7 @@
 import { availableParallelism, homedir, hostname } from "node:os";
 import { resolve } from "node:path";
 
-import type { NodeConfig, NodeFlags, NodeOptions } from "../../contract/config.ts";
-import { BlanketError } from "../../core/errors.ts";
-import { defaultLayer, type Machine } from "./default-layer.ts";
-import { fileLayer } from "./file-layer.ts";
-import { findConfigFile } from "./find-config-file.ts";
-import { given, mergeLayers, present, type Layer } from "./layer.ts";
-import { readJoin, readSecret, readSecretFile } from "./read-join.ts";
-import { readAdvertised, readListenAddresses } from "./read-peer-address.ts";
+import { findConfigFile } from "../../config/find-config-file.ts";
 import {
   readAddress,
   readBytes,
@@ -21,7 +14,14 @@ import {
   readStoreModule,
   readSwitch,
   readTags,
-} from "./read-setting.ts";
+} from "../../config/read-setting.ts";
+import type { NodeConfig, NodeFlags, NodeOptions } from "../../contract/config.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { defaultLayer, type Machine } from "./default-layer.ts";
+import { fileLayer } from "./file-layer.ts";
+import { given, mergeLayers, present, type Layer } from "./layer.ts";
+import { readJoin, readSecret, readSecretFile } from "./read-join.ts";
+import { readAdvertised, readListenAddresses } from "./read-peer-address.ts";
 
 type Environment = NodeOptions["environment"];
 

@@ -1,15 +1,17 @@
 /**
  * Goal: `blanket config` says what a node would be configured to and who said so, and a node that
- * is started in the same way is.
+ * is started in the same way is; other commands ask it there.
  * Method: the command and a node as processes, in a directory with a file of the original Blanket.
  */
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 
 import { createCli, type Ended } from "../../support/cli.ts";
 import { startTestNode } from "../../support/node.ts";
+import { startRest } from "../../support/rest.ts";
+import { startShell } from "../../support/shell.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 
 const secret = "07".repeat(32);
@@ -72,4 +74,37 @@ test("a node says the same of itself, and logs what it left out", async () => {
   const { typeDirectories, ...rest } = JSON.parse(out) as { typeDirectories: readonly string[] };
   expect(typeDirectories[0]).toBe(types);
   expect(shown).toMatchObject(rest);
+});
+
+function typed(line: string): Promise<Ended> {
+  const unset = { BLANKET_URL: "", BLANKET_CONFIG: "", XDG_CONFIG_HOME: here };
+  return startShell(`cd '${here}'; ${line}`, unset).ended;
+}
+
+test("commands ask at the port of the original's file", async () => {
+  const rest = await startRest();
+  onTestFinished(() => rest.stop());
+  writeFileSync(join(here, "blanket.json"), `{"port": ${new URL(rest.url).port}}`);
+  expect(await typed("blanket ps")).toMatchObject({ code: 0, err: "" });
+});
+
+test.each([
+  ['http = "0.0.0.0:1"', "blanket ps", "at http://127.0.0.1:1"],
+  ['http = "1"\ntls_cert = "a.pem"', "blanket ls nodes", "at https://127.0.0.1:1"],
+  ['http = "1"', "BLANKET_HTTP=2 blanket ps", "at http://127.0.0.1:2"],
+  ['http = "1"', "BLANKET_URL=127.0.0.1:2 blanket ps", "at http://127.0.0.1:2"],
+  ['http = "far.invalid:1"', "blanket ps", "may be another machine"],
+  ['http = "far.invalid:1"', "blanket ps -p 2", "at http://127.0.0.1:2"],
+  ['http = "far.invalid:1"', "BLANKET_CONFIG=blanket.toml blanket ps", "far.invalid"],
+  ["http =", "BLANKET_CONFIG=blanket.toml blanket ps", "blanket.toml:1:"],
+])("commands ask beside %j: %s says %s", async (text, line, said) => {
+  writeFileSync(join(here, "blanket.toml"), text);
+  expect((await typed(line)).err).toContain(said);
+});
+
+test("commands ask although a file that nobody has named can't be read", async () => {
+  mkdirSync(join(here, "blanket"));
+  // Root may read it all the same, and makes nothing of it.
+  writeFileSync(join(here, "blanket/blanket.toml"), "\0", { mode: 0 });
+  expect((await typed("BLANKET_HTTP=2 blanket ps")).err).toContain("at http://127.0.0.1:2");
 });

@@ -1,9 +1,9 @@
 import { isIP } from "node:net";
 import { resolve } from "node:path";
 
-import { parseTags, splitCommas } from "../../contract/text-checks.ts";
-import { BlanketError } from "../../core/errors.ts";
-import { limits } from "../../core/limits.ts";
+import { parseTags, splitCommas } from "../contract/text-checks.ts";
+import { BlanketError } from "../core/errors.ts";
+import { limits } from "../core/limits.ts";
 
 /**
  * Readers of single settings from text. `named` is how the user gave it (`--http`, `BLANKET_HTTP`,

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError } from "../core/errors.ts";
 
 /**
  * The text of a file that the configuration names. `sentence` makes the error's from why it can't

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 
-import type { ConfigFile } from "../../contract/config-file.ts";
-import { limits } from "../../core/limits.ts";
+import type { ConfigFile } from "../contract/config-file.ts";
+import { limits } from "../core/limits.ts";
 import type { ConfigText } from "./read-config-file.ts";
 
 type Table = Readonly<Record<string, unknown>>;

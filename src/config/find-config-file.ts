@@ -1,8 +1,8 @@
 import { statSync, type Stats } from "node:fs";
-import { isAbsolute, join } from "node:path";
+import { join } from "node:path";
 
-import type { NodeOptions } from "../../contract/config.ts";
-import type { Machine } from "./default-layer.ts";
+import type { NodeOptions } from "../contract/config.ts";
+import { directoriesOf, type Places } from "./places.ts";
 import { readConfigFile, type ConfigText } from "./read-config-file.ts";
 import { readOriginalConfig } from "./read-original-config.ts";
 import { readPath } from "./read-setting.ts";
@@ -12,23 +12,23 @@ import { readPath } from "./read-setting.ts";
  * directory, the user's and the machine's. In place of it each may have the `blanket.json` of the
  * original Blanket. `note` is told of a file that was found, and of those that are left alone.
  *
- * @throws CONFIG_INVALID where a file can't be read, or says what can't be
+ * @throws CONFIG_INVALID where a file can't be read, or does not parse
  */
 export function findConfigFile(
   { flags, environment }: NodeOptions,
-  machine: Machine,
+  places: Places,
   note: (sentence: string) => void,
 ): ConfigText | undefined {
-  const here = machine.currentDirectory;
+  const here = places.currentDirectory;
   if (flags.config !== undefined) return readNamed(readPath(flags.config, "--config", here), here);
   const named = environment["BLANKET_CONFIG"] ?? "";
   if (named !== "") return readNamed(readPath(named, "BLANKET_CONFIG", here), here);
 
-  for (const directory of placesOf(environment, machine)) {
+  for (const directory of directoriesOf(environment, places)) {
     const isRead = (path: string): boolean => {
       const stats = statsOf(path);
       if (stats?.isFile() !== true) return false;
-      if (directory !== here || isOurs(stats, machine)) return true;
+      if (directory !== here || isOurs(stats, places)) return true;
       note(`${path} belongs to another user and is left alone; to use it, name it with --config`);
       return false;
     };
@@ -51,21 +51,11 @@ function readNamed(path: string, here: string): ConfigText {
   return original ?? readConfigFile(path);
 }
 
-function placesOf(environment: NodeOptions["environment"], machine: Machine): readonly string[] {
-  const base = environment["XDG_CONFIG_HOME"] ?? "";
-  const ofUser = isAbsolute(base) ? base : join(machine.homeDirectory, ".config");
-  return [
-    machine.currentDirectory,
-    join(ofUser, "blanket"),
-    join(machine.systemDirectory, "blanket"),
-  ];
-}
-
 /**
  * Of this user or of root. Anybody may put a file into /tmp, and whoever starts a node there would
  * run what it says.
  */
-function isOurs({ uid }: Stats, { userId }: Machine): boolean {
+function isOurs({ uid }: Stats, { userId }: Places): boolean {
   return uid === 0 || uid === userId;
 }
 

@@ -2,35 +2,33 @@ import { dirname } from "node:path";
 
 import { parse, TomlError } from "smol-toml";
 
-import { parseConfigFile, type ConfigFile } from "../../contract/config-file.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError } from "../core/errors.ts";
 import { readText } from "./read-text.ts";
 
 /** What a file says. */
 export interface ConfigText {
-  /** Absolute. */
   readonly path: string;
   /** Where relative paths in it begin. */
   readonly directory: string;
-  readonly values: ConfigFile;
+  /** Not checked yet: the schema takes long to load, and commands need two keys of it. */
+  readonly values: Readonly<Record<string, unknown>>;
   /** For the log: what in it has no meaning. */
   readonly notes: readonly string[];
 }
 
 /**
- * Reads and checks a TOML file.
+ * Reads a TOML file.
  *
- * @throws CONFIG_INVALID with file, line and column where it does not parse, file and key where it
- * says what can't be
+ * @throws CONFIG_INVALID with file, line and column where it does not parse
  */
 export function readConfigFile(path: string): ConfigText {
   const sentence = (why: string): string =>
-    `the file ${path} ${why}; name another with --config, or /dev/null for none: every setting has a default.`;
-  const values = parseConfigFile(path, parseToml(path, readText(path, sentence)));
+    `the file ${path} ${why}; name another with BLANKET_CONFIG or a node's --config, or /dev/null for none: every setting has a default.`;
+  const values = parseToml(path, readText(path, sentence));
   return { path, directory: dirname(path), values, notes: [] };
 }
 
-function parseToml(path: string, text: string): unknown {
+function parseToml(path: string, text: string): ConfigText["values"] {
   try {
     return parse(text);
   } catch (cause) {
