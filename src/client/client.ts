@@ -96,6 +96,8 @@ export interface Client extends NodeRequests, AccessRequests {
   addWorkers(workers: NewWorkers): Promise<readonly ShownWorker[]>;
   /** Workers that live as long as the connection does. */
   attachWorkers(workers: NewWorkers, signal: AbortSignal): Promise<AttachedWorkers>;
+  worker(id: string): Promise<ShownWorker>;
+  changeWorker(id: string, change: "pause" | "resume" | "restart"): Promise<ShownWorker>;
   removeWorker(id: string): Promise<{ readonly id: string }>;
   /** Closes idle connections. */
   close(): void;
@@ -196,6 +198,12 @@ function workerRequests(http: Http) {
       }),
     attachWorkers: (workers: NewWorkers, signal: AbortSignal) =>
       attachWorkers(http, workers, signal),
+    worker: (id: string) => get<ShownWorker>(http, `/worker/${encodeURIComponent(id)}`),
+    changeWorker: (id: string, change: string) =>
+      http.json<ShownWorker>({
+        method: "PUT",
+        path: `/worker/${encodeURIComponent(id)}/${change}`,
+      }),
     removeWorker: (id: string) =>
       http.json<{ readonly id: string }>({
         method: "DELETE",

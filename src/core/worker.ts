@@ -30,3 +30,6 @@ export interface ShownWorker {
    */
   readonly kind: "node" | "added" | "attached" | "external";
 }
+
+/** What `blanket worker` can do to workers that are there. */
+export const workerChanges = ["pause", "resume", "restart", "drain"] as const;

@@ -1,3 +1,4 @@
+import { BlanketError } from "../core/errors.ts";
 import type { NodeId, WorkerId } from "../core/ids.ts";
 import type { ShownWorker } from "../core/worker.ts";
 import type { Control } from "../ports/control.ts";
@@ -20,6 +21,7 @@ export type WorkerControl = Pick<
   | "stopWorker"
   | "pauseWorker"
   | "resumeWorker"
+  | "restartWorker"
   | "workerId"
 >;
 
@@ -84,5 +86,16 @@ export function createWorkerControl(context: EngineContext, own: LocalWorkers): 
     stopWorker: (idOrPrefix) => change(idOrPrefix, "stop"),
     pauseWorker: (idOrPrefix) => change(idOrPrefix, "pause"),
     resumeWorker: (idOrPrefix) => change(idOrPrefix, "resume"),
+    restartWorker: (idOrPrefix) =>
+      change(idOrPrefix, "resume").catch((error: unknown) => {
+        if (takesTasksAlready(error)) return find(idOrPrefix);
+        throw error;
+      }),
   };
+}
+
+/** Told by the refusal to resume it, which nodes of every version give. */
+function takesTasksAlready(error: unknown): boolean {
+  if (!(error instanceof BlanketError)) return false;
+  return error.code === "TRANSITION_ILLEGAL" && error.details["state"] !== "stopping";
 }

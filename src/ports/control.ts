@@ -264,6 +264,8 @@ export interface Control extends Access, ExternalControl {
   stopWorker(idOrPrefix: string): Promise<ShownWorker>;
   pauseWorker(idOrPrefix: string): Promise<ShownWorker>;
   resumeWorker(idOrPrefix: string): Promise<ShownWorker>;
+  /** As `resumeWorker`, but one that takes tasks already is no mistake. */
+  restartWorker(idOrPrefix: string): Promise<ShownWorker>;
   /** Resolved prefix of a worker, for callers that keep it. */
   workerId(idOrPrefix: string): Promise<WorkerId>;
 

@@ -308,6 +308,7 @@ export function createFakeControl(): FakeControl {
       return { ...worker, state: "stopping" };
     },
     pauseWorker: async (idOrPrefix) => ({ ...foundWorker(idOrPrefix), state: "paused" }),
+    restartWorker: async (idOrPrefix) => ({ ...foundWorker(idOrPrefix), state: "idle" }),
     resumeWorker: async (idOrPrefix) => ({ ...foundWorker(idOrPrefix), state: "idle" }),
     workerId: async (idOrPrefix) => foundWorker(idOrPrefix).id as WorkerId,
 

@@ -1,6 +1,6 @@
 /**
  * Goal: `blanket worker --node` has as many workers at another node as it says, whichever node goes
- * away meanwhile, and leaves none behind.
+ * away meanwhile, and leaves none behind. Workers of another node are changed like own ones.
  * Method: two real nodes that are killed in turn, and the command, which asks one for workers of
  * the other.
  */
@@ -11,6 +11,7 @@ import { createCli, type Started } from "../support/cli.ts";
 import { joinTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
+import { bashTask } from "../support/tasks.ts";
 
 let rabbit: TestNode;
 let otter: TestNode;
@@ -43,6 +44,21 @@ function othersThan(before: readonly ShownWorker[]): Promise<readonly ShownWorke
     return now.length > 0 && areNew && now;
   });
 }
+
+test("a worker of the other node is drained, which waits for its task, and restarted", async () => {
+  const cli = createCli(rabbit.url);
+  const { id } = await otter.submit(bashTask("exec sleep 600", { tags: ["node:otter"] }));
+  const { workerId } = await otter.reaches(id, "RUNNING");
+  const drain = cli.start(["worker", "drain", workerId, "--json"]);
+  await new Promise((resolve) => drain.child.stderr?.once("data", resolve));
+  await otter.request("PUT", `/task/${id}/cancel`);
+  const { out, err } = await drain.ended;
+  expect(err).toContain(`${workerId} still runs`);
+  expect(JSON.parse(out)).toMatchObject({ state: "paused", task: null });
+  expect(await cli.output("worker", "restart", workerId)).toBe(`${workerId} takes tasks\n`);
+  const again = await rabbit.request("PUT", `/worker/${workerId}/restart`);
+  expect(await again.json()).toMatchObject({ state: "idle" });
+});
 
 test("the node that was asked is killed: they end, and are given again once", async () => {
   const before = await workersOfOtter();

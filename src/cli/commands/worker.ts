@@ -8,12 +8,14 @@ import type { NewWorkers } from "../../client/workers.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { ShownWorker } from "../../core/worker.ts";
+import { changeWorkers } from "../change-workers.ts";
 import { connect } from "../connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flag-table.ts";
 import { oclifFlags } from "../oclif-flags.ts";
-import { readList, readWholeNumber } from "../read-flag.ts";
+import { readList, readWholeNumber, refuseFlags } from "../read-flag.ts";
 import { asJson } from "../submit-and-tell.ts";
 import { interruption, print, say } from "../terminal.ts";
+import { wordArgument } from "../word-argument.ts";
 
 const workerFlags = {
   tags: {
@@ -43,17 +45,35 @@ const workerFlags = {
 const pausesMs = [500, 1_000, 2_000, 4_000, 8_000, 15_000];
 
 export class Worker extends Command {
-  static override summary = "Add workers to a node, for as long as this command runs.";
+  static override summary =
+    "Add workers to a node, for as long as this command runs; or pause, resume, restart or drain some.";
   static override description =
-    "A worker runs one task at a time, of those whose tags it has. A node starts some by itself; one that restarts is given these again.";
+    "A worker runs one task at a time, of those whose tags it has. A node starts some by itself; one that restarts is given these again. After `pause` a worker takes no more tasks; `drain` also waits until its task has ended. `resume` takes that back, and so does `restart`, which is content with a worker that was not paused. None of them ends a task.";
+  static override usage = "worker [pause|resume|restart|drain ID…]";
   static override examples = [
     "blanket worker -t unix,bash,python",
     "blanket worker -t gpu -n 2 -d --node otter",
+    "blanket worker drain rabbit-1 rabbit-2",
   ];
+  static override args = {
+    change: wordArgument({
+      multiple: true,
+      description: "pause, resume, restart or drain, with ids of workers; absent: add workers.",
+    }),
+  };
   static override flags = oclifFlags(workerFlags);
 
   async run(): Promise<void> {
-    const { flags } = await this.parse(Worker);
+    const { args, flags } = await this.parse(Worker);
+    const words = args.change ?? [];
+    if (words.length > 0) {
+      refuseFlags(
+        flags,
+        ["tags", "number", "node", "detach"],
+        `is for new workers; leave it out, or ${JSON.stringify(words[0])}`,
+      );
+      return changeWorkers(connect(flags), words, flags);
+    }
     const wanted: NewWorkers = {
       tags: readList(flags.tags ?? ""),
       count:

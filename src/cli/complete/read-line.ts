@@ -106,6 +106,7 @@ function argumentValues(id: string, { args: known }: Outline, args: readonly str
   if (id === "rm" && ["task", "worker", "node"].includes(kind)) {
     return valuesOf(id, kind === "task" ? "ID" : kind.toUpperCase());
   }
+  if (id === "worker" && args.length > 0) return valuesOf(id, "WORKER");
   const declared = known[args.length] ?? known.findLast(({ isMany }) => isMany);
   if (declared === undefined) return {};
   const values = valuesOf(id, declared.name.toUpperCase());

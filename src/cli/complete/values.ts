@@ -2,6 +2,7 @@ import { scopes } from "../../core/access/scope.ts";
 import { eventNames } from "../../core/events/event.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
 import { taskStates, type TaskState } from "../../core/task/shown-state.ts";
+import { workerChanges } from "../../core/worker.ts";
 
 /** Shells that `blanket completion` has a script for. */
 export const shells = ["bash", "zsh", "fish"] as const;
@@ -30,6 +31,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
   EVENTS: eventNames,
   KIND: ["tasks", "types", "workers", "nodes"],
   ACTION: ["create", "ls", "rm"],
+  CHANGE: workerChanges,
   SHELL: shells,
 };
 

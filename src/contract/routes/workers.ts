@@ -134,4 +134,7 @@ export const resumeWorker = changesWorker(
   "resume",
   "Lets a worker take tasks again that is paused, or is to end after the one that it runs.",
 );
-export const restartWorker = changesWorker("restart", "The same as `resume`.");
+export const restartWorker = changesWorker(
+  "restart",
+  "As `resume`, and also for a worker that takes tasks already.",
+);

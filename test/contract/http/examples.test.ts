@@ -26,7 +26,6 @@ const { operations, whole, faultOf } = readDescription(document);
 const refusedHere: Readonly<Record<string, number>> = {
   "POST /task/": 504,
   "PUT /worker/{id}/resume": 409,
-  "PUT /worker/{id}/restart": 409,
   "DELETE /node/{id}": 409,
   "DELETE /token/{id}": 404,
   "POST /task/import": 400,

@@ -222,6 +222,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     right: ["/worker/rabbit-61/restart", 200],
     wrong: ["/worker/otter-1/restart", "WORKER_UNKNOWN"],
     boundary: ["/worker/rabbit/restart", "ID_AMBIGUOUS"],
+    other: ["/worker/rabbit-61/restart", 200],
   },
   "PUT /worker/{id}/stop": {
     right: ["/worker/rabbit-63/stop", 200],

@@ -59,6 +59,7 @@ test("what the node knows, and the command can be done to", async () => {
   expect(await offered("blanket cordon r")).toEqual(["rabbit"]);
   const [worker] = await rest.control.addWorkers(["gpu"], 1);
   expect(await offered("blanket rm worker ")).toEqual([worker?.id]);
+  expect(await offered("blanket worker drain ")).toEqual([worker?.id]);
   expect(await offered("blanket submit bash")).toEqual(["bash_task"]);
   expect(await offered(`blanket show -p ${rest.port} aab`, "127.0.0.1:1")).toEqual(["aabbbbbb"]);
 });

@@ -37,7 +37,7 @@ export function serveWorkers(app: FastifyInstance, deps: RouteDeps): void {
   serve(app, stopWorker, ({ params }) => control.stopWorker(params.id));
   serve(app, pauseWorker, ({ params }) => control.pauseWorker(params.id));
   serve(app, resumeWorker, ({ params }) => control.resumeWorker(params.id));
-  serve(app, restartWorker, ({ params }) => control.resumeWorker(params.id));
+  serve(app, restartWorker, ({ params }) => control.restartWorker(params.id));
 
   const checkBody = createBodyCheck(AddWorkersBody);
   serve(app, addWorkers, async (request, reply) => {
