@@ -147,6 +147,8 @@ function controlOf(
 ): Control {
   const { picker, runs, intervention } = loops;
   const view = createView(context, runs);
+  const workerControl = createWorkerControl(context, ownWorkers);
+  const desk = createDesk(context, ownWorkers, picker);
   return createControl({
     context,
     runs,
@@ -161,8 +163,8 @@ function controlOf(
       stateOf: view.stateOf,
       nameOf: context.members.nameOf,
     }),
-    workerControl: createWorkerControl(context, ownWorkers),
-    externalControl: createExternalControl(context, createDesk(context, ownWorkers, picker), view),
+    workerControl,
+    externalControl: createExternalControl(context, desk, view, workerControl.worker),
     nodeView: createNodeView(context, cluster),
     heldUpTo: cluster.heldUpTo,
   });

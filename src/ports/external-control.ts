@@ -38,7 +38,8 @@ export interface ExternalControl {
   /**
    * A task for the worker; undefined where there was none before `signal` aborted. One that it was
    * given and has not begun is given again.
-   * @throws WORKER_UNKNOWN, ID_AMBIGUOUS, TRANSITION_ILLEGAL while it runs another one
+   * @throws WORKER_UNKNOWN, ID_AMBIGUOUS, TRANSITION_ILLEGAL while it runs another one, or where
+   * another node has it
    */
   claimTask(workerId: string, signal: AbortSignal): Promise<Assignment | undefined>;
   /**

@@ -60,6 +60,17 @@ test("a worker of the other node is drained, which waits for its task, and resta
   expect(await again.json()).toMatchObject({ state: "idle" });
 });
 
+test("an external worker of the other node is told where to claim", async () => {
+  const added = await fetch(`${otter.url}/worker/`, { method: "POST", body: '{"external": true}' });
+  const [worker] = (await added.json()) as ShownWorker[];
+  const answer = await rabbit.request("POST", `/task/claim/${worker?.id}`);
+  expect([answer.status, await answer.json()]).toMatchObject([
+    409,
+    { error: expect.stringContaining("otter; ask there"), details: { node: "otter" } },
+  ]);
+  expect((await rabbit.request("POST", "/task/claim/otter-external-99")).status).toBe(404);
+});
+
 test("the node that was asked is killed: they end, and are given again once", async () => {
   const before = await workersOfOtter();
   await rabbit.kill("SIGKILL");

@@ -1,3 +1,5 @@
+import { BlanketError } from "../../core/errors.ts";
+import type { ShownWorker } from "../../core/worker.ts";
 import type { Assignment, ExternalControl } from "../../ports/external-control.ts";
 import { refuseUnlessReady, type EngineContext } from "../context.ts";
 import { findRecord } from "../lookup.ts";
@@ -17,6 +19,7 @@ export function createExternalControl(
   context: EngineContext,
   desk: Desk,
   view: View,
+  findWorker: (idOrPrefix: string) => Promise<ShownWorker>,
 ): ExternalControl {
   const state: State = { context, view };
   const { files } = context.ports;
@@ -32,7 +35,10 @@ export function createExternalControl(
     addExternalWorkers: desk.add,
     async claimTask(workerId, signal) {
       refuseUnlessReady(context);
-      const run = await desk.claim(workerId, signal);
+      const run = await desk.claim(workerId, signal).catch(async (error: unknown) => {
+        const isUnknown = error instanceof BlanketError && error.code === "WORKER_UNKNOWN";
+        throw isUnknown ? elsewhere(await findWorker(workerId)) : error;
+      });
       return run === undefined ? undefined : assignmentOf(state, run);
     },
     async runTask(idOrPrefix, attempt) {
@@ -60,6 +66,14 @@ export function createExternalControl(
       await files.placeResult(run.id, { path, ...blob }, attempt);
     },
   };
+}
+
+function elsewhere({ id, node }: ShownWorker): BlanketError {
+  return new BlanketError(
+    "TRANSITION_ILLEGAL",
+    `the worker ${id} gets its tasks from the node ${node}; ask there.`,
+    { id, node },
+  );
 }
 
 /** The node's own part of the environment means nothing elsewhere, nor does a path of its disk. */
