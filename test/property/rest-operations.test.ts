@@ -40,6 +40,7 @@ it("is answered as described, by every route, whatever was asked before", async 
   );
   const length = { minLength: 1, maxLength: storyLength, size: "max" } as const;
   const story = fc.array(anyOperation.chain(requestTo), length);
+  const unasked = new Set(operations.map(({ name }) => name));
   const property = fc.asyncProperty(story, async (requests) => {
     const live = await startLiveRest();
     try {
@@ -48,6 +49,7 @@ it("is answered as described, by every route, whatever was asked before", async 
       for (const { described, path, ...asked } of requests) {
         const filled = path.replace(/(?<=^\/\w+\/)[A-Z]+/, (state) => ids.get(state) ?? state);
         const answer = await live.ask(described.method, filled, asked);
+        unasked.delete(described.name);
         const fault = description.faultOf(described.operation, answer);
         expect(fault, `${described.method} ${filled} ${String(asked.body)}`).toBeUndefined();
         expect(answer.status).not.toBe(500);
@@ -57,7 +59,10 @@ it("is answered as described, by every route, whatever was asked before", async 
       await live.stop();
     }
   });
-  await fc.assert(property, { numRuns: stories });
+  // Chance alone leaves some out.
+  const tour = operations.flatMap((operation) => fc.sample(requestTo(operation), 1));
+  await fc.assert(property, { numRuns: stories + 1, examples: [[tour]] });
+  expect([...unasked]).toEqual([]);
 });
 
 interface Request extends Asked {

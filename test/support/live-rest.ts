@@ -2,8 +2,9 @@ import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 
-import type { TaskId } from "../../src/core/ids.ts";
+import type { NodeId, TaskId } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
+import { strangerOf } from "../../src/core/membership/member.ts";
 import { createEngineWorld, type EngineWorld } from "./engine-world.ts";
 import { readAnswer, serveRest, type Answer, type Asked } from "./rest.ts";
 
@@ -38,7 +39,9 @@ const turnMs = (turn: number) => (turn < 1_000 ? 5 : 60_000);
 const turnsMax = 3_000;
 
 export async function startLiveRest(): Promise<LiveRest> {
-  const world = await createEngineWorld({ tags: ["linux", "unix", "bash"], slots });
+  const world = await afterBadgerLeft(
+    await createEngineWorld({ tags: ["linux", "unix", "bash"], slots }),
+  );
   copyFileSync(shippedType, join(world.types, "bash_task.toml"));
   const { engine, clock, log, metrics } = world;
   // The worker rabbit-external-1, which the description shows.
@@ -67,6 +70,14 @@ export async function startLiveRest(): Promise<LiveRest> {
       await world.dispose();
     },
   };
+}
+
+/** Only a node that is gone can be removed. */
+async function afterBadgerLeft(world: EngineWorld): Promise<EngineWorld> {
+  const member = { ...strangerOf("gone-1" as NodeId), name: "badger" };
+  const value = { member, status: "left" } as const;
+  await world.store.write([{ kind: "put", table: "member", key: member.id, value }]);
+  return world.restart();
 }
 
 async function taskIn(world: EngineWorld, state: OfferedState): Promise<string> {

@@ -2,7 +2,7 @@ import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import type { Route } from "./route.ts";
-import { CommaList, plainBody, TimeText } from "./shared.ts";
+import { CommaList, exampleId, plainBody, TimeText } from "./shared.ts";
 import { Task } from "./task.ts";
 
 const types = Type.Optional({
@@ -50,6 +50,45 @@ export const listArchived = {
   answers: { 200: Type.Array(Task) },
 } as const satisfies Route;
 
+const exampleValue = { seq: 0, n: 0, rev: 0, specHash: "5d41402a", ops: [] };
+
+/** About the shortest that there is. */
+const exampleRecord = {
+  id: exampleId,
+  origin: "12D3KooWotter",
+  boot: 1,
+  seq: 1,
+  createdAt: 1_795_514_400_000,
+  chain: [{ voters: ["12D3KooWotter"], init: { ...exampleValue, phase: "OPEN", paused: false } }],
+  decided: {
+    epoch: 0,
+    value: {
+      ...exampleValue,
+      phase: "CLOSED",
+      seq: 2,
+      n: 1,
+      why: "done",
+      owner: "12D3KooWotter",
+      outcome: { kind: "success", at: 1_795_514_401_000, exitCode: 0 },
+    },
+    spec: {
+      type: "bash_task",
+      environment: {},
+      tags: [],
+      priority: 0,
+      onLost: "hold",
+      retry: { attempts: 1, backoff: "exponential", delayMs: 0, delayMsMax: 0, jitterPercent: 0 },
+      files: [],
+      submittedBy: "local",
+    },
+  },
+  started: {},
+  ended: {},
+  late: {},
+  removed: false,
+  forced: false,
+};
+
 /** The body of `POST /task/import`, and the part `data` of a multipart one: a line of an export. */
 export const ImportBody = Type.Object(
   {
@@ -58,7 +97,11 @@ export const ImportBody = Type.Object(
       description: "Names by id of the nodes that it ran on.",
     }),
   },
-  { additionalProperties: true, title: "ExportedTask" },
+  {
+    additionalProperties: true,
+    title: "ExportedTask",
+    examples: [{ record: exampleRecord, nodes: { "12D3KooWotter": "otter" } }],
+  },
 );
 
 export const importTask = {

@@ -21,14 +21,13 @@ const { operations, whole, faultOf } = readDescription(document);
 
 /**
  * Where one node is alone, all workers are idle, no command ends and no token was made, these are
- * in vain; and what was exported is too long to be shown.
+ * in vain.
  */
 const refusedHere: Readonly<Record<string, number>> = {
   "POST /task/": 504,
   "PUT /worker/{id}/resume": 409,
   "DELETE /node/{id}": 409,
   "DELETE /token/{id}": 404,
-  "POST /task/import": 400,
 };
 
 describe("the OpenAPI document", () => {

@@ -10,7 +10,7 @@ export type Case = readonly [path: string, expected: number | ErrorCode, body?: 
 
 /** Of each operation: asked well, asked wrongly, and at the edge of what it takes. */
 export interface OperationCases {
-  readonly right: Case;
+  readonly right: readonly [path: string, status: number, body?: unknown];
   readonly wrong: Case;
   readonly boundary: Case;
   /** Where what it takes or answers has another form too. */
@@ -260,10 +260,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     boundary: ["/node/rabbit/uncordon", 200],
   },
   "DELETE /node/{id}": {
-    // A node that is there has to be stopped first.
-    right: ["/node/rabbit", "TRANSITION_ILLEGAL"],
+    right: ["/node/badger", 200],
     wrong: ["/node/otter", "NODE_UNKNOWN"],
-    boundary: ["/node/%00", "NODE_UNKNOWN"],
+    // A node that is there has to be stopped first.
+    boundary: ["/node/rabbit", "TRANSITION_ILLEGAL"],
+    other: ["/node/%00", "NODE_UNKNOWN"],
   },
   "POST /cluster/join-token": {
     right: ["/cluster/join-token", 200],

@@ -1,7 +1,9 @@
 /**
  * What is typed, and the exit code that CONTRACT has for it. `$RUNNING` and its like stand for the
  * id of a new task in that state, `$OTHER` for a node named otter that has no slots, `$BACKUP` for
- * an export. A command that goes on is interrupted once it has said `until`.
+ * an export, `$WORKER` for a new worker, `$RESTING` for a paused one, `$TOKEN` for the name of a
+ * new access token, `$GONE` for a node that has left otter.
+ * A command that goes on is interrupted once it has said `until`.
  */
 export type Case = readonly [line: string, exitCode: number, until?: string];
 
@@ -87,6 +89,26 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket ls machines", 2],
     boundary: ["blanket ls nodes -s WAITING", 2],
   },
+  "ls nodes": {
+    right: ["blanket ls nodes", 0],
+    wrong: ["blanket ls nodes -t echo_task", 2],
+    boundary: ["blanket ls nodes --requiredTags nowhere", 0],
+  },
+  "ls tasks": {
+    right: ["blanket ls tasks -s WAITING", 0],
+    wrong: ["blanket ls tasks -s idle", 2],
+    boundary: ["blanket ls tasks -l 0", 2],
+  },
+  "ls types": {
+    right: ["blanket ls types", 0],
+    wrong: ["blanket ls types -s WAITING", 2],
+    boundary: ["blanket ls types --maxTags ''", 0],
+  },
+  "ls workers": {
+    right: ["blanket ls workers", 0],
+    wrong: ["blanket ls workers --archived", 2],
+    boundary: [`blanket ls workers ${nobody}`, 3],
+  },
   node: {
     right: ["exec blanket node --data here --http 0 --name badger", 0, "REST"],
     wrong: ["blanket node --data here --http 0 --slots many", 2],
@@ -122,6 +144,21 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: [`blanket rm ${unknown}`, 4],
     boundary: ["blanket rm task", 2],
   },
+  "rm node": {
+    right: ["blanket rm node $GONE -u $OTHER", 0],
+    wrong: ["blanket rm node badger", 4],
+    boundary: ["blanket rm node rabbit", 5],
+  },
+  "rm task": {
+    right: ["blanket rm task $SUCCESS", 0],
+    wrong: [`blanket rm task ${unknown}`, 4],
+    boundary: ["blanket rm task ''", 2],
+  },
+  "rm worker": {
+    right: ["blanket rm worker $WORKER", 0],
+    wrong: ["blanket rm worker badger-1", 4],
+    boundary: ["blanket rm worker all < /dev/null", 2],
+  },
   run: {
     right: ["blanket run --wait -- true", 0],
     wrong: ["blanket run --wait -- false", 1],
@@ -141,6 +178,21 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     right: ["blanket token", 0],
     wrong: ["blanket token rm ann", 4],
     boundary: ["blanket token create --scope all", 2],
+  },
+  "token create": {
+    right: ["blanket token create --scope read", 0],
+    wrong: ["blanket token create", 2],
+    boundary: ["blanket token create --scope read --name $TOKEN", 5],
+  },
+  "token ls": {
+    right: ["blanket token ls", 0],
+    wrong: ["blanket token ls ann", 2],
+    boundary: ["blanket token ls --scope read", 2],
+  },
+  "token rm": {
+    right: ["blanket token rm $TOKEN", 0],
+    wrong: ["blanket token rm ann", 4],
+    boundary: ["blanket token rm", 2],
   },
   top: {
     right: ["blanket top", 0],
@@ -176,5 +228,25 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     right: ["blanket worker -t gpu -d", 0],
     wrong: ["blanket worker -d --node badger", 4],
     boundary: ["blanket worker -d -n 0", 2],
+  },
+  "worker drain": {
+    right: ["blanket worker drain $WORKER", 0],
+    wrong: ["blanket worker drain badger-1", 4],
+    boundary: ["blanket worker drain $RESTING", 0],
+  },
+  "worker pause": {
+    right: ["blanket worker pause $WORKER", 0],
+    wrong: ["blanket worker pause", 2],
+    boundary: ["blanket worker pause $RESTING", 5],
+  },
+  "worker restart": {
+    right: ["blanket worker restart $RESTING", 0],
+    wrong: ["blanket worker restart $WORKER -n 2", 2],
+    boundary: ["blanket worker restart $WORKER", 0],
+  },
+  "worker resume": {
+    right: ["blanket worker resume $RESTING", 0],
+    wrong: ["blanket worker resume badger-1", 4],
+    boundary: ["blanket worker resume $WORKER", 5],
   },
 };

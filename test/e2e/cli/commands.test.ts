@@ -3,12 +3,17 @@
  * takes, and by who may not ask.
  * Method: the table beside this file has the lines, which bash reads; they are put to a real node.
  */
+import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { commands } from "../../../src/cli/command-table.ts";
+import { readLine } from "../../../src/cli/complete/read-line.ts";
+import { shells } from "../../../src/cli/complete/values.ts";
+import { makeOutlines } from "../../../src/cli/outline/make-outlines.ts";
 import { createCli, type Ended } from "../../support/cli.ts";
+import { joinTestCluster } from "../../support/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
 import { startShell } from "../../support/shell.ts";
@@ -27,13 +32,24 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([node.dispose(), other.dispose()]));
 
-test("every command has cases, and nothing else has", () => {
-  expect(Object.keys(commandCases).toSorted()).toEqual(Object.keys(commands).toSorted());
+test("every command and subcommand has cases, and nothing else has", async () => {
+  const outlines = await makeOutlines();
+  // Subcommands are the words that a shell is offered behind a command, but for these.
+  const values = new Set<string>(["last", "all", ...shells]);
+  const names = Object.keys(commands).flatMap((id) => {
+    const { words = [] } = readLine(outlines, `blanket ${id} `).values;
+    return [
+      id,
+      ...words.filter(({ word }) => !values.has(word)).map(({ word }) => `${id} ${word}`),
+    ];
+  });
+  expect(Object.keys(commandCases).toSorted()).toEqual(names.toSorted());
 });
 
 test.each(Object.entries(commandCases))(
   "%s ends with the codes of the contract",
-  async (id, cases) => {
+  async (name, cases) => {
+    const [id = ""] = name.split(" ");
     const flags = (await commands[id]?.())?.flags ?? {};
     const asksNode = "url" in flags;
     const [line] = cases.right;
@@ -55,8 +71,8 @@ test.each(Object.entries(commandCases))(
 
 async function run([line, , until]: Case): Promise<Ended> {
   const directory = await tempDirectory();
-  const states = Object.keys(tasks).filter((state) => line.includes(`$${state}`));
-  const ids = await Promise.all(states.map(async (state) => [state, await tasks[state]?.()]));
+  const names = Object.keys(makers).filter((name) => line.includes(`$${name}`));
+  const ids = await Promise.all(names.map(async (name) => [name, await makers[name]?.()]));
   const environment = {
     ...Object.fromEntries(ids),
     BACKUP: backup,
@@ -77,8 +93,8 @@ async function run([line, , until]: Case): Promise<Ended> {
   return ended;
 }
 
-/** Make a task of each state, and say its id. */
-const tasks: Readonly<Record<string, () => Promise<string>>> = {
+/** Make what a variable stands for, and say its id or name. */
+const makers: Readonly<Record<string, () => Promise<string>>> = {
   SUCCESS: () => taskIn("SUCCESS", { DEFAULT_COMMAND: "true" }),
   RUNNING: () => taskIn("RUNNING", { DEFAULT_COMMAND: "exec sleep 600" }),
   WAITING: () => taskIn("WAITING", {}, ["nowhere"]),
@@ -87,7 +103,38 @@ const tasks: Readonly<Record<string, () => Promise<string>>> = {
     await node.request("PUT", `/task/${id}/pause`);
     return id;
   },
+  WORKER: addWorker,
+  async RESTING() {
+    const id = await addWorker();
+    await node.request("PUT", `/worker/${id}/pause`);
+    return id;
+  },
+  async TOKEN() {
+    return ((await post("/token/", { scope: "read" })) as { name: string }).name;
+  },
+  async GONE() {
+    const name = randomUUID();
+    const gone = await joinTestCluster(other, { name });
+    onTestFinished(() => gone.dispose());
+    const isThere = async () => {
+      const answer = await other.request("GET", `/node/${name}`);
+      return /"state":"(?:alive|suspect)"/.test(await answer.text());
+    };
+    await eventually("it has joined", isThere);
+    await gone.kill("SIGTERM");
+    await eventually("it has left", async () => !(await isThere()));
+    return name;
+  },
 };
+
+async function addWorker(): Promise<string> {
+  const [{ id }] = (await post("/worker/", { tags: "spare" })) as [{ id: string }];
+  return id;
+}
+
+async function post(path: string, body: object): Promise<unknown> {
+  return (await fetch(node.url + path, { method: "POST", body: JSON.stringify(body) })).json();
+}
 
 async function taskIn(
   state: string,
