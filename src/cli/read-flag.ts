@@ -35,12 +35,20 @@ export function readNames(flag: string, text: string): readonly string[] {
 }
 
 export function readStates(flag: string, text: string): readonly TaskState[] {
+  return readStatesAmong(taskStates, flag, text);
+}
+
+/** In capitals or not. */
+export function readStatesAmong<State extends string>(
+  states: readonly State[],
+  flag: string,
+  text: string,
+): readonly State[] {
   return readNames(flag, text).map((word) => {
-    const wanted = word.toUpperCase();
-    const state = taskStates.find((known) => known === wanted);
+    const state = states.find((known) => known.toUpperCase() === word.toUpperCase());
     if (state !== undefined) return state;
-    const close = nearest(wanted, taskStates);
-    const advice = close === undefined ? `states are ${taskStates.join(", ")}` : undefined;
+    const close = nearest(word, states);
+    const advice = close === undefined ? `states are ${states.join(", ")}` : undefined;
     throw invalidFlag(flag, word, advice ?? `did you mean ${close ?? ""}?`);
   });
 }

@@ -9,8 +9,11 @@ export interface StoredWorker {
   readonly createdAt: number;
 }
 
+/** All that a worker can be doing. */
+export const workerStates = ["idle", "running", "paused", "stopping"] as const;
+
 /** What a worker is doing. `stopping` and `paused` ones finish their task and take no other. */
-export type WorkerState = "idle" | "running" | "paused" | "stopping";
+export type WorkerState = (typeof workerStates)[number];
 
 /** A worker (a slot with tags) as REST answers it. */
 export interface ShownWorker {

@@ -2,7 +2,9 @@ import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { nodeStates, type ShownNode } from "../../core/membership/shown-node.ts";
 import { nearest } from "../../core/nearest.ts";
+import { workerStates, type ShownWorker } from "../../core/worker.ts";
 import { connect } from "../connect.ts";
 import { readFilter, type Filter } from "../filter.ts";
 import {
@@ -17,6 +19,7 @@ import { oclifFlags } from "../oclif-flags.ts";
 import { readOutputForm, screenFor, type OutputForm } from "../output-form.ts";
 import { renderNodes, renderTasks, renderTypes, renderWorkers } from "../present/lists.ts";
 import type { ListScreen } from "../present/table.ts";
+import { readStatesAmong } from "../read-flag.ts";
 import { readScreen } from "../screen.ts";
 import { asJson } from "../submit-and-tell.ts";
 import { print } from "../terminal.ts";
@@ -40,7 +43,7 @@ type Kind = (typeof kinds)[number];
 export class Ls extends Command {
   static override summary = "List tasks, task types, workers or nodes.";
   static override description =
-    "Tasks by state and tags, red where no live worker has the tags and the type; task types with whether they are valid; workers of all nodes with what they do; nodes with their free slots, how long ago (SEEN) and how fast (RTT) they answered, and how well their tasks agree with those here: docs/operations.md#what-blanket-ls-nodes-says has more on the columns. --states and --types are for tasks alone.";
+    "Tasks by state and tags, red where no live worker has the tags and the type; task types with whether they are valid; workers of all nodes with what they do; nodes with their free slots, how long ago (SEEN) and how fast (RTT) they answered, and how well their tasks agree with those here: docs/operations.md#what-blanket-ls-nodes-says has more on the columns. --states also takes those of workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left); --types is for tasks alone.";
   static override examples = [
     "blanket ls tasks -s WAITING",
     "blanket ls types",
@@ -57,7 +60,7 @@ export class Ls extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Ls);
     const kind = readKind(args.kind);
-    const filter = readFilter(flags);
+    const filter = readListFilter(kind, flags);
     const form = readForm(flags);
     if (kind !== "tasks") refuseTaskFilter(kind, filter);
     if (flags.archived && kind !== "tasks") throw notFor("--archived", kind);
@@ -75,6 +78,18 @@ export class Ls extends Command {
   }
 }
 
+interface ListFilter extends Filter {
+  /** Of workers or nodes. */
+  readonly ownStates?: readonly string[];
+}
+
+function readListFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilter {
+  const { states, ...others } = flags;
+  if (states === undefined || (kind !== "workers" && kind !== "nodes")) return readFilter(flags);
+  const known = kind === "workers" ? workerStates : nodeStates;
+  return { ...readFilter(others), ownStates: readStatesAmong(known, "--states", states) };
+}
+
 function readForm(flags: GivenFlags<typeof lsFlags>): OutputForm | undefined {
   if (flags.json === true) return "json";
   return flags.quiet === true ? "name" : readOutputForm(flags);
@@ -86,7 +101,7 @@ interface List {
   render(screen: ListScreen): string;
 }
 
-const lists: Readonly<Record<Kind, (client: Client, filter: Filter) => Promise<List>>> = {
+const lists: Readonly<Record<Kind, (client: Client, filter: ListFilter) => Promise<List>>> = {
   tasks: listTasks,
   types: listTypes,
   tasktypes: listTypes,
@@ -130,8 +145,8 @@ async function listTypes(client: Client, filter: Filter): Promise<List> {
   };
 }
 
-async function listWorkers(client: Client, filter: Filter): Promise<List> {
-  const rows = (await client.workers()).filter(({ tags }) => tagsFit(tags, filter));
+async function listWorkers(client: Client, filter: ListFilter): Promise<List> {
+  const rows = (await client.workers()).filter((worker) => fits(worker, filter));
   return {
     rows,
     names: rows.map(({ id }) => id),
@@ -139,13 +154,17 @@ async function listWorkers(client: Client, filter: Filter): Promise<List> {
   };
 }
 
-async function listNodes(client: Client, filter: Filter): Promise<List> {
-  const rows = (await client.nodes()).filter(({ tags }) => tagsFit(tags, filter));
+async function listNodes(client: Client, filter: ListFilter): Promise<List> {
+  const rows = (await client.nodes()).filter((node) => fits(node, filter));
   return {
     rows,
     names: rows.map(({ name }) => name),
     render: (screen) => renderNodes(rows, screen),
   };
+}
+
+function fits({ state, tags }: ShownWorker | ShownNode, filter: ListFilter): boolean {
+  return (filter.ownStates?.includes(state) ?? true) && tagsFit(tags, filter);
 }
 
 function tagsFit(tags: readonly string[], { requiredTags, maxTags }: Filter): boolean {

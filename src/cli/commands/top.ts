@@ -2,9 +2,10 @@ import { Command } from "@oclif/core/command";
 
 import { limits } from "../../core/limits.ts";
 import { connect } from "../connect.ts";
-import { connectionFlags } from "../flag-table.ts";
+import { connectionFlags, jsonFlag } from "../flag-table.ts";
 import { oclifFlags } from "../oclif-flags.ts";
 import { readScreen } from "../screen.ts";
+import { asJson } from "../submit-and-tell.ts";
 import { print } from "../terminal.ts";
 import { lookAtCluster } from "../top/look.ts";
 import { renderTop } from "../top/render-top.ts";
@@ -15,14 +16,19 @@ import { watch } from "../watch/watch.ts";
 export class Top extends Command {
   static override summary = "Watch nodes, and the tasks that run and wait.";
   static override description =
-    "It fills the terminal, running tasks first, then those that wait, the oldest first; `q` or Ctrl-C ends it, and the terminal is then as it was. Where the output is no terminal it is printed once.";
+    "It fills the terminal, running tasks first, then those that wait, the oldest first; `q` or Ctrl-C ends it, and the terminal is then as it was. Where the output is no terminal it is printed once. So is --json: `nodes`, and `running`, `held` and `waiting`, each with its `count` and its oldest 200 `tasks`.";
   static override examples = ["blanket top", "blanket top -u otter:8773"];
-  static override flags = oclifFlags(connectionFlags);
+  static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Top);
     const client = connect(flags);
     const look = () => lookAtCluster(client);
+    if (flags.json) {
+      const { nodes, groups } = await look();
+      const byWord = groups.map(({ word, ...group }) => [word, group] as const);
+      return print(asJson({ nodes, ...Object.fromEntries(byWord) }));
+    }
     if (process.stdout.isTTY) {
       return untilQuit((signal) =>
         watch(client, { look, lines: renderTop }, ownTerminal(), signal),

@@ -1,11 +1,14 @@
 import type { Evidence } from "./evidence.ts";
 
+/** What a node can be, as users see it. */
+export const nodeStates = ["alive", "suspect", "dead", "left"] as const;
+
 /** A member of the cluster as the node that is asked sees it. */
 export interface ShownNode {
   /** Peer id. */
   readonly id: string;
   readonly name: string;
-  readonly state: "alive" | "suspect" | "dead" | "left";
+  readonly state: (typeof nodeStates)[number];
   /** How that is known. */
   readonly evidence: Evidence;
   readonly syncing: boolean;

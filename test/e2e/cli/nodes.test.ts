@@ -75,6 +75,21 @@ test("drain waits, too, for tasks of a node that tells of no workers", async () 
   expect(asked[0]).toEqual({ nodes: ["badger"], states: ["CLAIMED", "RUNNING", "HELD"] });
 });
 
+test("ls filters nodes and workers by their own states", async () => {
+  const [worker] = await rest.control.addWorkers(["gpu"], 1);
+  expect(await cli.output("ls", "nodes", "-q", "-s", "alive")).toBe("rabbit\n");
+  expect(await cli.output("ls", "workers", "-q", "-s", "IDLE,paused")).toBe(`${worker?.id}\n`);
+  expect(await cli.output("ls", "workers", "-q", "-s", "running")).toBe("");
+  expectFailed(await cli.blanket("ls", "nodes", "-s", "alife"), 2, "did you mean alive?");
+});
+
+test("top prints JSON", async () => {
+  expect(JSON.parse(await cli.output("top", "--json"))).toMatchObject({
+    nodes: [{ name: "rabbit" }, { name: "badger" }],
+    held: { count: 1, tasks: [{ id: held.id }] },
+  });
+});
+
 test("rm ends all workers only when it is told twice, and takes no flags about tasks", async () => {
   await cli.output("worker", "-d", "-n", "2");
   expectFailed(await cli.blanket("rm", "worker", "all"), 2, "End 2 workers?");
