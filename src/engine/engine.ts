@@ -106,14 +106,14 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
     async stop({ stopTasks }) {
       session.phase = "stopping";
       janitor.stop();
-      logBounds.stop();
+      const trimmed = logBounds.stop();
       // From now on: a store that comes back meanwhile must not bring the engine back to life.
       const unguarded = guard.stop();
       if (stopTasks) await endRuns(context, loops);
       await handOver(context, loops.runs);
       await Promise.allSettled([...replica.liveTasks()].map((task) => task.committed));
       await cluster.stop();
-      await unguarded;
+      await Promise.all([unguarded, trimmed]);
     },
   };
 }

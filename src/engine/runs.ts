@@ -41,6 +41,8 @@ export interface Runs {
   /** Several only while one that is followed by another is being ended. */
   ofTask(id: TaskId): readonly Run[];
   all(): readonly Run[];
+  /** Those that have ended since this was last asked, or while no daemon ran. */
+  takeFinished(): readonly Pick<Run, "id" | "attempt">[];
   count(): number;
   clear(): void;
 }
@@ -64,6 +66,7 @@ interface State extends RunOutlets {
 
 export function createRuns(context: EngineContext, outlets: RunOutlets): Runs {
   const runs = new Map<string, Run>();
+  const finished: Pick<Run, "id" | "attempt">[] = [];
   const launched = (): TaskId[] => [...runs.values()].filter(isWithKeeper).map((run) => run.id);
   const progress = createProgressBoard(context.ports, launched, outlets.progressed);
   const state: State = { ...outlets, context, runs, progress };
@@ -89,6 +92,7 @@ export function createRuns(context: EngineContext, outlets: RunOutlets): Runs {
     finish(id, attempt) {
       const run = runs.get(keyOf(id, attempt));
       runs.delete(keyOf(id, attempt));
+      finished.push({ id, attempt });
       context.leases.end(id, attempt);
       progress.forget(id);
       if (run?.worker !== undefined) context.workers.release(run.worker, id);
@@ -96,6 +100,7 @@ export function createRuns(context: EngineContext, outlets: RunOutlets): Runs {
     has: (id, attempt) => runs.has(keyOf(id, attempt)),
     ofTask: (id) => [...runs.values()].filter((run) => run.id === id),
     all: () => [...runs.values()],
+    takeFinished: () => finished.splice(0),
     count: () => runs.size,
     clear() {
       runs.clear();

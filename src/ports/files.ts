@@ -120,10 +120,10 @@ export interface Files {
   /** The part of a log that `trimLogs` has freed. */
   logHole(id: TaskId, stream: LogStream, attempt?: number): Promise<LogHole | undefined>;
   /**
-   * Frees the middle of the present attempt's logs where they take more than `bytesMax` together.
+   * Frees the middle of an attempt's logs where they take more than `bytesMax` together.
    * @throws STORE_UNAVAILABLE where the disk can't free a part of a file
    */
-  trimLogs(id: TaskId, bytesMax: number): Promise<void>;
+  trimLogs(id: TaskId, bytesMax: number, attempt?: number): Promise<void>;
   /** Adds to a log of that attempt, as its command would. @throws STORE_UNAVAILABLE */
   appendLog(id: TaskId, stream: LogStream, bytes: Uint8Array, attempt: number): Promise<void>;
   /** Puts an upload among the results of that attempt. @throws FILE_UNKNOWN, STORE_UNAVAILABLE */

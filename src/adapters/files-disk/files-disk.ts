@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 
 import type { Clock } from "../../ports/clock.ts";
 import type { DirectoryPlan, Files } from "../../ports/files.ts";
@@ -68,7 +69,11 @@ export function createDiskFiles(
       return bytes.subarray(0, Math.max(0, hole.from - offset));
     },
     logHole: async (id, stream, attempt) => readHole(directories.pathOf(id, attempt), stream),
-    trimLogs: (id, bytesMax) => trimLogs(directories.pathOf(id), bytesMax),
+    async trimLogs(id, bytesMax, attempt) {
+      // Short logs are looked at without a wait, and many in a row would hold up the loop.
+      await nextTurn();
+      await trimLogs(directories.pathOf(id, attempt), bytesMax);
+    },
     appendLog: async (id, stream, bytes, attempt) =>
       appendPart(logPath(directories.pathOf(id, attempt), stream), bytes),
     placeResult: async (id, { path, sha256 }, attempt) =>

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { constants, readlinkSync } from "node:fs";
+import { constants, lstatSync, readlinkSync } from "node:fs";
 import { open, rename, rm, symlink } from "node:fs/promises";
 
 import { holeFor, leftBytes, type LogHole } from "../../core/task/log-hole.ts";
@@ -41,11 +41,14 @@ function isStale(directory: string, stream: LogStream, { to }: LogHole): boolean
 
 function readMark(directory: string, stream: LogStream): LogHole | undefined {
   try {
-    const text = readlinkSync(markPath(directory, stream));
+    const path = markPath(directory, stream);
+    // Most logs have none, and an error costs more than a look.
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return undefined;
+    const text = readlinkSync(path);
     const [, from, to] = /^(\d{1,15})-(\d{1,15})$/.exec(text) ?? [];
     return Number(from) < Number(to) ? { from: Number(from), to: Number(to) } : undefined;
   } catch {
-    // Most logs have none, and what can't be read is none.
+    // What can't be read is none.
     return undefined;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Goal: the logs of running tasks stay within their bound, whatever once went wrong with one.
+ * Goal: the logs of tasks stay within their bound, whatever once went wrong with one.
  * Method: a whole engine on doubles, whose disk can't shorten the logs of one task for a while.
  */
 import { afterEach, beforeEach, expect, it } from "vitest";
@@ -48,4 +48,15 @@ it("a log that can't be shortened holds up no other, and is tried again", async 
   stubborn = undefined;
   await world.clock.run(lookMs);
   expect(await areCut()).toEqual([true, true]);
+});
+
+it.each([
+  ["at the next look", () => world.clock.run(lookMs)],
+  ["when the node stops", () => world.engine.stop({ stopTasks: false })],
+])("the log of a task that no look saw running is shortened %s", async (_when, pass) => {
+  const id = await chatty();
+  world.runner.end(id);
+  await world.reaches(id, "SUCCESS");
+  await pass();
+  expect(await world.files.logHole(id, "stdout")).toBeDefined();
 });
