@@ -117,6 +117,37 @@ describe("what a task leaves", () => {
     expect(answer).toMatch(/^content-type: application\/octet-stream\r$/im);
   });
 
+  it("is no page, no header and no event, whatever it prints", async () => {
+    const script = "<script>alert(1)</script>";
+    const printed = `${script}\r\n\r\nSet-Cookie: a=b\n\nevent: end\nid: 9\r\revent: end\rretry: 1\n`;
+    const id = await ran(`printf ${JSON.stringify(printed)}`);
+    for (const path of [
+      `/task/${id}/log/raw`,
+      `/task/${id}/log/tail`,
+      `/results/${id}/blanket.stdout.log`,
+    ]) {
+      const answer = await node.request("GET", path);
+      expect(Object.fromEntries(answer.headers)).toMatchObject({
+        "content-type": "text/plain; charset=utf-8",
+        "content-security-policy": "sandbox; default-src 'none'",
+        "x-content-type-options": "nosniff",
+      });
+      expect(answer.headers.has("set-cookie")).toBe(false);
+      expect(await answer.text()).toBe(printed);
+    }
+    for (const query of ["stream=stdout", "stream=both", "follow=true"]) {
+      const answer = await node.request("GET", `/task/${id}/log?${query}`);
+      expect(answer.headers.get("content-type")).toBe("text/event-stream; charset=utf-8");
+      expect(answer.headers.get("x-content-type-options")).toBe("nosniff");
+      const lines = (await answer.text()).split(/\r\n|\r|\n/);
+      expect(lines).toContain(`data: ${script}`);
+      const others = lines.filter(
+        (line) => !/^(?::?|data: .*|event: stdout|id: \d\d(?:-0)?)$/.test(line),
+      );
+      expect(others).toEqual(["event: end"]);
+    }
+  });
+
   it("leads nowhere, be it a link in the place of its log", async () => {
     const links = ["blanket.stdout.log", "blanket.progress", "link"];
     const command = links.map((name) => `ln -sf ${place}/secret ${name}`).join(" && ");
