@@ -4,34 +4,8 @@ import type { FastifyReply } from "fastify";
 
 import { BlanketError } from "../../core/errors.ts";
 import type { ResultFile } from "../../ports/files.ts";
+import { fileType, textType } from "./file-type.ts";
 import type { Hold } from "./hold.ts";
-
-const text = "text/plain; charset=utf-8";
-const binary = "application/octet-stream";
-
-/**
- * Types that a browser may show: none of them runs anything, and with `nosniff` it takes none for
- * another. Everything else is offered as a download.
- */
-const shownTypes: Readonly<Record<string, string>> = {
-  txt: text,
-  log: text,
-  out: text,
-  err: text,
-  md: text,
-  csv: text,
-  tsv: text,
-  toml: text,
-  yaml: text,
-  yml: text,
-  ini: text,
-  json: "application/json; charset=utf-8",
-  png: "image/png",
-  jpg: "image/jpeg",
-  jpeg: "image/jpeg",
-  gif: "image/gif",
-  webp: "image/webp",
-};
 
 /** Puts what a task wrote under a policy that lets nothing of it run or load. */
 function sandbox(reply: FastifyReply): void {
@@ -42,7 +16,7 @@ function sandbox(reply: FastifyReply): void {
 /** Answers with text that a task wrote. */
 export function plainText(reply: FastifyReply, content: string): FastifyReply {
   sandbox(reply);
-  return reply.type(text).send(content);
+  return reply.type(textType).send(content);
 }
 
 /**
@@ -75,10 +49,10 @@ export function sendFile(
 ): FastifyReply {
   const { node, path } = file;
   const name = path.slice(path.lastIndexOf("/") + 1);
-  const shown = shownTypes[name.slice(name.lastIndexOf(".") + 1).toLowerCase()];
+  const { type, isDownload } = fileType(name);
   sandbox(reply);
-  reply.type(shown ?? binary);
-  reply.header("content-disposition", disposition(shown === undefined, name));
+  reply.type(type);
+  reply.header("content-disposition", disposition(isDownload, name));
   reply.header("accept-ranges", "bytes");
   const part = partOf(reply, node.sizeBytes, file.offset);
   reply.header("content-length", part.end - part.start);

@@ -241,6 +241,26 @@ describe("GET /results/:id/…", () => {
     });
   });
 
+  it.each([
+    ["a.PDF", "application/pdf", "attachment"],
+    ["a.csv", "text/csv; charset=utf-8", "attachment"],
+    ["a.mp3", "audio/mpeg", "attachment"],
+    ["a.mp4", "video/mp4", "attachment"],
+    ["a.tar.gz", "application/gzip", "attachment"],
+    ["a.avif", "image/avif", "inline"],
+    ["a.svg", "application/octet-stream", "attachment"],
+    ["a.xml", "application/octet-stream", "attachment"],
+    ["a.js", "application/octet-stream", "attachment"],
+    ["a.constructor", "application/octet-stream", "attachment"],
+  ])("gives %s as %s, %s", async (name, type, disposition) => {
+    rest.control.putResult(id, name, fileOf("<script>alert(1)</script>"));
+    expect((await rest.ask("GET", `/results/${id}/${name}`)).headers).toMatchObject({
+      "content-type": type,
+      "content-disposition": `${disposition}; filename*=UTF-8''${name}`,
+      "content-security-policy": "sandbox; default-src 'none'",
+    });
+  });
+
   it("shows text, with names that can't break out of a header", async () => {
     const text = await rest.ask("GET", `/results/${id}/sub/a%20b.txt`);
     expect(text.headers["content-type"]).toBe("text/plain; charset=utf-8");
