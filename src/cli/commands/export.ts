@@ -1,20 +1,27 @@
 import { Command } from "@oclif/core/command";
 
 import type { ShownStatus } from "../../contract/routes/operations.ts";
+import { parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { parseTime, timeAdvice } from "../../core/parse-time.ts";
+import { rfc3339 } from "../../core/rfc3339.ts";
 import { exportDirectory } from "../carry/export-directory.ts";
 import { connect } from "../connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flag-table.ts";
 import { oclifFlags } from "../oclif-flags.ts";
 import { countText } from "../present/count.ts";
-import { readNames } from "../read-flag.ts";
+import { invalidFlag, readNames } from "../read-flag.ts";
 import { asJson } from "../submit-and-tell.ts";
 import { taskCount } from "../task-ids.ts";
 import { print } from "../terminal.ts";
 import { wordArgument } from "../word-argument.ts";
 
 const exportFlags = {
-  since: { kind: "text", value: "TIME", summary: "Ended at this time or later." },
+  since: {
+    kind: "text",
+    value: "TIME",
+    summary: "Ended at this time or later; a duration such as 1h is that long ago.",
+  },
   types: {
     kind: "text",
     char: "t",
@@ -48,7 +55,7 @@ export class Export extends Command {
     const { args, flags } = await this.parse(Export);
     const client = connect(flags);
     const types = flags.types === undefined ? undefined : readNames("--types", flags.types);
-    const wish = { since: flags.since, types };
+    const wish = { since: readSince(flags.since), types };
     if (args.dir === "-") {
       for await (const chunk of await client.exportTasks(wish)) await print(chunk);
       return refuseDamage(await client.status());
@@ -64,6 +71,14 @@ export class Export extends Command {
       { incomplete },
     );
   }
+}
+
+/** A bare number is a time, as everywhere. */
+function readSince(text: string | undefined): string | undefined {
+  if (text === undefined || parseTime(text) !== undefined) return text;
+  const agoMs = parseDuration(text);
+  if (agoMs !== undefined) return rfc3339(Date.now() - agoMs);
+  throw invalidFlag("--since", text, `${timeAdvice}, or how long ago, such as 1h`);
 }
 
 /** What can't be read is in no list, so that nothing else would say that it is missing. */

@@ -112,7 +112,12 @@ test("an export is narrowed by time and type, and goes to stdout without files",
   const lines = (await old.output("export", "-", "--types", "echo_task")).trim().split("\n");
   expect(lines.map((line) => (JSON.parse(line) as ShownTask).id)).toEqual([id]);
   expect(await old.output("export", "-", "--since", "2100-01-01T00:00:00Z")).toBe("");
-  expect(await old.blanket("export", "-", "--since", "tuesday")).toMatchObject({ code: 2 });
+  expect(await old.blanket("export", "-", "--since", "tuesday")).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('--since is "tuesday"') as string,
+  });
+  expect(await old.output("export", "-", "--since", "1h")).toContain(id);
+  expect(await old.output("export", "-", "--since", "1ms")).not.toContain(id);
   const refused = await young.blanket("import", await tempDirectory());
   expect(refused).toMatchObject({ code: 2, err: expect.stringContaining("tasks.jsonl") as string });
 });
