@@ -10,7 +10,7 @@ import { editTask, type EditOptions, type TaskChanges } from "./edit.ts";
 import { followEvents } from "./events.ts";
 import { perhapsTaken } from "./failures.ts";
 import { createHttp, type Http } from "./http.ts";
-import { followLog, type LogItem, type LogWish } from "./log.ts";
+import { followLog, logLines, type LogItem, type LogWish } from "./log.ts";
 import type { UploadFile } from "./multipart.ts";
 import { nodeRequests, type NodeRequests } from "./nodes.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
@@ -77,6 +77,7 @@ export interface Client extends NodeRequests, AccessRequests {
   /** How far a running task is; with `attempt` refused once that one is over. */
   tellProgress(id: string, progress: ToldProgress): Promise<ShownTask>;
   followLog(id: string, wish: LogWish): AsyncGenerator<LogItem>;
+  logLines(id: string, wish: LogWish): AsyncGenerator<LogItem>;
   /** The bytes of one log file as they are now. */
   readLog(
     id: string,
@@ -173,6 +174,7 @@ function force(isForced: boolean): string {
 function logRequests(http: Http) {
   return {
     followLog: (id: string, wish: LogWish) => followLog(http, id, wish),
+    logLines: (id: string, wish: LogWish) => logLines(http, id, wish),
     readLog(id: string, stream: "stdout" | "stderr", attempt?: number) {
       const query = attempt === undefined ? "" : `&attempt=${attempt}`;
       const path = `${taskPath(id)}/log/raw?stream=${stream}${query}`;

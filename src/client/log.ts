@@ -1,6 +1,6 @@
 import type { LogChoice } from "../contract/log-position.ts";
 import type { TaskState } from "../core/task/shown-state.ts";
-import type { ServerEvent } from "./event-reader.ts";
+import { readEvents, type ServerEvent } from "./event-reader.ts";
 import { followStream } from "./event-stream.ts";
 import type { Http } from "./http.ts";
 
@@ -17,19 +17,30 @@ export interface LogWish {
 }
 
 /** The lines of a task's log until the task has ended. */
-export async function* followLog(
-  http: Http,
-  id: string,
-  { stream, attempt, signal }: LogWish,
-): AsyncGenerator<LogItem> {
-  const query = new URLSearchParams({ stream, follow: "true" });
-  if (attempt !== undefined) query.set("attempt", String(attempt));
-  const path = `/task/${encodeURIComponent(id)}/log?${query.toString()}`;
-  for await (const event of followStream(http, { path, signal })) {
+export async function* followLog(http: Http, id: string, wish: LogWish): AsyncGenerator<LogItem> {
+  const { stream, signal } = wish;
+  for await (const event of followStream(http, { path: logPath(id, wish, true), signal })) {
     const item = logItem(event, stream);
     yield item;
     if (item.kind === "end") return;
   }
+}
+
+/** The lines that are there now. */
+export async function* logLines(http: Http, id: string, wish: LogWish): AsyncGenerator<LogItem> {
+  const answer = await http.open({
+    method: "GET",
+    path: logPath(id, wish, false),
+    signal: wish.signal,
+  });
+  for await (const event of readEvents(answer.setEncoding("utf8")))
+    yield logItem(event, wish.stream);
+}
+
+function logPath(id: string, { stream, attempt }: LogWish, follow: boolean): string {
+  const query = new URLSearchParams({ stream, follow: String(follow) });
+  if (attempt !== undefined) query.set("attempt", String(attempt));
+  return `/task/${encodeURIComponent(id)}/log?${query.toString()}`;
 }
 
 function logItem({ name, data }: ServerEvent, choice: LogChoice): LogItem {

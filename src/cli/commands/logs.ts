@@ -1,6 +1,7 @@
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
+import type { LogItem } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/log-position.ts";
 import { connect } from "../connect.ts";
 import { connectionFlags, type FlagTable } from "../flag-table.ts";
@@ -24,6 +25,7 @@ const logsFlags = {
   },
   attempt: { kind: "text", value: "N", summary: "Of an earlier attempt.", fallback: "the newest" },
   ...connectionFlags,
+  json: { kind: "switch", summary: "Print one JSON object a line, with its stream and its text." },
 } as const satisfies FlagTable;
 
 export class Logs extends Command {
@@ -38,8 +40,20 @@ export class Logs extends Command {
     const attempt = readAttempt(flags.attempt);
     const client = connect(flags);
     const id = await resolveId(client, args.id);
-    if (flags.follow) await followTask(client, id, { stream, attempt });
+    const wish = { stream, attempt };
+    if (flags.json)
+      await printJson(flags.follow ? client.followLog(id, wish) : client.logLines(id, wish));
+    else if (flags.follow) await followTask(client, id, wish);
     else await printLog(client, id, stream, attempt);
+  }
+}
+
+async function printJson(items: AsyncIterable<LogItem>): Promise<void> {
+  for await (const item of items) {
+    if (item.kind === "end") return;
+    // An event brings a carriage return as a line feed, and no line has one of its own.
+    const text = item.text.replaceAll("\n", "\r");
+    await print(`${JSON.stringify({ stream: item.stream, text })}\n`);
   }
 }
 

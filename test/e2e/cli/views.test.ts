@@ -84,6 +84,14 @@ describe("logs", () => {
     expect(ended).toEqual({ code: 0, out: "1\n", err: "" });
   });
 
+  test("are one JSON object a line with --json, followed or not", async () => {
+    const command = "DEFAULT_COMMAND=printf 'a\\r\\n'; printf b >&2";
+    const id = await cli.submitted("bash_task", "-e", command, "--wait");
+    const out = '{"stream":"stdout","text":"a\\r"}\n{"stream":"stderr","text":"b"}\n';
+    expect(await cli.blanket("logs", id, "--json")).toEqual({ code: 0, out, err: "" });
+    expect(await cli.output("logs", id, "--json", "-f")).toBe(out);
+  });
+
   test("print both streams to where they belong, or one", async () => {
     const command = "DEFAULT_COMMAND=printf 'no end'; printf 'bad\\n' >&2";
     const id = await cli.submitted("bash_task", "-e", command, "--wait");
