@@ -1,6 +1,7 @@
 import type { ShownEvent } from "../core/events/event.ts";
 import type { Why } from "../core/placement/shown-why.ts";
 import type { ShownTaskType } from "../core/task-type/shown-type.ts";
+import type { LogOrder } from "../core/task/log-order.ts";
 import type { ShownTask } from "../core/task/shown-task.ts";
 import type { ShownWorker } from "../core/worker.ts";
 import { accessRequests, type AccessRequests } from "./access.ts";
@@ -10,7 +11,7 @@ import { editTask, type EditOptions, type TaskChanges } from "./edit.ts";
 import { followEvents } from "./events.ts";
 import { perhapsTaken } from "./failures.ts";
 import { createHttp, type Http } from "./http.ts";
-import { followLog, logLines, type LogItem, type LogWish } from "./log.ts";
+import { followLog, logLines, logOrder, type LogItem, type LogWish } from "./log.ts";
 import type { UploadFile } from "./multipart.ts";
 import { nodeRequests, type NodeRequests } from "./nodes.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
@@ -78,6 +79,7 @@ export interface Client extends NodeRequests, AccessRequests {
   tellProgress(id: string, progress: ToldProgress): Promise<ShownTask>;
   followLog(id: string, wish: LogWish): AsyncGenerator<LogItem>;
   logLines(id: string, wish: LogWish): AsyncGenerator<LogItem>;
+  logOrder(id: string, attempt?: number): Promise<LogOrder>;
   /** The bytes of one log file as they are now. */
   readLog(
     id: string,
@@ -175,6 +177,7 @@ function logRequests(http: Http) {
   return {
     followLog: (id: string, wish: LogWish) => followLog(http, id, wish),
     logLines: (id: string, wish: LogWish) => logLines(http, id, wish),
+    logOrder: (id: string, attempt?: number) => logOrder(http, id, attempt),
     readLog(id: string, stream: "stdout" | "stderr", attempt?: number) {
       const query = attempt === undefined ? "" : `&attempt=${attempt}`;
       const path = `${taskPath(id)}/log/raw?stream=${stream}${query}`;

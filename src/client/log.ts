@@ -1,4 +1,6 @@
 import type { LogChoice } from "../contract/log-position.ts";
+import { BlanketError } from "../core/errors.ts";
+import type { LogOrder } from "../core/task/log-order.ts";
 import type { TaskState } from "../core/task/shown-state.ts";
 import { readEvents, type ServerEvent } from "./event-reader.ts";
 import { followStream } from "./event-stream.ts";
@@ -35,6 +37,18 @@ export async function* logLines(http: Http, id: string, wish: LogWish): AsyncGen
   });
   for await (const event of readEvents(answer.setEncoding("utf8")))
     yield logItem(event, wish.stream);
+}
+
+/** The order of the raw bytes of both files; an older node knows of none. */
+export async function logOrder(http: Http, id: string, attempt?: number): Promise<LogOrder> {
+  const query = attempt === undefined ? "" : `?attempt=${attempt}`;
+  const path = `/task/${encodeURIComponent(id)}/log/order${query}`;
+  try {
+    return await http.json<LogOrder>({ method: "GET", path });
+  } catch (error) {
+    if (error instanceof BlanketError && error.code === "ROUTE_UNKNOWN") return [];
+    throw error;
+  }
 }
 
 function logPath(id: string, { stream, attempt }: LogWish, follow: boolean): string {

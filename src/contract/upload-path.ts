@@ -1,5 +1,6 @@
 import { BlanketError } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
+import { logOrderName } from "../core/task/log-order.ts";
 import { exceedsBytes, hasControlCharacter } from "./text-checks.ts";
 
 /** What the runner itself writes at the root of a task's directory. */
@@ -7,6 +8,7 @@ const ownedNames: ReadonlySet<string> = new Set([
   "blanket.stdout.log",
   "blanket.stderr.log",
   "blanket.progress",
+  logOrderName,
 ]);
 
 /** The longest name of one file or directory on the file systems of today. */

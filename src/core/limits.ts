@@ -86,6 +86,8 @@ export const limits = {
   logLineBytesMax: 64 * 1024,
   /** The end of one log file that is given as text. */
   logTailBytesMax: 1024 * 1024,
+  /** Notes on the order of an attempt's two logs, some thousands; beyond it older ones thin out. */
+  logOrderBytesMax: 64 * 1024,
   /**
    * What the logs of an attempt take together, unless the node's configuration says otherwise, and
    * the least that it may say: their ends must hold the text above.

@@ -1,6 +1,6 @@
 import { BlanketError } from "../core/errors.ts";
 import type { TaskId } from "../core/ids.ts";
-import { logRest } from "../core/task/log-rest.ts";
+import { logRest, offsetInRest } from "../core/task/log-rest.ts";
 import type { TaskRecord } from "../core/task/record.ts";
 import { isFinal, type TaskState } from "../core/task/shown-state.ts";
 import type { Control, LogEvent, LogRequest } from "../ports/control.ts";
@@ -8,12 +8,16 @@ import type { EngineContext } from "./context.ts";
 import { readLogEvents } from "./log-reader.ts";
 import { logTail } from "./log-tail.ts";
 import { findRecord, lookUp } from "./lookup.ts";
+import { readLogOrder } from "./read-log-order.ts";
 import { createResultFiles, type ResultFiles } from "./remote/result-files.ts";
 import type { StreamPlaces } from "./stream-places.ts";
 import type { View } from "./view.ts";
 
 /** The part of control that reads what tasks wrote. */
-export type LogControl = Pick<Control, "log" | "rawLog" | "logTail" | "result" | "archive">;
+export type LogControl = Pick<
+  Control,
+  "log" | "rawLog" | "logOrder" | "logTail" | "result" | "archive"
+>;
 
 interface State {
   readonly context: EngineContext;
@@ -40,6 +44,17 @@ export function createLogControl(
       const file = await files.open(id, `blanket.${stream}.log`, attempt);
       if (file?.kind !== "file") return undefined;
       return logRest(file, offset, await files.logHole(id, stream, attempt));
+    },
+    async logOrder(idOrPrefix, attempt) {
+      const id = await findAttempt(state, idOrPrefix, attempt);
+      const order = await readLogOrder(files, id, attempt);
+      if (order.length === 0) return order;
+      const outHole = await files.logHole(id, "stdout", attempt);
+      const errHole = await files.logHole(id, "stderr", attempt);
+      return order.map(({ stdout, stderr }) => ({
+        stdout: offsetInRest(stdout, outHole),
+        stderr: offsetInRest(stderr, errHole),
+      }));
     },
     async logTail(idOrPrefix, streams, lines, attempt) {
       const id = await findAttempt(state, idOrPrefix, attempt);

@@ -1,9 +1,11 @@
 import type { TaskId } from "../core/ids.ts";
 import { limits } from "../core/limits.ts";
 import { holeText, type LogHole } from "../core/task/log-hole.ts";
+import { logEnds } from "../core/task/log-order.ts";
 import type { LogStream } from "../core/task/results.ts";
 import type { LogPosition } from "../ports/control.ts";
 import { lastLine, nextLine, type LogLine } from "./log-lines.ts";
+import { readLogOrder } from "./read-log-order.ts";
 import type { ResultFiles } from "./remote/result-files.ts";
 
 /** One of the two files as far as it was read. */
@@ -13,6 +15,8 @@ export interface Tail {
   delivered: number;
   /** Bytes after those, read and not yet a line; at most a line and a chunk. */
   pending: Uint8Array;
+  /** Bytes after those, read and not yet in turn; at most a chunk. */
+  ahead: Uint8Array;
   /** How far the file is read in this round. */
   until: number;
 }
@@ -27,35 +31,66 @@ const nothing = new Uint8Array();
 
 /** The file to be read on from where a reader stands. */
 export function tailAt(stream: LogStream, from: LogPosition): Tail {
-  return { stream, delivered: from[stream], pending: nothing, until: 0 };
+  return { stream, delivered: from[stream], pending: nothing, ahead: nothing, until: 0 };
+}
+
+interface Attempt {
+  readonly id: TaskId;
+  readonly attempt?: number;
 }
 
 /**
- * What the files hold now beyond what was read, a chunk of each in turn. A file that became shorter
- * is read from its beginning.
+ * What the files hold now beyond what was read, in the order in which they grew. A file that became
+ * shorter is read from its beginning.
  */
 export async function* grownLines(
   files: ResultFiles,
-  { id, attempt }: { readonly id: TaskId; readonly attempt?: number },
+  log: Attempt,
   tails: readonly Tail[],
 ): AsyncGenerator<GrownLine> {
+  const { id, attempt } = log;
+  const isFirstRound = tails.every(({ until }) => until === 0);
   for (const tail of tails) {
+    tail.ahead = nothing;
     tail.until = await files.logSize(id, tail.stream, attempt);
-    if (tail.until < tail.delivered + tail.pending.length) yield* startOver(tail);
+    if (tail.until < offsetOf(tail)) yield* startOver(tail);
   }
-  for (let isGrowing = true; isGrowing;) {
-    isGrowing = false;
+  const grownBytes = tails.map((tail) => tail.until - offsetOf(tail)).filter((bytes) => bytes > 0);
+  // A follower who keeps up sees the order as well as whoever notes it.
+  const isBehind = isFirstRound || Math.max(...grownBytes) > limits.logChunkBytes;
+  const order = isBehind && grownBytes.length > 1 ? await readLogOrder(files, id, attempt) : [];
+  for (const sizes of [...order, logEnds]) {
     for (const tail of tails) {
-      const offset = tail.delivered + tail.pending.length;
-      if (offset >= tail.until) continue;
-      const bytesMax = Math.min(limits.logChunkBytes, tail.until - offset);
-      const chunk = await files.readLog(id, tail.stream, offset, bytesMax, attempt);
-      const isEmpty = chunk.length === 0;
-      const hole = isEmpty ? await files.logHole(id, tail.stream, attempt) : undefined;
-      const isOver = hole === undefined || offset >= hole.to;
-      isGrowing ||= !isEmpty || !isOver;
-      yield* isOver ? linesWith(tail, chunk) : overHole(tail, hole, offset);
+      yield* linesUpTo(files, log, tail, Math.min(sizes[tail.stream], tail.until));
     }
+  }
+}
+
+function offsetOf({ delivered, pending }: Tail): number {
+  return delivered + pending.length;
+}
+
+/** Reads whole chunks, however short the turns are: each read may be a question to another node. */
+async function* linesUpTo(
+  files: ResultFiles,
+  { id, attempt }: Attempt,
+  tail: Tail,
+  end: number,
+): AsyncGenerator<GrownLine> {
+  for (let offset = offsetOf(tail); offset < end; offset = offsetOf(tail)) {
+    const bytesMax = Math.min(limits.logChunkBytes, tail.until - offset);
+    const chunk =
+      tail.ahead.length > 0
+        ? tail.ahead
+        : await files.readLog(id, tail.stream, offset, bytesMax, attempt);
+    if (chunk.length > 0) {
+      tail.ahead = chunk.subarray(end - offset);
+      yield* linesWith(tail, chunk.subarray(0, end - offset));
+      continue;
+    }
+    const hole = await files.logHole(id, tail.stream, attempt);
+    if (hole === undefined || offset >= hole.to) return;
+    yield* overHole(tail, hole, offset);
   }
 }
 

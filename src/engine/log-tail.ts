@@ -1,7 +1,9 @@
 import type { TaskId } from "../core/ids.ts";
 import { limits } from "../core/limits.ts";
+import type { LogOrder } from "../core/task/log-order.ts";
 import type { LogStream } from "../core/task/results.ts";
 import { decodeText } from "./log-lines.ts";
+import { readLogOrder } from "./read-log-order.ts";
 import type { ResultFiles } from "./remote/result-files.ts";
 
 const newline = 0x0a;
@@ -14,21 +16,36 @@ export interface TailRequest {
   readonly attempt?: number | undefined;
 }
 
+interface TailLine {
+  /** With its line feed, where it has one. */
+  readonly text: string;
+  /** The offset behind it. */
+  readonly end: number;
+}
+
 /**
- * The last `lines` lines of each stream as text, one stream after the other: nothing tells how
- * lines of two files lay in time. Read from the end, at most `limits.logTailBytesMax` of each; a
- * tail that is cut there begins with a line that says so.
+ * The last `lines` lines of the streams together as text, in the order in which they grew. Read
+ * from the end, at most `limits.logTailBytesMax` of each; before a line that is cut there stands
+ * one that says so.
  */
 export async function logTail(
   { files }: { readonly files: ResultFiles },
   request: TailRequest,
 ): Promise<string> {
-  let text = "";
+  const tails = new Map<LogStream, readonly TailLine[]>();
   for (const stream of request.streams) {
-    if (text !== "" && !text.endsWith("\n")) text += "\n";
-    text += await tailOf(files, request, stream);
+    const lines = await tailOf(files, request, stream);
+    if (lines.length > 0) tails.set(stream, lines);
   }
-  return text;
+  const order = tails.size > 1 ? await readLogOrder(files, request.id, request.attempt) : [];
+  return [...tails]
+    .flatMap(([stream, lines]) => withTurns(lines, stream, order))
+    .toSorted((a, b) => a.turn - b.turn)
+    .slice(-request.lines)
+    .map(({ text }, index, { length }) =>
+      text.endsWith("\n") || index === length - 1 ? text : `${text}\n`,
+    )
+    .join("");
 }
 
 async function tailOf(files: ResultFiles, request: TailRequest, stream: LogStream) {
@@ -50,8 +67,35 @@ async function tailOf(files: ResultFiles, request: TailRequest, stream: LogStrea
   }
   const isCut = missing > 0 && start > 0 && lines > 0;
   const bytes = concatenated(parts);
-  if (!isCut) return decodeText(bytes);
-  return `[cut: the last ${bytes.length} of ${size} bytes]\n${decodeText(afterHalfCharacter(bytes))}`;
+  if (!isCut) return linesOf(bytes, size);
+  const cut = `[cut: the last ${bytes.length} of ${size} bytes]\n`;
+  return linesOf(afterHalfCharacter(bytes), size).map(({ text, end }, index) => ({
+    text: index === 0 ? cut + text : text,
+    end,
+  }));
+}
+
+/** Of the last bytes of a file. */
+function linesOf(bytes: Uint8Array, sizeBytes: number): readonly TailLine[] {
+  const lines: TailLine[] = [];
+  for (let start = 0; start < bytes.length;) {
+    const next = bytes.indexOf(newline, start) + 1 || bytes.length;
+    lines.push({
+      text: decodeText(bytes.subarray(start, next)),
+      end: sizeBytes - bytes.length + next,
+    });
+    start = next;
+  }
+  return lines;
+}
+
+/** The turn of a line is the first moment at which it was whole. */
+function withTurns(lines: readonly TailLine[], stream: LogStream, order: LogOrder) {
+  let turn = 0;
+  return lines.map(({ text, end }) => {
+    while ((order[turn]?.[stream] ?? Infinity) < end) turn += 1;
+    return { text, turn };
+  });
 }
 
 async function readWhole(

@@ -21,6 +21,8 @@ export interface Run {
   readonly journal: JournalStarting;
   /** From here on only the keeper knows whether it runs. */
   launched: boolean;
+  /** From its start on, the order of its logs is noted. */
+  stopNotes?: () => void;
 }
 
 /** The attempts of this node between claim and end. */
@@ -91,6 +93,7 @@ export function createRuns(context: EngineContext, outlets: RunOutlets): Runs {
     },
     finish(id, attempt) {
       const run = runs.get(keyOf(id, attempt));
+      run?.stopNotes?.();
       runs.delete(keyOf(id, attempt));
       finished.push({ id, attempt });
       context.leases.end(id, attempt);
@@ -103,6 +106,7 @@ export function createRuns(context: EngineContext, outlets: RunOutlets): Runs {
     takeFinished: () => finished.splice(0),
     count: () => runs.size,
     clear() {
+      for (const run of runs.values()) run.stopNotes?.();
       runs.clear();
       progress.clear();
     },
@@ -183,6 +187,7 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
   const run = state.runs.get(keyOf(id, attempt));
   const task = replica.live(id);
   if (run === undefined || task === undefined) return;
+  run.stopNotes ??= ports.files.noteLogOrder(id);
   ports.metrics.count("tasks_started_total");
   if (task.working.started[attempt] !== undefined) return;
   const fact = startedFact(run, options.nodeId, pid, at);

@@ -7,6 +7,7 @@ import type { TypeEntry } from "../core/task-type/type-entry.ts";
 import type { TaskEdit } from "../core/task/edit.ts";
 import type { CarriedTask, ExportedTask } from "../core/task/exported-task.ts";
 import type { ExportFilter, TaskFilter, TaskPage } from "../core/task/filter.ts";
+import type { LogOrder } from "../core/task/log-order.ts";
 import type { LogStream } from "../core/task/results.ts";
 import type { TaskState } from "../core/task/shown-state.ts";
 import type { ShownTask } from "../core/task/shown-task.ts";
@@ -190,6 +191,8 @@ export interface Control extends Access, ExternalControl {
     offset: number,
     attempt?: number,
   ): Promise<ResultFile | undefined>;
+  /** The order of the two logs, in bytes of what `rawLog` gives from their beginning. */
+  logOrder(idOrPrefix: string, attempt?: number): Promise<LogOrder>;
   /** The last `lines` lines as text. */
   logTail(
     idOrPrefix: string,

@@ -124,6 +124,11 @@ export interface Files {
    * @throws STORE_UNAVAILABLE where the disk can't free a part of a file
    */
   trimLogs(id: TaskId, bytesMax: number, attempt?: number): Promise<void>;
+  /**
+   * Notes beside the present attempt's logs in which order they grow, until what is returned is
+   * called. Never fails: logs can be read without.
+   */
+  noteLogOrder(id: TaskId): () => void;
   /** Adds to a log of that attempt, as its command would. @throws STORE_UNAVAILABLE */
   appendLog(id: TaskId, stream: LogStream, bytes: Uint8Array, attempt: number): Promise<void>;
   /** Puts an upload among the results of that attempt. @throws FILE_UNKNOWN, STORE_UNAVAILABLE */

@@ -261,6 +261,10 @@ export function createFakeControl(): FakeControl {
       );
       return lines === 0 ? "" : texts.slice(-lines).join("");
     },
+    async logOrder(idOrPrefix) {
+      found(idOrPrefix);
+      return [];
+    },
     async rawLog(idOrPrefix, stream, offset) {
       const node = results.get(`${found(idOrPrefix).id}/blanket.${stream}.log`);
       return node?.kind === "file" ? logRest(node, offset, undefined) : undefined;

@@ -224,6 +224,7 @@ export function createMemoryFiles(
       }
       return Promise.resolve();
     },
+    noteLogOrder: () => () => undefined,
     async appendLog(id, stream, bytes) {
       append(id, `blanket.${stream}.log`, bytes);
     },

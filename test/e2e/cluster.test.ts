@@ -59,6 +59,22 @@ test("each node lists all three as alive", async () => {
   }
 });
 
+test("both logs of a task that has ended are in their order at every node", async () => {
+  // Once there is a note, the node has seen stdout go on after stderr.
+  const command =
+    "echo a >&2; until [ -s blanket.order ]; do sleep 0.2; echo b; done; echo c; echo d >&2";
+  const { id } = await rabbit.submit(bashTask(command));
+  for (const node of nodes) {
+    await node.reaches(id, "SUCCESS");
+    for (const flag of ["", "-f"]) {
+      const { out } = await shell(`blanket logs ${flag} ${id} 2>&1`, { BLANKET_URL: node.url });
+      expect(out).toMatch(/^(?:b\n)*a\n(?:b\n)+c\nd\n$/);
+    }
+    expect(await (await node.request("GET", `/task/${id}/log/tail?n=3`)).text()).toBe("b\nc\nd\n");
+  }
+  await createCli(rabbit.url).output("rm", id);
+});
+
 test.each([0, 1, 2])(
   "the quick start gives the same when it is spread over the nodes (%i)",
   async (first) => {

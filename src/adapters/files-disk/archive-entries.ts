@@ -6,9 +6,10 @@ import type { ArchiveEntry } from "../../archive/entry.ts";
 import { innerLinkTarget } from "../../archive/inner-link.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { logOrderName } from "../../core/task/log-order.ts";
 import { logRest } from "../../core/task/log-rest.ts";
 import { diskFault, isAbsence } from "./fault.ts";
-import { holeAt, isHoleMark } from "./log-holes.ts";
+import { hasHole, holeAt, isHoleMark } from "./log-holes.ts";
 import { openResult } from "./open-result.ts";
 
 /**
@@ -69,6 +70,8 @@ async function entryAt(
     const target = innerLinkTarget(root, path, await readlink(join(root, path)).catch(() => "/"));
     return target === undefined ? undefined : { kind: "link", path, target };
   }
+  // A log is packed without its hole, and the offsets that were noted are wrong then.
+  if (path === logOrderName && hasHole(root)) return undefined;
   // Opened as whatever REST gives out: a directory on the way may be a link by now.
   const hole = holeAt(root, path);
   const file = found.isFile() ? await openResult(root, path) : undefined;

@@ -10,6 +10,7 @@ import { createKeptTasks } from "./kept-tasks.ts";
 import { readHole, trimLogs } from "./log-holes.ts";
 import { appendPart, logPath, readPart, readProgressLine, sizeOf } from "./logs.ts";
 import { openResult } from "./open-result.ts";
+import { createOrderNotes } from "./order-notes.ts";
 import { createPacking } from "./packing.ts";
 import { placeFiles, placeResult } from "./place-files.ts";
 import { createTaskDirectories } from "./task-directories.ts";
@@ -39,6 +40,7 @@ export function createDiskFiles(
     }
   }
 
+  const noteOrder = createOrderNotes(clock, log);
   const packing = createPacking(clock, directories);
 
   return {
@@ -74,6 +76,7 @@ export function createDiskFiles(
       await nextTurn();
       await trimLogs(directories.pathOf(id, attempt), bytesMax);
     },
+    noteLogOrder: (id) => noteOrder(directories.pathOf(id)),
     appendLog: async (id, stream, bytes, attempt) =>
       appendPart(logPath(directories.pathOf(id, attempt), stream), bytes),
     placeResult: async (id, { path, sha256 }, attempt) =>

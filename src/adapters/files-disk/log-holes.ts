@@ -30,6 +30,10 @@ export function holeAt(directory: string, path: string): LogHole | undefined {
   return stream === undefined ? undefined : readHole(directory, stream);
 }
 
+export function hasHole(directory: string): boolean {
+  return logStreams.some((stream) => readHole(directory, stream) !== undefined);
+}
+
 export function isHoleMark(directory: string, path: string): boolean {
   return logStreams.some((stream) => markPath(directory, stream) === `${directory}/${path}`);
 }

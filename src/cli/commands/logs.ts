@@ -5,6 +5,7 @@ import type { LogItem } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/log-position.ts";
 import { connect } from "../connect.ts";
 import { connectionFlags, type FlagTable } from "../flag-table.ts";
+import { mergedLogs } from "../merged-logs.ts";
 import { oclifFlags } from "../oclif-flags.ts";
 import { invalidFlag, readAttempt } from "../read-flag.ts";
 import { followTask } from "../task-end.ts";
@@ -64,15 +65,17 @@ async function printLog(
   stream: LogChoice,
   attempt: number | undefined,
 ): Promise<void> {
-  if (stream !== "stderr") {
-    for await (const bytes of await client.readLog(id, "stdout", attempt)) await print(bytes);
+  if (stream !== "both") {
+    // Asked for alone, stderr too is what the command is about.
+    for await (const bytes of await client.readLog(id, stream, attempt)) await print(bytes);
+    return;
   }
-  if (stream !== "stdout") {
-    for await (const bytes of await client.readLog(id, "stderr", attempt)) {
-      // Asked for alone, it is what the command is about.
-      if (stream === "stderr") await print(bytes);
-      else process.stderr.write(bytes);
-    }
+  const order = await client.logOrder(id, attempt);
+  for await (const part of mergedLogs(order, (one) => client.readLog(id, one, attempt))) {
+    // Written before the next: both may lead into one pipe.
+    await new Promise((resolve) => {
+      process[part.stream].write(part.bytes, resolve);
+    });
   }
 }
 

@@ -95,6 +95,24 @@ export const rawLog = {
   errors: outputErrors,
 } as const satisfies Route;
 
+export const logOrder = {
+  method: "GET",
+  path: "/task/:id/log/order",
+  scope: "read",
+  summary: "How many raw bytes each log file had whenever stdout went on after stderr.",
+  params: IdParams,
+  query: Type.Object({ attempt }, { additionalProperties: false }),
+  answers: {
+    200: Type.Array(
+      Type.Object({
+        stdout: Type.Integer({ examples: [11] }),
+        stderr: Type.Integer({ examples: [40] }),
+      }),
+    ),
+  },
+  errors: outputErrors,
+} as const satisfies Route;
+
 export const packResults = {
   method: "GET",
   path: "/task/:id/archive.tar.gz",

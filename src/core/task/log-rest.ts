@@ -13,7 +13,7 @@ export function logRest<F extends LogFile>(file: F, offset: number, hole: LogHol
     const start = Math.min(offset, sizeBytes);
     return { ...file, sizeBytes: sizeBytes - start, read: (more = 0) => file.read(start + more) };
   }
-  const line = new TextEncoder().encode(`\n${holeText(hole)}\n`);
+  const line = holeLine(hole);
   const firstBytes = Math.max(0, hole.from - offset);
   const { to } = hole;
   async function* read(start = 0): AsyncGenerator<Uint8Array> {
@@ -28,4 +28,14 @@ export function logRest<F extends LogFile>(file: F, offset: number, hole: LogHol
     yield* file.read(to + Math.max(0, past - line.length));
   }
   return { ...file, sizeBytes: firstBytes + line.length + sizeBytes - to, read };
+}
+
+/** Where an offset of the file is in all that {@link logRest} gives of it. */
+export function offsetInRest(offset: number, hole: LogHole | undefined): number {
+  if (hole === undefined || offset <= hole.from) return offset;
+  return hole.from + holeLine(hole).length + Math.max(0, offset - hole.to);
+}
+
+function holeLine(hole: LogHole): Uint8Array {
+  return new TextEncoder().encode(`\n${holeText(hole)}\n`);
 }

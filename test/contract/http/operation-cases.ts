@@ -142,6 +142,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/task/SUCCESS/log/raw?stream=both", "QUERY_INVALID"],
     boundary: [`/task/SUCCESS/log/raw?offset=${Number.MAX_SAFE_INTEGER}`, 200],
   },
+  "GET /task/{id}/log/order": {
+    right: ["/task/SUCCESS/log/order", 200],
+    wrong: ["/task/SUCCESS/log/order?attempt=9", "FILE_UNKNOWN"],
+    boundary: ["/task/WAITING/log/order", 200],
+  },
   "GET /task/{id}/archive.tar.gz": {
     right: ["/task/SUCCESS/archive.tar.gz", 200],
     wrong: ["/task/WAITING/archive.tar.gz", "FILE_UNKNOWN"],

@@ -64,6 +64,15 @@ function reading(asked: Partial<LogReading> = {}) {
 }
 
 describe("what is there", () => {
+  it("comes in the order that was noted, whatever else stands among the notes", async () => {
+    const { files, read, lines } = reading({ follow: false, from: { stdout: 2, stderr: 0 } });
+    files.write(id, stdout, "a\ncc\ne\n");
+    files.write(id, stderr, "b\nd\n");
+    files.write(id, "blanket.order", "3-2\nfrogs\n1-4\n5-4\n99-99\n");
+    await read();
+    expect(lines()).toEqual(["b", "cc", "d", "e"]);
+  });
+
   it("is read once without follow, the last line without its end too", async () => {
     const { files, read, events } = reading({ follow: false });
     files.write(id, stdout, "one\r\n\n\0two\u001b[1m");

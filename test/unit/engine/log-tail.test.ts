@@ -47,9 +47,9 @@ describe("the tail of a log", () => {
     expect((await tailOf({ stdout: log }, lines)).text).toBe(expected);
   });
 
-  it("of both streams has one after the other, each from a line of its own", async () => {
+  it("of both streams has so many lines in all, stdout first where no order is noted", async () => {
     const log = { stdout: "a\nb", stderr: "c\nd\n" };
-    expect((await tailOf(log, 1, ["stdout", "stderr"])).text).toBe("b\nd\n");
+    expect((await tailOf(log, 3, ["stdout", "stderr"])).text).toBe("b\nc\nd\n");
     expect((await tailOf({ stderr: "c\n" }, 1, ["stdout", "stderr"])).text).toBe("c\n");
   });
 

@@ -4,6 +4,7 @@ import { type LogChoice, parseLogPosition } from "../../../contract/log-position
 import {
   followLog,
   listResults,
+  logOrder,
   packResults,
   rawLog,
   showResult,
@@ -35,6 +36,10 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps): void {
     const node = await control.rawLog(params.id, stream, offset, attempt);
     return node === undefined ? plainText(reply, "") : sendFile(reply, { node, path: "log.txt" });
   });
+
+  serve(app, logOrder, async ({ params, query }) => [
+    ...(await control.logOrder(params.id, query.attempt)),
+  ]);
 
   serve(app, packResults, async ({ params, query }, reply) => {
     const hold = deps.holds.hold(reply);

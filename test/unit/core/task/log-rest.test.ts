@@ -5,7 +5,7 @@
  */
 import { expect, it } from "vitest";
 
-import { logRest } from "../../../../src/core/task/log-rest.ts";
+import { logRest, offsetInRest } from "../../../../src/core/task/log-rest.ts";
 import type { ResultFile } from "../../../../src/ports/files.ts";
 
 const log = "0123456789abcdef";
@@ -41,4 +41,10 @@ it.each([
   for (let start = 0; start <= expected.length; start += 1) {
     expect(await textFrom(rest, start)).toBe(expected.slice(start));
   }
+});
+
+it("offsets in and behind a hole move to behind its line", () => {
+  const behind = 10 + "\n[cut: 990 bytes, since the log was longer than it may be]\n".length;
+  const moved = [10, 11, 1_005].map((offset) => offsetInRest(offset, { from: 10, to: 1_000 }));
+  expect(moved).toEqual([10, behind, behind + 5]);
 });

@@ -1,0 +1,107 @@
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  readSync,
+  rmSync,
+  writeSync,
+} from "node:fs";
+
+import { limits } from "../../core/limits.ts";
+import {
+  formatLogOrder,
+  hasShrunk,
+  logOrderName,
+  parseLogOrder,
+  thinned,
+  type LogSizes,
+} from "../../core/task/log-order.ts";
+import type { Clock } from "../../ports/clock.ts";
+import type { Log } from "../../ports/log.ts";
+import { logPath, sizeOf } from "./logs.ts";
+
+interface Watched {
+  readonly directory: string;
+  seen: LogSizes;
+  /** Stderr has grown since the last note: one is due when stdout goes on. */
+  isStderrLast: boolean;
+}
+
+const lookEveryMs = 100;
+const empty: LogSizes = { stdout: 0, stderr: 0 };
+/** A task may put a link or a pipe in the place of the notes: neither is followed or waited for. */
+const openFlags =
+  constants.O_RDWR |
+  constants.O_APPEND |
+  constants.O_CREAT |
+  constants.O_NOFOLLOW |
+  constants.O_NONBLOCK;
+
+/**
+ * Notes the order in which the logs in a directory grow, until what is returned for it is called.
+ * One timer serves all, and none runs while there are none.
+ */
+export function createOrderNotes(clock: Clock, log: Log): (directory: string) => () => void {
+  const all = new Set<Watched>();
+  let isPlanned = false;
+
+  function tryLook(watched: Watched): void {
+    try {
+      look(watched);
+    } catch (error) {
+      log.debug("the order of logs was not noted", { directory: watched.directory, error });
+    }
+  }
+
+  function plan(): void {
+    isPlanned = all.size > 0;
+    if (!isPlanned) return;
+    clock.after(lookEveryMs, () => {
+      for (const watched of all) tryLook(watched);
+      plan();
+    });
+  }
+
+  return (directory) => {
+    const watched: Watched = { directory, seen: empty, isStderrLast: false };
+    all.add(watched);
+    if (!isPlanned) plan();
+    return () => {
+      if (all.delete(watched) && watched.isStderrLast) tryLook(watched);
+    };
+  };
+}
+
+function look(watched: Watched): void {
+  const { directory, seen, isStderrLast } = watched;
+  const stderr = sizeOf(logPath(directory, "stderr"));
+  if (stderr === 0 && seen.stderr === 0) return;
+  const now = { stdout: sizeOf(logPath(directory, "stdout")), stderr };
+  const isDue = isStderrLast && now.stdout > seen.stdout;
+  watched.seen = now;
+  watched.isStderrLast = stderr !== seen.stderr || (isStderrLast && !isDue);
+  const path = `${directory}/${logOrderName}`;
+  if (hasShrunk(seen, now)) rmSync(path, { force: true });
+  else if (isDue) note(path, seen);
+}
+
+/** Synchronous: the last note is there before anybody hears of the end, or moves the directory. */
+function note(path: string, sizes: LogSizes): void {
+  const fd = openSync(path, openFlags);
+  try {
+    const line = formatLogOrder([sizes]);
+    if (fstatSync(fd).size + line.length > limits.logOrderBytesMax) thinOut(fd);
+    writeSync(fd, line);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+function thinOut(fd: number): void {
+  const bytes = Buffer.alloc(limits.logOrderBytesMax);
+  const text = bytes.toString("utf8", 0, readSync(fd, bytes, { position: 0 }));
+  ftruncateSync(fd);
+  writeSync(fd, formatLogOrder(thinned(parseLogOrder(text))));
+}
