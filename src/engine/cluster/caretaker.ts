@@ -163,11 +163,11 @@ function lostOwnerCommand(
 ): Command | undefined {
   const { value, spec } = decided;
   if (value.phase !== "CLAIMED") return undefined;
-  // Nobody waits for a node that was removed for good.
+  // Nobody waits for a node that was removed for good, but for its leases, which voters see to.
   const isRetired = members.isRetired(value.owner);
   if (spec.onLost === "hold" && !isRetired) return undefined;
   const awayMs = members.awayMs(value.owner);
-  if (awayMs === undefined || awayMs < ownerAwayMs + patienceMs) return undefined;
+  if (awayMs === undefined || awayMs < (isRetired ? 0 : ownerAwayMs) + patienceMs) return undefined;
   const { n } = value;
   const at = ports.clock.now();
   const reason = `${members.nameOf(value.owner)} went away while it ran there`;

@@ -57,3 +57,14 @@ it.each([
   badger.killDaemon();
   expect(await cluster.until("it is answered", async () => answer)).toMatch(one.answer);
 });
+
+it("nobody waits for a node that was removed for good", async () => {
+  const { id } = await cluster.submit("badger", 600_000);
+  await cluster.reaches("rabbit", id, "RUNNING");
+  cluster.machines.badger.cutPower();
+  await cluster.sees("rabbit", "badger", "dead");
+  await cluster.ask("rabbit", (control) => control.removeNode("badger"));
+  await cluster.pass(5_000);
+  const task = await cluster.ask("rabbit", (control) => control.find(id));
+  expect(task.state).toBe("LOST");
+});
