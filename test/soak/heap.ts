@@ -14,7 +14,7 @@ interface Reply {
 }
 
 /** For `NODE_OPTIONS`: many inspectors on one machine need ports of their own. */
-export const anyInspectorPort = "--inspect-port=0";
+export const heapOptions = "--inspect-port=0 --expose-gc";
 
 /** Has the node open its inspector, as it does on SIGUSR1, and connects. */
 export async function openHeap(node: TestNode): Promise<Heap> {
@@ -43,7 +43,8 @@ export async function openHeap(node: TestNode): Promise<Heap> {
   return {
     async usedMb() {
       await ask("HeapProfiler.collectGarbage");
-      const expression = "process.memoryUsage().heapUsed";
+      // Once more, in one go with the look: a busy node makes megabytes of garbage in between.
+      const expression = "gc(), process.memoryUsage().heapUsed";
       return Number(await ask("Runtime.evaluate", { expression })) / 2 ** 20;
     },
     close: () => socket.close(),

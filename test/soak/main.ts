@@ -13,7 +13,7 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import type { TestNode } from "../support/node.ts";
 import { startCrew, type Crew } from "./crew.ts";
-import { anyInspectorPort, openHeap, type Heap } from "./heap.ts";
+import { heapOptions, openHeap, type Heap } from "./heap.ts";
 import { fillHistory } from "./history.ts";
 import { createLedger, type Ledger } from "./ledger.ts";
 import { readDuration, usage } from "./order.ts";
@@ -47,7 +47,7 @@ async function soak(durationMs: number): Promise<void> {
   const place = mkdtempSync(join(tmpdir(), "blanket-soak-"));
   // All that the nodes make lies below it, and goes with it however this ends.
   process.env["TMPDIR"] = place;
-  process.env["NODE_OPTIONS"] = anyInspectorPort;
+  process.env["NODE_OPTIONS"] = heapOptions;
   process.once("exit", () => rmSync(place, { recursive: true, force: true, maxRetries: 5 }));
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(1));
 
