@@ -37,7 +37,9 @@ type Rule = (answer: Answer) => string | undefined;
 
 const rules: readonly Rule[] = [
   /** But an answer may be older than one that was faster. */
-  function staysEnded({ facts, task: { state }, machine, askedAt }) {
+  function staysEnded({ facts, task: { id, state }, machine, askedAt, cluster }) {
+    // A damaged record is filled in by another node, which may be behind.
+    if (!isFinal(state) && cluster.history.damaged.has(id)) return undefined;
     const before = facts.ends.get(machine.nodeId());
     if (before === undefined || before.at >= askedAt || isGivenUp(before.state)) return undefined;
     return before.state === state ? undefined : `this node said that it was ${before.state}`;
