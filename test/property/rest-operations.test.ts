@@ -42,7 +42,7 @@ it("is answered as described, by every route, whatever was asked before", async 
   const story = fc.array(anyOperation.chain(requestTo), length);
   const unasked = new Set(operations.map(({ name }) => name));
   const property = fc.asyncProperty(story, async (requests) => {
-    const live = await startLiveRest();
+    const live = await startLiveRest({ leaseMs: 120_000 });
     try {
       const ids = new Map<string, string>();
       for (const state of offeredStates) ids.set(state, await live.taskIn(state));

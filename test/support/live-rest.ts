@@ -38,10 +38,17 @@ const turnMs = (turn: number) => (turn < 1_000 ? 5 : 60_000);
 /** Nothing may take longer: that is more than the day for which an answer can be held. */
 const turnsMax = 3_000;
 
-export async function startLiveRest(): Promise<LiveRest> {
-  const world = await afterBadgerLeft(
-    await createEngineWorld({ tags: ["linux", "unix", "bash"], slots }),
-  );
+interface LiveRestOptions {
+  /** A node that knows of another one has more timers, which make long waits slow. */
+  readonly knowsBadger?: boolean;
+  /** Of the silent worker of an EXTERNAL task: whoever cancels that waits so long. */
+  readonly leaseMs?: number;
+}
+
+export async function startLiveRest(options: LiveRestOptions = {}): Promise<LiveRest> {
+  const { knowsBadger = false, leaseMs = limits.workerLeaseMsMax } = options;
+  const alone = await createEngineWorld({ tags: ["linux", "unix", "bash"], slots });
+  const world = knowsBadger ? await afterBadgerLeft(alone) : alone;
   copyFileSync(shippedType, join(world.types, "bash_task.toml"));
   const { engine, clock, log, metrics } = world;
   // The worker rabbit-external-1, which the description shows.
@@ -64,7 +71,7 @@ export async function startLiveRest(): Promise<LiveRest> {
       whileTimePasses(
         served.open(method, path, asked).then((message) => readAnswer(message, true)),
       ),
-    taskIn: (state) => taskIn(world, state),
+    taskIn: (state) => taskIn(world, state, leaseMs),
     async stop() {
       await served.stop();
       await world.dispose();
@@ -80,9 +87,9 @@ async function afterBadgerLeft(world: EngineWorld): Promise<EngineWorld> {
   return world.restart();
 }
 
-async function taskIn(world: EngineWorld, state: OfferedState): Promise<string> {
+async function taskIn(world: EngineWorld, state: OfferedState, leaseMs: number): Promise<string> {
   const { runner, files } = world;
-  if (state === "EXTERNAL") return runOutside(world);
+  if (state === "EXTERNAL") return runOutside(world, leaseMs);
   if (state === "WAITING" || state === "PAUSED") return wait(world, state);
   const { id } = await world.submit({ type: "plain" });
   await world.reaches(id, "RUNNING");
@@ -102,10 +109,13 @@ async function wait(
   return id;
 }
 
-async function runOutside({ engine: { control }, submit }: EngineWorld): Promise<string> {
+async function runOutside(
+  { engine: { control }, submit }: EngineWorld,
+  leaseMs: number,
+): Promise<string> {
   const tags = ["outside"];
   const { id } = await submit({ type: "plain", tags });
-  const [worker] = await control.addExternalWorkers(tags, 1, limits.workerLeaseMsMax);
+  const [worker] = await control.addExternalWorkers(tags, 1, leaseMs);
   await control.claimTask(worker?.id ?? "", AbortSignal.abort());
   await control.runTask(id, 1);
   return id;

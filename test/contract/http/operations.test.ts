@@ -15,7 +15,7 @@ import { operationCases, type Case } from "./operation-cases.ts";
 let live: LiveRest;
 let described: ReturnType<typeof readDescription>;
 beforeAll(async () => {
-  live = await startLiveRest();
+  live = await startLiveRest({ knowsBadger: true });
   const document = (await live.ask("GET", "/openapi.json")).json() as OpenapiDocument;
   described = readDescription(document);
 });
