@@ -11,23 +11,33 @@ export function readProcess(pid: number): ProcessStat | undefined {
   return text === undefined ? undefined : parseProcessStat(text);
 }
 
+export interface ProcessList {
+  readonly processes: readonly ProcessStat[];
+  /** Else new ones appeared until the last look, and one may have been missed. */
+  readonly isWhole: boolean;
+}
+
+/** A machine may start processes faster than they are read, and the keeper has timers to keep. */
+const looksMax = 8;
+
 /**
  * All processes of this machine (of this pid namespace) that can be seen. Looks until nothing new
  * appears: a process that forks and ends meanwhile can't hide its child behind itself.
  */
-export function listProcesses(): ProcessStat[] {
+export function listProcesses(): ProcessList {
   const found: ProcessStat[] = [];
   const seen = new Set<string>();
-  for (let before = -1; seen.size > before;) {
-    before = seen.size;
+  for (let looks = 0; looks < looksMax; looks += 1) {
+    const before = seen.size;
     for (const name of readdirSync("/proc")) {
       if (name.charCodeAt(0) > 57 || seen.has(name)) continue;
       seen.add(name);
       const process = readProcess(Number(name));
       if (process !== undefined) found.push(process);
     }
+    if (seen.size === before) return { processes: found, isWhole: true };
   }
-  return found;
+  return { processes: found, isWhole: false };
 }
 
 /** The nonce in a process's environment; undefined where there is none or it can't be read. */

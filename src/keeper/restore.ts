@@ -26,7 +26,7 @@ export function restoreRuns({ byKey, liveByNonce }: RunTable, past: Past, bootId
 /** Its keeper died between the start and the writing down of the pid. */
 function findCommand(run: Run): void {
   const leaders = listProcesses()
-    .filter((process) => isLive(process) && process.pid === process.group)
+    .processes.filter((process) => isLive(process) && process.pid === process.group)
     .filter(({ pid }) => nonceOf(pid) === run.nonce)
     .toSorted((left, right) => left.startTicks - right.startTicks);
   const [first] = leaders;

@@ -65,9 +65,8 @@ export function createSurvey(
   return {
     mayHaveLeftBehind,
     survivors(run) {
-      const living = listProcesses().filter(
-        (process) => isLive(process) && process.pid !== keeperPid,
-      );
+      const { processes, isWhole } = listProcesses();
+      const living = processes.filter((process) => isLive(process) && process.pid !== keeperPid);
       const roots: ProcessStat[] = [];
       const untold: ProcessStat[] = [];
       for (const process of living) {
@@ -75,14 +74,15 @@ export function createSurvey(
         if (belongsTo === true) roots.push(process);
         else if (belongsTo === undefined) untold.push(process);
       }
-      const areAll = untold.length === 0 || !mayBeOrphans(untold, living);
+      const isNoneMissed = isWhole || (run.isChild && !mayHaveLeftBehind(run));
+      const areAll = isNoneMissed && (untold.length === 0 || !mayBeOrphans(untold, living));
       return { processes: withDescendants(roots, living), areAll };
     },
     marked(runs) {
       if (runs.length === 0) return [];
       const nonces = new Set<string | undefined>(runs.map(({ nonce }) => nonce));
       return listProcesses()
-        .map(({ pid }) => pid)
+        .processes.map(({ pid }) => pid)
         .filter((pid) => nonces.has(nonceOf(pid)));
     },
   };
