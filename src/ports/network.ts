@@ -26,8 +26,8 @@ export type BulkHandler = (from: NodeId, head: unknown, signal: AbortSignal) => 
 export interface NetworkStatus {
   readonly addresses: readonly string[];
   readonly connected: readonly NodeId[];
-  /** Seeds at whose addresses nobody has answered yet. */
-  readonly unansweredSeeds: number;
+  /** For each seed who has last answered at its addresses; null where nobody has yet. */
+  readonly seeds: readonly (NodeId | null)[];
   /** Frames that were refused: malformed, over the limit, or of an unknown kind. */
   readonly refusedFrames: number;
   /** The same by the node that they came from, or were to go to. */

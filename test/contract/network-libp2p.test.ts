@@ -95,7 +95,7 @@ describe.each(["lower", "higher"])("an old link to a node whose id is %s", (orde
     peer.network.seek(gone.id, other.network.addresses());
     // As a seed it is dialled together with the other one, and this tells that somebody answered.
     peer.network.seek(undefined, other.network.addresses());
-    await eventually("it was dialled", () => peer.network.status().unansweredSeeds === 0);
+    await eventually("it was dialled", () => peer.network.status().seeds.includes(key.id));
     await peer.network.request(key.id, "are you there?", new AbortController().signal);
     expect([peer.told, other.told]).toEqual([[`connected ${key.id}`], [`connected ${own.id}`]]);
     expect(other.network.status().refusedHandshakes).toBe(0);

@@ -198,7 +198,7 @@ it("a dial that had to wait for others does not replace the link that came meanw
   await eventually("the link is there", () => ada.isConnected(ben.id));
   age();
   for (const socket of silent.sockets) socket.destroy();
-  await eventually("it was dialled", () => ada.network.status().unansweredSeeds === 0);
+  await eventually("it was dialled", () => ada.network.status().seeds.includes(ben.id));
   await ada.network.request(ben.id, "are you there?", new AbortController().signal);
   expect([ada.told, ben.told]).toEqual([[`connected ${ben.id}`], [`connected ${ada.id}`]]);
 });

@@ -61,9 +61,9 @@ export function describeNetwork(name: string, open: () => NetworkHarness): void 
       it("comes about with a seed, of which only the address is known", async () => {
         const [ada, ben] = [await harness.peer("ada"), await harness.peer("ben")];
         ada.network.seek(undefined, ben.network.addresses());
-        expect(ada.network.status().unansweredSeeds).toBe(1);
+        expect(ada.network.status().seeds).toEqual([null]);
         await linked(ada, ben);
-        await harness.until("it has answered", () => ada.network.status().unansweredSeeds === 0);
+        await harness.until("it has answered", () => ada.network.status().seeds.includes(ben.id));
         expect(ada.network.status()).toMatchObject({ connected: [ben.id], refusedFrames: 0 });
       });
 

@@ -51,7 +51,7 @@ export const fakeStatus: NodeStatus = {
   network: {
     addresses: [],
     connected: [],
-    unansweredSeeds: 0,
+    seeds: [],
     refusedFrames: 0,
     refusedOf: {},
     refusedHandshakes: 0,

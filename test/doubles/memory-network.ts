@@ -199,7 +199,9 @@ export function createMemoryNetworks(
       status: () => ({
         addresses: [self.address],
         connected: [...self.wires.keys()],
-        unansweredSeeds: [...self.targets.values()].filter(isUnanswered).length,
+        seeds: [...self.targets.values()]
+          .filter(({ peer }) => peer === undefined)
+          .map(({ answeredBy }) => answeredBy ?? null),
         refusedFrames: 0,
         refusedOf: {},
         refusedHandshakes: self.refusedHandshakes,
@@ -270,10 +272,6 @@ function orOver<T>(over: AbortSignal, promise: Promise<T>): Promise<T> {
     over.addEventListener("abort", giveUp, { once: true });
     promise.then(resolve, giveUp).finally(() => over.removeEventListener("abort", giveUp));
   });
-}
-
-function isUnanswered({ peer, answeredBy }: Target): boolean {
-  return peer === undefined && answeredBy === undefined;
 }
 
 function unreachable(): BlanketError {

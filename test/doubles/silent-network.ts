@@ -14,7 +14,7 @@ export function createSilentNetwork(): Network {
     status: () => ({
       addresses: [],
       connected: [],
-      unansweredSeeds: 0,
+      seeds: [],
       refusedFrames: 0,
       refusedOf: {},
       refusedHandshakes: 0,

@@ -25,6 +25,8 @@ export interface VirtualMember {
   readonly tags?: readonly string[];
   readonly types?: readonly SimType[];
   readonly slots?: number;
+  /** Whom it is told to join; the founder, unless they are named. */
+  readonly joins?: readonly string[];
   /** What others hear of its messages, where that is not what it says. */
   readonly voice?: Voice;
 }
@@ -83,8 +85,8 @@ export async function startVirtualCluster<Name extends string>(
   const [founder = ""] = names;
   const machines = Object.fromEntries(
     names.map((name) => {
-      const { tags = [], types = simTypes, slots = 1 } = members[name];
-      const seeds = () => (name === founder ? [] : [network.addressOf(founder)]);
+      const { tags = [], types = simTypes, slots = 1, joins = [founder] } = members[name];
+      const seeds = () => (name === founder ? [] : joins.map(network.addressOf));
       const started = () => void startedOn.push(name);
       const machine = createMachine(
         { timeline, chance, weather, network, trace, watch: { ...watch, started } },

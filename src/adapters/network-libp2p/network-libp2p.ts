@@ -95,7 +95,7 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
     status: () => ({
       addresses: addresses(),
       connected: parts?.links.peers() ?? [],
-      unansweredSeeds: parts?.seeker.unanswered() ?? 0,
+      seeds: parts?.seeker.seeds() ?? [],
       ...refusals.counts(),
     }),
   };

@@ -11,8 +11,8 @@ export interface Seeker {
   abandon(peer: NodeId): void;
   /** Where the peer is sought. */
   addressesOf(peer: NodeId): readonly string[];
-  /** Seeds that nobody has answered for yet. */
-  unanswered(): number;
+  /** Who has last answered for each seed; null where nobody has yet. */
+  seeds(): readonly (NodeId | null)[];
   found(peer: NodeId): void;
   /** The link is gone. `isThere`: nothing speaks against dialling the peer at once. */
   lost(peer: NodeId, isThere: boolean): void;
@@ -71,7 +71,10 @@ export function createSeeker(deps: SeekerDeps): Seeker {
       }
     },
     addressesOf: (peer) => targetsFor(state, peer).flatMap(({ addresses }) => addresses),
-    unanswered: () => [...targets.values()].filter(isUnanswered).length,
+    seeds: () =>
+      [...targets.values()]
+        .filter(({ peer }) => peer === undefined)
+        .map(({ answeredBy }) => answeredBy ?? null),
     found: (peer) => found(state, peer),
     lost(peer, isThere) {
       for (const target of targetsFor(state, peer)) {
@@ -110,10 +113,6 @@ function targetsFor({ targets }: SeekerState, peer: NodeId): readonly Target[] {
   const own = targets.get(peer);
   if (own !== undefined) return [own];
   return [...targets.values()].filter(({ answeredBy }) => answeredBy === peer);
-}
-
-function isUnanswered({ peer, answeredBy }: Target): boolean {
-  return peer === undefined && answeredBy === undefined;
 }
 
 function isMissing({ targets, isLinked }: SeekerState, { peer, answeredBy }: Target): boolean {

@@ -190,7 +190,9 @@ function canTeach(context: EngineContext, peer: NodeId): boolean {
 function isNobodyWiser({ members, ports }: EngineContext): boolean {
   const taught = members.all().filter(({ member }) => !member.syncing);
   if (taught.length > 0) return taught.every(({ status }) => status === "retired");
-  return members.isFirstOfAll() && ports.network.status().unansweredSeeds === 0;
+  // A handshake is not enough: whether a seed knows more is said in its hello.
+  const isMet = (seed: NodeId | null): boolean => seed !== null && members.find(seed) !== undefined;
+  return members.isFirstOfAll() && ports.network.status().seeds.every(isMet);
 }
 
 /** Whether it came to its end: everything that the peer had at its beginning is here then. */

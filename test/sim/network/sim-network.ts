@@ -147,7 +147,7 @@ function portOf(state: State, station: Station, address: () => string): Network 
     status: () => ({
       addresses: [address()],
       connected: [...station.ends.keys()],
-      unansweredSeeds: [...station.seeks].filter((seek) => seek.peer === undefined).length,
+      seeds: [...station.seeks].filter(({ isSeed }) => isSeed).map(({ peer }) => peer ?? null),
       refusedFrames: 0,
       refusedOf: {},
       refusedHandshakes: 0,

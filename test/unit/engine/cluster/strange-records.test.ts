@@ -76,8 +76,8 @@ it("a newcomer learns all else from a node that has one, and is ready", async ()
   const { otter, badger } = cluster.machines;
   badger.killDaemon();
   await plant({ weight: poison });
+  otter.killDaemon();
   otter.loseDisk();
-  otter.restorePower();
   await cluster.start("otter");
   await cluster.pass(30_000);
   const status = await cluster.ask("otter", async (control) => control.status());
