@@ -1,10 +1,19 @@
+import type { HeapSpaceInfo } from "node:v8";
+
 import { eventually } from "../support/eventually.ts";
 import type { TestNode } from "../support/node.ts";
 
+/** Megabytes of a heap that are in use once all is collected that can be. */
+export interface HeapUse {
+  /** What the program holds on to. */
+  readonly dataMb: number;
+  /** What V8 has compiled: it grows for hours, as ever rarer functions are found worth it. */
+  readonly codeMb: number;
+}
+
 /** The inspector of a node's process (the Chrome DevTools Protocol). */
 export interface Heap {
-  /** Megabytes that are in use once all is collected that can be. */
-  usedMb(): Promise<number>;
+  use(): Promise<HeapUse>;
   close(): void;
 }
 
@@ -41,12 +50,22 @@ export async function openHeap(node: TestNode): Promise<Heap> {
       socket.send(JSON.stringify({ id: asked, method, params }));
     });
   return {
-    async usedMb() {
+    async use() {
       await ask("HeapProfiler.collectGarbage");
       // Once more, in one go with the look: a busy node makes megabytes of garbage in between.
-      const expression = "gc(), process.memoryUsage().heapUsed";
-      return Number(await ask("Runtime.evaluate", { expression })) / 2 ** 20;
+      const expression = 'gc(), process.getBuiltinModule("node:v8").getHeapSpaceStatistics()';
+      const spaces = await ask("Runtime.evaluate", { expression, returnByValue: true });
+      return useOf(spaces as readonly HeapSpaceInfo[]);
     },
     close: () => socket.close(),
   };
+}
+
+/** Machine code lies in the code spaces; bytecode, and the way back to it, in the trusted ones. */
+function useOf(spaces: readonly HeapSpaceInfo[]): HeapUse {
+  const use = { dataMb: 0, codeMb: 0 };
+  for (const { space_name: name, space_used_size: bytes } of spaces) {
+    use[/code|trusted/.test(name) ? "codeMb" : "dataMb"] += bytes / 2 ** 20;
+  }
+  return use;
 }

@@ -105,9 +105,9 @@ async function work(
       const told = await crew.change();
       const { accepted, open, lost } = ledger.counts();
       const minutes = Math.round(elapsedMs() / 60_000);
-      const heapsMb = [...samples.values()].map((all) => all.at(-1)?.heapMb.toFixed(1));
+      const dataMb = [...samples.values()].map((all) => all.at(-1)?.dataMb.toFixed(1));
       const tasks = `${accepted} accepted, ${open} open, ${lost.length} lost`;
-      console.log(`${minutes} min: ${told}; ${tasks}; heaps ${heapsMb.join(" ")} MB`);
+      console.log(`${minutes} min: ${told}; ${tasks}; data ${dataMb.join(" ")} MB`);
     }
     await pause(Math.max(0, durationMs - elapsedMs()));
   };

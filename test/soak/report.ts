@@ -9,7 +9,7 @@ export interface Report {
   readonly counts: Counts;
 }
 
-/** Code is compiled and caches are filled until then. */
+/** Caches are filled until then. */
 const warmUpHours = 0.25;
 /** Less of it says nothing of an hour. */
 const judgedHoursMin = 0.75;
@@ -22,8 +22,10 @@ export function renderReport(report: Report): string {
     const [first, last] = [samples.at(0), samples.at(-1)];
     return [
       name,
-      last?.heapMb.toFixed(0) ?? "-",
-      heapSlope(samples).toFixed(2),
+      last?.dataMb.toFixed(0) ?? "-",
+      heapSlope(samples, "dataMb").toFixed(2),
+      last?.codeMb.toFixed(0) ?? "-",
+      heapSlope(samples, "codeMb").toFixed(2),
       last?.rssMb.toFixed(0) ?? "-",
       `${first?.files ?? "-"} to ${last?.files ?? "-"}`,
     ];
@@ -31,7 +33,11 @@ export function renderReport(report: Report): string {
   const screen = { columns: undefined, colour: false };
   return [
     "",
-    renderTable(["NODE", "HEAP MB", "MB/H", "RSS MB", "OPEN FILES"], rows, screen),
+    renderTable(
+      ["NODE", "DATA MB", "MB/H", "CODE MB", "MB/H", "RSS MB", "OPEN FILES"],
+      rows,
+      screen,
+    ),
     `${accepted} tasks accepted, ${refused} not, ${lost.length} lost`,
     ...lost.slice(0, 20),
     ...(isLong(report) ? [] : ["Too short a run to judge the heap by: that takes an hour."]),
@@ -40,7 +46,9 @@ export function renderReport(report: Report): string {
 
 export function isBroken(report: Report): boolean {
   if (report.counts.lost.length > 0) return true;
-  const slopes = [...report.samples.values()].map((all) => heapSlope(judged(report, all)));
+  const slopes = [...report.samples.values()].map((all) =>
+    heapSlope(judged(report, all), "dataMb"),
+  );
   return isLong(report) && !slopes.every((slope) => slope < slopeMbMax);
 }
 

@@ -1,13 +1,12 @@
 import { readdirSync, readFileSync } from "node:fs";
 
 import type { TestNode } from "../support/node.ts";
-import type { Heap } from "./heap.ts";
+import type { Heap, HeapUse } from "./heap.ts";
 
 /** What one process held at one time. */
-export interface Vitals {
+export interface Vitals extends HeapUse {
   /** Since the soak began. */
   readonly hours: number;
-  readonly heapMb: number;
   readonly rssMb: number;
   readonly files: number;
 }
@@ -21,17 +20,17 @@ export async function readVitals(
   const [, rssKb = "0"] = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`${place}/status`, "utf8")) ?? [];
   return {
     hours,
-    heapMb: await heap.usedMb(),
+    ...(await heap.use()),
     rssMb: Number(rssKb) / 1_024,
     files: readdirSync(`${place}/fd`).length,
   };
 }
 
-/** Megabytes an hour by which the heap grows, by linear regression. */
-export function heapSlope(samples: readonly Vitals[]): number {
+/** Megabytes an hour by which a part of the heap grows, by linear regression. */
+export function heapSlope(samples: readonly Vitals[], part: keyof HeapUse): number {
   const mean = (of: (each: Vitals) => number) =>
     samples.reduce((sum, each) => sum + of(each), 0) / samples.length;
-  const [hours, heap] = [mean((each) => each.hours), mean((each) => each.heapMb)];
+  const [hours, heap] = [mean((each) => each.hours), mean((each) => each[part])];
   const spread = mean((each) => (each.hours - hours) ** 2);
-  return mean((each) => (each.hours - hours) * (each.heapMb - heap)) / spread;
+  return mean((each) => (each.hours - hours) * (each[part] - heap)) / spread;
 }
