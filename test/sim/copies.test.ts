@@ -20,6 +20,7 @@ it.each(seeds)("is so whoever is left in world %i", async (seed) => {
     machine.clock.set(index * 100_000);
     machine.startDaemon();
   }
+  world.weather.mishaps.areNewsLost = true;
   for (const left of others) {
     await pass(30_000);
     for (const { name } of others) if (name !== left.name) network.move(name);

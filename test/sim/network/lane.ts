@@ -60,7 +60,8 @@ export function createLane(deps: LaneDeps, { from, to, arrived, broken }: LaneEn
     if (isGivenUp() || chance.holds(weather.mishaps.reset)) return broken();
     if (!weather.passes(from, to)) return void timeline.after(againMs, move);
     frames.shift();
-    if (!chance.holds(weather.mishaps.lost)) arrived(frame.message);
+    const isLostNews = weather.mishaps.areNewsLost && frame.message.kind === "news";
+    if (!isLostNews && !chance.holds(weather.mishaps.lost)) arrived(frame.message);
     if (chance.holds(weather.mishaps.repeated)) push(frame.message);
     move();
   }

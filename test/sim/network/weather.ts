@@ -8,6 +8,8 @@ export interface Mishaps {
   lost: number;
   /** It comes once more, a little later. */
   repeated: number;
+  /** All of them: no promise may hang on their arrival. */
+  areNewsLost: boolean;
 }
 
 /** What lies between machines, which are named by text. */
@@ -28,7 +30,7 @@ export interface Weather {
   clear(): void;
 }
 
-const noMishaps: Mishaps = { reset: 0, lost: 0, repeated: 0 };
+const noMishaps: Mishaps = { reset: 0, lost: 0, repeated: 0, areNewsLost: false };
 
 export function createWeather(chance: Chance): Weather {
   const mishaps: Mishaps = { ...noMishaps };

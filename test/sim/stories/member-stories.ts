@@ -21,6 +21,7 @@ const newKeyVoters: Story = {
     for (const [index, machine] of machines.entries()) machine.clock.set(index * apartMs);
     const [founder] = (await begin(scene)) as [Machine, ...Machine[]];
     for (const machine of machines) machine.clock.set(0);
+    world.weather.mishaps.areNewsLost = true;
     let keys = 0;
     while (epochsOf(founder, keySpace) < 2 && keys < 500) {
       keys += 1;
