@@ -37,7 +37,7 @@ const growthBytesMax = 256 * 1_024 * 1_024;
 let node: TestNode;
 
 beforeEach(async () => {
-  node = await startTestNode();
+  node = await startTestNode({ environment: { BLANKET_LOG_BYTES_MAX: `${2 * bytes}` } });
 });
 
 afterEach(() => node.dispose());
