@@ -76,7 +76,9 @@ export async function startCrew(types: string): Promise<Crew> {
       return told;
     },
     async dispose() {
-      await Promise.all(nodes.map((node) => node.dispose()));
+      await Promise.all(nodes.map((node) => node.kill("SIGKILL")));
+      // In turn: removing the results of hours holds up the loop for longer than the others wait.
+      for (const node of nodes) await node.dispose();
     },
   };
 }
