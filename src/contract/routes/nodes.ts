@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 
 import { evidences } from "../../core/membership/evidence.ts";
+import { nodeStates } from "../../core/membership/shown-node.ts";
 import { Disk } from "./operations.ts";
 import type { Route } from "./route.ts";
 import { Rfc3339 } from "./shared.ts";
@@ -12,7 +13,7 @@ export const Node = Type.Object(
   {
     id: Type.String({ description: "Peer id.", examples: [peerId] }),
     name: Type.String({ examples: ["rabbit"] }),
-    state: Type.Enum(["alive", "suspect", "dead", "left"]),
+    state: Type.Enum(nodeStates),
     evidence: Type.Enum(evidences, { description: "How its state is known." }),
     syncing: Type.Boolean(),
     cordoned: Type.Boolean(),

@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
+import { workerStates } from "../../core/worker.ts";
 import type { Route } from "./route.ts";
 import { Rfc3339, plainBody, UnixSeconds } from "./shared.ts";
 
@@ -10,7 +11,7 @@ export const Worker = Type.Object(
     id: Type.String({ examples: ["rabbit-1"] }),
     node: Type.String({ description: "Name of its node.", examples: ["rabbit"] }),
     tags: Type.Array(Type.String({ examples: ["linux"] })),
-    state: Type.Enum(["idle", "running", "paused", "stopping"]),
+    state: Type.Enum(workerStates),
     task: Type.Union([Type.String(), Type.Null()], { description: "The task that it runs." }),
     pid: Type.Integer({ description: "Of its node's daemon." }),
     startedTs: UnixSeconds,
