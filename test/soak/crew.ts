@@ -10,10 +10,9 @@ import { freePort, type TestNode } from "../support/node.ts";
 
 /** The nodes of a soak: the first half stays, the others come and go. */
 export interface Crew {
-  /** Those that are never touched, by name: what they hold on to shows over the hours. */
-  readonly steady: ReadonlyMap<string, TestNode>;
   /** All that are there. */
   nodes(): readonly TestNode[];
+  nameOf(node: TestNode): string;
   /** Does the next of three things to the next node, waits until all is whole, and says what. */
   change(): Promise<string>;
   dispose(): Promise<void>;
@@ -35,8 +34,7 @@ export async function startCrew(types: string): Promise<Crew> {
   const members = await Promise.all(Array.from({ length: size }, recruit));
   const nodes = [...(await startTestCluster(members))];
   const names = members.map(({ name }) => name);
-  const steady = nodes.slice(0, size / 2);
-  const [guide] = steady as [TestNode];
+  const [guide] = nodes as [TestNode];
 
   /** Leaves as an operator has it leave, and another one takes its place. */
   async function replace(index: number): Promise<string> {
@@ -64,8 +62,8 @@ export async function startCrew(types: string): Promise<Crew> {
 
   let changes = 0;
   return {
-    steady: new Map(steady.map((node, index) => [names[index] ?? "", node])),
     nodes: () => nodes,
+    nameOf: (node) => names[nodes.indexOf(node)] ?? "",
     async change() {
       const index = size / 2 + (changes % (size / 2));
       const way = changes % 3;

@@ -11,21 +11,20 @@ import { join } from "node:path";
 import process from "node:process";
 import { setTimeout as pause } from "node:timers/promises";
 
-import type { TestNode } from "../support/node.ts";
 import { startCrew, type Crew } from "./crew.ts";
-import { heapOptions, openHeap, type Heap } from "./heap.ts";
+import { heapOptions } from "./heap.ts";
 import { fillHistory } from "./history.ts";
 import { createLedger, type Ledger } from "./ledger.ts";
 import { readDuration, usage } from "./order.ts";
-import { isBroken, renderReport } from "./report.ts";
-import { readVitals, type Vitals } from "./vitals.ts";
+import { isBroken, renderProgress, renderReport } from "./report.ts";
+import { createWatch, type Watch } from "./watch.ts";
 
 const hourMs = 3_600_000;
 const submitEveryMs = 200;
 /** Submissions under way: a cluster that is slower than they are gets fewer of them. */
 const submissionsMax = 50;
 const changeEveryMs = 300_000;
-const sampleEveryMs = 30_000;
+const sampleEveryMs = 60_000;
 /** Tasks that come in within the hour that they stay. */
 const tasksKept = hourMs / submitEveryMs;
 /** A task that has not ended everywhere by then counts as lost. */
@@ -55,8 +54,10 @@ async function soak(durationMs: number): Promise<void> {
   try {
     await fillHistory(crew.nodes(), tasksKept);
     const ledger = createLedger();
-    const samples = await work(crew, ledger, durationMs);
-    const report = { durationMs, samples, counts: ledger.counts() };
+    const watch = createWatch(crew);
+    await work(crew, ledger, watch, durationMs);
+    await settle(crew, ledger);
+    const report = { samples: watch.samples(), counts: ledger.counts() };
     console.log(renderReport(report));
     if (isBroken(report)) process.exitCode = 1;
   } finally {
@@ -73,59 +74,31 @@ function writeTypes(place: string): string {
   return types;
 }
 
-async function work(
-  crew: Crew,
-  ledger: Ledger,
-  durationMs: number,
-): Promise<ReadonlyMap<string, readonly Vitals[]>> {
-  const startedAt = performance.now();
-  const elapsedMs = () => performance.now() - startedAt;
-  const samples = new Map([...crew.steady.keys()].map((name) => [name, [] as Vitals[]]));
-  const heaps = new Map<string, Heap>();
-  for (const [name, node] of crew.steady) heaps.set(name, await openHeap(node));
-  const over = new AbortController();
-
+async function work(crew: Crew, ledger: Ledger, watch: Watch, durationMs: number): Promise<void> {
   let underWay = 0;
-  const submissions = repeat(submitEveryMs, over.signal, async () => {
+  const submissions = setInterval(() => {
     if (underWay >= submissionsMax) return;
     underWay += 1;
     void ledger.submit(crew.nodes()).finally(() => (underWay -= 1));
-  });
-  const measurements = repeat(sampleEveryMs, over.signal, async () => {
-    for (const [name, heap] of heaps) {
-      const node = crew.steady.get(name) as TestNode;
-      samples.get(name)?.push(await readVitals(node, heap, elapsedMs() / hourMs));
-    }
-  });
-  const changes = async () => {
-    const everyMs = Math.min(changeEveryMs, durationMs / 4);
-    for (let next = everyMs; next < durationMs; next += everyMs) {
-      await pause(Math.max(0, next - elapsedMs()));
-      await ledger.audit(crew.nodes(), openMsMax);
-      const told = await crew.change();
-      const { accepted, open, lost } = ledger.counts();
-      const minutes = Math.round(elapsedMs() / 60_000);
-      const dataMb = [...samples.values()].map((all) => all.at(-1)?.dataMb.toFixed(1));
-      const tasks = `${accepted} accepted, ${open} open, ${lost.length} lost`;
-      console.log(`${minutes} min: ${told}; ${tasks}; data ${dataMb.join(" ")} MB`);
-    }
-    await pause(Math.max(0, durationMs - elapsedMs()));
-  };
-  try {
-    await Promise.race([changes(), submissions, measurements]);
-  } finally {
-    over.abort();
-    for (const heap of heaps.values()) heap.close();
-  }
-  await settle(crew, ledger);
-  return samples;
-}
+  }, submitEveryMs);
 
-/** Does it again and again until the signal; rejects with what it rejects with. */
-async function repeat(everyMs: number, signal: AbortSignal, act: () => Promise<void>) {
-  for (let next = performance.now() + everyMs; !signal.aborted; next += everyMs) {
-    await act();
-    await pause(Math.max(0, next - performance.now()));
+  const startedAt = performance.now();
+  const elapsedMs = () => performance.now() - startedAt;
+  const everyMs = Math.min(changeEveryMs, durationMs / 4);
+  try {
+    for (let changeAt = everyMs; ; changeAt += everyMs) {
+      do {
+        await pause(Math.max(0, Math.min(sampleEveryMs, changeAt - elapsedMs())));
+        await watch.sample(elapsedMs() / hourMs);
+      } while (elapsedMs() < changeAt);
+      if (changeAt >= durationMs) return;
+      await ledger.audit(crew.nodes(), openMsMax);
+      const report = { samples: watch.samples(), counts: ledger.counts() };
+      console.log(`${Math.round(elapsedMs() / 60_000)} min: ${renderProgress(report)}`);
+      console.log(`  ${await crew.change()}`);
+    }
+  } finally {
+    clearInterval(submissions);
   }
 }
 

@@ -3,59 +3,59 @@ import type { Counts } from "./ledger.ts";
 import { heapSlope, type Vitals } from "./vitals.ts";
 
 export interface Report {
-  readonly durationMs: number;
-  /** Of each node that was there all the time. */
+  /** Of each node by its name, since it was last started. */
   readonly samples: ReadonlyMap<string, readonly Vitals[]>;
   readonly counts: Counts;
 }
 
-/** Caches are filled until then. */
-const warmUpHours = 0.25;
+/**
+ * A node is in its steady state once each task that it began with has made way for a new one.
+ * Until then V8 enlarges the hash tables that are deleted from, and compiles.
+ */
+const warmUpHours = 1;
 /** Less of it says nothing of an hour. */
-const judgedHoursMin = 0.75;
+const judgedHoursMin = 0.9;
 const slopeMbMax = 1;
 
-export function renderReport(report: Report): string {
-  const { accepted, refused, lost } = report.counts;
-  const rows = [...report.samples].map(([name, all]) => {
-    const samples = judged(report, all);
-    const [first, last] = [samples.at(0), samples.at(-1)];
-    return [
-      name,
-      last?.dataMb.toFixed(0) ?? "-",
-      heapSlope(samples, "dataMb").toFixed(2),
-      last?.codeMb.toFixed(0) ?? "-",
-      heapSlope(samples, "codeMb").toFixed(2),
-      last?.rssMb.toFixed(0) ?? "-",
-      `${first?.files ?? "-"} to ${last?.files ?? "-"}`,
-    ];
-  });
-  const screen = { columns: undefined, colour: false };
+export function renderProgress({ samples, counts: { accepted, open, lost } }: Report): string {
+  const heaps = [...samples.values()].map((all) => all.at(-1)?.heapMb.toFixed(1));
+  return `${accepted} accepted, ${open} open, ${lost.length} lost; heaps ${heaps.join(" ")} MB`;
+}
+
+export function renderReport({ samples, counts: { accepted, refused, lost } }: Report): string {
+  const rows = [...samples].map(([name, all]) => [
+    name,
+    hoursOf(all).toFixed(2),
+    all.at(-1)?.heapMb.toFixed(1) ?? "-",
+    heapSlope(all, "heapMb").toFixed(2),
+    heapSlope(all, "codeMb").toFixed(2),
+    steadySlope(all)?.toFixed(2) ?? "-",
+    all.at(-1)?.rssMb.toFixed(0) ?? "-",
+    `${all.at(0)?.files ?? "-"} to ${all.at(-1)?.files ?? "-"}`,
+  ]);
+  const heads = ["NODE", "HOURS", "HEAP MB", "MB/H", "OF IT CODE", "MB/H WARM", "RSS MB", "FILES"];
+  const isJudged = [...samples.values()].some((all) => steadySlope(all) !== undefined);
   return [
     "",
-    renderTable(
-      ["NODE", "DATA MB", "MB/H", "CODE MB", "MB/H", "RSS MB", "OPEN FILES"],
-      rows,
-      screen,
-    ),
+    renderTable(heads, rows, { columns: undefined, colour: false }),
     `${accepted} tasks accepted, ${refused} not, ${lost.length} lost`,
     ...lost.slice(0, 20),
-    ...(isLong(report) ? [] : ["Too short a run to judge the heap by: that takes an hour."]),
+    ...(isJudged ? [] : ["Too short a run to judge the heap by: that takes two hours."]),
   ].join("\n");
 }
 
-export function isBroken(report: Report): boolean {
-  if (report.counts.lost.length > 0) return true;
-  const slopes = [...report.samples.values()].map((all) =>
-    heapSlope(judged(report, all), "dataMb"),
-  );
-  return isLong(report) && !slopes.every((slope) => slope < slopeMbMax);
+export function isBroken({ samples, counts }: Report): boolean {
+  const slopes = [...samples.values()].flatMap((all) => steadySlope(all) ?? []);
+  return counts.lost.length > 0 || slopes.some((slope) => slope >= slopeMbMax);
 }
 
-function isLong({ durationMs }: Report): boolean {
-  return durationMs / 3_600_000 >= warmUpHours + judgedHoursMin;
+/** Megabytes an hour after the warm-up, of a node that has lived long enough to tell. */
+function steadySlope(all: readonly Vitals[]): number | undefined {
+  const warmAt = (all.at(0)?.hours ?? 0) + warmUpHours;
+  const warm = all.filter(({ hours }) => hours >= warmAt);
+  return hoursOf(warm) >= judgedHoursMin ? heapSlope(warm, "heapMb") : undefined;
 }
 
-function judged(report: Report, samples: readonly Vitals[]): readonly Vitals[] {
-  return isLong(report) ? samples.filter(({ hours }) => hours >= warmUpHours) : samples;
+function hoursOf(samples: readonly Vitals[]): number {
+  return (samples.at(-1)?.hours ?? 0) - (samples.at(0)?.hours ?? 0);
 }

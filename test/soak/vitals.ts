@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 
 import type { TestNode } from "../support/node.ts";
-import type { Heap, HeapUse } from "./heap.ts";
+import { readHeap, type HeapUse } from "./heap.ts";
 
 /** What one process held at one time. */
 export interface Vitals extends HeapUse {
@@ -11,19 +11,11 @@ export interface Vitals extends HeapUse {
   readonly files: number;
 }
 
-export async function readVitals(
-  { process }: TestNode,
-  heap: Heap,
-  hours: number,
-): Promise<Vitals> {
-  const place = `/proc/${process.pid}`;
+export async function readVitals(node: TestNode, hours: number): Promise<Vitals> {
+  const place = `/proc/${node.process.pid}`;
   const [, rssKb = "0"] = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`${place}/status`, "utf8")) ?? [];
-  return {
-    hours,
-    ...(await heap.use()),
-    rssMb: Number(rssKb) / 1_024,
-    files: readdirSync(`${place}/fd`).length,
-  };
+  const files = readdirSync(`${place}/fd`).length;
+  return { hours, rssMb: Number(rssKb) / 1_024, files, ...(await readHeap(node)) };
 }
 
 /** Megabytes an hour by which a part of the heap grows, by linear regression. */
