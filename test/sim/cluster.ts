@@ -5,7 +5,6 @@ import { quorum } from "../../src/core/register/value.ts";
 import type { TaskRecord } from "../../src/core/task/record.ts";
 import { keySpaceId } from "../../src/engine/keys/key-space.ts";
 import type { Timeline } from "../support/timeline.ts";
-import { isClustered } from "./engine.ts";
 import type { Disturbances } from "./faults/disturbances.ts";
 import type { Machine } from "./host/machine.ts";
 
@@ -32,11 +31,6 @@ export interface History {
   /** Ids of tasks of which a record was damaged: they may be held, or left out. */
   readonly damaged: Set<string>;
   readonly disturbances: Disturbances;
-}
-
-/** The machines that share their tasks with this one, itself among them. */
-export function companyOf({ machines }: Cluster, machine: Machine): readonly Machine[] {
-  return isClustered ? machines : [machine];
 }
 
 /** Whether a machine has ever heard of another one as it is now. */

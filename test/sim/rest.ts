@@ -1,7 +1,6 @@
 import type { NodeId } from "../../src/core/ids.ts";
 import { isFinal, taskStates } from "../../src/core/task/shown-state.ts";
 import type { ShownTask } from "../../src/core/task/shown-task.ts";
-import { companyOf } from "./cluster.ts";
 import { calm } from "./faults/calm.ts";
 import type { Machine } from "./host/machine.ts";
 import { Finding } from "./judge/finding.ts";
@@ -83,12 +82,7 @@ function unrest(
   const { machines, judge } = world;
   const silent = machines.find((machine) => !lists.has(machine));
   if (silent !== undefined) return `${silent.name} does not list its tasks`;
-  for (const company of new Set(machines.map((machine) => companyOf(world, machine)))) {
-    const theirs = new Map([...lists].filter(([machine]) => company.includes(machine)));
-    const fault = faultOf({ cluster: world, tasks: judge.tasks, lists: theirs });
-    if (fault !== undefined) return fault;
-  }
-  return undefined;
+  return faultOf({ cluster: world, tasks: judge.tasks, lists });
 }
 
 /** Only who waits for the end of a task that has none yet may wait on. */

@@ -1,4 +1,3 @@
-import { isClustered } from "../engine.ts";
 import type { World } from "../world.ts";
 import { machineFaults } from "./machine-faults.ts";
 import { networkFaults } from "./network-faults.ts";
@@ -19,7 +18,7 @@ export function createFaults(world: World): Faults {
   const share = chance.pick([0, 0.2, 0.5, 0.5, 1]);
   const isKnown = (): boolean => chance.holds(share);
   const ofMachines = machineFaults.filter(isKnown);
-  const ofNetwork = isClustered ? networkFaults.filter(isKnown) : [];
+  const ofNetwork = networkFaults.filter(isKnown);
   const kinds = [...ofMachines, ...ofNetwork];
   const weights = kinds.reduce((sum, { weight }) => sum + weight, 0);
 

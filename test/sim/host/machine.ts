@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 
 import type { NodeId } from "../../../src/core/ids.ts";
-import type { EndReason, Engine } from "../../../src/engine/engine.ts";
+import { createEngine, type EndReason, type Engine } from "../../../src/engine/engine.ts";
 import type { Control } from "../../../src/ports/control.ts";
 import type { Log } from "../../../src/ports/log.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
@@ -10,7 +10,6 @@ import { createPlainMetrics, type PlainMetrics } from "../../doubles/plain-metri
 import { createSeededRandom } from "../../doubles/seeded-random.ts";
 import type { Chance } from "../../support/chance.ts";
 import type { Timeline } from "../../support/timeline.ts";
-import { createNodeEngine } from "../engine.ts";
 import type { SimNetwork } from "../network/sim-network.ts";
 import type { Weather } from "../network/weather.ts";
 import type { Trace } from "../trace.ts";
@@ -165,7 +164,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     const { tags, slots, seeds } = options;
     const resultsDirectory = `/${name}/results`;
     const own = { nodeId: nodeId(), name, tags, slots, seeds: seeds(nodeId()), resultsDirectory };
-    const engine = createNodeEngine(ports, { ...commonOptions, ...own });
+    const engine = createEngine(ports, { ...commonOptions, ...own });
     const life: Daemon = { process, store, engine, servesFrom: undefined, endReason: undefined };
     void engine.over.then((reason) => {
       life.endReason = reason;

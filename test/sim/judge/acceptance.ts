@@ -1,6 +1,6 @@
 import type { TaskId } from "../../../src/core/ids.ts";
 import { ballotZero, compareBallots, quorum } from "../../../src/core/register/value.ts";
-import { companyOf, hasMet, votersOf, type Cluster } from "../cluster.ts";
+import { hasMet, votersOf, type Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 
 /**
@@ -44,7 +44,7 @@ const steadyMs = 10_000;
  */
 function hasCompany(cluster: Cluster, machine: Machine): boolean {
   const { disturbances } = cluster.history;
-  const steady = companyOf(cluster, machine).filter(
+  const steady = cluster.machines.filter(
     ({ name, servingMs }) => Math.min(disturbances.quietMs(name), servingMs()) > steadyMs,
   );
   return steady.includes(machine) && steady.some((one) => hasMet(machine, one));

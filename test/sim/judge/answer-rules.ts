@@ -3,7 +3,6 @@ import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { isFinal, type TaskState } from "../../../src/core/task/shown-state.ts";
 import type { ShownTask } from "../../../src/core/task/shown-task.ts";
 import { hasCome, type Cluster } from "../cluster.ts";
-import { isClustered } from "../engine.ts";
 import type { Machine } from "../host/machine.ts";
 import { isGivenUp, runsNow } from "./start-rules.ts";
 import type { TaskFacts } from "./task-facts.ts";
@@ -103,7 +102,7 @@ function showsAttempt(task: ShownTask, attempt: number, node: string): boolean {
 const ownerAwayMs = 25_000;
 
 function mayBeGivenUp({ cluster: { history } }: Answer): boolean {
-  return history.hasLostRuns || (isClustered && history.disturbances.longestMs() >= ownerAwayMs);
+  return history.hasLostRuns || history.disturbances.longestMs() >= ownerAwayMs;
 }
 
 /** How the attempt that counts did end. */

@@ -7,11 +7,11 @@ import type { Machine } from "../host/machine.ts";
 import { runsNow } from "./start-rules.ts";
 import type { TaskBook } from "./task-facts.ts";
 
-/** What each machine of a company answers once faults are over. */
+/** What each machine answers once faults are over. */
 export interface Rest {
   readonly cluster: Cluster;
   readonly tasks: TaskBook;
-  /** Machines that share their tasks, with all tasks that they list. */
+  /** All machines, with all tasks that they list. */
   readonly lists: ReadonlyMap<Machine, readonly ShownTask[]>;
 }
 
@@ -85,9 +85,9 @@ function mayStay(
   return state === "HELD" ? isUndecidable : !isRunnable;
 }
 
-function runningOn({ tasks, lists }: Rest): string | undefined {
+function runningOn({ tasks }: Rest): string | undefined {
   for (const facts of tasks.all()) {
-    const run = runsNow(facts).find(({ machine }) => lists.has(machine));
+    const [run] = runsNow(facts);
     if (run !== undefined) return `${facts.id} runs on ${run.machine.name}`;
   }
   return undefined;
@@ -102,8 +102,7 @@ function forgottenTask({ tasks, lists, cluster }: Rest): string | undefined {
       if (mayBeGone || ids.has(id)) continue;
       const voters = names.map((name) => holderOf(cluster, name));
       const left = voters.filter((voter) => voter !== undefined);
-      const isOurs = left.some((voter) => lists.has(voter));
-      if (isOurs && left.length >= quorum(voters.length)) return `${machine.name} forgot ${id}`;
+      if (left.length >= quorum(voters.length)) return `${machine.name} forgot ${id}`;
     }
   }
   return undefined;

@@ -1,16 +1,14 @@
 import type { Submission } from "../../../src/core/task/submission.ts";
 import type { Chance } from "../../support/chance.ts";
-import { companyOf } from "../cluster.ts";
 import { beginning } from "../host/host-clock.ts";
-import type { Machine } from "../host/machine.ts";
 import { environmentOf } from "../host/program.ts";
 import { simTypes, typeOf, type SimType } from "../types.ts";
 import type { World } from "../world.ts";
 import { fileOf } from "./uploads.ts";
 
-/** Makes what users submit to a machine; `order` is in the environment and tells them apart. */
+/** Makes what users submit; `order` is in the environment and tells them apart. */
 export interface Submissions {
-  next(machine: Machine): Submission;
+  next(): Submission;
 }
 
 /** Of these, clients that are not sure of their answer submit some again. */
@@ -22,8 +20,9 @@ export function createSubmissions(world: World): Submissions {
   let orders = 0;
 
   return {
-    next(machine) {
-      const scope = scopeOf(world, machine);
+    next() {
+      // What a lost disk knew of a key nobody can keep.
+      const scope = `${world.history.disksLost} lost`;
       const before = keyed.filter(([its]) => its === scope);
       if (before.length > 0 && chance.holds(0.1)) return chance.pick(before)[1];
       orders += 1;
@@ -33,15 +32,6 @@ export function createSubmissions(world: World): Submissions {
       return submission;
     },
   };
-}
-
-/**
- * Within what keys are one: nodes that do not share their tasks do not share keys, and what a lost
- * disk knew of a key nobody can keep.
- */
-function scopeOf(world: World, machine: Machine): string {
-  const [first = machine] = companyOf(world, machine);
-  return `${first.name}, ${world.history.disksLost} lost`;
 }
 
 /** Users have good clocks: times are true ones, whatever the nodes' clocks say. */

@@ -1,7 +1,6 @@
 import type { TaskId } from "../../../src/core/ids.ts";
 import type { ShownTask } from "../../../src/core/task/shown-task.ts";
 import type { Control } from "../../../src/ports/control.ts";
-import { companyOf } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import type { World } from "../world.ts";
 import { createClient, type Client } from "./client.ts";
@@ -15,11 +14,10 @@ export interface Users {
   act(): void;
 }
 
-/** A task that users have heard of, from this machine. */
+/** A task that users have heard of. */
 interface KnownTask {
   readonly id: string;
   readonly order: string;
-  readonly home: Machine;
 }
 
 interface State {
@@ -72,9 +70,9 @@ export function createUsers(world: World): Users {
 function submit({ world, client, submissions, known }: State): void {
   const { chance, judge, machines, trace } = world;
   const machine = chance.pick(machines);
-  const submission = submissions.next(machine);
+  const submission = submissions.next();
   const order = submission.environment["ORDER"] ?? "";
-  const others = submission.key === undefined ? [] : companyOf(world, machine);
+  const others = submission.key === undefined ? [] : machines;
   for (const node of [machine, ...others.filter(() => chance.holds(0.4))]) {
     client.ask(
       node,
@@ -84,7 +82,7 @@ function submit({ world, client, submissions, known }: State): void {
         // 202: its key can't be decided now, and nothing is promised.
         if (task.state === "HELD") return;
         trace.count(node.name, "task accepted", () => task.id);
-        known.push({ id: task.id, order, home: node });
+        known.push({ id: task.id, order });
         judge.accepted(question, task, order);
       },
     );
@@ -95,7 +93,7 @@ function submitMany(state: State): void {
   for (let left = 2 + state.world.chance.below(12); left > 0; left -= 1) submit(state);
 }
 
-/** Asks any node that should know of it about a task, of the latest ones mostly. */
+/** Asks any node about a task, of the latest ones mostly. */
 function askAbout(
   { world, client, known }: State,
   verb: string,
@@ -106,7 +104,7 @@ function askAbout(
   const among = chance.holds(0.7) ? known.slice(-8) : known;
   if (among.length === 0) return undefined;
   const task = chance.pick(among);
-  const machine = chance.pick(companyOf(world, task.home));
+  const machine = chance.pick(world.machines);
   client.ask(
     machine,
     [verb, task.id],
