@@ -7,7 +7,7 @@ import { rfc3339 } from "../core/rfc3339.ts";
 import type { Control } from "../ports/control.ts";
 import { clockOffsetMs } from "./cluster/cluster-time.ts";
 import type { Cluster } from "./cluster/cluster.ts";
-import type { EngineContext } from "./context.ts";
+import { refuseUnlessReady, type EngineContext } from "./context.ts";
 import { memberNamed, nodeNamed, unknownNode } from "./node-named.ts";
 import { askNode } from "./remote/ask-node.ts";
 import { strangerNamed } from "./stranger-named.ts";
@@ -47,6 +47,7 @@ export function createNodeView(
     cordon,
     drain: (nameOrId) => cordon(nameOrId, true),
     async removeNode(nameOrId) {
+      refuseUnlessReady(context);
       // A machine that lost its disk came back under its name as another member.
       const lost = members.all().find(({ member, status }) => {
         return member.name === nameOrId && status !== "retired" && !members.isAlive(member.id);
@@ -56,7 +57,7 @@ export function createNodeView(
       const id = known ?? strangerNamed(context, nameOrId);
       if (id === undefined) throw unknownNode(nameOrId);
       if (members.isAlive(id)) throw stillThere(show(id));
-      cluster.retire(id);
+      await cluster.retire(id);
       return show(id);
     },
   };

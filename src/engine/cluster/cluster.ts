@@ -1,5 +1,4 @@
 import { hexOf, type NodeId, type TaskId } from "../../core/ids.ts";
-import type { Rumour } from "../../core/membership/messages.ts";
 import type { PeerMessage } from "../../core/peer/message.ts";
 import type { Answer } from "../../core/peer/questions.ts";
 import type { Progress } from "../../core/task/show.ts";
@@ -11,6 +10,7 @@ import type { Picker } from "../pick.ts";
 import type { NodeHands } from "../remote/answer-node.ts";
 import { createBulkHandler } from "../remote/serve-bulk.ts";
 import type { Runs } from "../runs.ts";
+import { readAddressBook } from "./address-book.ts";
 import { createCaretaker, type Caretaker } from "./caretaker.ts";
 import type { MembershipLoop } from "./membership-loop.ts";
 import { createNews, type News } from "./news.ts";
@@ -42,8 +42,7 @@ export interface Cluster {
   readonly heldUpTo: Reconciler["heldUpTo"];
   /** Takes no new work here from now on, or takes it again; that outlives a restart. */
   cordon(isCordoned: boolean): Promise<void>;
-  /** Removes a member for good. */
-  retire(id: NodeId): void;
+  readonly retire: MembershipLoop["retire"];
   /** Says goodbye and lets go of the network. */
   stop(): Promise<void>;
 }
@@ -121,7 +120,7 @@ export function createCluster(deps: ClusterDeps): Cluster {
       gaps: news.gaps(peer),
     }),
     heldUpTo: reconciler.heldUpTo,
-    retire: (id) => loop.step({ kind: "retire", id }),
+    retire: loop.retire,
     async stop() {
       state.cancel?.();
       caretaker.stop();
@@ -158,7 +157,7 @@ async function start(state: State): Promise<void> {
   const { context, loop, self } = state;
   const { ports, options, session } = context;
   // Read before anybody can come: who says hello until the loop has started is not heard.
-  const rumours = await readAddressBook(context);
+  const rumours = await readAddressBook(ports.store);
   ports.network.listen(listenerFor(state), createBulkHandler(state.hands));
   await ports.network.start();
   loop.start({
@@ -176,14 +175,6 @@ function planDescription(state: State): void {
     state.loop.step({ kind: "describe", facts: state.self.facts() });
     planDescription(state);
   });
-}
-
-async function readAddressBook({ ports }: EngineContext): Promise<readonly Rumour[]> {
-  const rumours: Rumour[] = [];
-  for await (const { value } of ports.store.scan("member")) {
-    if (value !== undefined) rumours.push(value);
-  }
-  return rumours;
 }
 
 function listenerFor(state: State): NetworkListener {

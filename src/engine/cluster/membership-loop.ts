@@ -9,8 +9,8 @@ import type {
   MembershipEffect,
   MembershipInput,
 } from "../../core/membership/state.ts";
-import { seenMembers } from "../../core/membership/view.ts";
 import type { EnginePorts } from "../deps.ts";
+import { createAddressBook } from "./address-book.ts";
 
 /** Runs the membership machine: its messages, its timers, and the address book on disk. */
 export interface MembershipLoop {
@@ -19,6 +19,8 @@ export interface MembershipLoop {
   onChange(listener: () => void): () => void;
   start(start: MembershipLoopStart): void;
   step(input: MembershipInput): void;
+  /** Removes a member for good; resolves once that is on disk. @throws STORE_UNAVAILABLE */
+  retire(id: NodeId): Promise<void>;
   stop(): void;
 }
 
@@ -42,7 +44,8 @@ export interface MembershipLoopDeps {
 }
 
 export function createMembershipLoop(deps: MembershipLoopDeps): MembershipLoop {
-  const { clock } = deps.ports;
+  const { clock, store, log } = deps.ports;
+  const book = createAddressBook(store);
   const listeners = new Set<() => void>();
   let state: Membership | undefined;
   let version = 0;
@@ -56,10 +59,15 @@ export function createMembershipLoop(deps: MembershipLoopDeps): MembershipLoop {
     for (const effect of effects) perform(deps, effect);
     if (changed.length > 0) {
       version += 1;
-      keep(deps, state, changed);
+      keep(changed).catch((error: unknown) => log.debug("members could not be stored", { error }));
       for (const listener of Array.from(listeners)) listener();
     }
     planTick();
+  }
+
+  async function keep(ids: readonly NodeId[]): Promise<void> {
+    // Whoever was told just before may have stopped the loop.
+    if (state !== undefined) await book.keep(state, ids);
   }
 
   function planTick(): void {
@@ -85,6 +93,10 @@ export function createMembershipLoop(deps: MembershipLoopDeps): MembershipLoop {
       step({ kind: "restore", rumours });
     },
     step,
+    retire(id) {
+      step({ kind: "retire", id });
+      return keep([id]);
+    },
     stop() {
       cancelTick?.();
       state = undefined;
@@ -109,21 +121,4 @@ function perform(deps: MembershipLoopDeps, effect: MembershipEffect): void {
     case "changed":
       return;
   }
-}
-
-/** The address book is no promise: what is not on disk at a crash is told again by others. */
-function keep(
-  { ports }: MembershipLoopDeps,
-  state: Membership | undefined,
-  ids: readonly NodeId[],
-): void {
-  // Whoever was told just before may have stopped the loop.
-  if (state === undefined) return;
-  const known = seenMembers(state).filter(({ member }) => ids.includes(member.id));
-  const operations = known.map(({ member, status }) => {
-    return { kind: "put", table: "member", key: member.id, value: { member, status } } as const;
-  });
-  ports.store
-    .write(operations)
-    .catch((error: unknown) => ports.log.debug("the address book could not be written", { error }));
 }

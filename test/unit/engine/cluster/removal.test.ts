@@ -1,0 +1,39 @@
+/**
+ * Goal: a node that was removed for good stays so, whatever happens to those that know of it.
+ * Method: whole engines in virtual time; badger has died.
+ */
+import { beforeEach, expect, it } from "vitest";
+
+import { startVirtualCluster, type VirtualCluster } from "../../../support/virtual-cluster.ts";
+
+let cluster: VirtualCluster<"rabbit" | "otter" | "badger">;
+
+beforeEach(async () => {
+  cluster = await startVirtualCluster({ rabbit: {}, otter: {}, badger: {} });
+  cluster.machines.badger.killDaemon();
+  await cluster.pass(30_000);
+});
+
+async function namesAfterRestart(): Promise<readonly string[]> {
+  cluster.machines.otter.killDaemon();
+  cluster.machines.rabbit.killDaemon();
+  await cluster.start("rabbit");
+  const nodes = await cluster.ask("rabbit", (control) => control.nodes());
+  return nodes.map(({ name }) => name);
+}
+
+it("it is not answered as removed where that can't be stored", async () => {
+  cluster.machines.rabbit.disk().fault = { isWritten: false, isUnreadable: false };
+  const removal = cluster.ask("rabbit", (control) => control.removeNode("badger"));
+  await expect(removal).rejects.toMatchObject({ code: "STORE_UNAVAILABLE" });
+});
+
+it("a node that heard of it while its disk was full stores it once there is room", async () => {
+  const disk = cluster.machines.rabbit.disk();
+  disk.fault = { isWritten: false, isUnreadable: false };
+  await cluster.ask("otter", (control) => control.removeNode("badger"));
+  await cluster.pass(5_000);
+  disk.fault = undefined;
+  await cluster.pass(30_000);
+  expect(await namesAfterRestart()).toEqual(["rabbit", "otter"]);
+});
