@@ -1,4 +1,3 @@
-import type { NodeId } from "../../src/core/ids.ts";
 import { isFinal, taskStates } from "../../src/core/task/shown-state.ts";
 import type { ShownTask } from "../../src/core/task/shown-task.ts";
 import { calm } from "./faults/calm.ts";
@@ -19,9 +18,9 @@ export async function comeToRest(world: World, users: Users, isOver: () => boole
   calm(world);
   const end = timeline.now() + restMs;
   let fault: string | undefined;
-  const lost = new Set(world.machines.flatMap((machine) => machine.lostIds()));
   do {
-    removeLost(world, users, lost);
+    users.operator.removeLost();
+    users.operator.uncordonAll();
     // Most looks find a task that has not ended, and to see that takes short lists only.
     const open = await listed(world, users, isOver, "open");
     fault = unrest(world, open, unfinishedTask);
@@ -31,18 +30,6 @@ export async function comeToRest(world: World, users: Users, isOver: () => boole
   } while (fault !== undefined && !isOver() && timeline.now() < end);
   if (fault === undefined) trace.count("", "came to rest");
   else judge.find(new Finding("liveness", `after ${restMs / 1_000} s without faults, ${fault}`));
-}
-
-/** An operator removes for good what went with its disk, as soon as a node has heard of it. */
-function removeLost({ machines, chance }: World, { client }: Users, lost: Set<NodeId>): void {
-  for (const id of lost) {
-    client.ask(
-      chance.pick(machines),
-      ["remove node", id],
-      (control) => control.removeNode(id),
-      () => lost.delete(id),
-    );
-  }
 }
 
 type Lists = ReadonlyMap<Machine, readonly ShownTask[]>;

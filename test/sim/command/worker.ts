@@ -1,4 +1,5 @@
 /** Lives through every n-th seed, in a process of its own, and tells its parent of each. */
+import { enableCompileCache } from "node:module";
 import process from "node:process";
 
 import type { FindingKind } from "../judge/finding.ts";
@@ -14,6 +15,8 @@ export interface LifeReport {
   readonly finding?: { readonly kind: FindingKind; readonly text: string };
 }
 
+// Half of what a short run takes is to read the source.
+enableCompileCache();
 process.once("disconnect", () => process.exit());
 const [order, index] = JSON.parse(process.argv[2] ?? "") as readonly [Order, number];
 if (order.bug !== undefined) plantBug(order.bug);

@@ -46,6 +46,14 @@ export const networkFaults: readonly Fault[] = [
     },
   },
   {
+    name: "disorder",
+    weight: 3,
+    strike({ chance, weather: { mishaps } }, _machine, pass) {
+      mishaps.overtaken = chance.float() * 0.3;
+      pass(500, 20_000, () => Object.assign(mishaps, { overtaken: 0 }));
+    },
+  },
+  {
     name: "address changed",
     weight: 1,
     strike: ({ network }, machine) => network.move(machine.name),

@@ -51,7 +51,8 @@ const rules: readonly Rule[] = [
     return other && `another node said that it was ${other.state}`;
   },
 
-  function isDurable({ task: { state }, isClosed }) {
+  function isDurable({ facts, task: { state }, isClosed }) {
+    if (state === "LOST" && facts.isForceAsked) return undefined;
     return isFinal(state) && !isClosed ? "no majority has that on disk (I9)" : undefined;
   },
 
@@ -84,7 +85,7 @@ const reasons: Partial<Record<TaskState, (answer: Answer) => boolean>> = {
   ERROR: (answer) => (endOf(answer)?.exitCode ?? 0) !== 0,
   TIMEDOUT: (answer) => endOf(answer)?.cause === "timedout",
   STOPPED: ({ facts, cluster }) => facts.isStopAsked || cluster.history.hasStoppedTasks,
-  LOST: mayBeGivenUp,
+  LOST: (answer) => answer.facts.isForceAsked || mayBeGivenUp(answer),
   SKIPPED: mayBeGivenUp,
   EXPIRED({ record, cluster }) {
     const { expires } = record?.decided.spec ?? {};

@@ -43,6 +43,8 @@ export interface TaskFacts {
   /** Who voted on it when it was accepted. */
   voters: readonly NodeId[] | undefined;
   isStopAsked: boolean;
+  /** With `--force`: it may be shown as LOST on the word of one node. */
+  isForceAsked: boolean;
   isRemovalAsked: boolean;
   isRemoved: boolean;
   /** It was answered that it never started, and never will. */
@@ -77,6 +79,7 @@ export function createTaskBook(): TaskBook {
         ends: new Map(),
         voters: undefined,
         isStopAsked: false,
+        isForceAsked: false,
         isRemovalAsked: false,
         isRemoved: false,
         isNever: false,

@@ -3,7 +3,7 @@ import type { Chance } from "../../support/chance.ts";
 import type { Timeline } from "../../support/timeline.ts";
 import type { Weather } from "./weather.ts";
 
-/** One direction of a control stream: frames arrive in order, or the stream breaks. */
+/** One direction of a control stream: but for mishaps frames arrive in order, or it breaks. */
 export interface Lane {
   /** False where too much is under way. */
   send(message: PeerMessage): boolean;
@@ -31,6 +31,8 @@ const framesMax = 4_096;
 /** How often TCP tries a frame again, and how long before it gives the connection up. */
 const againMs = 200;
 const patienceMs = 15_000;
+/** Longer than an answer is waited for. */
+const heldBackMsMax = 5_000;
 
 interface Frame {
   readonly message: PeerMessage;
@@ -60,10 +62,27 @@ export function createLane(deps: LaneDeps, { from, to, arrived, broken }: LaneEn
     if (isGivenUp() || chance.holds(weather.mishaps.reset)) return broken();
     if (!weather.passes(from, to)) return void timeline.after(againMs, move);
     frames.shift();
-    const isLostNews = weather.mishaps.areNewsLost && frame.message.kind === "news";
-    if (!isLostNews && !chance.holds(weather.mishaps.lost)) arrived(frame.message);
-    if (chance.holds(weather.mishaps.repeated)) push(frame.message);
+    if (chance.holds(weather.mishaps.overtaken)) holdBack(frame.message);
+    else deliver(frame.message);
     move();
+  }
+
+  function deliver(message: PeerMessage): void {
+    const { areNewsLost, lost, repeated } = weather.mishaps;
+    const isLostNews = areNewsLost && message.kind === "news";
+    if (!isLostNews && !chance.holds(lost)) arrived(message);
+    if (chance.holds(repeated)) push(message);
+  }
+
+  function holdBack(message: PeerMessage): void {
+    timeline.after(heldBackMsMax ** chance.float(), () => send(message));
+  }
+
+  function send(message: PeerMessage): boolean {
+    if (isClosed || frames.length >= framesMax) return false;
+    push(message);
+    if (!isMoving) move();
+    return true;
   }
 
   function push(message: PeerMessage): void {
@@ -71,12 +90,7 @@ export function createLane(deps: LaneDeps, { from, to, arrived, broken }: LaneEn
   }
 
   return {
-    send(message) {
-      if (isClosed || frames.length >= framesMax) return false;
-      push(message);
-      if (!isMoving) move();
-      return true;
-    },
+    send,
     close() {
       isClosed = true;
       frames.length = 0;

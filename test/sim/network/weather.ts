@@ -8,6 +8,8 @@ export interface Mishaps {
   lost: number;
   /** It comes once more, a little later. */
   repeated: number;
+  /** Later ones overtake it, as where it was on a connection that has just been replaced. */
+  overtaken: number;
   /** All of them: no promise may hang on their arrival. */
   areNewsLost: boolean;
 }
@@ -30,7 +32,7 @@ export interface Weather {
   clear(): void;
 }
 
-const noMishaps: Mishaps = { reset: 0, lost: 0, repeated: 0, areNewsLost: false };
+const noMishaps: Mishaps = { reset: 0, lost: 0, repeated: 0, overtaken: 0, areNewsLost: false };
 
 export function createWeather(chance: Chance): Weather {
   const mishaps: Mishaps = { ...noMishaps };

@@ -4,12 +4,14 @@ import type { Control } from "../../../src/ports/control.ts";
 import type { Machine } from "../host/machine.ts";
 import type { World } from "../world.ts";
 import { createClient, type Client } from "./client.ts";
+import { createOperator, type Operator } from "./operator.ts";
 import { createSubmissions, type Submissions } from "./submissions.ts";
 import { submitWhole } from "./uploads.ts";
 
 /** People and programs that use a cluster through any of its nodes. */
 export interface Users {
   readonly client: Client;
+  readonly operator: Operator;
   /** One of them does something. */
   act(): void;
 }
@@ -23,6 +25,7 @@ interface KnownTask {
 interface State {
   readonly world: World;
   readonly client: Client;
+  readonly operator: Operator;
   readonly submissions: Submissions;
   readonly known: KnownTask[];
   /** Edits asked for so far: each leaves its own mark. */
@@ -41,21 +44,28 @@ const actions: readonly (readonly [weight: number, act: (state: State) => void])
   [10, find],
   [4, list],
   [4, wait],
+  [2, checkpoint],
+  [1, ({ operator }) => operator.cordon()],
+  [2, ({ operator }) => operator.removeLost()],
+  [4, ({ operator }) => operator.force()],
 ];
 
 const weights = actions.reduce((sum, [weight]) => sum + weight, 0);
 
 export function createUsers(world: World): Users {
   const client = createClient(world);
+  const operator = createOperator(world, client);
   const state: State = {
     world,
     client,
+    operator,
     submissions: createSubmissions(world),
     known: [],
     edits: 0,
   };
   return {
     client,
+    operator,
     act() {
       let left = world.chance.below(weights);
       for (const [weight, act] of actions) {
@@ -204,6 +214,11 @@ function retry(state: State): void {
 
 function find(state: State): void {
   askAbout(state, "find", (control, id) => control.find(id));
+}
+
+function checkpoint(state: State): void {
+  const text = `at ${state.world.timeline.now()}`;
+  askAbout(state, "checkpoint", (control, id) => control.checkpoint(id, text));
 }
 
 function wait(state: State): void {

@@ -1,0 +1,89 @@
+import type { NodeId } from "../../../src/core/ids.ts";
+import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import type { Control } from "../../../src/ports/control.ts";
+import type { Machine } from "../host/machine.ts";
+import type { World } from "../world.ts";
+import type { Client } from "./client.ts";
+
+/** Who looks after the machines, and after tasks that are held. Asks any node, and does not wait. */
+export interface Operator {
+  /** Cordons or drains some node, or lets it take work again. */
+  cordon(): void;
+  /** Removes for good what went with its disk or its key, as soon as a node has heard of it. */
+  removeLost(): void;
+  /** Looks for a task that is HELD, and settles it with `--force`. */
+  force(): void;
+  /** Lets all nodes take work again. */
+  uncordonAll(): void;
+}
+
+export function createOperator(world: World, client: Client): Operator {
+  const { chance, machines, trace } = world;
+
+  function order(verb: keyof typeof nodeOrders, node: NodeId): void {
+    const act = (control: Control) => nodeOrders[verb](control, node);
+    client.ask(chance.pick(machines), [verb, node], act, (_shown, { machine }) => {
+      trace.count(machine.name, verb, () => node);
+    });
+  }
+
+  return {
+    cordon() {
+      const machine = chance.pick(machines);
+      const verb = isCordoned(machine) ? "uncordon" : chance.pick(["cordon", "drain"] as const);
+      order(verb, machine.nodeId());
+    },
+    removeLost() {
+      for (const id of machines.flatMap((machine) => machine.lostIds())) {
+        const isRemoved = machines.some(
+          ({ disk }) => disk().get("member", id)?.status === "retired",
+        );
+        if (!isRemoved) order("rm node", id);
+      }
+    },
+    force() {
+      const page = { limit: 20, offset: 0, newestFirst: true };
+      const list = (control: Control) => control.list({ states: ["HELD"] }, page);
+      client.ask(chance.pick(machines), ["list", "held"], list, (held, { machine }) => {
+        if (held.length > 0) settle(world, client, machine, chance.pick(held));
+      });
+    },
+    uncordonAll() {
+      for (const machine of machines.filter(isCordoned)) order("uncordon", machine.nodeId());
+    },
+  };
+}
+
+const nodeOrders = {
+  cordon: (control: Control, node: NodeId) => control.cordon(node, true),
+  uncordon: (control: Control, node: NodeId) => control.cordon(node, false),
+  drain: (control: Control, node: NodeId) => control.drain(node),
+  "rm node": (control: Control, node: NodeId) => control.removeNode(node),
+};
+
+const forcedOrders = {
+  cancel: (control: Control, id: string) => control.cancel(id, true),
+  rm: (control: Control, id: string) => control.remove(id, true),
+  retry: (control: Control, id: string) => control.retry(id, "operator", true),
+};
+
+function isCordoned({ disk }: Machine): boolean {
+  return disk().get("meta", "cordoned") === 1;
+}
+
+function settle(world: World, client: Client, machine: Machine, task: ShownTask): void {
+  const { chance, judge, trace } = world;
+  const verb = chance.pick(["cancel", "rm", "retry"] as const);
+  const facts = judge.tasks.of(task.id);
+  facts.isForceAsked = true;
+  facts.isStopAsked = true;
+  // Nothing stays of a submission that is given up while it waits for its key.
+  facts.isRemovalAsked ||= verb === "rm" || machine.disk().get("pending", task.id) !== undefined;
+  if (verb === "retry") judge.retried(task.defaultEnv["ORDER"] ?? "");
+  client.ask(
+    machine,
+    [`${verb} --force`, task.id],
+    (control) => forcedOrders[verb](control, task.id),
+    (_shown, question) => trace.count(machine.name, question.verb, () => task.id),
+  );
+}
