@@ -1,12 +1,19 @@
 import type { Bugs } from "./bug.ts";
 import { leaseBugs } from "./lease-bugs.ts";
 import { plant } from "./plant.ts";
+import { recordBugs } from "./record-bugs.ts";
 import { registerBugs } from "./register-bugs.ts";
 import { shownBugs } from "./shown-bugs.ts";
 import { taskBugs } from "./task-bugs.ts";
 
 /** All flaws that the simulation must find; docs/simulation.md says which rule each one breaks. */
-export const bugs: Bugs = { ...registerBugs, ...leaseBugs, ...taskBugs, ...shownBugs };
+export const bugs: Bugs = {
+  ...registerBugs,
+  ...leaseBugs,
+  ...taskBugs,
+  ...recordBugs,
+  ...shownBugs,
+};
 
 export const bugNames = Object.keys(bugs);
 

@@ -13,6 +13,17 @@ export const leaseBugs: Bugs = {
       },
     ],
   },
+  "lease-uninherited": {
+    story: "new-voters",
+    what: "a new voter does not wait for the leases that those before it gave (F31)",
+    changes: [
+      {
+        file: "src/engine/agreement/votes.ts",
+        text: "if (epoch > 0 && held === undefined) state.deps.leases.tookOver(id);",
+        fault: "",
+      },
+    ],
+  },
   "lease-with-grace": {
     story: "lost-owner",
     what: "what runs without a lease is asked to end, and given its time (F32)",
@@ -43,6 +54,18 @@ export const leaseBugs: Bugs = {
         file: "src/engine/cluster/leases.ts",
         text: "return leftMs > 0 ? leftMs : undefined;",
         fault: "return leftMs > 0 ? leftMs : noLease;",
+      },
+    ],
+  },
+  "lease-by-value": {
+    story: "failed-move",
+    what: "a voter minds its lease only while the claim is the last that it voted for (F41)",
+    changes: [
+      {
+        file: "src/core/register/acceptor.ts",
+        text: "lostAttempt !== undefined && context.leaseMayStand(",
+        fault: `state.accepted?.phase === "CLAIMED" && state.accepted.n === lostAttempt &&
+    context.leaseMayStand(`,
       },
     ],
   },

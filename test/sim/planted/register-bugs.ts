@@ -53,6 +53,32 @@ export const registerBugs: Bugs = {
       },
     ],
   },
+  "repeat-refused": {
+    story: "repeated-vote",
+    what: "a vote that is asked for again is refused, and a success looks like a failure (F17)",
+    changes: [
+      {
+        file: "src/core/register/acceptor.ts",
+        text: "return sameData(value, state.accepted)",
+        fault: "return false",
+      },
+      // A second defence hides it: after a refusal another ballot finds out what stands. With these
+      // two the proposer believes that refusal, which a sound voter never gives it.
+      {
+        file: "src/core/register/proposer.ts",
+        text: "if (phase.answers.has(from)) return [state, []];",
+        fault: `if (phase.answers.has(from)) return [state, []];
+  if (nack.why === "conflict") return end(state, { kind: "beaten", roundSeen: state.roundSeen });`,
+      },
+      {
+        file: "src/engine/agreement/decisions.ts",
+        text: 'case "empty":',
+        fault: `case "beaten":
+        return { kind: "decided", applied: false, record: task.working };
+      case "empty":`,
+      },
+    ],
+  },
   "value-ignored": {
     what: "a proposer does not go on from the greatest accepted ballot (F18)",
     changes: [
@@ -64,6 +90,7 @@ export const registerBugs: Bugs = {
     ],
   },
   "content-left": {
+    story: "dying-editor",
     what: "a voter does not keep what an edit brought (F26)",
     changes: [
       {
@@ -108,6 +135,29 @@ export const registerBugs: Bugs = {
         file: "src/core/register/commands.ts",
         text: "!value.paused && value.rev === rev &&",
         fault: "!value.paused &&",
+      },
+    ],
+  },
+  "gate-at-vote": {
+    story: "early-expiry",
+    what: "clocks are asked at the vote, not at the promise: one early vote is repaired (F34)",
+    changes: [
+      {
+        file: "src/core/register/proposer.ts",
+        text: "...(notBefore === undefined ? {} : { notBefore }),",
+        fault: "",
+      },
+      {
+        file: "src/core/register/proposer.ts",
+        text: "ballot, value, content } as const;",
+        fault: "ballot, value, content, notBefore: input.notBefore } as const;",
+      },
+      {
+        file: "src/core/register/acceptor.ts",
+        text: ": answerAccept(state, request);",
+        fault: `: context.now < (request.notBefore ?? 0) - clockToleranceMs
+      ? refuse(request, "early")
+      : answerAccept(state, request);`,
       },
     ],
   },

@@ -1,10 +1,9 @@
 import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { keySpace } from "../cluster.ts";
-import { beginning } from "../host/host-clock.ts";
 import type { Machine } from "../host/machine.ts";
 import { Finding } from "../judge/finding.ts";
 import { orderOf } from "../scene.ts";
-import { begin, epochsOf, nowhere, type Story } from "./story.ts";
+import { begin, epochsOf, nowhere, submitWaiting, type Story } from "./story.ts";
 
 /** Clocks that are this far apart keep the founder the only voter. */
 const apartMs = 100_000;
@@ -97,21 +96,6 @@ const lateVotes = (tags: readonly string[]): Story => ({
   },
 });
 
-/** One clock is an hour ahead, and a task is due in ten minutes. */
-const fastClock: Story = {
-  machines: 3,
-  async tell(scene) {
-    const [fast] = (await begin(scene)) as [Machine, ...Machine[]];
-    const notBefore = beginning + 600_000;
-    const submission = orderOf("plain", "order", { notBefore });
-    await scene.ask(fast, (control) => control.submit(submission, "user"));
-    fast.killDaemon();
-    fast.clock.set(3_600_000);
-    fast.startDaemon();
-    await scene.pass(20_000);
-  },
-};
-
 /** Both said goodbye, and one comes back at another address: it has to look for the other. */
 const newAddress: Story = {
   machines: 2,
@@ -130,6 +114,17 @@ const newAddress: Story = {
     const submission = orderOf("plain", "order", { tags: [nowhere] });
     await ask(second, (control) => control.submit(submission, "user"));
     await rest();
+  },
+};
+
+/** A node hears of a task while its disk is full, and nothing happens to that task afterwards. */
+const unstoredNews: Story = {
+  machines: 2,
+  async tell(scene) {
+    const [first, full] = (await begin(scene)) as [Machine, Machine];
+    full.disk().fault = { isWritten: false, isUnreadable: false };
+    await submitWaiting(scene, first);
+    await scene.rest();
   },
 };
 
@@ -169,5 +164,5 @@ export const memberStories = {
   newcomer,
   "late-votes": lateVotes([]),
   "late-votes-elsewhere": lateVotes(["n2"]),
-  "fast-clock": fastClock,
+  "unstored-news": unstoredNews,
 };

@@ -1,7 +1,7 @@
 import type { Machine } from "../host/machine.ts";
 import { orderOf, type Scene } from "../scene.ts";
 import type { SimType } from "../types.ts";
-import { begin, nowhere, voteOf, type Story } from "./story.ts";
+import { begin, hasStarted, nowhere, voteOf, type Story } from "./story.ts";
 
 /** A claim that is decided just now, and of which nothing is started yet. */
 interface Claimed {
@@ -24,10 +24,6 @@ async function claim(scene: Scene, type: SimType, runMs = 3_600_000): Promise<Cl
   const owner = machines.find(isOwner);
   if (owner === undefined) throw new Error(`nobody claims ${task.id}`);
   return { id: task.id, owner, others: machines.filter((machine) => machine !== owner) };
-}
-
-function hasStarted({ world }: Scene): boolean {
-  return (world.trace.counts().get("command starts") ?? 0) > 0;
 }
 
 /** Its node is cut off before any voter has granted a lease. */

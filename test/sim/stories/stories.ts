@@ -1,7 +1,9 @@
 import { createScene } from "../scene.ts";
 import { witness, type Life } from "../simulate.ts";
+import { clockStories } from "./clock-stories.ts";
 import { diskStories } from "./disk-stories.ts";
 import { memberStories } from "./member-stories.ts";
+import { moveStories } from "./move-stories.ts";
 import { ownerStories } from "./owner-stories.ts";
 import type { Story } from "./story.ts";
 import { voterStories } from "./voter-stories.ts";
@@ -10,6 +12,8 @@ export const stories: Readonly<Record<string, Story>> = {
   ...voterStories,
   ...ownerStories,
   ...memberStories,
+  ...moveStories,
+  ...clockStories,
   ...diskStories,
 };
 

@@ -1,6 +1,6 @@
 import type { RegisterState } from "../../../src/core/register/acceptor-state.ts";
 import type { Machine } from "../host/machine.ts";
-import type { Scene } from "../scene.ts";
+import { orderOf, type Scene } from "../scene.ts";
 
 /** What happens to a small cluster in the worst order, which chance would take long to hit upon. */
 export interface Story {
@@ -20,6 +20,28 @@ export async function begin({ world, pass }: Scene): Promise<readonly Machine[]>
 
 /** A tag that no machine has: what needs it waits. */
 export const nowhere = "nowhere";
+
+/** A task that waits, and is known to all. */
+export async function submitWaiting(
+  { ask, pass }: Scene,
+  machine: Machine,
+  submitted = orderOf("plain", "order", { runMs: 3_000 }),
+): Promise<string> {
+  const submission = { ...submitted, tags: [nowhere] };
+  const { task } = await ask(machine, (control) => control.submit(submission, "user"));
+  await pass(2_000);
+  return task.id;
+}
+
+/** There is nothing to resume: the node asks the voters what stands, to be sure of that. */
+export function lookClosely(machine: Machine, id: string): void {
+  machine.ask((control) => control.resume(id)).catch(() => undefined);
+}
+
+/** Whether any command was started. */
+export function hasStarted({ world }: Scene): boolean {
+  return (world.trace.counts().get("command starts") ?? 0) > 0;
+}
 
 /** What a machine has voted on the task at this epoch. */
 export function voteOf(machine: Machine, id: string, epoch = 0): RegisterState | undefined {

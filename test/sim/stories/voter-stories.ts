@@ -1,15 +1,7 @@
 import { beginning } from "../host/host-clock.ts";
 import type { Machine } from "../host/machine.ts";
 import { orderOf, type Scene } from "../scene.ts";
-import { begin, epochsOf, nowhere, voteOf, type Story } from "./story.ts";
-
-/** A task that waits, and is known to all. */
-async function submitWaiting({ ask, pass }: Scene, machine: Machine): Promise<string> {
-  const submission = orderOf("plain", "order", { tags: [nowhere], runMs: 3_000 });
-  const { task } = await ask(machine, (control) => control.submit(submission, "user"));
-  await pass(2_000);
-  return task.id;
-}
+import { begin, epochsOf, lookClosely, submitWaiting, voteOf, type Story } from "./story.ts";
 
 /** An edit that two of three decided; one of them loses its vote, and meets the third one. */
 const damagedVote: Story = {
@@ -54,19 +46,20 @@ async function decideUnheard(
 }
 
 /** Lets a task run on that machine alone, and nobody waits for the answer. */
-function editTo({ world: { judge } }: Scene, asked: Machine, id: string, name: string): void {
+function editTo(
+  { world: { judge } }: Scene,
+  asked: Machine,
+  id: string,
+  name: string,
+  revisions?: readonly number[],
+): void {
   const edit = { environment: { EDIT: "edit" }, tags: [name] };
   asked
-    .ask((control) => control.edit(id, edit))
+    .ask((control) => control.edit(id, edit, revisions))
     .then(
       (task) => judge.edited(asked, task, "edit"),
       (error: unknown) => judge.editRefused(asked, id, "edit", error),
     );
-}
-
-/** There is nothing to resume: the node asks the voters what stands, to be sure of that. */
-function lookClosely(machine: Machine, id: string): void {
-  machine.ask((control) => control.resume(id)).catch(() => undefined);
 }
 
 const unheardEdit: Story = {
@@ -95,6 +88,46 @@ const dyingVoters: Story = {
     await pass(5_000);
     for (const voter of others) lookClosely(voter, id);
     await pass(20_000);
+  },
+};
+
+/** An edit is decided, and its node dies before it knows: what it brought is in the votes alone. */
+const dyingEditor: Story = {
+  machines: 3,
+  async tell(scene) {
+    const { world, ask, pass, rest } = scene;
+    const [first, ...others] = (await begin(scene)) as [Machine, ...Machine[]];
+    const notBefore = beginning + world.timeline.now() + 5_000;
+    const submission = orderOf("plain", "order", { notBefore });
+    const { task } = await ask(first, (control) => control.submit(submission, "user"));
+    await pass(1_000);
+    editTo(scene, first, task.id, "n2");
+    await pass(2_000, () => hasVoted(others, task.id));
+    first.killDaemon();
+    await pass(10_000);
+    await rest();
+  },
+};
+
+/** The vote that an edit needs is asked for twice, and only the second answer comes back. */
+const repeatedVote: Story = {
+  machines: 3,
+  async tell(scene) {
+    const { world, pass } = scene;
+    const { mishaps } = world.weather;
+    const [first, second, third] = (await begin(scene)) as [Machine, Machine, Machine];
+    const id = await submitWaiting(scene, first);
+    third.killDaemon();
+    world.weather.slow(first.name, second.name, 300);
+    editTo(scene, first, id, second.name, [0]);
+    await pass(2_000, () => hasVoted([first], id));
+    mishaps.repeated = 1;
+    await pass(2_000, () => hasVoted([second], id));
+    mishaps.repeated = 0;
+    mishaps.lost = 1;
+    await pass(100);
+    mishaps.lost = 0;
+    await pass(10_000);
   },
 };
 
@@ -207,6 +240,8 @@ export const voterStories = {
   "damaged-vote": damagedVote,
   "unheard-edit": unheardEdit,
   "dying-voters": dyingVoters,
+  "dying-editor": dyingEditor,
+  "repeated-vote": repeatedVote,
   "unheard-pause": unheardPause,
   "edit-at-claim": editAtClaim,
   "unheard-removal": unheardRemoval,

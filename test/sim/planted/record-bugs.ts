@@ -1,0 +1,51 @@
+import type { Bugs } from "./bug.ts";
+
+/** Flaws that keep nodes from coming to the same records. */
+export const recordBugs: Bugs = {
+  "joined-by-clock": {
+    story: "edit-from-future",
+    what: "of two records the one stands that was changed later, by its node's clock (F15)",
+    changes: [
+      // Records hold no such time: the flaw brings it along.
+      {
+        file: "src/engine/agreement/decisions.ts",
+        text: "{ deps: { replica } }: State,",
+        fault: "{ deps: { replica, clock } }: State,",
+      },
+      {
+        file: "src/engine/agreement/decisions.ts",
+        text: "{ ...working, decided: { epoch, value, spec } }",
+        fault: "{ ...working, decided: { epoch, value, spec }, changedAt: clock.now() }",
+      },
+      {
+        file: "src/core/task/join.ts",
+        text: "const decided = joinDecided(a.decided, b.decided, alarms);",
+        fault: `const lead = (a.changedAt ?? 0) - (b.changedAt ?? 0);
+  const decided =
+    lead === 0 ? joinDecided(a.decided, b.decided, alarms) : (lead > 0 ? a : b).decided;`,
+      },
+    ],
+  },
+  "digest-unstored": {
+    story: "unstored-news",
+    what: "a record is digested although its write fails: nodes differ, and seem equal (F20)",
+    changes: [
+      {
+        file: "src/engine/create-context.ts",
+        text: "const trie = createDigestTrie();",
+        fault: `const trie = createDigestTrie();
+  const { commit } = replica;
+  replica.commit = (task, record, how) => {
+    trie.put(record.id, recordDigest(record));
+    return commit(task, record, how);
+  };`,
+      },
+      // A second defence hides it: after a failed write all memory is dropped, digests included.
+      {
+        file: "src/engine/engine.ts",
+        text: "of [gone, trie, ",
+        fault: "of [gone, ",
+      },
+    ],
+  },
+};
