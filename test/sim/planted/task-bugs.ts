@@ -66,6 +66,7 @@ export const taskBugs: Bugs = {
     ],
   },
   "journal-unread": {
+    story: "power-cut",
     what: "after a crash, what may have been started is taken for never started (F7)",
     changes: [
       {
@@ -86,6 +87,7 @@ export const taskBugs: Bugs = {
     ],
   },
   "silence-as-consent": {
+    story: "cut-at-submit",
     what: "a task counts although its voters were cut off when they were chosen (F8)",
     changes: [
       {
@@ -152,6 +154,7 @@ export const taskBugs: Bugs = {
     ],
   },
   "told-early": {
+    story: "slow-end",
     what: "an outcome is told before it is on disk (F19)",
     changes: [
       {
@@ -198,6 +201,7 @@ export const taskBugs: Bugs = {
     ],
   },
   "cancel-unheard": {
+    story: "cancelled-starts",
     what: "it is answered that a task never starts, and it starts (F30)",
     changes: [
       {

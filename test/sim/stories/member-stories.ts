@@ -91,10 +91,29 @@ const lateVotes = (tags: readonly string[]): Story => ({
     await pass(30_000);
     maker.startDaemon();
     await pass(20_000);
-    await ask(maker, (control) => control.edit(task.id, { tags: [] }));
+    await ask(maker, (control) => control.edit(task.id, { tags: [] })).catch((error: unknown) => {
+      judge.refused(maker, task.id, error);
+      throw error;
+    });
     await rest();
   },
 });
+
+/** A task comes in at the moment in which its node is cut off. */
+const cutAtSubmit: Story = {
+  machines: 3,
+  async tell(scene) {
+    const { judge, timeline, history } = scene.world;
+    const [maker] = (await begin(scene)) as [Machine, ...Machine[]];
+    scene.cutOff([maker]);
+    history.disturbances.begin([maker.name]);
+    const askedAt = timeline.now();
+    const submission = orderOf("plain", "order");
+    const { task } = await scene.ask(maker, (control) => control.submit(submission, "user"));
+    judge.accepted({ machine: maker, askedAt }, task, "order");
+    await scene.rest();
+  },
+};
 
 /** Both said goodbye, and one comes back at another address: it has to look for the other. */
 const newAddress: Story = {
@@ -165,4 +184,5 @@ export const memberStories = {
   "late-votes": lateVotes([]),
   "late-votes-elsewhere": lateVotes(["n2"]),
   "unstored-news": unstoredNews,
+  "cut-at-submit": cutAtSubmit,
 };

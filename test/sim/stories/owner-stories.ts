@@ -112,6 +112,28 @@ const lateEnd: Story = {
   },
 };
 
+/** The power goes while it runs, and it must not run twice. */
+const powerCut: Story = {
+  machines: 1,
+  async tell(scene) {
+    const { owner } = await claim(scene, "plain");
+    await scene.pass(5_000, () => hasStarted(scene));
+    scene.world.history.hasLostRuns = true;
+    owner.cutPower();
+    await scene.rest();
+  },
+};
+
+/** It ends, and users look at it while a slow disk is writing that down. */
+const slowEnd: Story = {
+  machines: 1,
+  async tell(scene) {
+    const { owner } = await claim(scene, "plain", 1_000);
+    owner.disk().syncMs = () => 3_000;
+    await scene.rest();
+  },
+};
+
 /** Tasks are cancelled while their directories are made, and others come. */
 const cancelledStarts: Story = {
   machines: 1,
@@ -141,4 +163,6 @@ export const ownerStories = {
   "restarted-voter": restartedVoter,
   "late-start": lateStart,
   "late-end": lateEnd,
+  "power-cut": powerCut,
+  "slow-end": slowEnd,
 };
