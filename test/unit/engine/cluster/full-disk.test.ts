@@ -1,7 +1,7 @@
 /**
  * Goal: a task whose node can't store anything is held everywhere, and a cancel of it is answered
- * at once and ends what runs, while the disk is still full.
- * Method: three whole engines in virtual time, of which the one that runs the task has a full disk.
+ * at once and ends what runs, while the disk is still full. That node denies no task.
+ * Method: whole engines in virtual time, of which rabbit has a full disk.
  */
 import { expect, it } from "vitest";
 
@@ -41,5 +41,17 @@ it("others hear at once that there is room again", async () => {
   await cluster.pass(500);
   expect(await cluster.ask("otter", (control) => control.find(id))).toMatchObject({
     state: "RUNNING",
+  });
+});
+
+it("a task that came to disk as the store failed is not called unknown", async () => {
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: {} });
+  const { rabbit, otter } = cluster.machines;
+  rabbit.disk().fault = { isWritten: true, isUnreadable: false };
+  const { id } = await cluster.submit("otter", 0, { tags: ["nowhere"] });
+  otter.killDaemon();
+  expect(rabbit.disk().get("task", id)).toBeDefined();
+  await expect(cluster.ask("rabbit", (control) => control.find(id))).rejects.toMatchObject({
+    code: "STORE_UNAVAILABLE",
   });
 });

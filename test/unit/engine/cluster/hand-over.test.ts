@@ -18,3 +18,16 @@ it("leaves its waiting tasks to the other node, which runs them", async () => {
   await cluster.start("rabbit");
   for (const { id } of [...running, waiting]) await cluster.reaches("rabbit", id, "SUCCESS");
 });
+
+it("leaves none to a node that has just died, and runs them once it is back", async () => {
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: {} });
+  const { rabbit, otter } = cluster.machines;
+  const running = [await cluster.submit("rabbit", 20_000), await cluster.submit("rabbit", 20_000)];
+  for (const { id } of running) await cluster.reaches("otter", id, "RUNNING");
+  const { id } = await cluster.submit("rabbit", 0);
+  otter.cutPower();
+  rabbit.stopDaemon(false);
+  await cluster.until("rabbit has stopped", async () => !rabbit.hasDaemon());
+  await cluster.start("rabbit");
+  expect(await cluster.reaches("rabbit", id, "SUCCESS")).toMatchObject({ voters: ["rabbit"] });
+});
