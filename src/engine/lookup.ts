@@ -15,6 +15,9 @@ const askMsMax = 300;
 export async function lookUp(context: EngineContext, idOrPrefix: string): Promise<TaskId> {
   refuseWhileLoading(context);
   const { replica, session, options, members } = context;
+  // A submission that waited for its key is in no list while the key's task comes to disk.
+  const task = replica.live(idOrPrefix as TaskId);
+  if (task !== undefined && task.shown === undefined) await task.committed;
   try {
     return replica.resolve(idOrPrefix);
   } catch (error) {

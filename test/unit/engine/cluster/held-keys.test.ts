@@ -71,3 +71,12 @@ it("one that can't be made anew stays as it is", async () => {
     state: "HELD",
   });
 });
+
+it("it is known all the while it becomes its task", async () => {
+  const { id } = (await submit(fields)).task;
+  cluster.machines.rabbit.disk().slowness = 20;
+  await cluster.start(...others);
+  const find = () => cluster.ask("rabbit", (control) => control.find(id));
+  while ((await find()).state === "HELD") await cluster.pass(5);
+  expect(await cluster.reaches("rabbit", id, "SUCCESS")).toMatchObject({ id });
+});
