@@ -63,6 +63,8 @@ interface State extends ClusterDeps {
   readonly hands: NodeHands;
   readonly news: News;
   readonly reconciler: Reconciler;
+  /** How many there were to each peer. */
+  readonly connections: Map<NodeId, number>;
   cancel: (() => void) | undefined;
 }
 
@@ -97,7 +99,14 @@ export function createCluster(deps: ClusterDeps): Cluster {
     },
   });
   const hands: NodeHands = { context, workers: deps.workers, cordon };
-  const state: State = { ...deps, hands, news, reconciler, cancel: undefined };
+  const state: State = {
+    ...deps,
+    hands,
+    news,
+    reconciler,
+    connections: new Map(),
+    cancel: undefined,
+  };
   const keys = createKeyKeeper(context, reconciler.compareWith);
   const caretaker = createCaretaker({ context, runs, picker, keys });
   const react = createReaction(context, picker, runs);
@@ -178,10 +187,11 @@ function planDescription(state: State): void {
 }
 
 function listenerFor(state: State): NetworkListener {
-  const { context, loop, news, reconciler } = state;
+  const { context, loop, news, reconciler, connections } = state;
   const { peers } = context.members;
   return {
     connected(peer) {
+      connections.set(peer, (connections.get(peer) ?? 0) + 1);
       news.forget(peer);
       loop.step({ kind: "connected", peer });
       reconciler.soon(peer);
@@ -215,8 +225,11 @@ function take(state: State, from: NodeId, message: PeerMessage): void {
     case "question": {
       const { call, question } = message;
       const { network, log } = context.ports;
+      const connection = state.connections.get(from);
       respond(state.hands, from, question)
         .then((answer) => {
+          // It may have restarted since, and have given the number to another question.
+          if (state.connections.get(from) !== connection) return;
           const isSent = network.send(from, { kind: "answer", call, answer });
           if (!isSent) network.send(from, { kind: "answer", call, answer: tooLarge });
         })
