@@ -1,10 +1,9 @@
 import type { NodeId } from "../../core/ids.ts";
 import { quorum } from "../../core/register/value.ts";
-import { sideBySide } from "../../core/side-by-side.ts";
 import { sentenceOf, type EngineContext } from "../context.ts";
 import { keySpaceId, keyVoters, takeKeySpace, type KeyVoters } from "./key-space.ts";
 import { moveKeySpace, type Compare } from "./move-key-space.ts";
-import { settlePending } from "./submit-keyed.ts";
+import { createPendingQueue } from "./pending-queue.ts";
 
 /**
  * Replaces voters of the key space that stay away, makes them three once three are fit, and settles
@@ -20,14 +19,11 @@ const voterAwayMs = 60_000;
 const rankWaitMs = 5_000;
 /** Whoever takes the key space waits so long for those that can't say all that they know. */
 const learnMsMax = 40_000;
-/** Submissions that waited for their keys. */
-const settledAtOnce = 8;
 
 interface State {
   readonly context: EngineContext;
   readonly compareWith: Compare;
   isMoving: boolean;
-  isSettling: boolean;
   /** Since when the key space has been sealed, as far as this node has looked. */
   sealedSince: number | undefined;
   /** Since when it has been for this node to take the key space. */
@@ -39,40 +35,16 @@ export function createKeyKeeper(context: EngineContext, compareWith: Compare): K
     context,
     compareWith,
     isMoving: false,
-    isSettling: false,
     sealedSince: undefined,
     leftSince: undefined,
   };
+  const pending = createPendingQueue(context);
   return {
     look() {
-      if (!state.isSettling && context.pendingKeys.all().length > 0) settleAll(state);
+      pending.tryAll();
       if (!state.isMoving) moveIfWanted(state);
     },
   };
-}
-
-function settleAll(state: State): void {
-  const { log } = state.context.ports;
-  state.isSettling = true;
-  settleEach(state.context)
-    .catch((error: unknown) =>
-      log.warn("keys could not be decided about", { reason: sentenceOf(error) }),
-    )
-    .finally(() => {
-      state.isSettling = false;
-    });
-}
-
-/**
- * One that waits on holds up no other: only its own task may be what nobody can read, and its files
- * may take long.
- */
-async function settleEach(context: EngineContext): Promise<void> {
-  await sideBySide(context.pendingKeys.all(), settledAtOnce, async (draft) => {
-    const voters = keyVoters(context)?.voters;
-    if (voters === undefined || context.members.whyUndecided(voters) !== undefined) return;
-    await settlePending(context, draft);
-  });
 }
 
 function moveIfWanted(state: State): void {

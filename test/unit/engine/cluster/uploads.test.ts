@@ -7,6 +7,7 @@
 import { describe, expect, it } from "vitest";
 
 import type { Submission } from "../../../../src/core/task/submission.ts";
+import type { Voice } from "../../../sim/network/voice.ts";
 import { startVirtualCluster, type VirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const aMinuteMs = 60_000;
@@ -103,4 +104,19 @@ it("a task is made anew only where its file can be had", async () => {
   await cluster.sees("otter", "rabbit", "alive");
   expect(await retry()).toMatchObject({ retryOf: id });
   expect(cluster.machines.otter.files().blobs()).toHaveLength(1);
+});
+
+it("a submission whose files take long holds up no other one that waits for its key", async () => {
+  let areVotesLost = true;
+  const voice: Voice = (message) => {
+    const kind = message.kind === "question" ? message.question.kind : undefined;
+    return kind === "hold" || (kind === "register" && areVotesLost) ? undefined : message;
+  };
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: { voice } });
+  await submitWithFile(cluster, "otter", { key: "large" });
+  const { id, state } = await cluster.submit("otter", 0, { key: "small" });
+  expect(state).toBe("HELD");
+  areVotesLost = false;
+  await cluster.pass(10_000);
+  expect((await cluster.ask("otter", (control) => control.find(id))).state).toBe("SUCCESS");
 });
