@@ -7,7 +7,7 @@ import type { TestNode } from "../support/node.ts";
 /** Megabytes of a heap that are in use once all is collected that can be. */
 export interface HeapUse {
   readonly heapMb: number;
-  /** Of those, what V8 has compiled: it grows for hours, as ever rarer functions are found worth it. */
+  /** Of those, what V8 has compiled: it grows for hours, as ever rarer functions are worth it. */
   readonly codeMb: number;
 }
 

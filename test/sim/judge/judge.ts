@@ -73,7 +73,9 @@ export function createJudge(cluster: Cluster): Judge {
     }
   }
 
-  function twinsOf({ id, environment }: RunRequest): number {
+  function twinsOf(machine: Machine, { id, environment }: RunRequest): number {
+    const { retryOf } = machine.disk().get("task", id) ?? {};
+    if (retryOf !== undefined && tasks.of(retryOf).isForceAsked) return 0;
     const order = environment["ORDER"] ?? id;
     const ids = startedFor.get(order) ?? new Set();
     startedFor.set(order, ids.add(id));
@@ -92,7 +94,7 @@ export function createJudge(cluster: Cluster): Judge {
       hold(`${machine.name} starts attempt ${attempt} of ${id}`, () => {
         if (votes.isForgotten(facts.id)) return undefined;
         votes.started(claimantOf(machine, id), id, attempt);
-        return startFault({ facts, request, machine, cluster, twins: twinsOf(request) });
+        return startFault({ facts, request, machine, cluster, twins: twinsOf(machine, request) });
       });
       const mark = request.environment["EDIT"];
       facts.runs.push({ machine, attempt, mark, end: undefined });

@@ -5,7 +5,7 @@ import type { Machine } from "../host/machine.ts";
 import type { World } from "../world.ts";
 import type { Client } from "./client.ts";
 
-/** Who looks after the machines, and after tasks that are held. Asks any node, and does not wait. */
+/** Who looks after the machines, and after held tasks. Asks any node, and does not wait. */
 export interface Operator {
   /** Cordons or drains some node, or lets it take work again. */
   cordon(): void;
@@ -79,7 +79,6 @@ function settle(world: World, client: Client, machine: Machine, task: ShownTask)
   facts.isStopAsked = true;
   // Nothing stays of a submission that is given up while it waits for its key.
   facts.isRemovalAsked ||= verb === "rm" || machine.disk().get("pending", task.id) !== undefined;
-  if (verb === "retry") judge.retried(task.defaultEnv["ORDER"] ?? "");
   client.ask(
     machine,
     [`${verb} --force`, task.id],
