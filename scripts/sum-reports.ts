@@ -25,6 +25,7 @@ const rootSuites = process.getuid?.() === 0 ? ["faults"] : [];
 /** The reports, with the folders of `test/` of which each has to have run a test. */
 const reports = [
   { step: "test", suites: ["unit", "property", "contract", "sim", "e2e"] },
+  { step: "proof", suites: ["proof"] },
   { step: "heavy", suites: ["heavy", "property", ...rootSuites] },
 ];
 

@@ -9,9 +9,10 @@ const freshBuild = ["test/support/fresh-build.ts"];
 const nodeEnvironment = { BLANKET_LISTEN: "127.0.0.1:0", BLANKET_CONFIG: "/dev/null" };
 
 /**
- * One project a suite. `npm test` runs the first five; `npm run test:heavy` the other two, which
- * take minutes or want root. The order of groups keeps the processes of one suite from starving
- * those of another: two files at a time while tests are pure, and real nodes only after them.
+ * One project a suite. `npm test` runs the first five; `npm run test:heavy` the next two, which
+ * take minutes or want root; `npm run test:proof` the last two side by side, since one computes and
+ * the other mostly waits. The order of groups keeps the processes of one suite from starving those
+ * of another: two files at a time while tests are pure, and real nodes only after them.
  */
 const suites = [
   { name: "unit", include: ["test/unit/**/*.test.ts"], order: 0, timeoutMs: 30_000 },
@@ -46,12 +47,22 @@ const suites = [
     globalSetup: freshBuild,
     env: nodeEnvironment,
   },
+  {
+    name: "havoc",
+    include: ["test/proof/havoc.test.ts"],
+    order: 4,
+    timeoutMs: 600_000,
+    globalSetup: freshBuild,
+    env: nodeEnvironment,
+  },
+  { name: "lives", include: ["test/proof/simulation.test.ts"], order: 4, timeoutMs: 1_200_000 },
 ];
 
 export default defineConfig({
   test: {
     root: new URL("..", import.meta.url).pathname,
     maxWorkers: 2,
+    maxConcurrency: 3,
     projects: suites.map(({ name, include, order, timeoutMs, env = {}, globalSetup = [] }) => ({
       extends: true,
       test: {

@@ -24,7 +24,7 @@ export interface Order {
 export const usage = `Lives through whole clusters in virtual time and looks for broken promises.
 
   npm run sim -- [--seeds N] [--seed S] [--mode safety|liveness] [--trace] [--bug NAME]
-                 [--story NAME] [--minutes M] [--go-on]
+                 [--story NAME] [--minutes M] [--go-on] [--workers W]
 
   --seeds N     how many (100; 1 with --trace), from
   --seed S      this one on (1)
@@ -35,6 +35,7 @@ export const usage = `Lives through whole clusters in virtual time and looks for
   --story NAME  leads a small cluster through one of test/sim/stories instead
   --minutes M   begins no seed after that time
   --go-on       does not stop at the first finding
+  --workers W   processes that share the seeds (one for each core)
 
   Exits with 0 where nothing was found, 2 for a wrong call, 10 where a promise was broken, 11 where
   something did not come to its end, 12 after a crash.`;
@@ -51,6 +52,7 @@ export async function readOrder(argv: readonly string[]): Promise<Order> {
       bug: { type: "string" },
       story: { type: "string" },
       minutes: { type: "string", default: "1440" },
+      workers: { type: "string", default: String(availableParallelism()) },
       "go-on": { type: "boolean", default: false },
     },
   });
@@ -69,7 +71,9 @@ export async function readOrder(argv: readonly string[]): Promise<Order> {
     ...(story === undefined ? {} : { story }),
     minutes: numberOf("minutes", values.minutes),
     goesOn: values["go-on"],
-    workers: trace ? 1 : Math.min(seeds, availableParallelism()),
+    workers: trace
+      ? 1
+      : Math.min(seeds, Math.max(1, Math.floor(numberOf("workers", values.workers)))),
   };
 }
 

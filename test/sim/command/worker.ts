@@ -1,5 +1,6 @@
 /** Lives through every n-th seed, in a process of its own, and tells its parent of each. */
 import { enableCompileCache } from "node:module";
+import { constants, getPriority, setPriority } from "node:os";
 import process from "node:process";
 
 import type { FindingKind } from "../judge/finding.ts";
@@ -17,6 +18,8 @@ export interface LifeReport {
 
 // Half of what a short run takes is to read the source.
 enableCompileCache();
+// Virtual time can wait for whatever runs beside it in real time.
+setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
 process.once("disconnect", () => process.exit());
 const [order, index] = JSON.parse(process.argv[2] ?? "") as readonly [Order, number];
 if (order.bug !== undefined) plantBug(order.bug);

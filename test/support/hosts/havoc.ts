@@ -14,7 +14,7 @@ interface Stricken {
   readonly restart: () => Promise<unknown>;
   /** Tasks whose commands were killed. */
   readonly killed: Set<string>;
-  /** Some seconds. */
+  /** As long as a fault lasts. */
   readonly wait: () => Promise<void>;
 }
 
@@ -92,12 +92,17 @@ function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
+/** Leases run out meanwhile, and the others give up what the node ran. */
+const longFaultMs = 38_000;
+
 /** What was done, and to whom. */
 export interface Havoc {
   /** How often each fault struck. */
   readonly counts: ReadonlyMap<string, number>;
   /** Tasks whose commands were killed. */
   readonly killed: ReadonlySet<string>;
+  /** When the last fault was over, by `performance.now()`. */
+  readonly healedAt: number;
 }
 
 /**
@@ -115,11 +120,16 @@ export async function wreakHavoc(
   const counts = new Map<string, number>();
   const killed = new Set<string>();
   const count = (name: string) => counts.set(name, (counts.get(name) ?? 0) + 1);
-  const wait = () => pause(1_000 + chance.below(9_000));
+  const pauseFor = (leastMs: number) =>
+    pause(
+      Math.max(0, Math.min(leastMs + chance.below(9_000), Math.ceil(end - performance.now()) + 1)),
+    );
+  const rest = () => pauseFor(1_000);
+  const wait = () => pauseFor(chance.holds(0.1) ? longFaultMs : 1_000);
 
   async function strike(host: Host, parts: Parts): Promise<void> {
     const names = Object.keys(hostFaults);
-    for (await wait(); performance.now() < end; await wait()) {
+    for (await rest(); performance.now() < end; await rest()) {
       const node = nodes[hosts.indexOf(host)];
       const name = chance.pick(names);
       count(name);
@@ -130,7 +140,7 @@ export async function wreakHavoc(
   }
 
   async function disturb(): Promise<void> {
-    for (await wait(); performance.now() < end; await wait()) {
+    for (await rest(); performance.now() < end; await rest()) {
       const [name, troubles] = chance.pick(Object.entries(troublesAmong(chance.shuffled(hosts))));
       count(name);
       await network.have(...troubles);
@@ -140,7 +150,7 @@ export async function wreakHavoc(
   }
 
   await Promise.all([disturb(), ...[...partsOf].map(([host, parts]) => strike(host, parts))]);
-  return { counts, killed };
+  return { counts, killed, healedAt: performance.now() };
 }
 
 /** SIGSTOP, and SIGCONT after a while. */

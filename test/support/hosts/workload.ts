@@ -48,6 +48,11 @@ export async function submitMany(
   return accepted;
 }
 
+/** Whether it is one of the long ones of `submitMany`. */
+export function isLong({ defaultEnv }: ShownTask): boolean {
+  return Number(defaultEnv["RUNS_FOR"]) === longSeconds;
+}
+
 /** How many tasks were started how often, and how many that were accepted are not known. */
 export function tally(accepted: readonly string[], view: View, witness: Witness): string {
   const seen = witness.read();

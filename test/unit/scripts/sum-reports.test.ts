@@ -18,9 +18,10 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const suites = {
   test: ["unit", "property", "contract", "sim", "e2e"],
+  proof: ["proof"],
   heavy: ["heavy", "property", ...(process.getuid?.() === 0 ? ["faults"] : [])],
 };
-const all = suites.test.length + suites.heavy.length;
+const all = suites.test.length + suites.proof.length + suites.heavy.length;
 
 interface TestFile {
   readonly name: string;
@@ -53,12 +54,14 @@ async function sum(...failedSteps: readonly string[]) {
 
 test("sums passed tests of both reports", async () => {
   report("test");
+  report("proof");
   report("heavy");
   expect(await sum()).toEqual({ code: 0, last: `${all} passed, 0 failed`, problems: [] });
 });
 
 test("counts a failed test and names it", async () => {
   report("test", { e2e: file("e2e", "passed", "failed", "skipped") });
+  report("proof");
   report("heavy");
   expect(await sum("test")).toEqual({
     code: 1,
@@ -69,6 +72,7 @@ test("counts a failed test and names it", async () => {
 
 test("a suite that ran nothing fails", async () => {
   report("test", { property: file("property", "skipped") });
+  report("proof");
   report("heavy");
   expect(await sum()).toMatchObject({
     code: 1,
@@ -81,6 +85,7 @@ test("a file that does not load fails", async () => {
   report("test", {
     unit: { ...file("unit"), status: "failed", message: "Cannot find a.ts\nat b" },
   });
+  report("proof");
   report("heavy");
   const { code, problems } = await sum("test");
   expect(code).toBe(1);
@@ -88,15 +93,17 @@ test("a file that does not load fails", async () => {
 });
 
 test("a step that ended before its tests fails", async () => {
+  report("proof");
   report("heavy");
   expect(await sum("test")).toMatchObject({
     code: 1,
-    last: `${suites.heavy.length} passed, 1 failed`,
+    last: `${suites.proof.length + suites.heavy.length} passed, 1 failed`,
   });
 });
 
 test("a step that failed without a failed test fails", async () => {
   report("test");
+  report("proof");
   report("heavy");
   expect(await sum("heavy")).toMatchObject({ code: 1, last: `${all} passed, 1 failed` });
   expect(await sum("packages")).toMatchObject({ code: 1, last: `${all} passed, 1 failed` });

@@ -16,12 +16,13 @@ describe("the simulator", () => {
   ])("finds nothing in the first $seeds seeds of mode $mode", async ({ mode, seeds }) => {
     const { code, output } = await runSimulator("--mode", mode, "--seeds", seeds);
     if (code !== 0) expect.fail(output);
+    console.log(`${mode}: ${output.match(/^.* virtual time$/gm)?.at(-1)}, nothing found`);
     expect(output).toMatch(/\d{5,} {2}command starts/);
   });
 
-  it.each(bugNames)("finds the bug %s", async (bug) => {
-    const { code, output } = await runSimulator("--seeds", "500", "--minutes", "8", "--bug", bug);
-    // 12: the product itself notices that something is impossible.
-    expect([10, 11, 12], output).toContain(code);
+  it.concurrent.for(bugNames)("finds the bug %s", async (bug, { expect: expectOfBug }) => {
+    const { code, output } = await runSimulator("--seeds", "500", "--workers", "1", "--bug", bug);
+    // Not 12: a text that is no longer there to be rewritten is a crash, too.
+    expectOfBug([10, 11], output).toContain(code);
   });
 });
