@@ -80,3 +80,8 @@ export function strangerOf(id: NodeId): Member {
     version: "",
   };
 }
+
+/** Whether it is such a one: nothing that it seems to say is its own word. */
+export function isStranger({ boot }: Member): boolean {
+  return boot === 0;
+}

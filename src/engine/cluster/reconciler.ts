@@ -1,6 +1,6 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import type { Vitals } from "../../core/membership/member.ts";
+import { isStranger, type Vitals } from "../../core/membership/member.ts";
 import {
   startComparison,
   stepComparison,
@@ -10,6 +10,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { learnTokens } from "../access/share-tokens.ts";
 import { collectTasks, isUnkept, type IsMeant } from "../collect.ts";
 import { sentenceOf, type EngineContext } from "../context.ts";
+import { hasKeySpace } from "../keys/key-space.ts";
 import { numberOf } from "../keys/outlived.ts";
 import type { Runs } from "../runs.ts";
 import { absorbAtOnce, type Absorbed } from "./absorb.ts";
@@ -187,8 +188,12 @@ function canTeach(context: EngineContext, peer: NodeId): boolean {
  * Whether all that is known is known to those who have just joined: operators have removed for good
  * whoever knew more, or nodes were told to join each other and no other. Of these the first begins.
  */
-function isNobodyWiser({ members, ports }: EngineContext): boolean {
-  const taught = members.all().filter(({ member }) => !member.syncing);
+function isNobodyWiser(context: EngineContext): boolean {
+  const { members, ports } = context;
+  // Where nothing was heard of the cluster, a stranger may have been a newcomer itself.
+  const taught = members
+    .all()
+    .filter(({ member }) => (isStranger(member) ? hasKeySpace(context) : !member.syncing));
   if (taught.length > 0) return taught.every(({ status }) => status === "retired");
   // A handshake is not enough: whether a seed knows more is said in its hello.
   const isMet = (seed: NodeId | null): boolean => seed !== null && members.find(seed) !== undefined;

@@ -30,3 +30,26 @@ it("two that know each other wait for its hello", async () => {
   await cluster.pass(30_000);
   expect(await isSyncing()).toBe(false);
 });
+
+it("one that has met nobody waits on after its own former self was removed", async () => {
+  let isMute = false;
+  const { machines, ...cluster } = await startVirtualCluster({
+    rabbit: { voice: (message) => (isMute ? undefined : message) },
+    otter: {},
+  });
+  const { otter } = machines;
+  isMute = true;
+  otter.killDaemon();
+  otter.loseDisk();
+  await cluster.start("otter");
+  await cluster.submit("otter", 0, { tags: ["nowhere"] });
+  const former = otter.nodeId();
+  otter.killDaemon();
+  otter.loseKey();
+  await cluster.start("otter");
+  await cluster.ask("otter", (control) => control.removeNode(former));
+  await cluster.pass(20_000);
+  await expect(cluster.submit("otter", 0, { key: "weekly" })).rejects.toMatchObject({
+    code: "TASK_UNDECIDED",
+  });
+});
