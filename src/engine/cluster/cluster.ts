@@ -61,6 +61,7 @@ const describeEveryMs = 5_000;
 
 interface State extends ClusterDeps {
   readonly hands: NodeHands;
+  readonly caretaker: Caretaker;
   readonly news: News;
   readonly reconciler: Reconciler;
   /** How many there were to each peer. */
@@ -99,16 +100,17 @@ export function createCluster(deps: ClusterDeps): Cluster {
     },
   });
   const hands: NodeHands = { context, workers: deps.workers, cordon };
+  const keys = createKeyKeeper(context, reconciler.compareWith);
+  const caretaker = createCaretaker({ context, runs, picker, keys });
   const state: State = {
     ...deps,
     hands,
+    caretaker,
     news,
     reconciler,
     connections: new Map(),
     cancel: undefined,
   };
-  const keys = createKeyKeeper(context, reconciler.compareWith);
-  const caretaker = createCaretaker({ context, runs, picker, keys });
   const react = createReaction(context, picker, runs);
   replica.onShown((shown) => {
     news.shown(shown);
@@ -117,7 +119,7 @@ export function createCluster(deps: ClusterDeps): Cluster {
     // What this node has decided itself it also acts on itself.
     if (shown.source !== "own") react(shown.record);
   });
-  followMembers(state, caretaker);
+  followMembers(state);
   return {
     start: () => start(state),
     describe,
@@ -130,31 +132,24 @@ export function createCluster(deps: ClusterDeps): Cluster {
     }),
     heldUpTo: reconciler.heldUpTo,
     retire: loop.retire,
-    async stop() {
-      state.cancel?.();
-      caretaker.stop();
-      reconciler.stop();
-      news.stop();
-      loop.step({ kind: "leave" });
-      loop.stop();
-      await ports.network.stop();
-    },
+    stop: () => stop(state),
   };
 }
 
-function followMembers(state: State, caretaker: Caretaker): void {
-  const { context, reconciler, runs, picker } = state;
+/** Rounds that make no sense before there was anybody else; from then on they go on. */
+function startRounds(state: State): void {
+  if (state.cancel !== undefined || state.context.members.all().length < 2) return;
+  planDescription(state);
+  state.caretaker.start();
+  state.reconciler.start();
+}
+
+function followMembers(state: State): void {
+  const { context, runs, picker } = state;
   const { members } = context;
-  /** Rounds that make no sense before there was anybody else; from then on they go on. */
-  const startRounds = (): void => {
-    if (state.cancel !== undefined || members.all().length < 2) return;
-    planDescription(state);
-    caretaker.start();
-    reconciler.start();
-  };
   let wasAlone = true;
   members.onChange(() => {
-    startRounds();
+    startRounds(state);
     if (wasAlone && !members.isAlone()) runs.storeStarts();
     wasAlone = members.isAlone();
     picker.reconsiderHeld();
@@ -176,7 +171,18 @@ async function start(state: State): Promise<void> {
     facts: self.facts(),
     rumours,
   });
+  startRounds(state);
   for (const seed of options.seeds) ports.network.seek(undefined, [seed]);
+}
+
+async function stop({ cancel, caretaker, reconciler, news, loop, context }: State): Promise<void> {
+  cancel?.();
+  caretaker.stop();
+  reconciler.stop();
+  news.stop();
+  loop.step({ kind: "leave" });
+  loop.stop();
+  await context.ports.network.stop();
 }
 
 function planDescription(state: State): void {

@@ -37,3 +37,16 @@ it("a node that heard of it while its disk was full stores it once there is room
   await cluster.pass(30_000);
   expect(await namesAfterRestart()).toEqual(["rabbit", "otter"]);
 });
+
+it("a newcomer that is restarted just as all who knew more are removed goes on alone", async () => {
+  const two = await startVirtualCluster({ rabbit: {}, otter: {} });
+  const { rabbit, otter } = two.machines;
+  rabbit.killDaemon();
+  await two.sees("otter", "rabbit", "dead");
+  await two.ask("otter", (control) => control.removeNode("rabbit"));
+  otter.killDaemon();
+  otter.disk().apply([{ kind: "delete", table: "meta", key: "synced" }]);
+  await two.start("otter");
+  await two.pass(5_000);
+  expect(await two.ask("otter", async (control) => control.status().syncing)).toBe(false);
+});
