@@ -72,7 +72,7 @@ describe.skipIf(!canUnshare() || !canMount() || !canFakeTime)("havoc among five 
       console.log(`round ${round}: ${JSON.stringify(Object.fromEntries(counts))}`);
       console.log(`whole after ${whole} s, 99 % after ${settled} s, at rest after ${seconds()} s`);
       console.log(tally(accepted, view, witness));
-      expect(counts.size).toBeGreaterThan(3);
+      expect(settled * 1_000).toBeLessThanOrEqual(recoveryMs);
       expectPromisesKept(accepted, view, witness, { areKeepersLost: true, killed });
     },
   );
