@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { createSystemClock } from "../../src/adapters/clock-system/clock-system.ts";
 import { createKeeperRunner } from "../../src/adapters/runner-keeper/runner-keeper.ts";
 import type { TaskId } from "../../src/core/ids.ts";
-import type { RunEnd } from "../../src/core/journal.ts";
+import type { RunEnd, RunFacts } from "../../src/core/journal.ts";
 import type { Runner, RunRequest } from "../../src/ports/runner.ts";
 import { createSilentLog } from "../doubles/silent-log.ts";
 import { eventually } from "./eventually.ts";
@@ -19,6 +19,11 @@ export interface TestDaemon {
   endOf(id: string, attempt?: number): Promise<RunEnd>;
   startOf(id: string, attempt?: number): Promise<Extract<Told, { kind: "started" }>>;
   voidOf(id: string, attempt?: number): Promise<string>;
+  /**
+   * Asks about an attempt until it runs no more. That may be later than its processes are gone: the
+   * keeper has to make sure of it first.
+   */
+  lastFactsOf(id: string, attempt?: number): Promise<RunFacts>;
 }
 
 export type Told = { readonly id: string; readonly attempt: number } & (
@@ -147,6 +152,11 @@ export function listenTo(runner: Runner): TestDaemon {
     endOf: async (id, attempt = 1) => (await find("ended", id, attempt)).end,
     startOf: (id, attempt = 1) => find("started", id, attempt),
     voidOf: async (id, attempt = 1) => (await find("voided", id, attempt)).reason,
+    lastFactsOf: (id, attempt = 1) =>
+      eventually(`${id}/${attempt} runs no more`, async () => {
+        const facts = await runner.inquire(id as TaskId, attempt);
+        return facts.kind !== "running" && facts;
+      }),
   };
 }
 

@@ -146,8 +146,7 @@ describe.each(["posix_spawn", "fork"] as const)("runs by %s", (spawner) => {
     await daemon.runner.disconnect();
     await eventually("its process is gone", () => !isAlive(pid) && alive("endless") === 0);
     daemon = await keeper.daemon();
-    const facts = await daemon.runner.inquire("endless" as RunRequest["id"], 1);
-    expect(facts).toMatchObject({
+    expect(await daemon.lastFactsOf("endless")).toMatchObject({
       kind: "ended",
       pid,
       end: { cause: "timedout", signal: "SIGTERM" },

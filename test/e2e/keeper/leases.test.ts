@@ -52,13 +52,6 @@ function extend(id: string, leaseMs: number): void {
   daemon.runner.extend(id as TaskId, 1, leaseMs);
 }
 
-async function endsWhileNobodyLooks(id: string) {
-  return eventually(`${id} has ended`, async () => {
-    const facts = await daemon.runner.inquire(id as TaskId, 1);
-    return facts.kind === "ended" ? facts.end : undefined;
-  });
-}
-
 function ticks(id: string): number {
   return keeper.output(id).split("tick").length - 1;
 }
@@ -80,7 +73,9 @@ it("is ended while no daemon lives, with all it started and without a goodbye", 
   await eventually("all of it is gone", () => !isAlive(pid) && processesWith(mark).length === 0);
   expect(keeper.output("alone")).not.toMatch(/goodbye/);
   daemon = await keeper.daemon();
-  expect(await endsWhileNobodyLooks("alone")).toMatchObject({ cause: "lapsed", signal: "SIGKILL" });
+  expect(await daemon.lastFactsOf("alone")).toMatchObject({
+    end: { cause: "lapsed", signal: "SIGKILL" },
+  });
 });
 
 it("is ended by the next keeper, which knows what was extended", async () => {
@@ -92,7 +87,7 @@ it("is ended by the next keeper, which knows what was extended", async () => {
   await daemon.runner.disconnect();
   await keeper.killKeeper();
   daemon = await keeper.daemon();
-  expect(await endsWhileNobodyLooks("short")).toMatchObject({ cause: "lapsed" });
+  expect(await daemon.lastFactsOf("short")).toMatchObject({ end: { cause: "lapsed" } });
   expect(isAlive(short)).toBe(false);
   expect(await daemon.runner.inquire("long" as TaskId, 1)).toMatchObject({ kind: "running" });
   expect(isAlive(long)).toBe(true);
@@ -149,7 +144,7 @@ it("is not kept alive by a daemon and a keeper that stood still too long", async
   await eventually("it is gone", () => processesWith(mark).every((pid) => pid === other.pid));
   other.kill("SIGKILL");
   daemon = await keeper.daemon();
-  expect(await endsWhileNobodyLooks("paused")).toMatchObject({ cause: "lapsed" });
+  expect(await daemon.lastFactsOf("paused")).toMatchObject({ end: { cause: "lapsed" } });
 });
 
 /** The program of a daemon that leases a run again and again, without a look at any clock. */

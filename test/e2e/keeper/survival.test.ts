@@ -100,11 +100,7 @@ describe("a daemon that comes back", () => {
     await eventually("it has ended", () => !isAlive(pid));
     for (const round of [1, 2]) {
       daemon = await keeper.daemon();
-      // The keeper may take note of it a moment after it has ended.
-      const found = await eventually("the end is known", async () => {
-        const answer = await inquire("away");
-        return answer.kind !== "running" && answer;
-      });
+      const found = await daemon.lastFactsOf("away");
       expect(found).toMatchObject({ kind: "ended", pid, end: { cause: "exited", exitCode: 3 } });
       if (round === 1) await daemon.runner.disconnect();
     }
