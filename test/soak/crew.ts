@@ -19,6 +19,7 @@ export interface Crew {
 }
 
 const size = 10;
+/** A newcomer has an hour's tasks to fetch first, on a machine that may be busy with more. */
 const wholeWithinMs = 300_000;
 
 /** Starts ten nodes that know the task types in `types`. */
@@ -30,6 +31,7 @@ export async function startCrew(types: string): Promise<Crew> {
     // At a port that it keeps: others look for it there.
     args: ["--listen", `127.0.0.1:${await freePort()}`, "--slots", "1", ...settings],
     program: mortalLauncher,
+    readyWithinMs: wholeWithinMs,
   });
   const members = await Promise.all(Array.from({ length: size }, recruit));
   const nodes = [...(await startTestCluster(members))];

@@ -3,7 +3,7 @@ import { eventually } from "./eventually.ts";
 import { startTestNode, type TestNode, type TestNodeOptions } from "./node.ts";
 
 /** What a node of a cluster is told beside whom to join. */
-export interface TestMember extends Pick<TestNodeOptions, "args" | "program"> {
+export interface TestMember extends Pick<TestNodeOptions, "args" | "program" | "readyWithinMs"> {
   readonly name: string;
 }
 
@@ -51,10 +51,10 @@ function startMember(
   join: readonly string[] = [],
 ): Promise<TestNode> {
   return startTestNode({
+    readyWithinMs,
     ...options,
     args: [...args, ...join],
     environment: { BLANKET_NAME: name },
-    readyWithinMs,
   });
 }
 
