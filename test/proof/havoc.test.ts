@@ -10,6 +10,8 @@
  * BLANKET_ROUNDS asks for other than three rounds, each with a new cluster and its own seed;
  * three of them run side by side.
  */
+import { setTimeout as pause } from "node:timers/promises";
+
 import { describe, it } from "vitest";
 
 import { isFinal } from "../../src/core/task/shown-state.ts";
@@ -28,8 +30,8 @@ import type { TestNode } from "../support/node.ts";
 
 const rounds = Array.from({ length: Number(process.env["BLANKET_ROUNDS"] ?? 3) }, (_, n) => n + 1);
 const tasks = 200;
-const havocMs = 60_000;
-/** Where all nodes were there; with those that are away it takes about as long as the faults. */
+const havocMsMin = 60_000;
+/** Where all nodes were there; with those that are away it takes about twice as long. */
 const submitMs = 35_000;
 /** By then hardly any task may be left that neither has ended nor says what it waits for. */
 const recoveryMs = 30_000;
@@ -52,9 +54,12 @@ describe.skipIf(!canUnshare() || !canMount() || !canFakeTime)("havoc among five 
         },
       );
       onTestFinished(() => cluster.dispose());
+      const submitted = submitMany(cluster.nodes, tasks, 12, submitMs);
+      // Faults last until all tasks are in: what is submitted after them would pass for recovery.
+      const enough = Promise.allSettled([submitted, pause(havocMsMin)]);
       const [{ counts, killed, healedAt }, accepted] = await Promise.all([
-        wreakHavoc(cluster, partsOf, createChance(round), havocMs),
-        submitMany(cluster.nodes, tasks, 12, submitMs),
+        wreakHavoc(cluster, partsOf, createChance(round), enough),
+        submitted,
       ]);
 
       const seconds = () => Math.round((performance.now() - healedAt) / 100) / 10;

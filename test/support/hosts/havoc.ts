@@ -107,29 +107,28 @@ export interface Havoc {
 
 /**
  * Strikes all hosts and the network between them with one fault after the other, each in an order
- * of chance, for that long and until all is well again.
+ * of chance, until `enough` resolves; then ends those under way, and waits until all is well again.
  */
 export async function wreakHavoc(
   cluster: HostCluster<readonly string[]>,
   partsOf: ReadonlyMap<Host, Parts>,
   chance: Chance,
-  forMs: number,
+  enough: Promise<unknown>,
 ): Promise<Havoc> {
   const { hosts, nodes, network } = cluster;
-  const end = performance.now() + forMs;
   const counts = new Map<string, number>();
   const killed = new Set<string>();
   const count = (name: string) => counts.set(name, (counts.get(name) ?? 0) + 1);
+  const over = enough.then(() => false);
+  /** Says whether faults go on after it. */
   const pauseFor = (leastMs: number) =>
-    pause(
-      Math.max(0, Math.min(leastMs + chance.below(9_000), Math.ceil(end - performance.now()) + 1)),
-    );
+    Promise.race([over, pause(leastMs + chance.below(9_000), true, { ref: false })]);
   const rest = () => pauseFor(1_000);
-  const wait = () => pauseFor(chance.holds(0.1) ? longFaultMs : 1_000);
+  const wait = async () => void (await pauseFor(chance.holds(0.1) ? longFaultMs : 1_000));
 
   async function strike(host: Host, parts: Parts): Promise<void> {
     const names = Object.keys(hostFaults);
-    for (await rest(); performance.now() < end; await rest()) {
+    while (await rest()) {
       const node = nodes[hosts.indexOf(host)];
       const name = chance.pick(names);
       count(name);
@@ -140,7 +139,7 @@ export async function wreakHavoc(
   }
 
   async function disturb(): Promise<void> {
-    for (await rest(); performance.now() < end; await rest()) {
+    while (await rest()) {
       const [name, troubles] = chance.pick(Object.entries(troublesAmong(chance.shuffled(hosts))));
       count(name);
       await network.have(...troubles);
