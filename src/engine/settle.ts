@@ -41,6 +41,8 @@ const voidedPauseMs = 1_000;
 const filesAgainMs = { first: 1_000, most: 30_000 };
 /** An end that the voters can't decide about now is told again after this, growing. */
 const tellAgainMs = { first: 500, most: 10_000 };
+/** But after no more than this where they are there, and only wait for a lease to be over. */
+const refusedAgainMs = 2_000;
 
 export function createSettler(context: EngineContext, runs: Runs, picker: Picker): Settler {
   const state: State = { context, runs, picker };
@@ -133,7 +135,8 @@ async function decideEnd(
     const verdict = await decideAfterClaim(state.context, task, wish);
     if (verdict.kind === "decided" || verdict.kind === "collected") return verdict;
     ports.log.debug("the end of an attempt waits for its voters", { task: task.id, attempt });
-    await pause(ports.clock, pauseMs);
+    const isRefused = verdict.kind === "refused";
+    await pause(ports.clock, isRefused ? Math.min(pauseMs, refusedAgainMs) : pauseMs);
     if (!canSettle(session) || session.boot !== boot) return undefined;
     const now = claimedHere(state, task.id, attempt);
     if (now === undefined) return { kind: "decided", applied: false, record: task.working };
