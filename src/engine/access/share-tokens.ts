@@ -24,14 +24,18 @@ export async function tellToken(
 }
 
 /** Learns what another node knows of access tokens, where that differs from what is known here. */
-export async function learnTokens(context: EngineContext, peer: NodeId): Promise<void> {
+export async function learnTokens(
+  context: EngineContext,
+  peer: NodeId,
+  answerMs: number,
+): Promise<void> {
   const { members, tokens } = context;
   const theirs = members.find(peer)?.vitals?.tokens;
   if (theirs === undefined || theirs === tokens.digest()) return;
   let after = "";
   for (;;) {
     const question = { kind: "tokens", after } as const;
-    const answer = await members.peers.ask(peer, question, limits.answerMsMax);
+    const answer = await members.peers.ask(peer, question, answerMs);
     const last = answer?.kind === "tokens" ? answer.tokens.at(-1) : undefined;
     if (answer?.kind !== "tokens" || last === undefined || last.id <= after) return;
     await tokens.absorb(answer.tokens);

@@ -16,17 +16,18 @@ export interface Fetched {
   readonly isWhole: boolean;
 }
 
-/** What `from` has of these tasks, in as many answers as it takes. */
+/** What `from` has of these tasks, in as many answers as it takes; each may take `answerMs`. */
 export async function fetchRecords(
   peers: Peers,
   from: NodeId,
   ids: readonly TaskId[],
+  answerMs: number = limits.answerMsMax,
 ): Promise<Fetched> {
   const parts: (readonly TaskId[])[] = [];
   for (let at = 0; at < ids.length; at += idsMax) parts.push(ids.slice(at, at + idsMax));
   const atOnce = Math.min(parts.length, fetchesMax);
   // On a thin line each answer waits for those before it.
-  const waitMs = atOnce * limits.answerMsMax;
+  const waitMs = atOnce * answerMs;
   let isWhole = true;
   const found = await sideBySide(parts, atOnce, async (part) => {
     if (!isWhole) return [];
@@ -61,13 +62,14 @@ export async function storeRecords(
   peers: Peers,
   to: NodeId,
   records: readonly TaskRecord[],
+  answerMs: number = limits.answerMsMax,
 ): Promise<{ readonly ids: readonly TaskId[]; readonly gone: readonly TaskId[] }> {
   const ids: TaskId[] = [];
   const gone: TaskId[] = [];
   const left = records.map(tellable);
   while (left.length > 0) {
     const some = left.splice(0, frameSize(left));
-    const answer = await peers.ask(to, { kind: "store", records: some }, limits.answerMsMax);
+    const answer = await peers.ask(to, { kind: "store", records: some }, answerMs);
     if (answer?.kind !== "stored") break;
     ids.push(...answer.ids);
     gone.push(...answer.gone);

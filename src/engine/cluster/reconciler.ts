@@ -47,13 +47,12 @@ const soonMs = 50;
 const roundEveryMs = 10_000;
 /** The same for a node that waits for somebody who knows more. */
 const learnEveryMs = 1_000;
+/** The longest that it waits for an answer, after comparisons that did not come to their end. */
+const patienceMsMax = 16_000;
 
-interface Local {
+interface State {
   readonly context: EngineContext;
   readonly runs: Pick<Runs, "ofTask">;
-}
-
-interface State extends Local {
   /** Called once everything that a peer has is here. */
   readonly caughtUp: () => void;
   readonly differing: Map<NodeId, number>;
@@ -63,6 +62,8 @@ interface State extends Local {
   readonly compared: Map<NodeId, string>;
   /** Comparisons that are planned or under way. */
   readonly busy: Map<NodeId, "planned" | "running" | "again">;
+  /** How long this node waits for an answer while it is a newcomer. */
+  patienceMs: number;
   cancelRound: (() => void) | undefined;
   isStopped: boolean;
 }
@@ -81,6 +82,7 @@ export function createReconciler(
     held: new Map(),
     compared: new Map(),
     busy: new Map(),
+    patienceMs: limits.answerMsMax,
     cancelRound: undefined,
     isStopped: false,
   };
@@ -145,11 +147,12 @@ async function run(state: State, peer: NodeId): Promise<void> {
   const { told, root } = state.context.members.find(peer)?.vitals ?? {};
   const roots = rootsWith(state.context, root);
   try {
-    if (!state.isStopped) await learnTokens(state.context, peer);
+    if (!state.isStopped) await learnTokens(state.context, peer, answerMs(state));
     const isWhole = !state.isStopped && (await compareWith(state, peer));
     if (isWhole) learnt(state, peer, begunAt, told);
     if (isWhole) state.compared.set(peer, roots);
     if (isWhole && canTeach(state.context, peer)) state.caughtUp();
+    if (!isWhole) state.patienceMs = Math.min(state.patienceMs * 2, patienceMsMax);
   } catch (error) {
     log.warn("could not compare with another node", { peer, reason: sentenceOf(error) });
   }
@@ -165,6 +168,14 @@ async function run(state: State, peer: NodeId): Promise<void> {
 function isNeedless({ context, busy }: State, peer: NodeId): boolean {
   if (!context.session.isSyncing) return context.members.find(peer)?.member.syncing === true;
   return [...busy.values()].some((step) => step !== "planned");
+}
+
+/**
+ * A newcomer needs one comparison in which no answer is late, and is most wanted where the others
+ * are too busy to be quick: its patience doubles, as that of TCP does (RFC 6298, section 5.5).
+ */
+function answerMs({ context, patienceMs }: State): number {
+  return context.session.isSyncing ? patienceMs : limits.answerMsMax;
 }
 
 function rootsWith({ trie }: EngineContext, root: string | undefined): string {
@@ -201,17 +212,17 @@ function isNobodyWiser(context: EngineContext): boolean {
 }
 
 /** Whether it came to its end: everything that the peer had at its beginning is here then. */
-async function compareWith(local: Local, peer: NodeId): Promise<boolean> {
-  const { trie, members } = local.context;
+async function compareWith(state: State, peer: NodeId): Promise<boolean> {
+  const { trie, members } = state.context;
   let comparison = startComparison();
   let isWhole = true;
   while (comparison.ask.length > 0) {
     const question = { kind: "compare", prefixes: comparison.ask } as const;
-    const answer = await members.peers.ask(peer, question, limits.answerMsMax);
+    const answer = await members.peers.ask(peer, question, answerMs(state));
     if (answer?.kind !== "branches") return false;
     const [next, differences] = stepComparison(comparison, trie, answer.branches);
     comparison = next;
-    if (!(await exchange(local, peer, differences))) isWhole = false;
+    if (!(await exchange(state, peer, differences))) isWhole = false;
   }
   return isWhole;
 }
@@ -221,21 +232,21 @@ async function compareWith(local: Local, peer: NodeId): Promise<boolean> {
  * not take all.
  */
 async function exchange(
-  local: Local,
+  state: State,
   peer: NodeId,
   { missingHere, missingThere, different }: Differences,
 ): Promise<boolean> {
-  const { context } = local;
+  const { context } = state;
   const { peers } = context.members;
-  const fetched = await fetchRecords(peers, peer, [...missingHere, ...different]);
+  const fetched = await fetchRecords(peers, peer, [...missingHere, ...different], answerMs(state));
   const taken = await absorbAtOnce(context, fetched.records);
   // A newcomer fetches what it lacks, from one node: it would get all of it from each.
   const isLearning = context.members.find(peer)?.member.syncing === true;
   const owing = isLearning ? [] : [...missingThere, ...different];
   const ids = owing.filter((id) => !isUnkept(context, id));
   const owed = await readRecords(context, ids);
-  const stored = await storeRecords(peers, peer, owed);
-  collectOver(local, owed, stored.gone);
+  const stored = await storeRecords(peers, peer, owed, answerMs(state));
+  collectOver(state, owed, stored.gone);
   const sound = fetched.records.filter(({ id }) => !context.quarantine.has(id));
   return fetched.isWhole && isAll(sound, taken) && isAll(owed, stored);
 }
@@ -249,7 +260,7 @@ function isAll(records: readonly TaskRecord[], { ids, gone }: Absorbed): boolean
  * task waits for it: one that is to be kept may be packed for hours.
  */
 function collectOver(
-  { context, runs }: Local,
+  { context, runs }: State,
   told: readonly TaskRecord[],
   gone: readonly TaskId[],
 ): void {

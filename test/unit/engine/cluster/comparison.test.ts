@@ -162,3 +162,18 @@ it("a newcomer far away does not take a round trip for each frame, and is left a
   expect(status).toMatchObject({ ready: true, queues: { open: 4_000 } });
   expect(compared).toBeLessThan(5);
 });
+
+it("a newcomer gets ready where each answer takes longer than a second", async () => {
+  const { machines, weather, ...cluster } = await startVirtualCluster({ rabbit: {}, stoat: {} });
+  machines.stoat.killDaemon();
+  machines.stoat.loseDisk();
+  await cluster.pass(20_000);
+  const { id } = await cluster.submit("rabbit", 0);
+  await cluster.reaches("rabbit", id, "SUCCESS");
+  weather.slow("rabbit", "stoat", 1_200);
+  await cluster.start("stoat");
+  await cluster.pass(30_000);
+  const status = await cluster.ask("stoat", async (control) => control.status());
+  expect(status).toMatchObject({ ready: true });
+  expect(machines.stoat.disk().get("task", id)?.id).toBe(id);
+});
