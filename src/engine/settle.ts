@@ -136,6 +136,7 @@ async function decideEnd(
     if (verdict.kind === "decided" || verdict.kind === "collected") return verdict;
     ports.log.debug("the end of an attempt waits for its voters", { task: task.id, attempt });
     const isRefused = verdict.kind === "refused";
+    if (isRefused) await tellLoss(state, task, attempt, command);
     await pause(ports.clock, isRefused ? Math.min(pauseMs, refusedAgainMs) : pauseMs);
     if (!canSettle(session) || session.boot !== boot) return undefined;
     const now = claimedHere(state, task.id, attempt);
@@ -143,6 +144,18 @@ async function decideEnd(
     // Read anew after the store was away: the keeper was asked again, and this is told elsewhere.
     if (now !== task) return undefined;
   }
+}
+
+/** While voters wait for its lease, no node is to show the attempt as running. */
+async function tellLoss(
+  state: State,
+  task: LiveTask,
+  attempt: number,
+  command: Command,
+): Promise<void> {
+  if (claimedHere(state, task.id, attempt) !== task) return;
+  const next = withEnded(task.working, command);
+  if (next !== task.working) await state.context.replica.commit(task, next);
 }
 
 /**
@@ -178,9 +191,9 @@ function isStopping(task: LiveTask): boolean {
   return value.phase === "CLAIMED" && value.stop;
 }
 
-/** Keeps how an attempt ended that another one follows. */
+/** Keeps how an attempt ended that another one follows; what was told of it once stands. */
 function withEnded(record: TaskRecord, command: Command): TaskRecord {
-  if (command.kind !== "retry") return record;
+  if (command.kind !== "retry" || record.ended[command.n] !== undefined) return record;
   const ends = newestAttempts({ ...record.ended, [command.n]: command.outcome });
   return { ...record, ended: ends };
 }

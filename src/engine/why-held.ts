@@ -1,4 +1,4 @@
-import { whyOwnerAway } from "../core/task/lost-owner.ts";
+import { whyLeased, whyOwnerAway } from "../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../core/task/record.ts";
 import { damagedVote } from "./agreement/decisions.ts";
 import { isOnlyVoter } from "./agreement/only-voter.ts";
@@ -20,11 +20,12 @@ export function whyHeld(
   const { value, spec } = record.decided;
   const undecided = members.whyUndecided(voters);
   if (value.phase !== "CLAIMED") return undecided;
-  const { owner, stop } = value;
+  const { n, owner, stop } = value;
   if (owner === options.nodeId && session.storeProblem !== undefined) return session.storeProblem;
   const awayMs = members.awayMs(owner);
   if (awayMs === undefined && members.isStoreless(owner))
     return whyStoreless(members.nameOf(owner));
+  if (awayMs === undefined && record.ended[n] !== undefined) return undecided ?? whyLeased(n, stop);
   if (awayMs === undefined || members.find(owner) === undefined) return undecided;
   // Whether it runs again, or is skipped, is up to its voters.
   if (spec.onLost !== "hold" && undecided !== undefined) return undecided;

@@ -34,3 +34,9 @@ export function whyOwnerAway({ node, awayMs, onLost, stop }: LostOwner): string 
       return `${away}; unless it comes back, the task is skipped ${when}`;
   }
 }
+
+/** That its node has lost attempt `n`, and what the task waits for, as a phrase. */
+export function whyLeased(n: number, stop: boolean): string {
+  const then = stop ? "counts as stopped" : "runs again";
+  return `attempt ${n} was lost; the task ${then} once its lease is over`;
+}

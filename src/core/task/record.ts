@@ -62,7 +62,7 @@ export interface TaskRecord {
   readonly chain: readonly Epoch[];
   readonly decided: Decided;
   readonly started: Readonly<Record<number, Started>>;
-  /** How attempts ended that were followed by another. */
+  /** How attempts ended that were followed by another, or are to be once their lease is over. */
   readonly ended: Readonly<Record<number, Outcome>>;
   /** The true end of an attempt, told after the task was closed as lost or skipped. */
   readonly late: Readonly<Record<number, Outcome>>;
