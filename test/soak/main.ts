@@ -53,15 +53,23 @@ async function soak(durationMs: number): Promise<void> {
   const crew = await startCrew(writeTypes(place));
   try {
     await fillHistory(crew.nodes(), tasksKept);
-    const ledger = createLedger();
-    const watch = createWatch(crew);
+    await judge(crew, durationMs);
+  } finally {
+    await crew.dispose();
+  }
+}
+
+/** Reports also where it breaks off: hours may have gone into it. */
+async function judge(crew: Crew, durationMs: number): Promise<void> {
+  const ledger = createLedger();
+  const watch = createWatch(crew);
+  try {
     await work(crew, ledger, watch, durationMs);
     await settle(crew, ledger);
+  } finally {
     const report = { samples: watch.samples(), counts: ledger.counts() };
     console.log(renderReport(report));
     if (isBroken(report)) process.exitCode = 1;
-  } finally {
-    await crew.dispose();
   }
 }
 

@@ -27,9 +27,9 @@ export function renderReport({ samples, counts: { accepted, refused, lost } }: R
     name,
     hoursOf(all).toFixed(2),
     all.at(-1)?.heapMb.toFixed(1) ?? "-",
-    heapSlope(all, "heapMb").toFixed(2),
-    heapSlope(all, "codeMb").toFixed(2),
-    steadySlope(all)?.toFixed(2) ?? "-",
+    slopeText(heapSlope(all, "heapMb")),
+    slopeText(heapSlope(all, "codeMb")),
+    slopeText(steadySlope(all)),
     all.at(-1)?.rssMb.toFixed(0) ?? "-",
     `${all.at(0)?.files ?? "-"} to ${all.at(-1)?.files ?? "-"}`,
   ]);
@@ -42,6 +42,11 @@ export function renderReport({ samples, counts: { accepted, refused, lost } }: R
     ...lost.slice(0, 20),
     ...(isJudged ? [] : ["Too short a run to judge the heap by: that takes two hours."]),
   ].join("\n");
+}
+
+/** One sample has no slope. */
+function slopeText(slope: number | undefined): string {
+  return slope === undefined || Number.isNaN(slope) ? "-" : slope.toFixed(2);
 }
 
 export function isBroken({ samples, counts }: Report): boolean {
