@@ -70,10 +70,11 @@ export async function untilAlike(nodes: readonly TestNode[], withinMs: number): 
 
 /** Waits until all tasks have ended, as all nodes tell; gives what they tell. */
 export async function untilAllEnded(nodes: readonly TestNode[], withinMs: number): Promise<View> {
+  const [one, ...others] = nodes as readonly [TestNode, ...TestNode[]];
   return eventually(
     "all tasks have ended everywhere",
     async () => {
-      const [first = new Map(), ...others] = await Promise.all(nodes.map(viewOf));
+      const first = await viewOf(one);
       const open = [...first.values()].filter(({ state }) => !isFinal(state));
       if (open.length > 0) {
         const [{ id, state, reason }] = open as [ShownTask];
@@ -82,7 +83,7 @@ export async function untilAllEnded(nodes: readonly TestNode[], withinMs: number
       const isAlike = (view: View) =>
         view.size === first.size &&
         [...first.values()].every(({ id, state }) => view.get(id)?.state === state);
-      return others.every(isAlike) && first;
+      return (await Promise.all(others.map(viewOf))).every(isAlike) && first;
     },
     withinMs,
   );
