@@ -27,7 +27,7 @@ export async function fetchRecords(
   for (let at = 0; at < ids.length; at += idsMax) parts.push(ids.slice(at, at + idsMax));
   const atOnce = Math.min(parts.length, fetchesMax);
   // On a thin line each answer waits for those before it.
-  const waitMs = atOnce * answerMs;
+  const waitMs = answerMs + (atOnce - 1) * limits.answerMsMax;
   let isWhole = true;
   const found = await sideBySide(parts, atOnce, async (part) => {
     if (!isWhole) return [];

@@ -152,7 +152,7 @@ async function run(state: State, peer: NodeId): Promise<void> {
     if (isWhole) learnt(state, peer, begunAt, told);
     if (isWhole) state.compared.set(peer, roots);
     if (isWhole && canTeach(state.context, peer)) state.caughtUp();
-    if (!isWhole) state.patienceMs = Math.min(state.patienceMs * 2, patienceMsMax);
+    if (!isWhole && state.context.session.isSyncing) backOff(state, peer);
   } catch (error) {
     log.warn("could not compare with another node", { peer, reason: sentenceOf(error) });
   }
@@ -174,6 +174,12 @@ function isNeedless({ context, busy }: State, peer: NodeId): boolean {
  * A newcomer needs one comparison in which no answer is late, and is most wanted where the others
  * are too busy to be quick: its patience doubles, as that of TCP does (RFC 6298, section 5.5).
  */
+function backOff(state: State, peer: NodeId): void {
+  state.patienceMs = Math.min(state.patienceMs * 2, patienceMsMax);
+  // Not again at once: one that never answers would keep it from all others.
+  state.busy.set(peer, "running");
+}
+
 function answerMs({ context, patienceMs }: State): number {
   return context.session.isSyncing ? patienceMs : limits.answerMsMax;
 }

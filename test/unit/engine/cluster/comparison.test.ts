@@ -177,3 +177,25 @@ it("a newcomer gets ready where each answer takes longer than a second", async (
   expect(status).toMatchObject({ ready: true });
   expect(machines.stoat.disk().get("task", id)?.id).toBe(id);
 });
+
+it("a newcomer turns to another node where one is there and never answers", async () => {
+  let isHung = false;
+  const voice: Voice = (message) => (isHung && message.kind === "answer" ? undefined : message);
+  const { machines, ...cluster } = await startVirtualCluster({
+    rabbit: { voice },
+    otter: {},
+    stoat: {},
+  });
+  await cluster.submit("otter", 0);
+  for (let joins = 0; joins < 10; joins += 1) {
+    machines.stoat.killDaemon();
+    machines.stoat.loseDisk();
+    await cluster.pass(20_000);
+    isHung = true;
+    await cluster.start("stoat");
+    await cluster.pass(10_000);
+    const status = await cluster.ask("stoat", async (control) => control.status());
+    expect(status).toMatchObject({ ready: true });
+    isHung = false;
+  }
+});
