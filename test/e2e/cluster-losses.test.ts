@@ -13,7 +13,7 @@ import type { ShownNode } from "../../src/core/membership/shown-node.ts";
 import type { ShownTask } from "../../src/core/task/shown-task.ts";
 import type { NodeStatus } from "../../src/ports/control.ts";
 import { createCli } from "../support/cli.ts";
-import { startTestCluster, untilVoters } from "../support/cluster.ts";
+import { startTestCluster, untilThreeVote, untilVoters } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import { isAlive } from "../support/keeper.ts";
 import { freePort, removeAll, type TestNode } from "../support/node.ts";
@@ -93,7 +93,7 @@ test("one of three goes on alone, and holds what it can't decide until that is s
   const running = await rabbit.submit(bashTask("exec sleep 600", { tags }));
   const { pid } = await rabbit.reaches(running.id, "RUNNING");
   const waiting = await rabbit.submit(bashTask("exit 0", { tags: ["gpu"] }));
-  expect(waiting.voters).toHaveLength(3);
+  await untilThreeVote(rabbit, waiting.id);
   await Promise.all([otter, badger].map((node) => node.kill("SIGKILL")));
   await sees(rabbit, "badger dead", "otter dead");
 
@@ -187,6 +187,7 @@ test("one of three that stays alone says how to settle what it holds, and that w
   const cli = createCli(rabbit.url);
   const wanted = await rabbit.submit(bashTask("exit 0", { tags: ["gpu"] }));
   const unwanted = await rabbit.submit(bashTask("exit 0", { tags: ["gpu"] }));
+  for (const { id } of [wanted, unwanted]) await untilThreeVote(rabbit, id);
   await Promise.all([otter, badger].map((node) => node.kill("SIGKILL")));
   await sees(rabbit, "badger dead", "otter dead");
   await rabbit.request("POST", "/worker/", { tags: wanted.tags });

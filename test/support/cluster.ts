@@ -70,14 +70,19 @@ const votersWithinMs = 60_000;
  */
 export async function untilVoters(node: TestNode): Promise<void> {
   const { id } = await node.submit({ type: "echo_task", tags: ["nobody"] });
-  await eventually(
-    `a task of ${node.url} has three voters`,
-    async () => (await node.task(id)).voters.length === 3,
-    votersWithinMs,
-  );
+  await untilThreeVote(node, id);
   await eventually("it is removed", async () => {
     const { status } = await node.request("DELETE", `/task/${id}`);
     // On a busy machine an earlier try may have been answered too late.
     return status === 200 || status === 404;
   });
+}
+
+/** Where the others were slow to answer, a task begins with its origin as the only voter. */
+export async function untilThreeVote(node: TestNode, id: string): Promise<void> {
+  await eventually(
+    `a task of ${node.url} has three voters`,
+    async () => (await node.task(id)).voters.length === 3,
+    votersWithinMs,
+  );
 }
