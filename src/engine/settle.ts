@@ -4,9 +4,9 @@ import { pause } from "../core/pause.ts";
 import { neverStarted, type Command } from "../core/register/commands.ts";
 import { isClaimedBy, type Outcome } from "../core/register/value.ts";
 import { commandAfter, outcomeOf } from "../core/retry.ts";
-import { newestAttempts } from "../core/task/attempts.ts";
 import type { TaskRecord } from "../core/task/record.ts";
 import { ownState } from "../core/task/shown-state.ts";
+import { withAttemptEnd } from "../core/task/true-end.ts";
 import { decideAfterClaim } from "./agreement/after-claim.ts";
 import type { Verdict } from "./agreement/decisions.ts";
 import { canSettle, type EngineContext } from "./context.ts";
@@ -191,11 +191,9 @@ function isStopping(task: LiveTask): boolean {
   return value.phase === "CLAIMED" && value.stop;
 }
 
-/** Keeps how an attempt ended that another one follows; what was told of it once stands. */
+/** Keeps how an attempt ended that another one follows. */
 function withEnded(record: TaskRecord, command: Command): TaskRecord {
-  if (command.kind !== "retry" || record.ended[command.n] !== undefined) return record;
-  const ends = newestAttempts({ ...record.ended, [command.n]: command.outcome });
-  return { ...record, ended: ends };
+  return command.kind === "retry" ? withAttemptEnd(record, command.n, command.outcome) : record;
 }
 
 function countEnd({ ports: { metrics, clock } }: EngineContext, record: TaskRecord): void {

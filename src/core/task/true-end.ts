@@ -14,7 +14,12 @@ export function withTrueEnd(record: TaskRecord, n: number, outcome: Outcome): Ta
     return { ...record, late: { ...record.late, [n]: outcome } };
   }
   const isFollowed = value.n > n || value.phase === "OPEN";
-  if (!isFollowed || record.ended[n] !== undefined) return record;
+  return isFollowed ? withAttemptEnd(record, n, outcome) : record;
+}
+
+/** With how attempt `n` ended, which another one follows. What was told of it once stands. */
+export function withAttemptEnd(record: TaskRecord, n: number, outcome: Outcome): TaskRecord {
+  if (record.ended[n] !== undefined) return record;
   return { ...record, ended: newestAttempts({ ...record.ended, [n]: outcome }) };
 }
 
