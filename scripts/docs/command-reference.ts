@@ -3,8 +3,8 @@ import {
   filterFlags,
   flagSentence,
   type FlagTable,
-} from "../../src/cli/flag-table.ts";
-import { nodeFlags } from "../../src/cli/node-flags.ts";
+} from "../../src/cli/flags/flag-table.ts";
+import { nodeFlags } from "../../src/cli/flags/node-flags.ts";
 import { makeOutlines } from "../../src/cli/outline/make-outlines.ts";
 import {
   formsOf,

@@ -1,5 +1,5 @@
-import { nodeFlags } from "../../src/cli/node-flags.ts";
-import { configFileSchema } from "../../src/contract/config-file.ts";
+import { nodeFlags } from "../../src/cli/flags/node-flags.ts";
+import { configFileSchema } from "../../src/contract/config/config-file.ts";
 
 /** What the page needs of a key's schema. */
 interface KeySchema {

@@ -2,14 +2,14 @@ import { fileURLToPath } from "node:url";
 
 import type { PJSON } from "@oclif/core/interfaces";
 
+import { nearest } from "../core/did-you-mean.ts";
 import { BlanketError } from "../core/errors.ts";
-import { nearest } from "../core/nearest.ts";
 import { version } from "../core/version.ts";
 import { aliases } from "./command-aliases.ts";
 import { commands } from "./command-table.ts";
-import { reportFailure } from "./report-failure.ts";
-import { readScreen } from "./screen.ts";
-import { print } from "./terminal.ts";
+import { reportFailure } from "./terminal/report-failure.ts";
+import { readScreen } from "./terminal/screen.ts";
+import { print } from "./terminal/terminal.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -85,7 +85,7 @@ function asksForHelp(argv: readonly string[]): boolean {
 async function showHelp(argv: readonly string[]): Promise<void> {
   const [first] = argv.filter((word) => !["help", "--help", "-h"].includes(word));
   const { readOutlines } = await import("./outline/read-outlines.ts");
-  const { renderCommands, renderHelp } = await import("./present/help.ts");
+  const { renderCommands, renderHelp } = await import("./outline/help.ts");
   const outlines = await readOutlines();
   const { columns } = readScreen(process.env);
   if (first === undefined) return print(renderCommands(outlines, columns));

@@ -1,5 +1,5 @@
+import { nearest } from "../core/did-you-mean.ts";
 import { BlanketError } from "../core/errors.ts";
-import { nearest } from "../core/nearest.ts";
 
 /**
  * What oclif's parser throws, by the members that its errors carry: their classes are not exported,

@@ -1,5 +1,5 @@
 import type { Scope } from "../core/access/scope.ts";
-import type { ShownToken, ToldNodes } from "../core/access/shown-token.ts";
+import type { ShownToken, ToldNodes } from "../core/access/token-view.ts";
 import type { Http } from "./http.ts";
 
 /** An access token to be made. */

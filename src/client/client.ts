@@ -1,14 +1,19 @@
 import type { ShownEvent } from "../core/events/event.ts";
-import type { Why } from "../core/placement/shown-why.ts";
-import type { ShownTaskType } from "../core/task-type/shown-type.ts";
-import type { LogOrder } from "../core/task/log-order.ts";
-import type { ShownTask } from "../core/task/shown-task.ts";
+import type { LogOrder } from "../core/log/order.ts";
+import type { Why } from "../core/placement/explanation.ts";
+import type { ShownTaskType } from "../core/task-type/type-view.ts";
+import type { ShownTask } from "../core/task/task-view.ts";
 import type { ShownWorker } from "../core/worker.ts";
 import { accessRequests, type AccessRequests } from "./access.ts";
 import { parseBaseUrl } from "./base-url.ts";
-import { carryRequests, type ArchiveQuery, type ExportWish, type ImportedTask } from "./carry.ts";
 import { editTask, type EditOptions, type TaskChanges } from "./edit.ts";
 import { followEvents } from "./events.ts";
+import {
+  carryRequests,
+  type ArchiveQuery,
+  type ExportWish,
+  type ImportedTask,
+} from "./export-import.ts";
 import { perhapsTaken } from "./failures.ts";
 import { createHttp, type Http } from "./http.ts";
 import { followLog, logLines, logOrder, type LogItem, type LogWish } from "./log.ts";

@@ -1,5 +1,5 @@
-import type { ShownTask } from "../core/task/shown-task.ts";
 import type { OnLost } from "../core/task/spec.ts";
+import type { ShownTask } from "../core/task/task-view.ts";
 import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
 

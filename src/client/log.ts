@@ -1,7 +1,7 @@
-import type { LogChoice } from "../contract/log-position.ts";
+import type { LogChoice } from "../contract/rest/log-position.ts";
 import { BlanketError } from "../core/errors.ts";
-import type { LogOrder } from "../core/task/log-order.ts";
-import type { TaskState } from "../core/task/shown-state.ts";
+import type { LogOrder } from "../core/log/order.ts";
+import type { TaskState } from "../core/task/state.ts";
 import { readEvents, type ServerEvent } from "./event-reader.ts";
 import { followStream } from "./event-stream.ts";
 import type { Http } from "./http.ts";

@@ -1,5 +1,5 @@
 import type { ShownStatus, ShownVersion } from "../contract/routes/operations.ts";
-import type { ShownNode } from "../core/membership/shown-node.ts";
+import type { ShownNode } from "../core/membership/node-view.ts";
 import type { Http } from "./http.ts";
 
 /** Requests about members of the cluster: by name, id or unique beginning of an id. */

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import type { ShownTask } from "../core/task/shown-task.ts";
 import type { OnLost } from "../core/task/spec.ts";
+import type { ShownTask } from "../core/task/task-view.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";

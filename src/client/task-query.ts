@@ -1,4 +1,4 @@
-import type { TaskState } from "../core/task/shown-state.ts";
+import type { TaskState } from "../core/task/state.ts";
 
 /** Which tasks to list: an absent field does not restrict. */
 export interface TaskQuery {

@@ -1,7 +1,7 @@
 import { statSync, type Stats } from "node:fs";
 import { join } from "node:path";
 
-import type { NodeOptions } from "../contract/config.ts";
+import type { NodeOptions } from "../contract/config/config.ts";
 import { directoriesOf, type Places } from "./places.ts";
 import { readConfigFile, type ConfigText } from "./read-config-file.ts";
 import { readOriginalConfig } from "./read-original-config.ts";

@@ -1,4 +1,4 @@
-import type { NodeOptions } from "../contract/config.ts";
+import type { NodeOptions } from "../contract/config/config.ts";
 
 /** What the search for a file depends on. */
 export interface Places {

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
 
-import type { ConfigFile } from "../contract/config-file.ts";
+import type { ConfigFile } from "../contract/config/config-file.ts";
 import { limits } from "../core/limits.ts";
 import type { ConfigText } from "./read-config-file.ts";
 

@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { resolve } from "node:path";
 
-import { parseTags, splitCommas } from "../contract/text-checks.ts";
+import { parseTags, splitCommas } from "../contract/schema/text-checks.ts";
 import { BlanketError } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
 

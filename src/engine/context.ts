@@ -4,18 +4,18 @@ import type { JournalEntry } from "../core/journal.ts";
 import type { DigestTrie } from "../core/reconcile/trie.ts";
 import type { GoneIntervals } from "../core/register/gone.ts";
 import type { Tokens } from "./access/tokens.ts";
-import type { Decisions } from "./agreement/decisions.ts";
-import type { Lanes } from "./agreement/lanes.ts";
-import type { Votes } from "./agreement/votes.ts";
-import type { Leases } from "./cluster/leases.ts";
-import type { Members } from "./cluster/members.ts";
-import type { Quarantine } from "./cluster/quarantine.ts";
-import type { EngineOptions, EnginePorts, ServedAt } from "./deps.ts";
+import type { Lanes } from "./base/keyed-queue.ts";
+import type { EngineOptions, EnginePorts, ServedAt } from "./base/ports.ts";
+import type { Decisions } from "./consensus/decisions.ts";
+import type { Leases } from "./consensus/leases.ts";
+import type { Votes } from "./consensus/votes.ts";
 import type { Feed } from "./events/feed.ts";
-import type { ExternalRuns } from "./external/external-runs.ts";
-import type { PendingKeys } from "./keys/pending-keys.ts";
-import type { Replica } from "./replica.ts";
-import type { Workers } from "./workers.ts";
+import type { ExternalRuns } from "./execution/external-runs.ts";
+import type { Workers } from "./execution/workers.ts";
+import type { Members } from "./membership/members.ts";
+import type { PendingKeys } from "./replica/pending-submissions.ts";
+import type { Quarantine } from "./replica/quarantine.ts";
+import type { Replica } from "./replica/replica.ts";
 
 /**
  * - `loading`: the store is being read

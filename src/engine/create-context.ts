@@ -5,15 +5,12 @@ import { createDigestTrie } from "../core/reconcile/trie.ts";
 import type { GoneIntervals } from "../core/register/gone.ts";
 import type { Store } from "../ports/store.ts";
 import { createTokens } from "./access/tokens.ts";
-import { createDecisions, type Decisions } from "./agreement/decisions.ts";
-import { createLanes } from "./agreement/lanes.ts";
-import { createVotes } from "./agreement/votes.ts";
-import { createLeases } from "./cluster/leases.ts";
-import { createMembers, type Members } from "./cluster/members.ts";
-import { createMembershipLoop, type MembershipLoop } from "./cluster/membership-loop.ts";
-import { createPeers } from "./cluster/peers.ts";
-import { createQuarantine } from "./cluster/quarantine.ts";
-import { createSelfFacts, type SelfFacts } from "./cluster/self.ts";
+import { createLanes } from "./base/keyed-queue.ts";
+import type { EngineOptions, EnginePorts } from "./base/ports.ts";
+import { createDecisions, type Decisions } from "./consensus/decisions.ts";
+import { isKeyVoter } from "./consensus/key-space.ts";
+import { createLeases } from "./consensus/leases.ts";
+import { createVotes } from "./consensus/votes.ts";
 import {
   canSettle,
   storeUnavailable,
@@ -21,15 +18,18 @@ import {
   type Session,
   type UnheardStarts,
 } from "./context.ts";
-import type { EngineOptions, EnginePorts } from "./deps.ts";
 import { createFeed, type Feed } from "./events/feed.ts";
-import { createExternalRuns } from "./external/external-runs.ts";
-import { withExternal } from "./external/with-external.ts";
-import { isKeyVoter } from "./keys/key-space.ts";
-import { dropOutlived } from "./keys/outlived.ts";
-import { createPendingKeys } from "./keys/pending-keys.ts";
-import { createReplica, type LiveTask } from "./replica.ts";
-import { createWorkers } from "./workers.ts";
+import { createExternalRuns } from "./execution/external-runs.ts";
+import { withExternal } from "./execution/route-runner.ts";
+import { createWorkers } from "./execution/workers.ts";
+import { createMembers, type Members } from "./membership/members.ts";
+import { createMembershipLoop, type MembershipLoop } from "./membership/membership-loop.ts";
+import { createPeers } from "./membership/rpc.ts";
+import { createSelfFacts, type SelfFacts } from "./peer-api/local-member.ts";
+import { createPendingKeys } from "./replica/pending-submissions.ts";
+import { createQuarantine } from "./replica/quarantine.ts";
+import { createReplica, type LiveTask } from "./replica/replica.ts";
+import { dropOutlived } from "./retention/expired-keys.ts";
 
 /** What all loops share, and the two pieces that only the cluster's loop drives. */
 export interface EngineParts {

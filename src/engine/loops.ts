@@ -1,11 +1,11 @@
 import type { TaskId } from "../core/ids.ts";
-import type { Progress } from "../core/task/show.ts";
-import { takeTask } from "./claimer.ts";
+import type { Progress } from "../core/task/to-view.ts";
 import type { EngineContext } from "./context.ts";
-import { createIntervention, type Intervention } from "./intervene.ts";
-import { createPicker, type Picker } from "./pick.ts";
-import { createRuns, type Runs } from "./runs.ts";
-import { createSettler, type Settler } from "./settle.ts";
+import { takeTask } from "./dispatch/claimer.ts";
+import { createSettler, type Settler } from "./dispatch/complete.ts";
+import { createPicker, type Picker } from "./dispatch/picker.ts";
+import { createRuns, type Runs } from "./execution/runs.ts";
+import { createIntervention, type Intervention } from "./tasks/task-actions.ts";
 
 /** The loops that hand tasks to each other. */
 export interface Loops {

@@ -1,4 +1,4 @@
-import { later, nothing } from "./later.ts";
+import { later, nothing } from "./timer.ts";
 
 /** Something that has to be over by a time of `performance.now()`. */
 interface Due {

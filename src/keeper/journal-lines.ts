@@ -7,7 +7,7 @@ import {
   type RunName,
   runNameOf,
   textOf,
-} from "../contract/line-fields.ts";
+} from "../contract/keeper/line-fields.ts";
 import type { TaskId } from "../core/ids.ts";
 import type { RunEnd } from "../core/journal.ts";
 

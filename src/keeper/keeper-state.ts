@@ -1,11 +1,11 @@
-import type { KeeperLine } from "../contract/keeper-lines.ts";
-import type { Ender } from "./ender.ts";
-import type { Forgotten } from "./forgotten.ts";
+import type { KeeperLine } from "../contract/keeper/protocol.ts";
 import type { Journal } from "./journal.ts";
 import type { Leases } from "./leases.ts";
+import type { Spawner } from "./process/spawner.ts";
 import type { RunTable } from "./run-table.ts";
 import type { Run } from "./run.ts";
-import type { Spawner } from "./spawner.ts";
+import type { Ender } from "./terminator.ts";
+import type { Forgotten } from "./tombstones.ts";
 
 /** What the parts of a keeper share. */
 export interface KeeperState {

@@ -1,22 +1,22 @@
-import type { DaemonLine, KeeperLine } from "../contract/keeper-lines.ts";
-import type { RunName } from "../contract/line-fields.ts";
+import type { RunName } from "../contract/keeper/line-fields.ts";
+import type { DaemonLine, KeeperLine } from "../contract/keeper/protocol.ts";
 import type { RunFacts } from "../core/journal.ts";
 import { createDeadlines } from "./deadlines.ts";
-import { createEnder } from "./ender.ts";
-import { createForgotten } from "./forgotten.ts";
 import { type JournalLine, type Past, runKey } from "./journal-lines.ts";
 import type { Journal } from "./journal.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import { createLeases } from "./leases.ts";
 import { createNonces } from "./nonces.ts";
-import { msPerTick } from "./proc-stat.ts";
+import { msPerTick } from "./process/proc-stat.ts";
+import { createSurvey } from "./process/process-scan.ts";
+import type { Spawner } from "./process/spawner.ts";
+import { createIntroductions, finish, forget, forgetOthers, introduce, repeat } from "./report.ts";
 import { restoreRuns } from "./restore.ts";
 import { createRunTable } from "./run-table.ts";
 import { factsOf, leaseLine, linesOf, type Run } from "./run.ts";
-import type { Spawner } from "./spawner.ts";
 import { start, voidRun } from "./start.ts";
-import { createSurvey } from "./survey.ts";
-import { createIntroductions, finish, forget, forgetOthers, introduce, repeat } from "./telling.ts";
+import { createEnder } from "./terminator.ts";
+import { createForgotten } from "./tombstones.ts";
 
 /** Starts each attempt at most once, sees to its end, and remembers until that is acknowledged. */
 export interface Keeper {

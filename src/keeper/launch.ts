@@ -1,7 +1,13 @@
 import { accessSync, closeSync, constants, mkdirSync, openSync, statSync } from "node:fs";
 import { join } from "node:path";
 
-import { type Command, type Spawner, type SpawnResult, stderrLog, stdoutLog } from "./spawner.ts";
+import {
+  type Command,
+  type Spawner,
+  type SpawnResult,
+  stderrLog,
+  stdoutLog,
+} from "./process/spawner.ts";
 
 /** What became of an attempt to start a command. */
 export type LaunchResult =

@@ -1,7 +1,7 @@
 import { uptime } from "node:os";
 
-import { extendedLease } from "../contract/keeper-lines.ts";
-import { later, nothing } from "./later.ts";
+import { extendedLease } from "../contract/keeper/protocol.ts";
+import { later, nothing } from "./timer.ts";
 
 /** Something that may live until a time, in milliseconds since the kernel started, or for ever. */
 interface Leased {

@@ -3,18 +3,18 @@ import { type Server, Socket } from "node:net";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
-import { keeperProtocol } from "../contract/keeper-lines.ts";
+import { keeperProtocol } from "../contract/keeper/protocol.ts";
 import { version } from "../core/version.ts";
-import { createDaemonDoor } from "./daemon-door.ts";
-import { closeInheritedFiles } from "./inherited-files.ts";
+import { createTidying } from "./idle-gc.ts";
 import type { Past } from "./journal-lines.ts";
 import { openJournal, readJournal } from "./journal.ts";
 import { createKeeper } from "./keeper.ts";
-import { later } from "./later.ts";
-import { loadNative } from "./load-native.ts";
-import { isLive } from "./proc-stat.ts";
-import { readProcess } from "./processes.ts";
-import { createTidying } from "./tidy.ts";
+import { closeInheritedFiles } from "./process/inherited-files.ts";
+import { loadNative } from "./process/load-native.ts";
+import { isLive } from "./process/proc-stat.ts";
+import { readProcess } from "./process/processes.ts";
+import { createDaemonDoor } from "./server.ts";
+import { later } from "./timer.ts";
 
 /**
  * The keeper's program: `main.ts [--connected] [--fork] DATA-DIRECTORY`. With `--connected` file

@@ -1,6 +1,6 @@
 import type { Past } from "./journal-lines.ts";
-import { isLive } from "./proc-stat.ts";
-import { listProcesses, nonceOf } from "./processes.ts";
+import { isLive } from "./process/proc-stat.ts";
+import { listProcesses, nonceOf } from "./process/processes.ts";
 import type { RunTable } from "./run-table.ts";
 import { type Run, runFromPast } from "./run.ts";
 

@@ -1,9 +1,9 @@
-import type { RunName } from "../contract/line-fields.ts";
+import type { RunName } from "../contract/keeper/line-fields.ts";
 import type { RunEnd, RunFacts } from "../core/journal.ts";
 import { type JournalLine, type PastRun, runKey } from "./journal-lines.ts";
-import { nothing } from "./later.ts";
-import { readProcess } from "./processes.ts";
-import type { ChildExit } from "./spawner.ts";
+import { readProcess } from "./process/processes.ts";
+import type { ChildExit } from "./process/spawner.ts";
+import { nothing } from "./timer.ts";
 
 /** An attempt that the keeper knows of: what it holds in memory is what its journal says. */
 export interface Run extends RunName {

@@ -1,12 +1,12 @@
-import type { StartLine } from "../contract/keeper-lines.ts";
-import type { RunName } from "../contract/line-fields.ts";
+import type { RunName } from "../contract/keeper/line-fields.ts";
+import type { StartLine } from "../contract/keeper/protocol.ts";
 import { limits } from "../core/limits.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import { launch, type LaunchResult } from "./launch.ts";
-import { nonceVariable } from "./processes.ts";
+import { nonceVariable } from "./process/processes.ts";
+import { finish, forget } from "./report.ts";
 import { createRun, linesOf, type Run } from "./run.ts";
-import { finish, forget } from "./telling.ts";
 
 /** Starts an attempt that is not known. Written down first, so that it never starts twice. */
 export function start(state: KeeperState, line: StartLine): void {

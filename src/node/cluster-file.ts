@@ -7,7 +7,11 @@ import {
   unusable,
   writeSynced,
 } from "../adapters/identity-libp2p/data-file.ts";
-import { formatClusterFile, parseClusterFile, type KeptCluster } from "../contract/cluster.ts";
+import {
+  formatClusterFile,
+  parseClusterFile,
+  type KeptCluster,
+} from "../contract/config/cluster.ts";
 import { BlanketError } from "../core/errors.ts";
 import { sha256 } from "./sha256.ts";
 

@@ -1,10 +1,10 @@
 import { getRandomValues } from "node:crypto";
 import { join } from "node:path";
 
-import { clusterOf, type Cluster, type KeptCluster } from "../contract/cluster.ts";
-import type { NodeConfig } from "../contract/config.ts";
-import { formatJoinToken } from "../contract/join-token.ts";
-import { reachableAddresses } from "../contract/peer-address.ts";
+import { clusterOf, type Cluster, type KeptCluster } from "../contract/config/cluster.ts";
+import type { NodeConfig } from "../contract/config/config.ts";
+import { formatJoinToken } from "../contract/config/join-token.ts";
+import { reachableAddresses } from "../contract/config/peer-address.ts";
 import { BlanketError } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
 import type { TableName } from "../core/stored-tables.ts";

@@ -1,6 +1,6 @@
 import { listenedHost, whyNot } from "../adapters/http-fastify/bind.ts";
-import type { NodeConfig } from "../contract/config.ts";
-import { peerAddressOf, showPeerAddress } from "../contract/peer-address.ts";
+import type { NodeConfig } from "../contract/config/config.ts";
+import { peerAddressOf, showPeerAddress } from "../contract/config/peer-address.ts";
 import { BlanketError } from "../core/errors.ts";
 import type { NodeId } from "../core/ids.ts";
 import { quoteWord } from "../core/task-type/template.ts";

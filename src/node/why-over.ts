@@ -1,4 +1,4 @@
-import type { NodeConfig } from "../contract/config.ts";
+import type { NodeConfig } from "../contract/config/config.ts";
 import { BlanketError } from "../core/errors.ts";
 import type { NodeId } from "../core/ids.ts";
 import { limits } from "../core/limits.ts";

@@ -1,6 +1,6 @@
 import type { Bearer } from "../core/access/caller.ts";
 import type { NewToken } from "../core/access/new-token.ts";
-import type { ShownToken, ToldNodes } from "../core/access/shown-token.ts";
+import type { ShownToken, ToldNodes } from "../core/access/token-view.ts";
 
 /** Who may ask a node: the part of what users can ask that is about access tokens. */
 export interface Access {

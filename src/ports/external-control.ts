@@ -1,5 +1,5 @@
 import type { LogStream } from "../core/task/results.ts";
-import type { ShownTask } from "../core/task/shown-task.ts";
+import type { ShownTask } from "../core/task/task-view.ts";
 import type { ShownWorker } from "../core/worker.ts";
 
 /** A task that an external worker is to run, with all that it needs for that. */

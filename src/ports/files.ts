@@ -1,6 +1,6 @@
 import type { TaskId } from "../core/ids.ts";
+import type { LogHole } from "../core/log/hole.ts";
 import type { ExportedTask } from "../core/task/exported-task.ts";
-import type { LogHole } from "../core/task/log-hole.ts";
 import type { DirectoryEntry, LogStream } from "../core/task/results.ts";
 import type { FileReference } from "../core/task/spec.ts";
 

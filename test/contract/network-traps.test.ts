@@ -13,9 +13,9 @@ import {
   createLibp2pNode,
   type Libp2pNode,
 } from "../../src/adapters/network-libp2p/libp2p-node.ts";
-import { encodeFrame } from "../../src/contract/frames.ts";
-import { frameHeader } from "../../src/contract/framing.ts";
-import { pack } from "../../src/contract/message-pack.ts";
+import { pack } from "../../src/contract/records/message-pack.ts";
+import { encodeFrame } from "../../src/contract/wire/frames.ts";
+import { frameHeader } from "../../src/contract/wire/framing.ts";
 import type { NodeId } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
 import type { Clock } from "../../src/ports/clock.ts";

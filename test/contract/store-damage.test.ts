@@ -15,7 +15,7 @@ import { noteStoppedWrites } from "../../src/adapters/store-level/dropped-record
 import { seal } from "../../src/adapters/store-level/envelope.ts";
 import { openLevelStore } from "../../src/adapters/store-level/store-level.ts";
 import { storedBytes } from "../../src/adapters/store-level/stored-record.ts";
-import { encodeRecord } from "../../src/contract/records.ts";
+import { encodeRecord } from "../../src/contract/records/records.ts";
 import type { Store, StoreOperation } from "../../src/ports/store.ts";
 import { createSilentLog } from "../doubles/silent-log.ts";
 import { eventually } from "../support/eventually.ts";

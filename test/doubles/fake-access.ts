@@ -1,5 +1,5 @@
 import type { Bearer } from "../../src/core/access/caller.ts";
-import type { ShownToken } from "../../src/core/access/shown-token.ts";
+import type { ShownToken } from "../../src/core/access/token-view.ts";
 import { BlanketError } from "../../src/core/errors.ts";
 import type { Access } from "../../src/ports/access.ts";
 

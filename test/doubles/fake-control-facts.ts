@@ -1,9 +1,9 @@
 import type { EventPosition } from "../../src/core/events/position.ts";
 import type { TaskEdit } from "../../src/core/task/edit.ts";
 import type { TaskFilter, TaskPage } from "../../src/core/task/filter.ts";
-import type { TaskState } from "../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { TaskState } from "../../src/core/task/state.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import type {
   Control,
   EventItem,

@@ -2,16 +2,16 @@ import { createHash } from "node:crypto";
 
 import { BlanketError } from "../../src/core/errors.ts";
 import type { TaskId, WorkerId } from "../../src/core/ids.ts";
-import { logRest } from "../../src/core/task/log-rest.ts";
-import { isFinal } from "../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import { logRest } from "../../src/core/log/rest.ts";
+import { isFinal } from "../../src/core/task/state.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import type { ShownWorker } from "../../src/core/worker.ts";
 import type { LogEvent, LogRequest } from "../../src/ports/control.ts";
 import type { ResultNode } from "../../src/ports/files.ts";
 import { shownTask, shownWorker } from "../support/shown.ts";
 import { createFakeAccess } from "./fake-access.ts";
-import { createFakeCarry } from "./fake-carry.ts";
 import type { FakeControl } from "./fake-control-facts.ts";
+import { createFakeCarry } from "./fake-export-import.ts";
 import { fakeNode, fakePeer, fakePosition, fakeStatus, fakeType } from "./fake-facts.ts";
 
 /** A node in memory behind the port that REST talks to: its tasks never run by themselves. */

@@ -1,4 +1,4 @@
-import { decodeFrame, encodeFrame } from "../../src/contract/frames.ts";
+import { decodeFrame, encodeFrame } from "../../src/contract/wire/frames.ts";
 import { BlanketError } from "../../src/core/errors.ts";
 import type { NodeId } from "../../src/core/ids.ts";
 import type { Clock } from "../../src/ports/clock.ts";

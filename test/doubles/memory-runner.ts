@@ -1,4 +1,4 @@
-import { extendedLease } from "../../src/contract/keeper-lines.ts";
+import { extendedLease } from "../../src/contract/keeper/protocol.ts";
 import type { TaskId } from "../../src/core/ids.ts";
 import type { RunEnd, RunFacts } from "../../src/core/journal.ts";
 import type { Clock } from "../../src/ports/clock.ts";

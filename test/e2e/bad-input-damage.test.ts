@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { Level } from "level";
 import { afterEach, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import type { NodeStatus } from "../../src/ports/control.ts";
 import { createCli } from "../support/cli.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";

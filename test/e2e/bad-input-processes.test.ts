@@ -12,8 +12,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/shown-node.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownNode } from "../../src/core/membership/node-view.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { createCli, type Cli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { processesWith } from "../support/keeper.ts";

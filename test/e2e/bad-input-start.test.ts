@@ -16,7 +16,7 @@ import { Level } from "level";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 import { seal } from "../../src/adapters/store-level/envelope.ts";
-import { encodeRecord } from "../../src/contract/records.ts";
+import { encodeRecord } from "../../src/contract/records/records.ts";
 import { createCli, launcher, type Cli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort, killKeeper, startTestNode, type TestNode } from "../support/node.ts";

@@ -11,8 +11,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTaskType } from "../../src/core/task-type/shown-type.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownTaskType } from "../../src/core/task-type/type-view.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { createCli, type Cli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";

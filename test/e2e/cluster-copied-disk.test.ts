@@ -8,7 +8,7 @@ import { cpSync, rmSync } from "node:fs";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/shown-node.ts";
+import type { ShownNode } from "../../src/core/membership/node-view.ts";
 import { createCli, type Started } from "../support/cli.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";

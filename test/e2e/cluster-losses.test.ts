@@ -9,8 +9,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/shown-node.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownNode } from "../../src/core/membership/node-view.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import type { NodeStatus } from "../../src/ports/control.ts";
 import { createCli } from "../support/cli.ts";
 import { startTestCluster, untilThreeVote, untilVoters } from "../support/cluster.ts";

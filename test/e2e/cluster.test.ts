@@ -10,8 +10,8 @@ import { gunzipSync } from "node:zlib";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/shown-node.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownNode } from "../../src/core/membership/node-view.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { createCli, short } from "../support/cli.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";

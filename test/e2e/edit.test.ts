@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { createCli } from "../support/cli.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import type { TestNode } from "../support/node.ts";

@@ -10,7 +10,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { isAlive, processesWith } from "../support/keeper.ts";
 import { killKeeper, startTestNode, type TestNode } from "../support/node.ts";

@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { launcher } from "../support/cli.ts";
 import { keeperPid, startTestNode, type TestNode } from "../support/node.ts";
 import { multipartBody } from "../support/rest.ts";

@@ -13,7 +13,7 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import { createClient } from "../../src/client/client.ts";
 import type { LogItem } from "../../src/client/log.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { isAlive } from "../support/keeper.ts";
 import { keeperPid, startTestNode, type TestNode } from "../support/node.ts";

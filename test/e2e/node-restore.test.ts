@@ -8,7 +8,7 @@ import { cpSync } from "node:fs";
 
 import { expect, test } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/shown-node.ts";
+import type { ShownNode } from "../../src/core/membership/node-view.ts";
 import { createCli, short } from "../support/cli.ts";
 import { startTestNode } from "../support/node.ts";
 import { shell } from "../support/shell.ts";

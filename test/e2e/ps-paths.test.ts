@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
-import { taskStates } from "../../src/core/task/shown-state.ts";
+import { taskStates } from "../../src/core/task/state.ts";
 import { startRest, type Rest } from "../support/rest.ts";
 import { shownTask } from "../support/shown.ts";
 

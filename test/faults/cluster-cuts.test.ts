@@ -11,8 +11,8 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/shown-node.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownNode } from "../../src/core/membership/node-view.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { canUnshare } from "../support/hosts/can-unshare.ts";
 import { type HostCluster, startHostCluster } from "../support/hosts/host-cluster.ts";

@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 
 import { describe, expect, it, onTestFinished } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/shown-node.ts";
+import type { ShownNode } from "../../src/core/membership/node-view.ts";
 import { launcher } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { canUnshare } from "../support/hosts/can-unshare.ts";

@@ -7,7 +7,7 @@
  */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { launcher } from "../support/cli.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { buildEarlier, type EarlierBuild, hasCommit } from "../support/earlier-build.ts";

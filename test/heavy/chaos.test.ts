@@ -13,8 +13,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterEach, describe, expect, it } from "vitest";
 
-import type { TaskState } from "../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { TaskState } from "../../src/core/task/state.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { parseJournal } from "../../src/keeper/journal-lines.ts";
 import { createChance, type Chance } from "../support/chance.ts";
 import { eventually } from "../support/eventually.ts";

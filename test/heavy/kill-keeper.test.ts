@@ -12,7 +12,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterEach, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { killKeeper, startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask } from "../support/tasks.ts";

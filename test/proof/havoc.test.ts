@@ -14,7 +14,7 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import { describe, it } from "vitest";
 
-import { isFinal } from "../../src/core/task/shown-state.ts";
+import { isFinal } from "../../src/core/task/state.ts";
 import { canMount } from "../support/can-mount.ts";
 import { createChance } from "../support/chance.ts";
 import { eventually } from "../support/eventually.ts";

@@ -8,8 +8,8 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { canonicalBytes, type Canonical } from "../../src/core/canonical.ts";
+import { nearest } from "../../src/core/did-you-mean.ts";
 import { isTaskId, isTaskIdPrefix, taskIdOf, type NodeId } from "../../src/core/ids.ts";
-import { nearest } from "../../src/core/nearest.ts";
 import { rfc3339 } from "../../src/core/rfc3339.ts";
 import { createSortedList } from "../../src/core/sorted-list.ts";
 

@@ -8,7 +8,7 @@
 import { expect, it } from "vitest";
 
 import { BlanketError } from "../../src/core/errors.ts";
-import { isFinal } from "../../src/core/task/shown-state.ts";
+import { isFinal } from "../../src/core/task/state.ts";
 import type { Control } from "../../src/ports/control.ts";
 import { diskFull, endFaults, setFault } from "../doubles/faulty-level.ts";
 import { createChance } from "../support/chance.ts";

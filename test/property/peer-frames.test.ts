@@ -8,10 +8,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { peerMessage } from "../../src/contract/frame-schemas.ts";
-import { decodeFrame, encodeFrame } from "../../src/contract/frames.ts";
-import { pack } from "../../src/contract/message-pack.ts";
 import type { JsonSchema } from "../../src/contract/openapi/json-schema.ts";
+import { pack } from "../../src/contract/records/message-pack.ts";
+import { peerMessage } from "../../src/contract/wire/frame-schemas.ts";
+import { decodeFrame, encodeFrame } from "../../src/contract/wire/frames.ts";
 import type { PeerMessage } from "../../src/core/peer/message.ts";
 import { valueLike } from "../support/schema-arbitrary.ts";
 import { startVirtualCluster } from "../support/virtual-cluster.ts";

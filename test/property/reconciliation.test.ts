@@ -20,7 +20,7 @@ import { describe, expect, it } from "vitest";
 
 import { compareData, sameData } from "../../src/core/compare.ts";
 import type { TaskId } from "../../src/core/ids.ts";
-import type { Branch } from "../../src/core/peer/questions.ts";
+import type { Branch } from "../../src/core/peer/rpc.ts";
 import {
   answerComparison,
   startComparison,

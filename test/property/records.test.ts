@@ -22,7 +22,7 @@ import {
 import { describe, expect, it } from "vitest";
 
 import { recordIn, storedBytes } from "../../src/adapters/store-level/stored-record.ts";
-import { decodeRecord } from "../../src/contract/records.ts";
+import { decodeRecord } from "../../src/contract/records/records.ts";
 import type { WorkerId } from "../../src/core/ids.ts";
 import type { JournalEntry } from "../../src/core/journal.ts";
 import type { RegisterState } from "../../src/core/register/acceptor-state.ts";

@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import type { NodeId } from "../../src/core/ids.ts";
 import { quorum } from "../../src/core/register/value.ts";
 import type { TaskRecord } from "../../src/core/task/record.ts";
-import { keySpaceId } from "../../src/engine/keys/key-space.ts";
+import { keySpaceId } from "../../src/engine/consensus/key-space.ts";
 import type { Timeline } from "../support/timeline.ts";
 import type { Disturbances } from "./faults/disturbances.ts";
 import type { Machine } from "./host/machine.ts";

@@ -1,5 +1,5 @@
-import { isFinal, taskStates } from "../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import { isFinal, taskStates } from "../../src/core/task/state.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { calm } from "./faults/calm.ts";
 import type { Machine } from "./host/machine.ts";
 import { Finding } from "./judge/finding.ts";

@@ -1,4 +1,4 @@
-import { parseTaskType } from "../../src/contract/task-type-file.ts";
+import { parseTaskType } from "../../src/contract/task-type/file.ts";
 import type { TypeEntry } from "../../src/core/task-type/type-entry.ts";
 import type { Types } from "../../src/ports/types.ts";
 

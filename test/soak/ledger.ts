@@ -1,5 +1,5 @@
-import { isFinal } from "../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import { isFinal } from "../../src/core/task/state.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import { viewSince } from "../support/hosts/views.ts";
 import { kinds } from "../support/hosts/witness.ts";
 import type { TestNode } from "../support/node.ts";

@@ -2,7 +2,7 @@ import type { Member, Vitals } from "../../src/core/membership/member.ts";
 import type { MemberMessage } from "../../src/core/membership/messages.ts";
 import type { Delta } from "../../src/core/peer/delta.ts";
 import type { PeerMessage } from "../../src/core/peer/message.ts";
-import type { Answer, Question } from "../../src/core/peer/questions.ts";
+import type { Answer, Question } from "../../src/core/peer/rpc.ts";
 import type { Reply, Request } from "../../src/core/register/messages.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
 import type { ShownWorker } from "../../src/core/worker.ts";

@@ -1,4 +1,4 @@
-import type { EnginePorts } from "../../src/engine/deps.ts";
+import type { EnginePorts } from "../../src/engine/base/ports.ts";
 
 /** Ports of one engine, and its end: from then on it hears nothing, and nothing it does happens. */
 export interface MortalPorts {

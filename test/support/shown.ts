@@ -1,5 +1,5 @@
-import type { ShownNode } from "../../src/core/membership/shown-node.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownNode } from "../../src/core/membership/node-view.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import type { ShownWorker } from "../../src/core/worker.ts";
 
 /** A waiting task as users see it, with whatever a test wants otherwise. */

@@ -1,4 +1,4 @@
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 
 /** The body of a submission that runs `command` with bash. */
 export function bashTask(

@@ -1,11 +1,11 @@
-import { encodeFrame } from "../../src/contract/frames.ts";
+import { encodeFrame } from "../../src/contract/wire/frames.ts";
 import type { NodeId } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
-import type { ShownNode } from "../../src/core/membership/shown-node.ts";
+import type { ShownNode } from "../../src/core/membership/node-view.ts";
 import type { PeerMessage } from "../../src/core/peer/message.ts";
-import type { TaskState } from "../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../src/core/task/shown-task.ts";
+import type { TaskState } from "../../src/core/task/state.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
+import type { ShownTask } from "../../src/core/task/task-view.ts";
 import type { Control } from "../../src/ports/control.ts";
 import type { Network } from "../../src/ports/network.ts";
 import { createMachine, type Machine } from "../sim/host/machine.ts";

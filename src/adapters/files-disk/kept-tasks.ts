@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 
 import { readLinesOf } from "../../archive/read-lines.ts";
-import { keptArchiveOf } from "../../contract/carried-task.ts";
+import { keptArchiveOf } from "../../contract/rest/exported-task.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { ExportedTask } from "../../core/task/exported-task.ts";
 import { finishedAt } from "../../core/task/leaves-at.ts";

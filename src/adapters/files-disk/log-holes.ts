@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { constants, lstatSync, readlinkSync } from "node:fs";
 import { open, rename, rm, symlink } from "node:fs/promises";
 
-import { holeFor, leftBytes, type LogHole } from "../../core/task/log-hole.ts";
+import { holeFor, leftBytes, type LogHole } from "../../core/log/hole.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { diskFault } from "./fault.ts";
 import { logPath, sizeOf } from "./logs.ts";

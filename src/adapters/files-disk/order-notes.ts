@@ -17,7 +17,7 @@ import {
   parseLogOrder,
   thinned,
   type LogSizes,
-} from "../../core/task/log-order.ts";
+} from "../../core/log/order.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import { logPath, sizeOf } from "./logs.ts";

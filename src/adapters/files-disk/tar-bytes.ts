@@ -2,7 +2,7 @@ import { lstat, readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
 
 import { blockBytes, padding } from "../../archive/tar-header.ts";
-import { leftBytes } from "../../core/task/log-hole.ts";
+import { leftBytes } from "../../core/log/hole.ts";
 import { holeAt } from "./log-holes.ts";
 
 /**

@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
-import { parseJson } from "../../contract/json-text.ts";
+import { parseJson } from "../../contract/rest/json-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 
 /**

@@ -1,7 +1,7 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Static } from "typebox";
 
-import { httpStatus } from "../../contract/http-status.ts";
+import { httpStatus } from "../../contract/rest/http-status.ts";
 import type { ErrorAnswer } from "../../contract/routes/shared.ts";
 import { BlanketError, type ErrorCode } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";

@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 
 import type { FastifyReply } from "fastify";
 
-import { formatLogPosition, type LogChoice } from "../../contract/log-position.ts";
+import { formatLogPosition, type LogChoice } from "../../contract/rest/log-position.ts";
 import type { LogEvent } from "../../ports/control.ts";
 import type { Hold } from "./hold.ts";
 

@@ -1,4 +1,4 @@
-import { exceedsBytes } from "../../contract/text-checks.ts";
+import { exceedsBytes } from "../../contract/schema/text-checks.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 

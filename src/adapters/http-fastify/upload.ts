@@ -1,8 +1,8 @@
 import multipart, { type MultipartFile, type MultipartValue } from "@fastify/multipart";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
-import { parseJson } from "../../contract/json-text.ts";
-import { createUploadPaths, type UploadPaths } from "../../contract/upload-path.ts";
+import { parseJson } from "../../contract/rest/json-text.ts";
+import { createUploadPaths, type UploadPaths } from "../../contract/rest/upload-path.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { FileReference } from "../../core/task/spec.ts";

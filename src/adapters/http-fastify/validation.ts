@@ -4,8 +4,8 @@ import type { TSchema } from "typebox";
 import { Compile } from "typebox/compile";
 import type { TLocalizedValidationError } from "typebox/error";
 
-import { describeFault } from "../../contract/fault.ts";
-import { queryValues } from "../../contract/query-values.ts";
+import { queryValues } from "../../contract/rest/query-values.ts";
+import { describeFault } from "../../contract/rest/validation-error.ts";
 import { BlanketError } from "../../core/errors.ts";
 
 /**

@@ -1,17 +1,17 @@
-import { frameVersion } from "../../contract/frame-schemas.ts";
-import { decodeFrame } from "../../contract/frames.ts";
+import { frameVersion } from "../../contract/wire/frame-schemas.ts";
+import { decodeFrame } from "../../contract/wire/frames.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { BulkHandler, NetworkListener } from "../../ports/network.ts";
 import type { Random } from "../../ports/random.ts";
 import { answerInBulk } from "./bulk-streams.ts";
-import { firstToAnswer } from "./first-to-answer.ts";
+import { lookAfter } from "./diagnose-disconnect.ts";
+import { firstToAnswer } from "./dial-race.ts";
+import { createSeeker, type Seeker } from "./dialer.ts";
 import type { Libp2pNode, NodeOptions } from "./libp2p-node.ts";
-import { lookAfter } from "./look-after.ts";
 import { createPeerLinks, type PeerLinks, peerOf } from "./peer-links.ts";
 import type { Refusals } from "./refusals.ts";
-import { createSeeker, type Seeker } from "./seeker.ts";
 
 /** What a network is made of. */
 export interface Parts {

@@ -1,10 +1,10 @@
 import type { Stream } from "@libp2p/interface";
 
-import { frameHeader } from "../../contract/framing.ts";
-import { pack } from "../../contract/message-pack.ts";
+import { pack } from "../../contract/records/message-pack.ts";
+import { frameHeader } from "../../contract/wire/framing.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { BulkHandler } from "../../ports/network.ts";
-import { createBell } from "./bell.ts";
+import { createBell } from "./notifier.ts";
 import { readBulk } from "./read-bulk.ts";
 
 type BulkAnswer = Awaited<ReturnType<BulkHandler>>;

@@ -1,6 +1,6 @@
 import type { Stream } from "@libp2p/interface";
 
-import { firstFrame, joined } from "../../contract/framing.ts";
+import { firstFrame, joined } from "../../contract/wire/framing.ts";
 import { limits } from "../../core/limits.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { createFrameWriter } from "./frame-writer.ts";

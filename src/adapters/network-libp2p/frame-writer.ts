@@ -1,6 +1,6 @@
 import type { Stream } from "@libp2p/interface";
 
-import { frameHeader } from "../../contract/framing.ts";
+import { frameHeader } from "../../contract/wire/framing.ts";
 import { limits } from "../../core/limits.ts";
 
 /** Writes frames to one libp2p stream. */

@@ -1,4 +1,4 @@
-import { encodeFrame } from "../../contract/frames.ts";
+import { encodeFrame } from "../../contract/wire/frames.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";

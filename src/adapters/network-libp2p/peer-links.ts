@@ -1,7 +1,7 @@
 import type { Connection, Stream } from "@libp2p/interface";
 
 import type { NodeId } from "../../core/ids.ts";
-import { pause } from "../../core/pause.ts";
+import { pause } from "../../core/sleep.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { type ControlStream, createControlStream } from "./control-stream.ts";
 

@@ -1,10 +1,10 @@
 import type { Stream } from "@libp2p/interface";
 
-import { firstFrame, joined } from "../../contract/framing.ts";
-import { unpack } from "../../contract/message-pack.ts";
+import { unpack } from "../../contract/records/message-pack.ts";
+import { firstFrame, joined } from "../../contract/wire/framing.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { createBell } from "./bell.ts";
+import { createBell } from "./notifier.ts";
 
 /** One side of a bulk stream as it is read: a head, then bytes to the end. */
 export interface BulkReader {

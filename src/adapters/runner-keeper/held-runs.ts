@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { RunFacts } from "../../core/journal.ts";
 import type { RunnerListener, RunRequest } from "../../ports/runner.ts";
-import type { SaidLine } from "./conversation.ts";
+import type { SaidLine } from "./session.ts";
 
 /** A run whose end the daemon waits for. */
 export interface HeldRun {

@@ -1,18 +1,22 @@
 import { mkdirSync } from "node:fs";
 
-import { type DaemonLine, type KeeperHello, keeperProtocol } from "../../contract/keeper-lines.ts";
+import {
+  type DaemonLine,
+  type KeeperHello,
+  keeperProtocol,
+} from "../../contract/keeper/protocol.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { pause } from "../../core/pause.ts";
+import { pause } from "../../core/sleep.ts";
 import { version } from "../../core/version.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
-import { type Conversation, converse, type SaidLine } from "./conversation.ts";
 import {
   connectToKeeper,
   keeperDirectory,
   type KeeperProgram,
   startKeeper,
 } from "./keeper-socket.ts";
+import { type Conversation, converse, type SaidLine } from "./session.ts";
 
 /** The way to the keeper: there is one, or one is made. */
 export interface KeeperLink {

@@ -1,12 +1,12 @@
 import { uptime } from "node:os";
 
-import { extendedLease } from "../../contract/keeper-lines.ts";
-import type { RunName } from "../../contract/line-fields.ts";
+import type { RunName } from "../../contract/keeper/line-fields.ts";
+import { extendedLease } from "../../contract/keeper/protocol.ts";
 import type { RunEnd } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { RunRequest } from "../../ports/runner.ts";
+import { ensure, sayStart } from "./connect.ts";
 import { type HeldRun, keyOf } from "./held-runs.ts";
-import { ensure, sayStart } from "./reach.ts";
 import type { RunnerState } from "./runner-state.ts";
 
 /** Says it to the keeper, or keeps it until there is one. */

@@ -4,10 +4,10 @@ import process from "node:process";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Runner, RunnerListener, RunnerStatus } from "../../ports/runner.ts";
+import { disconnect, ensure, sayRecovered, start } from "./connect.ts";
 import { createHeldRuns } from "./held-runs.ts";
 import { createInquiries } from "./inquiries.ts";
 import type { LinkOptions } from "./keeper-link.ts";
-import { disconnect, ensure, sayRecovered, start } from "./reach.ts";
 import { acknowledge, extend, launch, stop } from "./requests.ts";
 import type { RunnerState } from "./runner-state.ts";
 

@@ -1,11 +1,11 @@
-import type { RunName } from "../../contract/line-fields.ts";
+import type { RunName } from "../../contract/keeper/line-fields.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { RunnerListener } from "../../ports/runner.ts";
-import type { SaidLine } from "./conversation.ts";
 import type { HeldRuns } from "./held-runs.ts";
 import type { Inquiries } from "./inquiries.ts";
 import type { KeeperLink } from "./keeper-link.ts";
+import type { SaidLine } from "./session.ts";
 
 /** What the parts of the runner share. */
 export interface RunnerState {

@@ -1,4 +1,4 @@
-import { decodeRecord, encodeRecord } from "../../contract/records.ts";
+import { decodeRecord, encodeRecord } from "../../contract/records/records.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { Database } from "./database.ts";
 import { seal, unseal } from "./envelope.ts";

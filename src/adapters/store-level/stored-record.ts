@@ -1,4 +1,4 @@
-import { decodeRecord, encodeRecord } from "../../contract/records.ts";
+import { decodeRecord, encodeRecord } from "../../contract/records/records.ts";
 import type { StoreTables, TableName } from "../../core/stored-tables.ts";
 import { seal, unseal } from "./envelope.ts";
 import { keyOf } from "./keys.ts";

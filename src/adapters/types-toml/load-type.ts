@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 
 import { parse, TomlDate, TomlError } from "smol-toml";
 
-import { parseTaskType } from "../../contract/task-type-file.ts";
+import { parseTaskType } from "../../contract/task-type/file.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { locateKeys, placeProblem } from "./locate-keys.ts";

@@ -1,10 +1,10 @@
 import { Command } from "@oclif/core/command";
 
 import { actionStates } from "../../core/task/bulk-action.ts";
-import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../change-tasks.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
+import { idsArgument } from "../actions/task-ids.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
 import { cancelledSentence } from "../present/sentence.ts";
-import { idsArgument } from "../task-ids.ts";
 
 export class Cancel extends Command {
   static override summary = "End tasks; running ones with all their processes.";

@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import { Command } from "@oclif/core/command";
 
 import { shells } from "../complete/values.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { invalidFlag } from "../read-flag.ts";
-import { print } from "../terminal.ts";
-import { wordArgument } from "../word-argument.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import { print } from "../terminal/terminal.ts";
 
 export class Completion extends Command {
   static override summary = "Print a script that completes command lines in bash, zsh or fish.";

@@ -1,12 +1,12 @@
 import { Command } from "@oclif/core/command";
 
-import { jsonFlag } from "../flag-table.ts";
-import { nodeFlags, readNodeFlags } from "../node-flags.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { asJson } from "../actions/submit.ts";
+import { jsonFlag } from "../flags/flag-table.ts";
+import { nodeFlags, readNodeFlags } from "../flags/node-flags.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
 import { renderConfig } from "../present/config.ts";
-import { readScreen } from "../screen.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { print, say } from "../terminal.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { print, say } from "../terminal/terminal.ts";
 
 export class Config extends Command {
   static override summary = "Show what a node would be configured to, and where that comes from.";

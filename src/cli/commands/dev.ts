@@ -9,12 +9,12 @@ import { Command } from "@oclif/core/command";
 import { startDevNode, untilReady, type DevNode } from "../dev/dev-node.ts";
 import { endProcesses } from "../dev/end-processes.ts";
 import { findFreePorts, type NodePorts } from "../dev/free-ports.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readWholeNumber } from "../flags/read-flag.ts";
+import { wordArgument } from "../flags/word-argument.ts";
 import { renderDevCluster } from "../present/dev-cluster.ts";
-import { readWholeNumber } from "../read-flag.ts";
-import { onStopSignals } from "../stop-signals.ts";
-import { say } from "../terminal.ts";
-import { wordArgument } from "../word-argument.ts";
+import { onStopSignals } from "../terminal/stop-signals.ts";
+import { say } from "../terminal/terminal.ts";
 
 /** Each is a process of 100 MB and more. */
 const nodesMax = 16;

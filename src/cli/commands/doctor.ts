@@ -1,13 +1,13 @@
 import { Command } from "@oclif/core/command";
 
-import { connect } from "../connect.ts";
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
 import { examine } from "../doctor/examine.ts";
-import { connectionFlags, jsonFlag } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { renderFindings } from "../present/findings.ts";
-import { readScreen } from "../screen.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { print } from "../terminal.ts";
+import { renderFindings } from "../doctor/render-findings.ts";
+import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { print } from "../terminal/terminal.ts";
 
 export class Doctor extends Command {
   static override summary = "Look for what is wrong with a node; exit 1 where anything is.";

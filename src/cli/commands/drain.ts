@@ -3,10 +3,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
-import { changeNodes, nodeChangeFlags, nodesArgument } from "../change-nodes.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { taskCount } from "../task-ids.ts";
-import { say } from "../terminal.ts";
+import { changeNodes, nodeChangeFlags, nodesArgument } from "../actions/change-nodes.ts";
+import { taskCount } from "../actions/task-ids.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { say } from "../terminal/terminal.ts";
 
 /** Between looks at a node whose tasks are waited for. */
 const pauseMs = 1_000;

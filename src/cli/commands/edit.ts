@@ -3,19 +3,25 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import type { TaskChanges } from "../../client/edit.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { ShownTask } from "../../core/task/shown-task.ts";
-import { connect } from "../connect.ts";
-import { changesIn, editableText } from "../edit-text.ts";
-import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flag-table.ts";
-import { readPriority, readStart, readUpload, readVariables, startFlags } from "../new-task.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
+import { changesIn, editableText } from "../actions/edit-text.ts";
+import { asJson } from "../actions/submit.ts";
+import { idArgument, resolveId } from "../actions/task-ids.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readList } from "../flags/read-flag.ts";
+import {
+  readPriority,
+  readStart,
+  readUpload,
+  readVariables,
+  startFlags,
+} from "../flags/task-flags.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
-import { readList } from "../read-flag.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { idArgument, resolveId } from "../task-ids.ts";
-import { print } from "../terminal.ts";
-import { editText } from "../text-editor.ts";
+import { print } from "../terminal/terminal.ts";
+import { editText } from "../terminal/text-editor.ts";
 
 const editFlags = {
   env: {

@@ -1,10 +1,10 @@
 import { Command } from "@oclif/core/command";
 
-import { connect } from "../connect.ts";
-import { connectionFlags, jsonFlag, type FlagTable } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
 import { eventLine } from "../present/event-line.ts";
-import { interruption, print } from "../terminal.ts";
+import { interruption, print } from "../terminal/terminal.ts";
 
 const eventsFlags = {
   types: {

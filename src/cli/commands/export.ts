@@ -5,16 +5,16 @@ import { parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { parseTime, timeAdvice } from "../../core/parse-time.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import { exportDirectory } from "../carry/export-directory.ts";
-import { connect } from "../connect.ts";
-import { connectionFlags, jsonFlag, type FlagTable } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { exportDirectory } from "../actions/export-directory.ts";
+import { asJson } from "../actions/submit.ts";
+import { taskCount } from "../actions/task-ids.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { invalidFlag, readNames } from "../flags/read-flag.ts";
+import { wordArgument } from "../flags/word-argument.ts";
 import { countText } from "../present/count.ts";
-import { invalidFlag, readNames } from "../read-flag.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { taskCount } from "../task-ids.ts";
-import { print } from "../terminal.ts";
-import { wordArgument } from "../word-argument.ts";
+import { print } from "../terminal/terminal.ts";
 
 const exportFlags = {
   since: {

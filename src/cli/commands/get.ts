@@ -1,19 +1,19 @@
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
-import { withProgress } from "../archive-progress.ts";
-import { connect } from "../connect.ts";
-import { connectionFlags, jsonFlag, type FlagTable } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { withProgress } from "../actions/archive-progress.ts";
+import { isArchiveName, saveDirectory, saveFile } from "../actions/save-archive.ts";
+import { asJson } from "../actions/submit.ts";
+import { idArgument, resolveId } from "../actions/task-ids.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readAttempt } from "../flags/read-flag.ts";
+import { wordArgument } from "../flags/word-argument.ts";
 import { bytesText } from "../present/bytes.ts";
 import { countText } from "../present/count.ts";
 import { shortId } from "../present/short-id.ts";
-import { readAttempt } from "../read-flag.ts";
-import { isArchiveName, saveDirectory, saveFile } from "../save-archive.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { idArgument, resolveId } from "../task-ids.ts";
-import { interruption, print } from "../terminal.ts";
-import { wordArgument } from "../word-argument.ts";
+import { interruption, print } from "../terminal/terminal.ts";
 
 const getFlags = {
   attempt: { kind: "text", value: "N", summary: "Of an earlier attempt.", fallback: "the newest" },

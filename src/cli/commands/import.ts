@@ -5,19 +5,19 @@ import { Command } from "@oclif/core/command";
 
 import { readLines, readLinesOf } from "../../archive/read-lines.ts";
 import type { Client } from "../../client/client.ts";
-import { archiveNameOf, keptArchiveOf } from "../../contract/carried-task.ts";
+import { archiveNameOf, keptArchiveOf } from "../../contract/rest/exported-task.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { ExportedTask } from "../../core/task/exported-task.ts";
-import { tellTasks } from "../carry/tell-tasks.ts";
-import { connect } from "../connect.ts";
-import { connectionFlags, jsonFlag } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { createProgress } from "../progress.ts";
-import { invalidFlag } from "../read-flag.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { taskCount } from "../task-ids.ts";
-import { print } from "../terminal.ts";
-import { wordArgument } from "../word-argument.ts";
+import { asJson } from "../actions/submit.ts";
+import { taskCount } from "../actions/task-ids.ts";
+import { tellTasks } from "../actions/transfer-progress.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import { createProgress } from "../terminal/progress.ts";
+import { print } from "../terminal/terminal.ts";
 
 export class Import extends Command {
   static override summary = "Take in tasks that were exported, as ended ones of this cluster.";

@@ -2,15 +2,15 @@ import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
 import type { LogItem } from "../../client/log.ts";
-import type { LogChoice } from "../../contract/log-position.ts";
-import { connect } from "../connect.ts";
-import { connectionFlags, type FlagTable } from "../flag-table.ts";
-import { mergedLogs } from "../merged-logs.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { invalidFlag, readAttempt } from "../read-flag.ts";
-import { followTask } from "../task-end.ts";
-import { idArgument, resolveId } from "../task-ids.ts";
-import { print } from "../terminal.ts";
+import type { LogChoice } from "../../contract/rest/log-position.ts";
+import { mergedLogs } from "../actions/merged-logs.ts";
+import { idArgument, resolveId } from "../actions/task-ids.ts";
+import { followTask } from "../actions/wait-for-task.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, type FlagTable } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { invalidFlag, readAttempt } from "../flags/read-flag.ts";
+import { print } from "../terminal/terminal.ts";
 
 const logsFlags = {
   follow: {

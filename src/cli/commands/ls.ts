@@ -1,12 +1,13 @@
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
+import { nearest } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { nodeStates, type ShownNode } from "../../core/membership/shown-node.ts";
-import { nearest } from "../../core/nearest.ts";
+import { nodeStates, type ShownNode } from "../../core/membership/node-view.ts";
 import { workerStates, type ShownWorker } from "../../core/worker.ts";
-import { connect } from "../connect.ts";
-import { readFilter, type Filter } from "../filter.ts";
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { readFilter, type Filter } from "../flags/filter.ts";
 import {
   connectionFlags,
   filterFlags,
@@ -14,16 +15,15 @@ import {
   outputFlag,
   type FlagTable,
   type GivenFlags,
-} from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { readOutputForm, screenFor, type OutputForm } from "../output-form.ts";
+} from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readOutputForm, screenFor, type OutputForm } from "../flags/output-form.ts";
+import { readStatesAmong } from "../flags/read-flag.ts";
+import { wordArgument } from "../flags/word-argument.ts";
 import { renderNodes, renderTasks, renderTypes, renderWorkers } from "../present/lists.ts";
 import type { ListScreen } from "../present/table.ts";
-import { readStatesAmong } from "../read-flag.ts";
-import { readScreen } from "../screen.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { print } from "../terminal.ts";
-import { wordArgument } from "../word-argument.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { print } from "../terminal/terminal.ts";
 
 const lsFlags = {
   ...filterFlags,

@@ -1,13 +1,13 @@
 import { Command } from "@oclif/core/command";
 
-import type { RunningNode } from "../../contract/config.ts";
-import { nodeFlags, readNodeFlags } from "../node-flags.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import type { RunningNode } from "../../contract/config/config.ts";
+import { nodeFlags, readNodeFlags } from "../flags/node-flags.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
 import { renderFarewell, renderGreeting } from "../present/greeting.ts";
-import { reportFailure } from "../report-failure.ts";
-import { readScreen } from "../screen.ts";
-import { onStopSignals } from "../stop-signals.ts";
-import { outliveReaders, say } from "../terminal.ts";
+import { reportFailure } from "../terminal/report-failure.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { onStopSignals } from "../terminal/stop-signals.ts";
+import { outliveReaders, say } from "../terminal/terminal.ts";
 
 export class Node extends Command {
   static override summary = "Run this machine's node in the foreground; so does bare `blanket`.";

@@ -1,9 +1,9 @@
 import { Command } from "@oclif/core/command";
 
 import { actionStates } from "../../core/task/bulk-action.ts";
-import { changeFlags, changeTasks } from "../change-tasks.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { idsArgument } from "../task-ids.ts";
+import { changeFlags, changeTasks } from "../actions/change-tasks.ts";
+import { idsArgument } from "../actions/task-ids.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
 
 export class Pause extends Command {
   static override summary = "Keep waiting tasks from starting.";

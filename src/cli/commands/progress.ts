@@ -3,12 +3,12 @@ import { Command } from "@oclif/core/command";
 
 import { createClient } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { configuredUrl } from "../configured-url.ts";
-import { readConnection } from "../connection.ts";
-import { connectionFlags } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { invalidFlag } from "../read-flag.ts";
-import { wordArgument } from "../word-argument.ts";
+import { configuredUrl } from "../connect/configured-url.ts";
+import { readConnection } from "../connect/connection.ts";
+import { connectionFlags } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
+import { wordArgument } from "../flags/word-argument.ts";
 
 export class Progress extends Command {
   static override summary = "Say how far a task is, from inside it.";

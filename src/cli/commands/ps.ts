@@ -1,13 +1,13 @@
 import { Command } from "@oclif/core/command";
 
 import { BlanketError } from "../../core/errors.ts";
-import { connect } from "../connect.ts";
-import { psFlags } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { connect } from "../connect/connect.ts";
+import { psFlags } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
 import { ps, readPsWish } from "../ps/ps.ts";
 import { watchPs } from "../ps/watch-ps.ts";
-import { readScreen } from "../screen.ts";
-import { print } from "../terminal.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { print } from "../terminal/terminal.ts";
 import { ownTerminal } from "../watch/terminal-page.ts";
 import { untilQuit } from "../watch/until-quit.ts";
 

@@ -1,9 +1,9 @@
 import { Command } from "@oclif/core/command";
 
 import { actionStates } from "../../core/task/bulk-action.ts";
-import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../change-tasks.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { idsArgument } from "../task-ids.ts";
+import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
+import { idsArgument } from "../actions/task-ids.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
 
 export class Retry extends Command {
   static override summary = "Make a new task like an ended one, and print its id.";

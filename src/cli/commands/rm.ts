@@ -3,17 +3,17 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { changeFlags } from "../change-tasks.ts";
-import { connect } from "../connect.ts";
-import { filterNames, readAllFilter } from "../filter.ts";
-import type { FlagTable, GivenFlags } from "../flag-table.ts";
-import { forEachId } from "../for-each-id.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { changeFlags } from "../actions/change-tasks.ts";
+import { forEachId } from "../actions/for-each-id.ts";
+import { asJson } from "../actions/submit.ts";
+import { idsArgument, resolveIds } from "../actions/task-ids.ts";
+import { connect } from "../connect/connect.ts";
+import { filterNames, readAllFilter } from "../flags/filter.ts";
+import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { refuseFlags } from "../flags/read-flag.ts";
 import { removedSentence } from "../present/sentence.ts";
-import { refuseFlags } from "../read-flag.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { idsArgument, resolveIds } from "../task-ids.ts";
-import { confirm, outliveReaders } from "../terminal.ts";
+import { confirm, outliveReaders } from "../terminal/terminal.ts";
 
 const rmFlags = {
   force: { kind: "switch", summary: "Also a HELD task that can't be cancelled." },

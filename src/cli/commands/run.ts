@@ -1,12 +1,12 @@
 import { string } from "@oclif/core/args";
 import { Command } from "@oclif/core/command";
 
-import { connect } from "../connect.ts";
-import { connectionFlags, jsonFlag, type FlagTable } from "../flag-table.ts";
-import { shellLine } from "../new-task.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { readList } from "../read-flag.ts";
-import { submitAndTell, tellFlags } from "../submit-and-tell.ts";
+import { submitAndTell, tellFlags } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readList } from "../flags/read-flag.ts";
+import { shellLine } from "../flags/task-flags.ts";
 
 const runFlags = {
   tags: { kind: "text", char: "t", value: "TAGS", summary: "Tags that a worker must have." },

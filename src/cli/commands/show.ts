@@ -1,13 +1,13 @@
 import { Command } from "@oclif/core/command";
 
-import { connect } from "../connect.ts";
-import { connectionFlags, jsonFlag } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { asJson } from "../actions/submit.ts";
+import { idArgument, resolveId } from "../actions/task-ids.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
 import { renderTask } from "../present/show-task.ts";
-import { readScreen } from "../screen.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { idArgument, resolveId } from "../task-ids.ts";
-import { print } from "../terminal.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { print } from "../terminal/terminal.ts";
 
 export class Show extends Command {
   static override summary = "Show everything known of a task.";

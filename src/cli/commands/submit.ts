@@ -1,14 +1,20 @@
 import { Command } from "@oclif/core/command";
 
 import { BlanketError } from "../../core/errors.ts";
-import { connect } from "../connect.ts";
-import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flag-table.ts";
-import { readPriority, readStart, readUpload, readVariables, startFlags } from "../new-task.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { readList, refuseFlags } from "../read-flag.ts";
-import { submitAndTell, tellFlags } from "../submit-and-tell.ts";
-import { submitLines } from "../submit-lines.ts";
-import { wordArgument } from "../word-argument.ts";
+import { submitLines } from "../actions/submit-lines.ts";
+import { submitAndTell, tellFlags } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readList, refuseFlags } from "../flags/read-flag.ts";
+import {
+  readPriority,
+  readStart,
+  readUpload,
+  readVariables,
+  startFlags,
+} from "../flags/task-flags.ts";
+import { wordArgument } from "../flags/word-argument.ts";
 
 const submitFlags = {
   type: { kind: "text", char: "t", value: "TYPE", summary: "In place of the argument." },

@@ -3,16 +3,16 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import { scopes } from "../../core/access/scope.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { connect } from "../connect.ts";
-import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flag-table.ts";
-import { forEachId } from "../for-each-id.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { forEachId } from "../actions/for-each-id.ts";
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
+import { wordArgument } from "../flags/word-argument.ts";
 import { renderTokens, untoldSentence } from "../present/tokens.ts";
-import { invalidFlag } from "../read-flag.ts";
-import { readScreen } from "../screen.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { outliveReaders, print, say } from "../terminal.ts";
-import { wordArgument } from "../word-argument.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { outliveReaders, print, say } from "../terminal/terminal.ts";
 
 const tokenFlags = {
   scope: {

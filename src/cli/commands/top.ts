@@ -1,14 +1,14 @@
 import { Command } from "@oclif/core/command";
 
 import { limits } from "../../core/limits.ts";
-import { connect } from "../connect.ts";
-import { connectionFlags, jsonFlag } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { readScreen } from "../screen.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { print } from "../terminal.ts";
-import { lookAtCluster } from "../top/look.ts";
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { print } from "../terminal/terminal.ts";
 import { renderTop } from "../top/render-top.ts";
+import { lookAtCluster } from "../top/snapshot.ts";
 import { ownTerminal } from "../watch/terminal-page.ts";
 import { untilQuit } from "../watch/until-quit.ts";
 import { watch } from "../watch/watch.ts";

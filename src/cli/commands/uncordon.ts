@@ -1,7 +1,7 @@
 import { Command } from "@oclif/core/command";
 
-import { changeNodes, nodeChangeFlags, nodesArgument } from "../change-nodes.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { changeNodes, nodeChangeFlags, nodesArgument } from "../actions/change-nodes.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
 
 export class Uncordon extends Command {
   static override summary = "Let nodes take work again.";

@@ -1,14 +1,14 @@
 import { Command } from "@oclif/core/command";
 
-import type { ShownTaskType } from "../../core/task-type/shown-type.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
-import { connect } from "../connect.ts";
-import { connectionFlags, jsonFlag } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import type { ShownTaskType } from "../../core/task-type/type-view.ts";
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { wordArgument } from "../flags/word-argument.ts";
 import { harmless } from "../present/width.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { print } from "../terminal.ts";
-import { wordArgument } from "../word-argument.ts";
+import { print } from "../terminal/terminal.ts";
 
 export class Validate extends Command {
   static override summary = "Say what is wrong with task types; exit 1 where anything is.";

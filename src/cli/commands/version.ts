@@ -1,10 +1,10 @@
 import { Command } from "@oclif/core/command";
 
 import { commit, version } from "../../core/version.ts";
-import { jsonFlag } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { print } from "../terminal.ts";
+import { asJson } from "../actions/submit.ts";
+import { jsonFlag } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { print } from "../terminal/terminal.ts";
 
 export class Version extends Command {
   static override summary =

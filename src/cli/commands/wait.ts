@@ -2,19 +2,19 @@ import { Command } from "@oclif/core/command";
 
 import { durationAdvice, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { isFinal, taskStates, type TaskState } from "../../core/task/shown-state.ts";
-import type { ShownTask } from "../../core/task/shown-task.ts";
-import { connect } from "../connect.ts";
-import { readAllFilter } from "../filter.ts";
-import { connectionFlags, filterFlags, jsonFlag, type FlagTable } from "../flag-table.ts";
-import { forEachId } from "../for-each-id.ts";
-import { oclifFlags } from "../oclif-flags.ts";
+import { isFinal, taskStates, type TaskState } from "../../core/task/state.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
+import { forEachId } from "../actions/for-each-id.ts";
+import { asJson } from "../actions/submit.ts";
+import { idsArgument, resolveIds } from "../actions/task-ids.ts";
+import { waitForTask } from "../actions/wait-for-task.ts";
+import { connect } from "../connect/connect.ts";
+import { readAllFilter } from "../flags/filter.ts";
+import { connectionFlags, filterFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { invalidFlag, readStates } from "../flags/read-flag.ts";
 import { taskSentence } from "../present/sentence.ts";
-import { createProgress } from "../progress.ts";
-import { invalidFlag, readStates } from "../read-flag.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { waitForTask } from "../task-end.ts";
-import { idsArgument, resolveIds } from "../task-ids.ts";
+import { createProgress } from "../terminal/progress.ts";
 
 const waitFlags = {
   for: { kind: "text", value: "STATE", summary: "Wait for this state.", fallback: "the end" },

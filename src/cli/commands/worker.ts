@@ -8,14 +8,14 @@ import type { NewWorkers } from "../../client/workers.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { ShownWorker } from "../../core/worker.ts";
-import { changeWorkers } from "../change-workers.ts";
-import { connect } from "../connect.ts";
-import { connectionFlags, jsonFlag, type FlagTable } from "../flag-table.ts";
-import { oclifFlags } from "../oclif-flags.ts";
-import { readList, readWholeNumber, refuseFlags } from "../read-flag.ts";
-import { asJson } from "../submit-and-tell.ts";
-import { interruption, print, say } from "../terminal.ts";
-import { wordArgument } from "../word-argument.ts";
+import { changeWorkers } from "../actions/change-workers.ts";
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readList, readWholeNumber, refuseFlags } from "../flags/read-flag.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import { interruption, print, say } from "../terminal/terminal.ts";
 
 const workerFlags = {
   tags: {

@@ -1,18 +1,18 @@
 import { parseBaseUrl } from "../../client/base-url.ts";
 import { createHttp } from "../../client/http.ts";
 import { taskListPath } from "../../client/task-query.ts";
-import type { ShownNode } from "../../core/membership/shown-node.ts";
-import type { ShownTaskType } from "../../core/task-type/shown-type.ts";
-import type { ShownTask } from "../../core/task/shown-task.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { ShownTaskType } from "../../core/task-type/type-view.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
 import type { ShownWorker } from "../../core/worker.ts";
-import { configuredUrl } from "../configured-url.ts";
-import { readConnection, type Connection } from "../connection.ts";
+import { configuredUrl } from "../connect/configured-url.ts";
+import { readConnection, type Connection } from "../connect/connection.ts";
+import { readCa } from "../connect/read-ca.ts";
 import { askNode } from "../fast/ask-node.ts";
 import type { GetJson } from "../fast/pipeline.ts";
 import { readOutlines } from "../outline/read-outlines.ts";
 import { shortIds } from "../present/short-id.ts";
 import { harmless } from "../present/width.ts";
-import { readCa } from "../read-ca.ts";
 import { readLine } from "./read-line.ts";
 import type { Asked, Candidate } from "./values.ts";
 

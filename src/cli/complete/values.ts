@@ -1,7 +1,7 @@
 import { scopes } from "../../core/access/scope.ts";
 import { eventNames } from "../../core/events/event.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
-import { taskStates, type TaskState } from "../../core/task/shown-state.ts";
+import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { workerChanges } from "../../core/worker.ts";
 
 /** Shells that `blanket completion` has a script for. */

@@ -1,5 +1,5 @@
 import { formatDuration } from "../../core/duration.ts";
-import type { ShownNode } from "../../core/membership/shown-node.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
 import { countText } from "../present/count.ts";
 import { age } from "../present/times.ts";
 import type { Finding } from "./finding.ts";

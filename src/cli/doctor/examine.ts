@@ -1,6 +1,6 @@
 import type { ShownStatus, ShownVersion } from "../../contract/routes/operations.ts";
-import type { ShownNode } from "../../core/membership/shown-node.ts";
-import type { ShownTaskType } from "../../core/task-type/shown-type.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { ShownTaskType } from "../../core/task-type/type-view.ts";
 import { countText } from "../present/count.ts";
 import { clockFindings, peerFindings, recordFindings } from "./examine-others.ts";
 import type { Finding } from "./finding.ts";

@@ -1,5 +1,5 @@
 import { parseBaseUrl } from "../../client/base-url.ts";
-import type { Connection } from "../connection.ts";
+import type { Connection } from "../connect/connection.ts";
 import { createPipeline, type GetJson } from "./pipeline.ts";
 
 /** Asks a node over a bare socket; undefined where it takes more than that to reach it. */

@@ -1,4 +1,4 @@
-import type { FlagRow, FlagTable, GivenFlags } from "../flag-table.ts";
+import type { FlagRow, FlagTable, GivenFlags } from "../flags/flag-table.ts";
 
 /**
  * Reads the plain forms of flags: `--name value`, `--name=value`, `-n value`, `-nvalue`, switches

@@ -1,11 +1,11 @@
 import { taskListPath } from "../../client/task-query.ts";
 import { commandPlaces, directoriesOf } from "../../config/places.ts";
-import type { ShownNode } from "../../core/membership/shown-node.ts";
-import type { ShownTask } from "../../core/task/shown-task.ts";
-import { readConnection, type Connection } from "../connection.ts";
-import { psFlags } from "../flag-table.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
+import { readConnection, type Connection } from "../connect/connection.ts";
+import { psFlags } from "../flags/flag-table.ts";
 import { ps, readPsWish, type PsSource } from "../ps/ps.ts";
-import { readScreen } from "../screen.ts";
+import { readScreen } from "../terminal/screen.ts";
 import { askNode } from "./ask-node.ts";
 import { parseFlags } from "./parse-flags.ts";
 

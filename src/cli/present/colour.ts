@@ -1,4 +1,4 @@
-import type { TaskState } from "../../core/task/shown-state.ts";
+import type { TaskState } from "../../core/task/state.ts";
 
 export type Colour = "red" | "green" | "yellow";
 

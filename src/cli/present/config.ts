@@ -1,6 +1,6 @@
-import type { ConfigFile } from "../../contract/config-file.ts";
-import type { ShownConfig } from "../../contract/config.ts";
-import { showPeerAddress } from "../../contract/peer-address.ts";
+import type { ConfigFile } from "../../contract/config/config-file.ts";
+import type { ShownConfig } from "../../contract/config/config.ts";
+import { showPeerAddress } from "../../contract/config/peer-address.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { renderTable, type Screen } from "./table.ts";
 

@@ -1,8 +1,8 @@
 import { formatDuration } from "../../core/duration.ts";
-import type { ShownNode } from "../../core/membership/shown-node.ts";
-import type { ShownTaskType } from "../../core/task-type/shown-type.ts";
-import { taskStates } from "../../core/task/shown-state.ts";
-import type { ShownTask } from "../../core/task/shown-task.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { ShownTaskType } from "../../core/task-type/type-view.ts";
+import { taskStates } from "../../core/task/state.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
 import type { ShownWorker } from "../../core/worker.ts";
 import { bytesText } from "./bytes.ts";
 import { colourOf } from "./colour.ts";

@@ -1,4 +1,4 @@
-import type { ShownTask } from "../../core/task/shown-task.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
 import { harmless } from "./width.ts";
 
 const barWidth = 20;

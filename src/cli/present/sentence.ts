@@ -1,5 +1,5 @@
-import type { TaskState } from "../../core/task/shown-state.ts";
-import type { ShownTask } from "../../core/task/shown-task.ts";
+import type { TaskState } from "../../core/task/state.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
 import { shortId } from "./short-id.ts";
 import { taskDetail } from "./task-detail.ts";
 import { ranFor, shortDuration } from "./times.ts";

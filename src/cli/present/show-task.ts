@@ -1,5 +1,5 @@
 import { formatDuration } from "../../core/duration.ts";
-import type { ShownAttempt, ShownTask } from "../../core/task/shown-task.ts";
+import type { ShownAttempt, ShownTask } from "../../core/task/task-view.ts";
 import { colourOf, paint } from "./colour.ts";
 import { shortId } from "./short-id.ts";
 import { endText, taskDetail } from "./task-detail.ts";

@@ -1,5 +1,5 @@
-import type { TaskState } from "../../core/task/shown-state.ts";
-import type { ShownTask } from "../../core/task/shown-task.ts";
+import type { TaskState } from "../../core/task/state.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
 import { shortDuration } from "./times.ts";
 
 /** What there is to say of a task beside its state, in a few words; empty where nothing is. */

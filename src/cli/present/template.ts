@@ -1,5 +1,5 @@
+import { nearest } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { nearest } from "../../core/nearest.ts";
 
 const action = /\{\{\s*(.*?)\s*\}\}/g;
 const escapes: Readonly<Record<string, string>> = { "\\t": "\t", "\\n": "\n", "\\\\": "\\" };

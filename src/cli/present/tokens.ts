@@ -1,4 +1,4 @@
-import type { ShownToken, ToldNodes } from "../../core/access/shown-token.ts";
+import type { ShownToken, ToldNodes } from "../../core/access/token-view.ts";
 import { renderTable, type Screen } from "./table.ts";
 import { age, shortDuration } from "./times.ts";
 

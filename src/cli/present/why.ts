@@ -1,5 +1,5 @@
-import type { NodeWhy, Why } from "../../core/placement/shown-why.ts";
-import { shellLine } from "../new-task.ts";
+import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
+import { shellLine } from "../flags/task-flags.ts";
 import { taskSentence } from "./sentence.ts";
 import { shortId } from "./short-id.ts";
 import { renderRows, type Screen } from "./table.ts";

@@ -1,7 +1,7 @@
-import type { ShownNode } from "../../core/membership/shown-node.ts";
-import { isFinal, type TaskState } from "../../core/task/shown-state.ts";
-import type { ShownTask } from "../../core/task/shown-task.ts";
-import type { Filter } from "../filter.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
+import { isFinal, type TaskState } from "../../core/task/state.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
+import type { Filter } from "../flags/filter.ts";
 import { colourOf } from "../present/colour.ts";
 import { countText } from "../present/count.ts";
 import { shortIds } from "../present/short-id.ts";

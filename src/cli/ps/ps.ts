@@ -1,11 +1,11 @@
 import type { TaskQuery } from "../../client/task-query.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { ShownNode } from "../../core/membership/shown-node.ts";
-import { isFinal, taskStates } from "../../core/task/shown-state.ts";
-import type { ShownTask } from "../../core/task/shown-task.ts";
-import { readFilter, type Filter } from "../filter.ts";
-import type { GivenFlags, psFlags } from "../flag-table.ts";
-import { readOutputForm, screenFor } from "../output-form.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
+import { isFinal, taskStates } from "../../core/task/state.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
+import { readFilter, type Filter } from "../flags/filter.ts";
+import type { GivenFlags, psFlags } from "../flags/flag-table.ts";
+import { readOutputForm, screenFor } from "../flags/output-form.ts";
 import type { Screen } from "../present/table.ts";
 import { renderTemplate } from "../present/template.ts";
 import { renderPsTable } from "./ps-table.ts";

@@ -1,7 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { ShownNode } from "../../core/membership/shown-node.ts";
-import type { ShownTask } from "../../core/task/shown-task.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
 import type { Terminal } from "../watch/terminal-page.ts";
 import { watch, type View } from "../watch/watch.ts";
 import { renderPsTable } from "./ps-table.ts";

@@ -1,11 +1,11 @@
-import type { ShownNode } from "../../core/membership/shown-node.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
 import { countText } from "../present/count.ts";
 import { nodeState } from "../present/lists.ts";
 import { renderTable, type Screen } from "../present/table.ts";
 import { age } from "../present/times.ts";
 import { fit } from "../present/width.ts";
 import { renderTaskRows, sumSlots } from "../ps/ps-table.ts";
-import type { Cluster } from "./look.ts";
+import type { Cluster } from "./snapshot.ts";
 
 /** Nodes take this part of a page at most: tasks are what changes. */
 const nodesShare = 1 / 3;

@@ -1,5 +1,5 @@
 import type { Screen } from "../present/table.ts";
-import { readScreen } from "../screen.ts";
+import { readScreen } from "../terminal/screen.ts";
 
 /** A screen that can be drawn on again and again. */
 export interface Terminal {

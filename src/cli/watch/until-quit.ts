@@ -1,4 +1,4 @@
-import { interruption } from "../terminal.ts";
+import { interruption } from "../terminal/terminal.ts";
 
 /**
  * Runs something that fills the terminal until somebody has enough of it: `q`, Ctrl-C or a polite

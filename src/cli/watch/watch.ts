@@ -4,7 +4,7 @@ import type { Client } from "../../client/client.ts";
 import { mayPass } from "../../client/failures.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { harmless } from "../present/width.ts";
-import { createBell, type Bell } from "./bell.ts";
+import { createBell, type Bell } from "./notifier.ts";
 import { onPage, type PageSize, type Terminal } from "./terminal-page.ts";
 
 /** What is looked at, and how it is shown. */

@@ -1,5 +1,5 @@
 import type { ErrorCode } from "../../core/errors.ts";
-import { httpStatus } from "../http-status.ts";
+import { httpStatus } from "../rest/http-status.ts";
 import type { Route } from "../routes/route.ts";
 import { ErrorAnswer } from "../routes/shared.ts";
 import type { Components } from "./components.ts";

@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 
 import { evidences } from "../../core/membership/evidence.ts";
-import { nodeStates } from "../../core/membership/shown-node.ts";
+import { nodeStates } from "../../core/membership/node-view.ts";
 import { Disk } from "./operations.ts";
 import type { Route } from "./route.ts";
 import { Rfc3339 } from "./shared.ts";

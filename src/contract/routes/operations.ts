@@ -1,6 +1,6 @@
 import { Type, type Static } from "typebox";
 
-import { taskStates, type TaskState } from "../../core/task/shown-state.ts";
+import { taskStates, type TaskState } from "../../core/task/state.ts";
 import type { Route } from "./route.ts";
 import { plainBody } from "./shared.ts";
 

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 
-import { taskStates, type TaskState } from "../../core/task/shown-state.ts";
+import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { exampleId, exampleKey, Rfc3339, UnixSeconds } from "./shared.ts";
 
 /** A task's state. */

@@ -1,4 +1,4 @@
-import type { TaskState } from "../task/shown-state.ts";
+import type { TaskState } from "../task/state.ts";
 
 /** Everything that an event can be about; `gap` comes beside them, whatever was asked for. */
 export const eventNames = [

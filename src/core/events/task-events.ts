@@ -1,6 +1,6 @@
 import type { NodeId } from "../ids.ts";
 import type { TaskRecord } from "../task/record.ts";
-import { isFinal, shownState, type TaskState } from "../task/shown-state.ts";
+import { isFinal, shownState, type TaskState } from "../task/state.ts";
 import type { TaskEvent } from "./event.ts";
 
 /**

@@ -1,10 +1,10 @@
 import type { NodeId } from "../ids.ts";
-import { isAlive } from "./claim.ts";
 import { isConnected, withContact } from "./contact.ts";
-import { adopt, strained } from "./hear.ts";
-import { lineUp } from "./line.ts";
+import { gossip } from "./gossip.ts";
+import { adopt, strained } from "./merge-update.ts";
+import { isAlive } from "./precedence.ts";
+import { lineUp } from "./probe-order.ts";
 import { shuffled } from "./shuffled.ts";
-import { gossip } from "./spread.ts";
 import type { Contact, Membership, MembershipEffect, MembershipStep, Ping } from "./state.ts";
 
 /** One ping in each, whatever the size of the cluster. */

@@ -1,7 +1,7 @@
 import type { NodeId } from "../ids.ts";
-import type { Claim } from "./claim.ts";
 import type { Member, Vitals } from "./member.ts";
 import type { MemberMessage, Rumour } from "./messages.ts";
+import type { Claim } from "./precedence.ts";
 
 /** What a node may change about itself while it runs. */
 export type MemberFacts = Omit<Member, "id" | "boot" | "incarnation" | "version">;

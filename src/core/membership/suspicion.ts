@@ -1,4 +1,4 @@
-import { isAlive } from "./claim.ts";
+import { isAlive } from "./precedence.ts";
 import type { Known, Membership, MembershipStep } from "./state.ts";
 
 /** Confirmations by others after which a suspicion lasts no longer than it must. */

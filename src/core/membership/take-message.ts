@@ -1,10 +1,10 @@
 import type { NodeId } from "../ids.ts";
 import { withContact } from "./contact.ts";
-import { reportHeard, runErrand } from "./errand.ts";
-import { hear } from "./hear.ts";
+import { gossip, outdated, rumoursOf, tell } from "./gossip.ts";
+import { reportHeard, runErrand } from "./indirect-probe.ts";
 import type { Vitals } from "./member.ts";
+import { hear } from "./merge-update.ts";
 import type { MemberMessage, Rumour } from "./messages.ts";
-import { gossip, outdated, rumoursOf, tell } from "./spread.ts";
 import type { Membership, MembershipStep } from "./state.ts";
 
 type Hello = Extract<MemberMessage, { kind: "hello" }>;

@@ -1,5 +1,5 @@
 import { sameData } from "../compare.ts";
-import { laterFields } from "../task/later-fields.ts";
+import { laterFields } from "../task/extension-fields.ts";
 import type { TaskRecord } from "../task/record.ts";
 import type { Delta } from "./delta.ts";
 

@@ -1,7 +1,7 @@
 import type { Vitals } from "../membership/member.ts";
 import type { MemberMessage } from "../membership/messages.ts";
 import type { Delta } from "./delta.ts";
-import type { Answer, Question } from "./questions.ts";
+import type { Answer, Question } from "./rpc.ts";
 
 /** One frame of the control stream between two nodes. */
 export type PeerMessage =

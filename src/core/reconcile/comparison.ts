@@ -1,7 +1,7 @@
 import { sameData } from "../compare.ts";
 import type { TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
-import type { Branch } from "../peer/questions.ts";
+import type { Branch } from "../peer/rpc.ts";
 import { prefixesBelow, type DigestTrie } from "./trie.ts";
 
 /** One node's way down its own trie and a peer's at once (PROTOCOL section 9, "Reconciliation"). */

@@ -1,4 +1,4 @@
-import { laterFields } from "../task/later-fields.ts";
+import { laterFields } from "../task/extension-fields.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { murmur3 } from "./murmur.ts";
 

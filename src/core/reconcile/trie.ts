@@ -1,6 +1,6 @@
 import type { TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
-import type { Branch } from "../peer/questions.ts";
+import type { Branch } from "../peer/rpc.ts";
 import { digestText, type Digest } from "./digest.ts";
 
 /**

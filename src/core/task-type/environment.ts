@@ -1,6 +1,6 @@
+import { nearest } from "../did-you-mean.ts";
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
-import { nearest } from "../nearest.ts";
 import type { TaskType } from "./task-type.ts";
 import { renderTemplate, templateNames } from "./template.ts";
 import { isVariableName, kindFault, nameAdvice, scalarText } from "./variable.ts";

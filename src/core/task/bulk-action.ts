@@ -1,4 +1,4 @@
-import { isFinal, taskStates, type TaskState } from "./shown-state.ts";
+import { isFinal, taskStates, type TaskState } from "./state.ts";
 
 /** What can be done to many tasks at once. */
 export const bulkActions = ["cancel", "remove", "retry", "pause", "resume"] as const;

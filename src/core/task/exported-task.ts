@@ -1,5 +1,5 @@
 import type { TaskRecord } from "./record.ts";
-import type { ShownTask } from "./shown-task.ts";
+import type { ShownTask } from "./task-view.ts";
 
 /** What another cluster needs to take in an ended task: everything but its files. */
 export interface CarriedTask {

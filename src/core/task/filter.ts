@@ -1,5 +1,5 @@
 import type { TaskId } from "../ids.ts";
-import type { TaskState } from "./shown-state.ts";
+import type { TaskState } from "./state.ts";
 
 /** Which tasks; an absent field does not restrict. Times in unix milliseconds. */
 export interface TaskFilter {

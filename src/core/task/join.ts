@@ -2,7 +2,7 @@ import { compareData } from "../compare.ts";
 import { assert } from "../errors.ts";
 import type { Outcome } from "../register/value.ts";
 import { firstKnownAttempt, newestAttempts } from "./attempts.ts";
-import { joinLaterFields, laterFields } from "./later-fields.ts";
+import { joinLaterFields, laterFields } from "./extension-fields.ts";
 import type { Decided, Epoch, Started, TaskRecord } from "./record.ts";
 
 /** What never changes after a task's creation. */

@@ -1,6 +1,6 @@
 import { limits } from "../limits.ts";
 import type { TaskRecord } from "./record.ts";
-import { ownState } from "./shown-state.ts";
+import { ownState } from "./state.ts";
 
 /** When a closed task has ended, in unix milliseconds; 0 for one that is not closed. */
 export function finishedAt({ decided: { value }, createdAt }: TaskRecord): number {

@@ -1,8 +1,8 @@
 import { isForgettable, joinTokens, type AccessToken } from "../../core/access/access-token.ts";
 import { canonicalBytes } from "../../core/canonical.ts";
 import { hexOf, type Hash } from "../../core/ids.ts";
-import { createLanes } from "../agreement/lanes.ts";
-import type { EnginePorts } from "../deps.ts";
+import { createLanes } from "../base/keyed-queue.ts";
+import type { EnginePorts } from "../base/ports.ts";
 
 /** The access tokens of the cluster, as far as this node knows them: all of them in memory. */
 export interface Tokens {

@@ -5,10 +5,10 @@ import { taskEvents } from "../../core/events/task-events.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { isTask } from "../../core/task/record.ts";
-import type { Progress } from "../../core/task/show.ts";
+import type { Progress } from "../../core/task/to-view.ts";
 import type { Clock } from "../../ports/clock.ts";
-import type { Members } from "../cluster/members.ts";
-import type { Shown } from "../replica.ts";
+import type { Members } from "../membership/members.ts";
+import type { Shown } from "../replica/replica.ts";
 
 /** What has happened lately, whether anybody listens or not: who comes later may want to go on. */
 export interface Feed {

@@ -2,7 +2,7 @@ import { isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import type { Places } from "../../config/places.ts";
-import type { NodeOptions } from "../../contract/config.ts";
+import type { NodeOptions } from "../../contract/config/config.ts";
 import { limits } from "../../core/limits.ts";
 import type { Settings } from "./layer.ts";
 

@@ -8,8 +8,8 @@ import {
   readStoreModule,
   readTags,
 } from "../../config/read-setting.ts";
-import { parseConfigFile, type ConfigFile } from "../../contract/config-file.ts";
-import { readRetention } from "../../contract/retention.ts";
+import { parseConfigFile, type ConfigFile } from "../../contract/config/config-file.ts";
+import { readRetention } from "../../contract/schema/retention.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { given, present, type Layer, type Settings } from "./layer.ts";
 import { readJoin, readSecretFile } from "./read-join.ts";

@@ -1,4 +1,4 @@
-import type { NodeConfig } from "../../contract/config.ts";
+import type { NodeConfig } from "../../contract/config/config.ts";
 
 /** The values of a configuration. */
 export type Settings = Omit<NodeConfig, "sources" | "configFile" | "notes">;

@@ -1,9 +1,13 @@
 import { resolve } from "node:path";
 
 import { readText } from "../../config/read-text.ts";
-import { parseSecret } from "../../contract/cluster.ts";
-import type { JoinWish } from "../../contract/config.ts";
-import { looksLikeJoinToken, parseJoinToken, type JoinToken } from "../../contract/join-token.ts";
+import { parseSecret } from "../../contract/config/cluster.ts";
+import type { JoinWish } from "../../contract/config/config.ts";
+import {
+  looksLikeJoinToken,
+  parseJoinToken,
+  type JoinToken,
+} from "../../contract/config/join-token.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { sha256 } from "../sha256.ts";

@@ -15,7 +15,7 @@ import {
   readSwitch,
   readTags,
 } from "../../config/read-setting.ts";
-import type { NodeConfig, NodeFlags, NodeOptions } from "../../contract/config.ts";
+import type { NodeConfig, NodeFlags, NodeOptions } from "../../contract/config/config.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { defaultLayer, type Machine } from "./default-layer.ts";
 import { fileLayer } from "./file-layer.ts";

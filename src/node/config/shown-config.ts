@@ -1,4 +1,4 @@
-import type { NodeConfig, ShownConfig } from "../../contract/config.ts";
+import type { NodeConfig, ShownConfig } from "../../contract/config/config.ts";
 
 /** The configuration for `/config/` and `blanket config`. */
 export function shownConfig({ join, secret, notes: _notes, ...rest }: NodeConfig): ShownConfig {

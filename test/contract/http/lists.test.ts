@@ -7,7 +7,7 @@ import { gunzipSync } from "node:zlib";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
 import { startLiveRest, type LiveRest } from "../../support/live-rest.ts";
 import { startRest, type Rest } from "../../support/rest.ts";
 import { shownTask } from "../../support/shown.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
 import { createCli, launcher, short, type Cli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";

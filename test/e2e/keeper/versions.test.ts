@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 
 import { createKeeperRunner } from "../../../src/adapters/runner-keeper/runner-keeper.ts";
-import { encodeLine } from "../../../src/contract/keeper-lines.ts";
+import { encodeLine } from "../../../src/contract/keeper/protocol.ts";
 import type { TaskId } from "../../../src/core/ids.ts";
 import { createManualClock } from "../../doubles/manual-clock.ts";
 import { createSilentLog } from "../../doubles/silent-log.ts";

@@ -1,4 +1,4 @@
-import type { SaidLine } from "../../../src/adapters/runner-keeper/conversation.ts";
+import type { SaidLine } from "../../../src/adapters/runner-keeper/session.ts";
 import type { TaskId } from "../../../src/core/ids.ts";
 import type { RunEnd, RunFacts } from "../../../src/core/journal.ts";
 import { limits } from "../../../src/core/limits.ts";

@@ -1,7 +1,7 @@
 import type { Value } from "../../../src/core/register/value.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
-import { isFinal, type TaskState } from "../../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import { isFinal, type TaskState } from "../../../src/core/task/state.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
 import { hasCome, type Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { isGivenUp, runsNow } from "./start-rules.ts";

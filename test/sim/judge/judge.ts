@@ -1,8 +1,8 @@
 import { BlanketError } from "../../../src/core/errors.ts";
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
 import type { RunEnd } from "../../../src/core/journal.ts";
-import { isFinal } from "../../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import { isFinal } from "../../../src/core/task/state.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import type { Cluster } from "../cluster.ts";

@@ -1,7 +1,7 @@
 import { hasTags } from "../../../src/core/placement/eligible.ts";
 import { quorum } from "../../../src/core/register/value.ts";
-import { isFinal } from "../../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import { isFinal } from "../../../src/core/task/state.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
 import { holderOf, votersOf, type Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { runsNow } from "./start-rules.ts";

@@ -1,4 +1,4 @@
-import type { TaskState } from "../../../src/core/task/shown-state.ts";
+import type { TaskState } from "../../../src/core/task/state.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import { hasCome, type Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";

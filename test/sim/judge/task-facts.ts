@@ -1,6 +1,6 @@
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
 import type { RunEnd } from "../../../src/core/journal.ts";
-import type { TaskState } from "../../../src/core/task/shown-state.ts";
+import type { TaskState } from "../../../src/core/task/state.ts";
 import type { Machine } from "../host/machine.ts";
 
 /** A command that was really started. */

@@ -1,6 +1,6 @@
 import type { Delta } from "../../../src/core/peer/delta.ts";
 import type { PeerMessage } from "../../../src/core/peer/message.ts";
-import type { Answer, Question } from "../../../src/core/peer/questions.ts";
+import type { Answer, Question } from "../../../src/core/peer/rpc.ts";
 
 /** A message in a few words, for who reads a trace. */
 export function labelOf(message: PeerMessage): string {

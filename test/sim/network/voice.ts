@@ -1,5 +1,5 @@
-import { decodeFrame } from "../../../src/contract/frames.ts";
-import { pack } from "../../../src/contract/message-pack.ts";
+import { pack } from "../../../src/contract/records/message-pack.ts";
+import { decodeFrame } from "../../../src/contract/wire/frames.ts";
 import type { PeerMessage } from "../../../src/core/peer/message.ts";
 import type { Chance } from "../../support/chance.ts";
 import type { Trace } from "../trace.ts";

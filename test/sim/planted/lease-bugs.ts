@@ -7,7 +7,7 @@ export const leaseBugs: Bugs = {
     what: "a voter that was started anew does not wait for the leases that it gave (F31)",
     changes: [
       {
-        file: "src/engine/cluster/leases.ts",
+        file: "src/engine/consensus/leases.ts",
         text: "Math.max(state.startedAt, given, state.given.get(id) ?? 0)",
         fault: "Math.max(given, state.given.get(id) ?? 0)",
       },
@@ -18,7 +18,7 @@ export const leaseBugs: Bugs = {
     what: "a new voter does not wait for the leases that those before it gave (F31)",
     changes: [
       {
-        file: "src/engine/agreement/votes.ts",
+        file: "src/engine/consensus/votes.ts",
         text: "if (epoch > 0 && held === undefined) state.deps.leases.tookOver(id);",
         fault: "",
       },
@@ -40,7 +40,7 @@ export const leaseBugs: Bugs = {
     what: "a voter renews a lease that it gave away (F33)",
     changes: [
       {
-        file: "src/engine/cluster/leases.ts",
+        file: "src/engine/consensus/leases.ts",
         text: "if ((vote?.gave ?? 0) >= attempt) return false;",
         fault: "",
       },
@@ -51,7 +51,7 @@ export const leaseBugs: Bugs = {
     what: "a node that too few voters answer runs the task all the same (F40)",
     changes: [
       {
-        file: "src/engine/cluster/leases.ts",
+        file: "src/engine/consensus/leases.ts",
         text: "return leftMs > 0 ? leftMs : undefined;",
         fault: "return leftMs > 0 ? leftMs : noLease;",
       },

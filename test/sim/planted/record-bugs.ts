@@ -8,12 +8,12 @@ export const recordBugs: Bugs = {
     changes: [
       // Records hold no such time: the flaw brings it along.
       {
-        file: "src/engine/agreement/decisions.ts",
+        file: "src/engine/consensus/decisions.ts",
         text: "{ deps: { replica } }: State,",
         fault: "{ deps: { replica, clock } }: State,",
       },
       {
-        file: "src/engine/agreement/decisions.ts",
+        file: "src/engine/consensus/decisions.ts",
         text: "{ ...working, decided: { epoch, value, spec } }",
         fault: "{ ...working, decided: { epoch, value, spec }, changedAt: clock.now() }",
       },

@@ -22,7 +22,7 @@ export const registerBugs: Bugs = {
     what: "a vote that can't be read passes for one that was never given (F3)",
     changes: [
       {
-        file: "src/engine/agreement/votes.ts",
+        file: "src/engine/consensus/votes.ts",
         text: '=== "RECORD_DAMAGED") return "damaged";',
         fault: '=== "RECORD_DAMAGED") return undefined;',
       },
@@ -32,7 +32,7 @@ export const registerBugs: Bugs = {
     what: "a vote is told before it is on disk (F5)",
     changes: [
       {
-        file: "src/engine/agreement/votes.ts",
+        file: "src/engine/consensus/votes.ts",
         text: "await Promise.all([writing.get(id), deps.replica.live(id)?.committed]);",
         fault: "",
       },
@@ -43,7 +43,7 @@ export const registerBugs: Bugs = {
     what: "voters are replaced without a decision of those before them (F6)",
     changes: [
       {
-        file: "src/engine/cluster/caretaker.ts",
+        file: "src/engine/recovery/failover.ts",
         text: "  await context.decisions.decide(task, { command });",
         fault: `  const { working } = task;
   const { value, spec } = working.decided;
@@ -71,7 +71,7 @@ export const registerBugs: Bugs = {
   if (nack.why === "conflict") return end(state, { kind: "beaten", roundSeen: state.roundSeen });`,
       },
       {
-        file: "src/engine/agreement/decisions.ts",
+        file: "src/engine/consensus/decisions.ts",
         text: 'case "empty":',
         fault: `case "beaten":
         return { kind: "decided", applied: false, record: task.working };

@@ -6,7 +6,7 @@ export const shownBugs: Bugs = {
     what: "a task is shown as running as soon as it is claimed",
     changes: [
       {
-        file: "src/core/task/shown-state.ts",
+        file: "src/core/task/state.ts",
         text: '? "CLAIMED" : "RUNNING"',
         fault: '? "RUNNING" : "RUNNING"',
       },
@@ -16,7 +16,7 @@ export const shownBugs: Bugs = {
     what: "a task is shown as running where it was submitted",
     changes: [
       {
-        file: "src/core/task/show.ts",
+        file: "src/core/task/to-view.ts",
         text: "node: nodeOf(value, started, context),",
         fault: "node: nodeOf(value, started && { ...started, node: record.origin }, context),",
       },
@@ -26,7 +26,7 @@ export const shownBugs: Bugs = {
     what: "a task is shown as claimed where it was submitted",
     changes: [
       {
-        file: "src/core/task/show.ts",
+        file: "src/core/task/to-view.ts",
         text: "node: nodeOf(value, started, context),",
         fault: "node: nodeOf({ ...value, owner: record.origin }, started, context),",
       },
@@ -36,7 +36,7 @@ export const shownBugs: Bugs = {
     what: "a task that was edited is shown as paused",
     changes: [
       {
-        file: "src/core/task/shown-state.ts",
+        file: "src/core/task/state.ts",
         text: "if (value.paused) return",
         fault: "if (value.rev > 0) return",
       },

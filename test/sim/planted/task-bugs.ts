@@ -6,13 +6,13 @@ export const taskBugs: Bugs = {
     what: "each task has voters of its own also where a key makes it (F2)",
     changes: [
       {
-        file: "src/engine/keys/submit-keyed.ts",
+        file: "src/engine/submission/submit-keyed.ts",
         text: "const now = keyVoters(context);\n  if (now === undefined) throw",
         fault: `const now = { epoch: 0, voters: context.members.votersFor(id, new Set()) };
   if (now === undefined) throw`,
       },
       {
-        file: "src/engine/keys/key-space.ts",
+        file: "src/engine/consensus/key-space.ts",
         text: "return now.voters.includes(context.options.nodeId) && sameData(now.voters, voters);",
         fault: "return voters.includes(context.options.nodeId);",
       },
@@ -22,7 +22,7 @@ export const taskBugs: Bugs = {
     what: "a key's task is made without asking anybody (F37)",
     changes: [
       {
-        file: "src/engine/keys/submit-keyed.ts",
+        file: "src/engine/submission/submit-keyed.ts",
         text: 'const claim = await claimKey(context, now, draft);\n  if (claim.kind === "settled") {',
         fault: `await context.votes.withOwed(draft, (more) =>
     context.replica.commit(context.replica.begin(draft), draft, { more }),
@@ -37,7 +37,7 @@ export const taskBugs: Bugs = {
     what: "new voters of the key space do not know which keys were used (F37)",
     changes: [
       {
-        file: "src/engine/keys/move-key-space.ts",
+        file: "src/engine/submission/move-key-space.ts",
         text: "await gather(to, to, async (voter) => voter === self || compareWith(voter));",
         fault: "to.length;",
       },
@@ -48,7 +48,7 @@ export const taskBugs: Bugs = {
     what: "the number of a task that was given up is not kept (F4)",
     changes: [
       {
-        file: "src/engine/collect.ts",
+        file: "src/engine/retention/collect.ts",
         text: "const value = addGone(gone.get(origin) ?? {}, boot, seq);",
         fault: "const value = gone.get(origin) ?? {}; void [boot, seq];",
       },
@@ -70,7 +70,7 @@ export const taskBugs: Bugs = {
     what: "after a crash, what may have been started is taken for never started (F7)",
     changes: [
       {
-        file: "src/engine/recover-attempt.ts",
+        file: "src/engine/recovery/recover-attempt.ts",
         text: "const entry = journal.get(`${task.id}/${attempt}`) ?? mayBeMissing;",
         fault: "const entry = mayBeMissing; void journal;",
       },
@@ -80,7 +80,7 @@ export const taskBugs: Bugs = {
     what: "a start is not written down before it happens (F7)",
     changes: [
       {
-        file: "src/engine/claim.ts",
+        file: "src/engine/execution/attempt-plan.ts",
         text: 'const operations = [{ kind: "put", table: "journal", key, value: journal }] as const;',
         fault: "const operations = [] as const; void key;",
       },
@@ -91,7 +91,7 @@ export const taskBugs: Bugs = {
     what: "a task counts although its voters were cut off when they were chosen (F8)",
     changes: [
       {
-        file: "src/engine/agreement/spread.ts",
+        file: "src/engine/consensus/replicate-create.ts",
         text: 'return { kind: "abandoned", silent: others.filter((voter) => !holders.includes(voter)) };',
         fault: 'return { kind: "counts" };',
       },
@@ -101,7 +101,7 @@ export const taskBugs: Bugs = {
     what: "a task has two voters, either of which can stop it (F9)",
     changes: [
       {
-        file: "src/engine/cluster/members.ts",
+        file: "src/engine/membership/members.ts",
         text: "return second === undefined || third === undefined ? [self] : [self, second, third];",
         fault: "void third;\n  return second === undefined ? [self] : [self, second];",
       },
@@ -136,7 +136,7 @@ export const taskBugs: Bugs = {
     what: "whoever believes that a task is its own starts it (F14)",
     changes: [
       {
-        file: "src/engine/claimer.ts",
+        file: "src/engine/dispatch/claimer.ts",
         text: "if (isWon(verdict)) deps.runs.launch(",
         fault: "if (isWon(verdict) || true) deps.runs.launch(",
       },
@@ -158,7 +158,7 @@ export const taskBugs: Bugs = {
     what: "an outcome is told before it is on disk (F19)",
     changes: [
       {
-        file: "src/engine/replica.ts",
+        file: "src/engine/replica/replica.ts",
         text: "  task.committed = written.then(",
         fault: "  show(state, task, record);\n  task.committed = written.then(",
       },
@@ -168,7 +168,7 @@ export const taskBugs: Bugs = {
     what: "a task is accepted before its voters know that it counts (F24)",
     changes: [
       {
-        file: "src/engine/agreement/spread.ts",
+        file: "src/engine/consensus/replicate-create.ts",
         text: "if (isVote || others.length === 0) return",
         fault: "if (isVote || others.length >= 0) return",
       },
@@ -179,7 +179,7 @@ export const taskBugs: Bugs = {
     what: "others hear of a task before it counts, and run it beside its successor (F25)",
     changes: [
       {
-        file: "src/engine/create.ts",
+        file: "src/engine/submission/create.ts",
         text: "const both = Promise.all([spreading, own]);",
         fault: `const both = Promise.all([spreading, own]);
   void own.then(() => members.others().forEach((node) =>
@@ -191,7 +191,7 @@ export const taskBugs: Bugs = {
     what: "an edit is made without the register: it is told, and older content runs",
     changes: [
       {
-        file: "src/engine/edit.ts",
+        file: "src/engine/tasks/edit.ts",
         text: "const decided = decide(context, task, { command, content }, change.action);",
         fault: `const [seq, rev, specHash] = [value.seq + 1, value.rev + 1, content.hash];
     const edited = { epoch: 0, value: { ...value, seq, rev, specHash }, spec: content.spec };
@@ -205,7 +205,7 @@ export const taskBugs: Bugs = {
     what: "it is answered that a task never starts, and it starts (F30)",
     changes: [
       {
-        file: "src/engine/runs.ts",
+        file: "src/engine/execution/runs.ts",
         text: 'return state.over(run.id, attempt, { cause: "stopped", at, reason: neverStarted });',
         fault: 'state.over(run.id, attempt, { cause: "stopped", at, reason: neverStarted });',
       },
@@ -216,7 +216,7 @@ export const taskBugs: Bugs = {
     what: "a worker whose command could not be started is never free again",
     changes: [
       {
-        file: "src/engine/runs.ts",
+        file: "src/engine/execution/runs.ts",
         text: "if (run?.worker !== undefined) context.workers.release(run.worker, id);",
         fault:
           "if (run?.worker !== undefined && run.launched) context.workers.release(run.worker, id);",
@@ -239,7 +239,7 @@ export const taskBugs: Bugs = {
     what: "a node that has just joined says that there is no such task (F23)",
     changes: [
       {
-        file: "src/engine/lookup.ts",
+        file: "src/engine/replication/lookup.ts",
         text: "members.isAlone() && !session.isSyncing;",
         fault: "members.isAlone();",
       },
@@ -250,7 +250,7 @@ export const taskBugs: Bugs = {
     what: "what a newer version has put into a record is dropped (F21)",
     changes: [
       {
-        file: "src/core/task/later-fields.ts",
+        file: "src/core/task/extension-fields.ts",
         text: "if (Object.keys(record).every((name) => firstFields.has(name))) return none;",
         fault: "if (firstFields.size > 0) return none;",
       },
@@ -266,7 +266,7 @@ export const taskBugs: Bugs = {
         fault: "last?.boot === -1 && last.nonce !== nonce",
       },
       {
-        file: "src/core/membership/hear.ts",
+        file: "src/core/membership/merge-update.ts",
         text: 'if (lead > 0) return disown(state, "cloned");',
         fault: "",
       },

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../src/core/ids.ts";
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
 import type { Control } from "../../../src/ports/control.ts";
 import type { Machine } from "../host/machine.ts";
 import type { World } from "../world.ts";

@@ -1,6 +1,6 @@
 import { BlanketError } from "../../../src/core/errors.ts";
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
-import type { EnginePorts } from "../../../src/engine/deps.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { EnginePorts } from "../../../src/engine/base/ports.ts";
 import type { Control } from "../../../src/ports/control.ts";
 import { endFaults } from "../../doubles/faulty-level.ts";
 import { createChance, type Chance } from "../chance.ts";

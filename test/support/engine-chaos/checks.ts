@@ -1,6 +1,6 @@
 import { BlanketError } from "../../../src/core/errors.ts";
-import { isFinal, taskStates } from "../../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import { isFinal, taskStates } from "../../../src/core/task/state.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
 import type { ShownWorker } from "../../../src/core/worker.ts";
 import type { ChaosWorld } from "./chaos-world.ts";
 import { Violation } from "./oracle.ts";

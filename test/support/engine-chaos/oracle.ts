@@ -1,6 +1,6 @@
 import type { TaskRecord } from "../../../src/core/task/record.ts";
-import { isFinal, ownState, type TaskState } from "../../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import { isFinal, ownState, type TaskState } from "../../../src/core/task/state.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 
 /** Something happened that must never happen. */

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
 import type { Chance } from "../chance.ts";
 import { keeperPid, killKeeper, type TestNode } from "../node.ts";
 import type { HostCluster } from "./host-cluster.ts";

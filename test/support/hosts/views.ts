@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 
-import type { ShownNode } from "../../../src/core/membership/shown-node.ts";
-import { isFinal } from "../../../src/core/task/shown-state.ts";
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import type { ShownNode } from "../../../src/core/membership/node-view.ts";
+import { isFinal } from "../../../src/core/task/state.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
 import { eventually } from "../eventually.ts";
 import type { TestNode } from "../node.ts";
 

@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import { expect } from "vitest";
 
-import type { ShownTask } from "../../../src/core/task/shown-task.ts";
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
 import type { TestNode } from "../node.ts";
 import type { View } from "./views.ts";
 import { kinds, type Sighting, type Witness } from "./witness.ts";

@@ -6,8 +6,8 @@ import { readdirSync, readFileSync } from "node:fs";
 
 import { describe, expect, test } from "vitest";
 
-import { exitCode } from "../../../src/cli/exit-codes.ts";
-import { httpStatus } from "../../../src/contract/http-status.ts";
+import { exitCode } from "../../../src/cli/terminal/exit-codes.ts";
+import { httpStatus } from "../../../src/contract/rest/http-status.ts";
 import {
   assert,
   BlanketError,

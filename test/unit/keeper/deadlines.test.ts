@@ -7,7 +7,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 
 import { createDeadlines } from "../../../src/keeper/deadlines.ts";
-import { later } from "../../../src/keeper/later.ts";
+import { later } from "../../../src/keeper/timer.ts";
 
 beforeEach(() => vi.useFakeTimers());
 afterEach(() => vi.useRealTimers());

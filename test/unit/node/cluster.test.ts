@@ -9,9 +9,9 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 
 import { openLevelStore } from "../../../src/adapters/store-level/store-level.ts";
-import { clusterOf } from "../../../src/contract/cluster.ts";
-import type { JoinWish } from "../../../src/contract/config.ts";
-import { parseJoinToken } from "../../../src/contract/join-token.ts";
+import { clusterOf } from "../../../src/contract/config/cluster.ts";
+import type { JoinWish } from "../../../src/contract/config/config.ts";
+import { parseJoinToken } from "../../../src/contract/config/join-token.ts";
 import type { TableName } from "../../../src/core/stored-tables.ts";
 import { claimCluster, joinToken } from "../../../src/node/cluster.ts";
 import { sha256 } from "../../../src/node/sha256.ts";

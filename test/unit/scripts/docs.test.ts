@@ -10,7 +10,7 @@ import { describe, expect, test } from "vitest";
 
 import { pageNames, pagePath, writtenPage } from "../../../scripts/docs/pages.ts";
 import { renderConfig } from "../../../src/cli/present/config.ts";
-import { configFileSchema, type ConfigFile } from "../../../src/contract/config-file.ts";
+import { configFileSchema, type ConfigFile } from "../../../src/contract/config/config-file.ts";
 import { resolveConfig } from "../../../src/node/config/resolve-config.ts";
 import { shownConfig } from "../../../src/node/config/shown-config.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";

@@ -1,6 +1,6 @@
 import type { FastifyInstance } from "fastify";
 
-import { parseNewToken } from "../../../contract/new-token.ts";
+import { parseNewToken } from "../../../contract/rest/new-token.ts";
 import {
   createAccessToken,
   listAccessTokens,

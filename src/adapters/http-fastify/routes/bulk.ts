@@ -1,12 +1,12 @@
 import type { FastifyInstance } from "fastify";
 import type { Static } from "typebox";
 
+import { idsInPages, parseTaskCursor } from "../../../contract/rest/task-cursor.ts";
+import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
 import { BulkBody, changeTasks } from "../../../contract/routes/bulk.ts";
-import { idsInPages, parseTaskCursor } from "../../../contract/task-cursor.ts";
-import { parseTaskQuery } from "../../../contract/task-query.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
-import { sideBySide } from "../../../core/side-by-side.ts";
+import { sideBySide } from "../../../core/map-concurrent.ts";
 import { actionStates, type BulkAction } from "../../../core/task/bulk-action.ts";
 import type { TaskFilter, TaskPage } from "../../../core/task/filter.ts";
 import type { Control } from "../../../ports/control.ts";

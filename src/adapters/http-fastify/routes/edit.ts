@@ -1,7 +1,8 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { parseEdit, parseIfMatch } from "../../../contract/edit.ts";
-import { emptyBody } from "../../../contract/json-text.ts";
+import { parseEdit, parseIfMatch } from "../../../contract/rest/edit.ts";
+import { emptyBody } from "../../../contract/rest/json-text.ts";
+import { checkUploadPath } from "../../../contract/rest/upload-path.ts";
 import {
   editTask,
   putTaskFile,
@@ -10,10 +11,9 @@ import {
   ScheduleBody,
   scheduleTask,
 } from "../../../contract/routes/edit.ts";
-import { checkUploadPath } from "../../../contract/upload-path.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
-import type { ShownTask } from "../../../core/task/shown-task.ts";
+import type { ShownTask } from "../../../core/task/task-view.ts";
 import { readJsonBody } from "../body.ts";
 import { sendFile } from "../file-answer.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";

@@ -1,7 +1,7 @@
 import type { FastifyInstance } from "fastify";
 
-import { parseEventNames } from "../../../contract/event-names.ts";
-import { formatEventPosition, parseEventPosition } from "../../../contract/event-position.ts";
+import { parseEventNames } from "../../../contract/rest/event-names.ts";
+import { formatEventPosition, parseEventPosition } from "../../../contract/rest/event-position.ts";
 import { followEvents } from "../../../contract/routes/events.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { EventPosition } from "../../../core/events/position.ts";

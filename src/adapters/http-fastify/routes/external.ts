@@ -1,5 +1,6 @@
 import type { FastifyInstance } from "fastify";
 
+import { checkUploadPath } from "../../../contract/rest/upload-path.ts";
 import {
   addResult,
   addToLog,
@@ -9,7 +10,6 @@ import {
   RunBody,
   runTask,
 } from "../../../contract/routes/external.ts";
-import { checkUploadPath } from "../../../contract/upload-path.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { ToldEnd } from "../../../ports/external-control.ts";
 import { readJsonBody } from "../body.ts";

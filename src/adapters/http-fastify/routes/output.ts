@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply } from "fastify";
 
-import { type LogChoice, parseLogPosition } from "../../../contract/log-position.ts";
+import { type LogChoice, parseLogPosition } from "../../../contract/rest/log-position.ts";
 import {
   followLog,
   listResults,

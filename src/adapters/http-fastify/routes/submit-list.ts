@@ -1,11 +1,11 @@
 import type { FastifyReply } from "fastify";
 
+import { parseSubmission } from "../../../contract/rest/submission.ts";
 import type { submitTask } from "../../../contract/routes/submit.ts";
-import { parseSubmission } from "../../../contract/submission.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
-import { sideBySide } from "../../../core/side-by-side.ts";
-import type { ShownTask } from "../../../core/task/shown-task.ts";
+import { sideBySide } from "../../../core/map-concurrent.ts";
+import type { ShownTask } from "../../../core/task/task-view.ts";
 import { submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
 import { type RequestOf, type RouteDeps } from "../serve.ts";

@@ -1,14 +1,14 @@
 import type { FastifyInstance, FastifyReply } from "fastify";
 
-import { emptyBody } from "../../../contract/json-text.ts";
+import { emptyBody } from "../../../contract/rest/json-text.ts";
+import { parseSubmission } from "../../../contract/rest/submission.ts";
 import { submitTask } from "../../../contract/routes/submit.ts";
-import { parseSubmission } from "../../../contract/submission.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { TaskId } from "../../../core/ids.ts";
 import { limits } from "../../../core/limits.ts";
-import { isFinal } from "../../../core/task/shown-state.ts";
-import type { ShownTask } from "../../../core/task/shown-task.ts";
+import { isFinal } from "../../../core/task/state.ts";
 import type { Submission } from "../../../core/task/submission.ts";
+import type { ShownTask } from "../../../core/task/task-view.ts";
 import { audit } from "../audit.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";

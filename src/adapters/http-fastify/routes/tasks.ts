@@ -1,5 +1,7 @@
 import type { FastifyInstance } from "fastify";
 
+import { formatTaskCursor } from "../../../contract/rest/task-cursor.ts";
+import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
 import {
   cancelTask,
   CheckpointBody,
@@ -14,10 +16,8 @@ import {
   saveCheckpoint,
   tellProgress,
 } from "../../../contract/routes/tasks.ts";
-import { formatTaskCursor } from "../../../contract/task-cursor.ts";
-import { parseTaskQuery } from "../../../contract/task-query.ts";
-import { checkCheckpoint } from "../../../contract/text-checks.ts";
-import type { ShownTask } from "../../../core/task/shown-task.ts";
+import { checkCheckpoint } from "../../../contract/schema/text-checks.ts";
+import type { ShownTask } from "../../../core/task/task-view.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
 import { checkNote } from "../note.ts";

@@ -12,7 +12,7 @@ import {
   resumeWorker,
   stopWorker,
 } from "../../../contract/routes/workers.ts";
-import { parseTags } from "../../../contract/text-checks.ts";
+import { parseTags } from "../../../contract/schema/text-checks.ts";
 import { formatDuration, parseDuration } from "../../../core/duration.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";

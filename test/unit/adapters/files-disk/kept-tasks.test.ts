@@ -20,7 +20,7 @@ import { expect, it } from "vitest";
 import { createDiskFiles } from "../../../../src/adapters/files-disk/files-disk.ts";
 import type { TaskId } from "../../../../src/core/ids.ts";
 import type { ExportedTask } from "../../../../src/core/task/exported-task.ts";
-import { archivedTasks } from "../../../../src/engine/archived-tasks.ts";
+import { archivedTasks } from "../../../../src/engine/query/archived-tasks.ts";
 import type { Files } from "../../../../src/ports/files.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";
 import { createSilentLog } from "../../../doubles/silent-log.ts";

@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 
 import { examine, type Answers } from "../../../../src/cli/doctor/examine.ts";
-import { renderFindings } from "../../../../src/cli/present/findings.ts";
+import { renderFindings } from "../../../../src/cli/doctor/render-findings.ts";
 import { shownNode } from "../../../support/shown.ts";
 
 const now = Date.parse("2026-11-24T10:10:00.000Z");

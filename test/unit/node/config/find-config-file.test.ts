@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 
 import { beforeEach, describe, expect, test } from "vitest";
 
-import type { NodeConfig, NodeFlags, NodeOptions } from "../../../../src/contract/config.ts";
+import type { NodeConfig, NodeFlags, NodeOptions } from "../../../../src/contract/config/config.ts";
 import type { Machine } from "../../../../src/node/config/default-layer.ts";
 import { resolveConfig } from "../../../../src/node/config/resolve-config.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";

@@ -8,8 +8,8 @@ import { join } from "node:path";
 
 import { beforeEach, describe, expect, test } from "vitest";
 
-import type { NodeFlags, NodeOptions } from "../../../../src/contract/config.ts";
-import { formatJoinToken } from "../../../../src/contract/join-token.ts";
+import type { NodeFlags, NodeOptions } from "../../../../src/contract/config/config.ts";
+import { formatJoinToken } from "../../../../src/contract/config/join-token.ts";
 import { hexOf } from "../../../../src/core/ids.ts";
 import { resolveConfig } from "../../../../src/node/config/resolve-config.ts";
 import { shownConfig } from "../../../../src/node/config/shown-config.ts";

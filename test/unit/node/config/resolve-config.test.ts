@@ -9,7 +9,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
-import type { NodeFlags, NodeOptions } from "../../../../src/contract/config.ts";
+import type { NodeFlags, NodeOptions } from "../../../../src/contract/config/config.ts";
 import { BlanketError } from "../../../../src/core/errors.ts";
 import type { Machine } from "../../../../src/node/config/default-layer.ts";
 import { resolveConfig } from "../../../../src/node/config/resolve-config.ts";

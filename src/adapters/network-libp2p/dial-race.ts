@@ -1,0 +1,31 @@
+import { pause } from "../../core/sleep.ts";
+import type { Clock } from "../../ports/clock.ts";
+
+/** RFC 8305, section 5: long enough for a machine that is there, and short for who waits. */
+const staggerMs = 250;
+
+/**
+ * The first that `dial` gives for any of the addresses, or undefined. They are tried in turn, but
+ * without waiting for those that are silent: a node has addresses that not everybody can reach.
+ */
+export async function firstToAnswer<T>(
+  clock: Clock,
+  addresses: readonly string[],
+  dial: (address: string, signal: AbortSignal) => Promise<T>,
+  signal: AbortSignal,
+): Promise<T | undefined> {
+  const done = new AbortController();
+  const over = AbortSignal.any([signal, done.signal]);
+  const attempts = addresses.map(async (address, index) => {
+    if (index > 0) await pause(clock, index * staggerMs);
+    over.throwIfAborted();
+    return dial(address, over);
+  });
+  try {
+    return await Promise.any(attempts);
+  } catch {
+    return undefined;
+  } finally {
+    done.abort();
+  }
+}

@@ -1,0 +1,196 @@
+import type { NodeId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import type { Clock } from "../../ports/clock.ts";
+import type { Random } from "../../ports/random.ts";
+import { firstToAnswer } from "./dial-race.ts";
+import { retryDelayMs } from "./retry-delay.ts";
+
+/** Whom this node wants a link with, and when it dials them. */
+export interface Seeker {
+  seek(peer: NodeId | undefined, addresses: readonly string[]): void;
+  abandon(peer: NodeId): void;
+  /** Where the peer is sought. */
+  addressesOf(peer: NodeId): readonly string[];
+  /** Who has last answered for each seed; null where nobody has yet. */
+  seeds(): readonly (NodeId | null)[];
+  found(peer: NodeId): void;
+  /** The link is gone. `isThere`: nothing speaks against dialling the peer at once. */
+  lost(peer: NodeId, isThere: boolean): void;
+  stop(): void;
+}
+
+interface SeekerDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly self: string;
+  /** Gives who answers, maybe this node itself. A link with them comes of itself, or not. */
+  readonly dial: (address: string, signal: AbortSignal) => Promise<NodeId>;
+  readonly isLinked: (peer: NodeId) => boolean;
+}
+
+interface SeekerState extends SeekerDeps {
+  readonly targets: Map<string, Target>;
+}
+
+/** Somebody who is dialled until there is a link, and again when it is lost. */
+interface Target {
+  readonly key: string;
+  /** Undefined for a seed: then whoever answered last is meant. */
+  readonly peer: NodeId | undefined;
+  answeredBy: NodeId | undefined;
+  addresses: readonly string[];
+  /** Since the last link. */
+  failures: number;
+  dialling: AbortController | undefined;
+  stopWaiting: () => void;
+}
+
+/** Of two nodes that lost each other, the one with the higher id leaves it to the other to dial. */
+const patienceMs = 10_000;
+/** A link follows its connection at once, or something is wrong. */
+const linkDueMs = 10_000;
+/** One that was missing is back: maybe all are, and then they are dialled at this pace. */
+const healingEveryMs = 200;
+
+/**
+ * Dials whom it is told to seek, and never gives up: a node that was cut off finds back by itself,
+ * and so does half of a cluster, without a storm.
+ */
+export function createSeeker(deps: SeekerDeps): Seeker {
+  const state: SeekerState = { ...deps, targets: new Map() };
+  const { targets, self } = state;
+  return {
+    seek: (peer, addresses) => {
+      if (peer !== self) seek(state, peer, addresses.slice(0, limits.peerAddressesMax));
+    },
+    abandon(peer) {
+      for (const target of targets.values()) {
+        if ((target.peer ?? target.answeredBy) !== peer) continue;
+        rest(target);
+        targets.delete(target.key);
+      }
+    },
+    addressesOf: (peer) => targetsFor(state, peer).flatMap(({ addresses }) => addresses),
+    seeds: () =>
+      [...targets.values()]
+        .filter(({ peer }) => peer === undefined)
+        .map(({ answeredBy }) => answeredBy ?? null),
+    found: (peer) => found(state, peer),
+    lost(peer, isThere) {
+      for (const target of targetsFor(state, peer)) {
+        if (isThere) attemptAfter(self < peer ? 0 : patienceMs, state, target);
+        else retry(state, target);
+      }
+    },
+    stop() {
+      for (const target of targets.values()) rest(target);
+      targets.clear();
+    },
+  };
+}
+
+function seek(state: SeekerState, peer: NodeId | undefined, addresses: readonly string[]): void {
+  const key = peer ?? addresses.join();
+  const known = state.targets.get(key);
+  const isSame = known?.addresses.join() === addresses.join();
+  if (isSame && known?.dialling !== undefined) return;
+  if (known !== undefined) rest(known);
+  const target: Target = {
+    key,
+    peer,
+    answeredBy: known?.answeredBy,
+    addresses,
+    failures: 0,
+    dialling: undefined,
+    stopWaiting: () => undefined,
+  };
+  state.targets.set(key, target);
+  void attempt(state, target);
+}
+
+/** A peer that is sought by its id is not sought as a seed as well. */
+function targetsFor({ targets }: SeekerState, peer: NodeId): readonly Target[] {
+  const own = targets.get(peer);
+  if (own !== undefined) return [own];
+  return [...targets.values()].filter(({ answeredBy }) => answeredBy === peer);
+}
+
+function isMissing({ targets, isLinked }: SeekerState, { peer, answeredBy }: Target): boolean {
+  const meant = peer ?? answeredBy;
+  if (meant === undefined) return true;
+  return !isLinked(meant) && (peer !== undefined || !targets.has(meant));
+}
+
+function rest(target: Target): void {
+  target.stopWaiting();
+  target.dialling?.abort();
+  target.dialling = undefined;
+}
+
+function attemptAfter(delayMs: number, state: SeekerState, target: Target): void {
+  rest(target);
+  target.stopWaiting = state.clock.after(delayMs, () => void attempt(state, target));
+}
+
+async function attempt(state: SeekerState, target: Target): Promise<void> {
+  if (!isMissing(state, target)) return;
+  const dialling = new AbortController();
+  target.dialling = dialling;
+  const answered = await firstToAnswer(
+    state.clock,
+    target.addresses,
+    (address, signal) => reach(state, target, address, signal),
+    dialling.signal,
+  );
+  if (target.dialling !== dialling) return;
+  target.dialling = undefined;
+  if (target.addresses.length === 0) return void state.targets.delete(target.key);
+  if (answered === undefined) return retry(state, target);
+  target.answeredBy = answered;
+  attemptAfter(linkDueMs, state, target);
+}
+
+async function reach(
+  state: SeekerState,
+  target: Target,
+  address: string,
+  signal: AbortSignal,
+): Promise<NodeId> {
+  const { dial, self } = state;
+  if (!isMissing(state, target)) throw new Error("there is a link by now");
+  const answered = await dial(address, signal);
+  if (answered === self) {
+    target.addresses = target.addresses.filter((each) => each !== address);
+  }
+  if (answered === self || answered !== (target.peer ?? answered)) {
+    throw new Error("somebody else answers there");
+  }
+  return answered;
+}
+
+function retry(state: SeekerState, target: Target): void {
+  target.failures += 1;
+  const missing = [...state.targets.values()].filter((each) => isMissing(state, each)).length;
+  attemptAfter(retryDelayMs(target.failures, missing, state.random.float()), state, target);
+}
+
+function found(state: SeekerState, peer: NodeId): void {
+  const targets = targetsFor(state, peer);
+  const wasMissing = targets.some(({ failures }) => failures > 0);
+  for (const target of targets) {
+    // A dial under way goes on: cut off, it would look like a refused handshake at its other end.
+    target.stopWaiting();
+    target.dialling = undefined;
+    target.failures = 0;
+  }
+  if (wasMissing) retryAll(state);
+}
+
+function retryAll(state: SeekerState): void {
+  const missing = [...state.targets.values()].filter(
+    (target) => target.failures > 0 && target.dialling === undefined && isMissing(state, target),
+  );
+  for (const target of missing) {
+    attemptAfter(state.random.float() * missing.length * healingEveryMs, state, target);
+  }
+}

@@ -1,0 +1,33 @@
+import type { Client } from "../../client/client.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import { outliveReaders } from "../terminal/terminal.ts";
+import { forEachId } from "./for-each-id.ts";
+import { asJson } from "./submit.ts";
+
+/** The argument `NODE…` of commands about nodes. */
+export const nodesArgument = wordArgument({
+  multiple: true,
+  required: true,
+  description: "Names of nodes, or first digits of their ids; `blanket ls nodes` lists them.",
+});
+
+/** Flags of commands that change nodes. */
+export const nodeChangeFlags = { ...connectionFlags, ...jsonFlag } as const satisfies FlagTable;
+
+/** Changes the nodes that were named, and says of each what is so now. */
+export async function changeNodes(
+  names: readonly string[],
+  flags: GivenFlags<typeof nodeChangeFlags>,
+  change: (client: Client, name: string) => Promise<ShownNode>,
+  sentence: (node: ShownNode) => string,
+): Promise<void> {
+  const client = connect(flags);
+  outliveReaders();
+  await forEachId(names, async (name) => {
+    const node = await change(client, name);
+    return flags.json === true ? asJson(node) : `${sentence(node)}\n`;
+  });
+}

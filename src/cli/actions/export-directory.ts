@@ -1,0 +1,91 @@
+import { open, rmdir } from "node:fs/promises";
+import { join } from "node:path";
+
+import { readLines } from "../../archive/read-lines.ts";
+import type { Client } from "../../client/client.ts";
+import type { ExportWish } from "../../client/export-import.ts";
+import { archiveNameOf } from "../../contract/rest/exported-task.ts";
+import { BlanketError } from "../../core/errors.ts";
+import type { ExportedTask } from "../../core/task/exported-task.ts";
+import { isFinal, taskStates } from "../../core/task/state.ts";
+import { createProgress } from "../terminal/progress.ts";
+import { makeEmptyDirectory, saveFile } from "./save-archive.ts";
+import { tellTasks } from "./transfer-progress.ts";
+
+/** Where an export has its tasks; their files lie beside. */
+const tasksFile = "tasks.jsonl";
+
+/** What came of an export. */
+export interface Exported {
+  readonly tasks: number;
+  readonly archives: number;
+  /** Tasks of which files could not be had, and why for the first. */
+  readonly incomplete: number;
+  readonly reason?: string;
+}
+
+/**
+ * Writes tasks into a new or empty directory: their lines, and a tar.gz of each attempt's
+ * directory. A task's line comes last, so that what an interrupted export has can be imported.
+ * Lines are asked for once there is a place for them: an answer that nobody reads holds up the end.
+ */
+export async function exportDirectory(
+  client: Client,
+  wish: ExportWish,
+  directory: string,
+): Promise<Exported> {
+  const isThere = await makeEmptyDirectory(directory);
+  const progress = createProgress();
+  const ask = async () => {
+    const total = progress.isShown ? await countTasks(client, wish) : undefined;
+    return { total, lines: readLines(await client.exportTasks(wish)) };
+  };
+  const { total, lines } = await ask().catch(async (error: unknown) => {
+    if (!isThere) await rmdir(directory);
+    throw error;
+  });
+  const list = await open(join(directory, tasksFile), "wx");
+  let [tasks, archives, incomplete] = [0, 0, 0];
+  let reason: string | undefined;
+  try {
+    for await (const line of lines) {
+      const saved = await saveAttempts(client, JSON.parse(line) as ExportedTask, directory);
+      await list.appendFile(`${line}\n`);
+      tasks += 1;
+      archives += saved.archives;
+      if (saved.reason !== undefined) incomplete += 1;
+      reason ??= saved.reason;
+      tellTasks(progress, tasks, total);
+    }
+    await list.sync();
+  } finally {
+    progress.end();
+    await list.close();
+  }
+  return { tasks, archives, incomplete, ...(reason === undefined ? {} : { reason }) };
+}
+
+function countTasks(client: Client, { since, types }: ExportWish): Promise<number> {
+  return client.countTasks({ states: taskStates.filter(isFinal), types, finishedAfter: since });
+}
+
+async function saveAttempts(
+  client: Client,
+  { id, attempt: newest, attempts }: ExportedTask,
+  directory: string,
+): Promise<{ readonly archives: number; readonly reason?: string }> {
+  let archives = 0;
+  let reason: string | undefined;
+  for (const { attempt } of attempts) {
+    const name = archiveNameOf(id, attempt === newest ? undefined : attempt);
+    try {
+      await saveFile(async () => (await client.archive(id, attempt)).bytes, join(directory, name));
+      archives += 1;
+    } catch (error) {
+      if (!(error instanceof BlanketError)) throw error;
+      // Its files were removed, or it was as a whole since.
+      if (error.code !== "FILE_UNKNOWN" && error.code !== "TASK_UNKNOWN") reason ??= error.message;
+    }
+  }
+  return { archives, ...(reason === undefined ? {} : { reason }) };
+}

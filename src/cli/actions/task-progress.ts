@@ -1,0 +1,29 @@
+import { setTimeout as sleep } from "node:timers/promises";
+
+import type { Client } from "../../client/client.ts";
+import type { ShownTask } from "../../core/task/task-view.ts";
+import { progressBar } from "../present/progress-bar.ts";
+import type { Progress } from "../terminal/progress.ts";
+
+const lookEveryMs = 1_000;
+
+/** Shows how far a task is, where it tells. */
+export function tellTaskProgress(progress: Progress, task: ShownTask): void {
+  const bar = progressBar(task);
+  if (bar !== undefined) progress.tell(bar);
+}
+
+/** Does so until the signal aborts, beside what else is shown of the task. Never rejects. */
+export async function watchTaskProgress(
+  client: Client,
+  id: string,
+  progress: Progress,
+  signal: AbortSignal,
+): Promise<void> {
+  while (progress.isShown && !signal.aborted) {
+    // Whoever watches something else of the task hears there of what is wrong.
+    const task = await client.task(id).catch(() => undefined);
+    if (task !== undefined && !signal.aborted) tellTaskProgress(progress, task);
+    await sleep(lookEveryMs, undefined, { signal }).catch(() => undefined);
+  }
+}

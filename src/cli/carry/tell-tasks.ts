@@ -1,9 +1,0 @@
-import { shareBar } from "../present/progress-bar.ts";
-import type { Progress } from "../progress.ts";
-import { taskCount } from "../task-ids.ts";
-
-/** Shows how many tasks have been carried, and of how many where that is known. */
-export function tellTasks(progress: Progress, done: number, total: number | undefined): void {
-  if (total === undefined) progress.tell(taskCount(done));
-  else progress.tell(shareBar(done, total, `${done} of ${taskCount(total)}`));
-}

@@ -1,0 +1,57 @@
+import { isAbsolute } from "node:path";
+
+import { findConfigFile } from "../../config/find-config-file.ts";
+import { commandPlaces } from "../../config/places.ts";
+import type { ConfigText } from "../../config/read-config-file.ts";
+import { readAddress } from "../../config/read-setting.ts";
+import {
+  isLoopback,
+  showPeerAddress,
+  type PeerAddress,
+} from "../../contract/config/peer-address.ts";
+import { BlanketError } from "../../core/errors.ts";
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/**
+ * Where a node would answer that was started here without flags; undefined where nothing says so.
+ *
+ * @throws CONFIG_INVALID
+ */
+export function configuredUrl(environment: Environment): string | undefined {
+  const file = findFile(environment);
+  const http = environment["BLANKET_HTTP"];
+  const address = http ? reachable(readAddress(http, "BLANKET_HTTP")) : addressIn(file);
+  if (address === undefined || address.port === 0) return undefined;
+  const hasTls = Boolean(environment["BLANKET_TLS_CERT"] || file?.values["tls_cert"]);
+  return `${hasTls ? "https" : "http"}://${showPeerAddress(address)}`;
+}
+
+/** One that nobody has named may be for the node's eyes only. */
+function findFile(environment: Environment): ConfigText | undefined {
+  try {
+    return findConfigFile({ flags: {}, environment }, commandPlaces(environment), () => undefined);
+  } catch (error) {
+    if (environment["BLANKET_CONFIG"]) throw error;
+    return undefined;
+  }
+}
+
+/** A file in the working directory may have come with any download, and must get no token. */
+function addressIn(file: ConfigText | undefined): PeerAddress | undefined {
+  const http = file?.values["http"];
+  if (file === undefined || typeof http !== "string") return undefined;
+  const { path } = file;
+  const address = reachable(readAddress(http, `http in ${path}`));
+  const wasFoundHere = !isAbsolute(path);
+  if (!wasFoundHere || isLoopback(address.host) || address.host === "localhost") return address;
+  throw new BlanketError(
+    "CONFIG_INVALID",
+    `http in ./${path} may be another machine; to ask there, set BLANKET_CONFIG=${path}, or name a node with -u.`,
+    { file: path },
+  );
+}
+
+function reachable({ host, port }: PeerAddress): PeerAddress {
+  return { host: host === "0.0.0.0" ? "127.0.0.1" : host === "::" ? "::1" : host, port };
+}

@@ -1,0 +1,77 @@
+import { displayWidth } from "../present/width.ts";
+import { formsOf, labelOf, type Outline, type Outlines } from "./outline.ts";
+
+/** Longer lines are hard to read, however wide the terminal is. */
+const columnsMax = 100;
+/** Of what stands in front of an explanation; what is longer has a line of its own. */
+const labelColumnsMax = 30;
+
+/** `blanket help`. */
+export function renderCommands(outlines: Outlines, columns: number | undefined): string {
+  const rows = Object.entries(outlines).map(([id, { summary }]) => [id, summary] as const);
+  const intro =
+    "Runs commands on your machines: equal nodes, no master, no broker.\n\n" +
+    "`blanket help COMMAND` explains a command; `blanket` alone runs a node.\n";
+  return `${intro}\n${list("COMMANDS", rows, columns)}`;
+}
+
+/** `blanket help COMMAND`. */
+export function renderHelp(outline: Outline, columns: number | undefined): string {
+  const { summary, usage, args, flags, description, examples } = outline;
+  const paragraphs = description.split("\n\n").map((paragraph) => wrap(paragraph, columns));
+  return [
+    `${wrap(summary, columns)}\n`,
+    `USAGE\n  blanket ${usage}\n`,
+    list(
+      "ARGUMENTS",
+      args.map((argument) => [labelOf(argument), argument.summary]),
+      columns,
+    ),
+    list(
+      "FLAGS",
+      flags.map((flag) => [
+        `${flag.char === undefined ? "    " : ""}${formsOf(flag)}`,
+        flag.summary,
+      ]),
+      columns,
+    ),
+    description === "" ? "" : `${paragraphs.join("\n\n")}\n`,
+    `EXAMPLES\n${examples.map((example) => `  ${example}\n`).join("")}`,
+  ]
+    .filter((part) => part !== "")
+    .join("\n");
+}
+
+function list(
+  heading: string,
+  rows: readonly (readonly [label: string, text: string])[],
+  columns: number | undefined,
+): string {
+  if (rows.length === 0) return "";
+  const widths = rows.map(([label]) => displayWidth(label));
+  const width = Math.max(...widths.filter((one) => one <= labelColumnsMax), 0);
+  const indent = " ".repeat(width + 4);
+  const lines = rows.map(([label, text]) => {
+    const own =
+      displayWidth(label) > width ? `  ${label}\n${indent}` : `  ${label.padEnd(width)}  `;
+    return `${own}${wrap(text, columns, indent)}\n`;
+  });
+  return `${heading}\n${lines.join("")}`;
+}
+
+/** Breaks a text between words; what is indented by itself is code and stays as it is. */
+function wrap(text: string, columns = 80, indent = ""): string {
+  if (text.startsWith("    ")) return text;
+  const width = Math.max(Math.min(columns, columnsMax) - indent.length, 20);
+  const lines: string[] = [];
+  let line = "";
+  for (const word of text.split(" ")) {
+    if (line !== "" && displayWidth(line) + 1 + displayWidth(word) > width) {
+      lines.push(line);
+      line = word;
+    } else {
+      line = line === "" ? word : `${line} ${word}`;
+    }
+  }
+  return [...lines, line].join(`\n${indent}`);
+}

@@ -1,0 +1,45 @@
+import type { ShownTask } from "../core/task/task-view.ts";
+import type { Http } from "./http.ts";
+import { createMultipart, type UploadFile } from "./multipart.ts";
+import { taskListPath, type TaskQuery } from "./task-query.ts";
+
+/** Which ended tasks are exported. */
+export interface ExportWish {
+  /** RFC 3339, or unix seconds. */
+  readonly since?: string | undefined;
+  readonly types?: readonly string[] | undefined;
+}
+
+/** A task of an export as the cluster has it now; not created where it was there already. */
+export interface ImportedTask {
+  readonly task: ShownTask;
+  readonly created: boolean;
+}
+
+/** Which kept tasks are listed. */
+export type ArchiveQuery = Pick<TaskQuery, "states" | "types" | "limit">;
+
+export function carryRequests(http: Http) {
+  return {
+    archivedTasks({ states, types, limit }: ArchiveQuery) {
+      const query = taskListPath({ states, types, limit }).replace("/task/", "");
+      return http.json<readonly ShownTask[]>({ method: "GET", path: `/task/archived${query}` });
+    },
+    exportTasks({ since, types }: ExportWish) {
+      const query = new URLSearchParams({
+        ...(since === undefined ? {} : { since }),
+        ...(types === undefined ? {} : { types: types.join() }),
+      });
+      return http.open({ method: "GET", path: `/task/export?${query.toString()}` });
+    },
+    async importTask(line: string, archives: readonly UploadFile[]): Promise<ImportedTask> {
+      const post = { method: "POST", path: "/task/import", timeoutMs: 0 } as const;
+      const body =
+        archives.length === 0
+          ? { body: { kind: "text", text: line } as const }
+          : createMultipart(line, archives);
+      const { status, text } = await http.text({ ...post, ...body });
+      return { task: JSON.parse(text) as ShownTask, created: status === 201 };
+    },
+  };
+}

@@ -1,0 +1,145 @@
+import type { BlanketError } from "../../core/errors.ts";
+import type { NodeId } from "../../core/ids.ts";
+import type { NodeRetention } from "../../core/task/retention.ts";
+
+/** What a node is started with: flags over environment over file over defaults, merged. */
+export interface NodeConfig {
+  /** The node's name; default the machine's host name up to the first dot. */
+  readonly name: string;
+  /** Absolute path of the data directory. */
+  readonly dataDirectory: string;
+  readonly http: { readonly host: string; readonly port: number };
+  /** Whom to join; nobody is a cluster of its own. */
+  readonly join: JoinWish;
+  /** The cluster's secret, 32 bytes, where it was given beside the addresses. */
+  readonly secret: Uint8Array | undefined;
+  /** Multiaddrs at which other nodes reach this one. */
+  readonly listen: readonly string[];
+  /** Multiaddrs that others are told in place of those that it listens at. */
+  readonly advertise: readonly string[];
+  /** Find nodes of the same cluster on the local network. */
+  readonly mdns: boolean;
+  /** Workers that the node makes for itself; 0 takes no work. */
+  readonly slots: number;
+  /** Tags beside those that are detected. */
+  readonly tags: readonly string[];
+  /** Absolute paths, the first one of a type's name wins. */
+  readonly typeDirectories: readonly string[];
+  /** An abstract-level module: `level`, or the name or path of another. */
+  readonly storeModule: string;
+  /** Host names, beside the built-in ones, under which REST may be asked. */
+  readonly hostNames: readonly string[];
+  /**
+   * Names of the node's own environment variables that tasks get beside the built-in ones; a
+   * trailing `*` matches any rest.
+   */
+  readonly passEnvironment: readonly string[];
+  /** The largest file that is taken with a task. */
+  readonly uploadBytesMax: number;
+  /** What the two logs of an attempt may take together. */
+  readonly logBytesMax: number;
+  /** For ended tasks whose type says nothing of it. */
+  readonly retention: NodeRetention;
+  /** Callers from other machines need no access token. */
+  readonly insecure: boolean;
+  /** REST changes nothing. */
+  readonly readOnly: boolean;
+  /** Requests a second that one address of another machine may send; 0 is no limit. */
+  readonly requestsPerSecondMax: number;
+  /** Absolute paths of PEM files for REST; without them it is plain HTTP. */
+  readonly tlsCertificate: string | undefined;
+  readonly tlsKey: string | undefined;
+  /** End running tasks when the node stops, instead of leaving them to the keeper. */
+  readonly stopTasks: boolean;
+  /** Which of the above came from where, for `/config/`. */
+  readonly sources: Readonly<Record<string, "flag" | "environment" | "file" | "default">>;
+  /** Absolute path of the file that was read, where there was one. */
+  readonly configFile: string | undefined;
+  /** Sentences for the log: which file was found, and what was left out. */
+  readonly notes: readonly string[];
+}
+
+/** A configuration as people are shown it: that there is a secret, and not which. */
+export interface ShownConfig extends Omit<NodeConfig, "join" | "secret" | "notes"> {
+  readonly join: readonly string[];
+  readonly secret: "***" | null;
+}
+
+/** Whom to join: all that was given for `--join`. */
+export interface JoinWish {
+  /** That of the tokens among it, 32 bytes. */
+  readonly secret: Uint8Array | undefined;
+  /** Multiaddrs of members. */
+  readonly addresses: readonly string[];
+}
+
+/**
+ * What `blanket node` was started with, as typed: nothing checked, undefined where absent. The
+ * environment comes along since only the command line reads the process's own.
+ */
+export interface NodeOptions {
+  readonly flags: NodeFlags;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+}
+
+/** The flags of `blanket node`. */
+export interface NodeFlags {
+  /** Path of a file, in place of those that are looked for. */
+  readonly config?: string | undefined;
+  readonly name?: string | undefined;
+  readonly data?: string | undefined;
+  /** `HOST:PORT`. */
+  readonly http?: string | undefined;
+  /** Join tokens, `HOST:PORT`, multiaddrs, or `@FILE` with any of these. */
+  readonly join?: readonly string[] | undefined;
+  /** `HOST:PORT` or multiaddrs. */
+  readonly listen?: readonly string[] | undefined;
+  readonly advertise?: readonly string[] | undefined;
+  /** Path of a file with the cluster's secret. */
+  readonly secretFile?: string | undefined;
+  readonly mdns?: boolean | undefined;
+  readonly slots?: string | undefined;
+  /** With commas between them. */
+  readonly tags?: string | undefined;
+  /** Directories. */
+  readonly types?: readonly string[] | undefined;
+  readonly insecure?: boolean | undefined;
+  readonly readOnly?: boolean | undefined;
+  /** Paths. */
+  readonly tlsCert?: string | undefined;
+  readonly tlsKey?: string | undefined;
+  readonly stopTasks?: boolean | undefined;
+}
+
+/** What `blanket node` needs to know of a started node to greet its user. */
+export interface NodeGreeting {
+  readonly nodeId: NodeId;
+  readonly name: string;
+  readonly version: string;
+  readonly url: string;
+  /** Members of its cluster, itself among them; undefined while it does not know them yet. */
+  readonly members: number | undefined;
+  /** Multiaddrs under which others reach it; none where it listens for nobody. */
+  readonly peerAddresses: readonly string[];
+  /** Where the cluster's secret is kept. */
+  readonly dataDirectory: string;
+  readonly slots: number;
+  readonly tags: readonly string[];
+  readonly taskTypes: number;
+  readonly brokenTaskTypes: readonly string[];
+  /** Tasks found running or waiting from before. */
+  readonly resumed: { readonly running: number; readonly waiting: number };
+}
+
+/** A started node, as `src/node/start.ts` hands it to the command. */
+export interface RunningNode {
+  readonly greeting: NodeGreeting;
+  /** Whether `stop` ends running tasks, instead of leaving them to the keeper. */
+  readonly stopsTasks: boolean;
+  /** Resolves with the reason where this node must not go on. */
+  readonly over: Promise<BlanketError>;
+  /** Tasks running now. */
+  runningTasks(): number;
+  /** Stops in reverse order of the start, within a deadline; idempotent. */
+  stop(): Promise<void>;
+}

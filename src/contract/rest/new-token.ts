@@ -1,0 +1,29 @@
+import type { Static } from "typebox";
+
+import type { NewToken } from "../../core/access/new-token.ts";
+import { durationAdvice, parseDuration } from "../../core/duration.ts";
+import type { NewTokenBody } from "../routes/access.ts";
+import { invalid } from "../schema/text-checks.ts";
+
+/** Stands in the log, in tasks and on command lines as it is. */
+const namePattern = /^[A-Za-z0-9](?:[\w.@-]{0,62}[A-Za-z0-9])?$/;
+
+/** What a checked body of `POST /token/` asks for. @throws FIELD_INVALID */
+export function parseNewToken({ scope, name, expires }: Static<typeof NewTokenBody>): NewToken {
+  if (name !== undefined && !namePattern.test(name)) {
+    throw invalid(
+      "name",
+      "name can't name an access token; use up to 64 letters, digits, dots, dashes and @, such as ci or ann@desk.",
+    );
+  }
+  const lifeMs = expires === undefined ? undefined : parseDuration(expires);
+  if (expires !== undefined && (lifeMs === undefined || lifeMs === 0)) {
+    const shown = JSON.stringify(expires).slice(0, 80);
+    throw invalid("expires", `expires is ${shown}, which is no duration; ${durationAdvice}.`);
+  }
+  return {
+    scope,
+    ...(name === undefined ? {} : { name }),
+    ...(lifeMs === undefined ? {} : { lifeMs }),
+  };
+}

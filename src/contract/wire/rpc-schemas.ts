@@ -1,0 +1,196 @@
+import Type from "typebox";
+
+import { errorKinds, type ErrorCode } from "../../core/errors.ts";
+import {
+  ballot,
+  count,
+  fileReference,
+  milliseconds,
+  namedTexts,
+  spec,
+  taskId,
+  taskRecord,
+  text,
+  texts,
+} from "../records/task-schemas.ts";
+import { accessToken } from "../records/token-schema.ts";
+import { listOf } from "../schema/list-of.ts";
+import { registerReply, registerRequest } from "./register-schemas.ts";
+
+const leasedRuns = listOf(Type.Object({ id: taskId, epoch: count, attempt: count }));
+const stream = Type.Union([Type.Literal("stdout"), Type.Literal("stderr")]);
+const attempt = Type.Optional(count);
+
+const submission = Type.Object({
+  type: text,
+  environment: namedTexts,
+  tags: texts,
+  key: Type.Optional(text),
+  priority: Type.Optional(Type.Integer()),
+  notBefore: Type.Optional(milliseconds),
+  expires: Type.Optional(milliseconds),
+  timeoutMs: Type.Optional(milliseconds),
+  onLost: Type.Optional(
+    Type.Union([Type.Literal("hold"), Type.Literal("rerun"), Type.Literal("skip")]),
+  ),
+  files: listOf(fileReference),
+});
+
+const workerKind = Type.Union([Type.Literal("added"), Type.Literal("attached")]);
+
+/** What one node asks of another; one row a kind. */
+export const question = Type.Union([
+  Type.Object({
+    kind: Type.Literal("register"),
+    request: registerRequest,
+    draft: Type.Optional(taskRecord),
+  }),
+  Type.Object({ kind: Type.Literal("commit"), ids: listOf(taskId) }),
+  Type.Object({ kind: Type.Literal("store"), records: listOf(taskRecord) }),
+  Type.Object({ kind: Type.Literal("fetch"), ids: listOf(taskId) }),
+  Type.Object({ kind: Type.Literal("abandon"), id: taskId, boot: count, seq: count }),
+  Type.Object({ kind: Type.Literal("draft"), id: taskId }),
+  Type.Object({ kind: Type.Literal("find"), prefix: text }),
+  Type.Object({ kind: Type.Literal("compare"), prefixes: texts }),
+  Type.Object({ kind: Type.Literal("seal"), epoch: count, after: Type.Optional(text) }),
+  Type.Object({ kind: Type.Literal("lease"), runs: leasedRuns }),
+  Type.Object({ kind: Type.Literal("learn-tokens"), tokens: listOf(accessToken) }),
+  Type.Object({ kind: Type.Literal("tokens"), after: text }),
+  Type.Object({
+    kind: Type.Literal("log"),
+    id: taskId,
+    stream,
+    attempt,
+    offset: count,
+    bytesMax: count,
+  }),
+  Type.Object({
+    kind: Type.Literal("results"),
+    id: taskId,
+    path: text,
+    attempt,
+    isMeasured: Type.Optional(Type.Literal(true)),
+  }),
+  Type.Object({ kind: Type.Literal("hold"), files: listOf(fileReference) }),
+  Type.Object({ kind: Type.Literal("check"), submission, submittedBy: text }),
+  Type.Object({ kind: Type.Literal("type"), name: text }),
+  Type.Object({ kind: Type.Literal("workers"), skip: Type.Optional(count) }),
+  Type.Object({ kind: Type.Literal("add-workers"), tags: texts, count, workerKind }),
+  Type.Object({
+    kind: Type.Literal("change-worker"),
+    id: text,
+    change: Type.Union([Type.Literal("stop"), Type.Literal("pause"), Type.Literal("resume")]),
+  }),
+  Type.Object({ kind: Type.Literal("checkpoint"), id: taskId, attempt: count, text }),
+  Type.Object({ kind: Type.Literal("cordon"), isCordoned: Type.Boolean() }),
+]);
+
+const branch = Type.Union([
+  Type.Object({
+    kind: Type.Literal("children"),
+    prefix: text,
+    children: listOf(Type.Immutable(Type.Tuple([count, text]))),
+  }),
+  Type.Object({
+    kind: Type.Literal("tasks"),
+    prefix: text,
+    tasks: listOf(Type.Immutable(Type.Tuple([taskId, text]))),
+  }),
+]);
+
+/** There is more than a frame holds. */
+const isCut = Type.Optional(Type.Literal(true));
+
+const result = Type.Union([
+  Type.Object({
+    kind: Type.Literal("directory"),
+    entries: listOf(
+      Type.Object({
+        name: text,
+        kind: Type.Union([Type.Literal("file"), Type.Literal("directory")]),
+        sizeBytes: count,
+        modifiedAt: milliseconds,
+      }),
+    ),
+    isCut,
+  }),
+  Type.Object({ kind: Type.Literal("file"), sizeBytes: count, modifiedAt: milliseconds }),
+]);
+
+const worker = Type.Object({
+  id: text,
+  node: text,
+  tags: texts,
+  state: Type.Union([
+    Type.Literal("idle"),
+    Type.Literal("running"),
+    Type.Literal("paused"),
+    Type.Literal("stopping"),
+  ]),
+  task: Type.Union([text, Type.Null()]),
+  pid: Type.Integer(),
+  startedTs: Type.Number(),
+  startedAt: text,
+  kind: Type.Union([
+    Type.Literal("node"),
+    Type.Literal("added"),
+    Type.Literal("attached"),
+    Type.Literal("external"),
+  ]),
+});
+
+const typeProblem = Type.Object({
+  message: text,
+  key: Type.Optional(text),
+  line: Type.Optional(Type.Integer()),
+  column: Type.Optional(Type.Integer()),
+});
+
+/** A type's file as another node shows it; what it runs there is not for the asker. */
+const typeEntry = Type.Object({
+  name: text,
+  configFile: text,
+  digest: text,
+  loadedAt: milliseconds,
+  document: Type.Union([Type.Record(text, Type.Unknown()), Type.Null()]),
+  problems: listOf(typeProblem),
+});
+
+const errorCode = Type.Refine(Type.Unsafe<ErrorCode>(Type.String()), (code) => code in errorKinds);
+
+/** What comes back; one row a kind. */
+export const answer = Type.Union([
+  Type.Object({ kind: Type.Literal("register"), reply: registerReply }),
+  Type.Object({ kind: Type.Literal("stored"), ids: listOf(taskId), gone: listOf(taskId) }),
+  Type.Object({ kind: Type.Literal("records"), records: listOf(taskRecord) }),
+  Type.Object({ kind: Type.Literal("branches"), branches: listOf(branch) }),
+  Type.Object({
+    kind: Type.Literal("sealed"),
+    drafts: listOf(Type.Object({ record: taskRecord, ballot })),
+    isCut,
+  }),
+  Type.Object({ kind: Type.Literal("lapsed"), runs: leasedRuns }),
+  Type.Object({
+    kind: Type.Literal("log"),
+    sizeBytes: count,
+    bytes: Type.Unsafe<Uint8Array>(Type.Any()),
+    hole: Type.Optional(Type.Object({ from: count, to: count })),
+  }),
+  Type.Object({
+    kind: Type.Literal("results"),
+    found: Type.Optional(result),
+    tarBytes: Type.Optional(count),
+  }),
+  Type.Object({ kind: Type.Literal("spec"), spec }),
+  Type.Object({ kind: Type.Literal("type"), entry: Type.Optional(typeEntry) }),
+  Type.Object({ kind: Type.Literal("workers"), workers: listOf(worker), isCut }),
+  Type.Object({ kind: Type.Literal("tokens"), tokens: listOf(accessToken) }),
+  Type.Object({ kind: Type.Literal("done") }),
+  Type.Object({
+    kind: Type.Literal("refused"),
+    code: errorCode,
+    message: text,
+    details: Type.Record(text, Type.Unknown()),
+  }),
+  Type.Object({ kind: Type.Literal("busy") }),
+]);

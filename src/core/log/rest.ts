@@ -1,0 +1,41 @@
+import { holeText, type LogHole } from "./hole.ts";
+
+/** What a log is read from. */
+interface LogFile {
+  readonly sizeBytes: number;
+  read(start?: number): AsyncIterable<Uint8Array>;
+}
+
+/** A log file from an offset on, with a line in the place of its hole. */
+export function logRest<F extends LogFile>(file: F, offset: number, hole: LogHole | undefined): F {
+  const { sizeBytes } = file;
+  if (hole === undefined || offset >= hole.to) {
+    const start = Math.min(offset, sizeBytes);
+    return { ...file, sizeBytes: sizeBytes - start, read: (more = 0) => file.read(start + more) };
+  }
+  const line = holeLine(hole);
+  const firstBytes = Math.max(0, hole.from - offset);
+  const { to } = hole;
+  async function* read(start = 0): AsyncGenerator<Uint8Array> {
+    let left = firstBytes - start;
+    for await (const chunk of left > 0 ? file.read(offset + start) : []) {
+      yield chunk.subarray(0, left);
+      left -= chunk.length;
+      if (left <= 0) break;
+    }
+    const past = Math.max(0, start - firstBytes);
+    if (past < line.length) yield line.subarray(past);
+    yield* file.read(to + Math.max(0, past - line.length));
+  }
+  return { ...file, sizeBytes: firstBytes + line.length + sizeBytes - to, read };
+}
+
+/** Where an offset of the file is in all that {@link logRest} gives of it. */
+export function offsetInRest(offset: number, hole: LogHole | undefined): number {
+  if (hole === undefined || offset <= hole.from) return offset;
+  return hole.from + holeLine(hole).length + Math.max(0, offset - hole.to);
+}
+
+function holeLine(hole: LogHole): Uint8Array {
+  return new TextEncoder().encode(`\n${holeText(hole)}\n`);
+}

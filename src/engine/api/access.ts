@@ -1,0 +1,157 @@
+import { isGood, type AccessToken } from "../../core/access/access-token.ts";
+import { reservedNames, type Bearer } from "../../core/access/caller.ts";
+import { credentialText, isSameSecret, readCredential } from "../../core/access/credential.ts";
+import type { NewToken } from "../../core/access/new-token.ts";
+import type { ShownToken } from "../../core/access/token-view.ts";
+import { canonicalBytes } from "../../core/canonical.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { hexOf } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { rfc3339 } from "../../core/rfc3339.ts";
+import type { Access } from "../../ports/access.ts";
+import { isOwnCredential } from "../access/task-credential.ts";
+import { tellToken } from "../access/token-sync.ts";
+import { refuseUnlessReady, refuseWhileLoading, type EngineContext } from "../context.ts";
+import type { Runs } from "../execution/runs.ts";
+
+/** The part of control that says who may ask. */
+export function createAccess(context: EngineContext, runs: Pick<Runs, "has">): Access {
+  const { tokens } = context;
+  return {
+    bearerOf: (word) => bearerOf(context, runs, word),
+    accessTokens() {
+      refuseWhileLoading(context);
+      const shown = tokens.all().filter(({ revoked }) => !revoked);
+      return shown.toSorted((a, b) => a.createdAt - b.createdAt).map(show);
+    },
+    async createAccessToken(wish, createdBy) {
+      refuseUnlessReady(context);
+      const { token, secret } = newToken(context, wish, createdBy);
+      await tokens.absorb([token]);
+      const untold = await tellToken(context, token);
+      const word = credentialText({ kind: "access", id: token.id, secret });
+      return { ...show(token), token: word, untold };
+    },
+    async removeAccessToken(nameOrId) {
+      refuseUnlessReady(context);
+      const token = { ...tokenNamed(context, nameOrId), revoked: true };
+      await tokens.absorb([token]);
+      return { ...show(token), untold: await tellToken(context, token) };
+    },
+  };
+}
+
+function bearerOf(
+  context: EngineContext,
+  runs: Pick<Runs, "has">,
+  word: string,
+): Bearer | undefined {
+  const credential = readCredential(word);
+  if (credential === undefined) return undefined;
+  if (credential.kind === "task") {
+    const { kind, id, attempt } = credential;
+    const isRunning = runs.has(id, attempt);
+    return isRunning && isOwnCredential(context, credential) ? { kind, id } : undefined;
+  }
+  refuseWhileLoading(context);
+  const { tokens, ports, session } = context;
+  const token = tokens.get(credential.id);
+  if (token === undefined) {
+    if (session.isSyncing) throw stillLearning(context);
+    return undefined;
+  }
+  const isHolder = isSameSecret(hashOf(context, credential.secret), token.hash);
+  if (!isHolder || !isGood(token, ports.clock.now())) return undefined;
+  return { kind: "token", name: token.name, scope: token.scope };
+}
+
+function stillLearning({ options }: EngineContext): BlanketError {
+  return new BlanketError(
+    "NODE_SYNCING",
+    `${options.name} has just joined and does not know all access tokens yet; ask again in a moment, or ask another node.`,
+  );
+}
+
+function hashOf({ ports }: EngineContext, secret: string): string {
+  return hexOf(ports.hash(canonicalBytes(["access token", secret])));
+}
+
+function newToken(
+  context: EngineContext,
+  { scope, name, lifeMs }: NewToken,
+  createdBy: string,
+): { readonly token: AccessToken; readonly secret: string } {
+  const { ports, tokens } = context;
+  const id = hexOf(ports.random.bytes(8));
+  const secret = hexOf(ports.random.bytes(32));
+  const createdAt = ports.clock.now();
+  const token = {
+    id,
+    name: name ?? `token-${id.slice(0, 8)}`,
+    scope,
+    hash: hashOf(context, secret),
+    createdAt,
+    createdBy,
+    ...(lifeMs === undefined ? {} : { expiresAt: createdAt + lifeMs }),
+    revoked: false,
+  };
+  refuseName(context, token.name);
+  if (tokens.all().length < limits.accessTokensMax) return { token, secret };
+  throw new BlanketError(
+    "QUEUE_FULL",
+    `there are ${limits.accessTokensMax} access tokens, removed ones included, and no more are kept; those with an expiry leave a day after it.`,
+  );
+}
+
+/** In tasks and in the log a name has to mean one holder. */
+function refuseName({ tokens, ports }: EngineContext, name: string): void {
+  if (reservedNames.includes(name)) {
+    throw new BlanketError(
+      "FIELD_INVALID",
+      `the name ${name} stands for callers without a token; choose another one.`,
+      { field: "name" },
+    );
+  }
+  const now = ports.clock.now();
+  if (!tokens.all().some((token) => token.name === name && isGood(token, now))) return;
+  throw new BlanketError(
+    "TOKEN_EXISTS",
+    `there is an access token ${name} already; remove it with \`blanket token rm ${name}\`, or choose another name.`,
+    { name },
+  );
+}
+
+function tokenNamed({ tokens, ports }: EngineContext, nameOrId: string): AccessToken {
+  const known = tokens.all().filter(({ revoked }) => !revoked);
+  const named = known.filter(({ id, name }) => id === nameOrId || name === nameOrId);
+  // The name of one that has expired may have been given again while it is still listed.
+  const good = named.filter((token) => isGood(token, ports.clock.now()));
+  const begun = known.filter(({ id }) => id.startsWith(nameOrId));
+  const found = [good, named, begun].find(({ length }) => length > 0) ?? [];
+  const [only, second] = nameOrId === "" ? [] : found;
+  if (only === undefined) {
+    throw new BlanketError(
+      "TOKEN_UNKNOWN",
+      `there is no access token ${nameOrId}; \`blanket token ls\` lists all.`,
+      { token: nameOrId },
+    );
+  }
+  if (second === undefined) return only;
+  const candidates = found.map(({ id }) => id).slice(0, 3);
+  throw new BlanketError(
+    "ID_AMBIGUOUS",
+    `several access tokens are called ${nameOrId} (${candidates.join(", ")}); give the id.`,
+    { token: nameOrId, candidates },
+  );
+}
+
+function show({ id, name, scope, createdAt, createdBy, expiresAt }: AccessToken): ShownToken {
+  return {
+    id,
+    name,
+    scope,
+    createdAt: rfc3339(createdAt),
+    createdBy,
+    expiresAt: expiresAt === undefined ? null : rfc3339(expiresAt),
+  };
+}

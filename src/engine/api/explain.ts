@@ -1,0 +1,82 @@
+import type { NodeId } from "../../core/ids.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
+import { whyNotHere } from "../../core/placement/why-not-here.ts";
+import { tagsToRun, type WorkerGroup } from "../../core/placement/why.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { EngineContext } from "../context.ts";
+import { typeFault } from "../execution/attempt-plan.ts";
+import { clusterTypeFault, groupsOf, workerGroups } from "../execution/worker-groups.ts";
+import type { View } from "../query/task-view.ts";
+import type { NodeView } from "./nodes.ts";
+
+/** Why a task is where it is: for all nodes together, and for each where it waits for one. */
+export async function whyOf(
+  context: EngineContext,
+  view: View,
+  nodeView: NodeView,
+  record: TaskRecord,
+): Promise<Why> {
+  const task = view.show(record);
+  const summary = task.reason ?? "";
+  const isWaiting = task.state === "WAITING";
+  if (!isWaiting && task.state !== "HELD") return { task, summary, nodes: [], tagsToRun: null };
+  const nodes = (await nodeView.nodes()).map((node) => nodeWhy(context, record, node));
+  return { task, summary, nodes, tagsToRun: isWaiting ? tagsFor(context, record) : null };
+}
+
+function tagsFor(context: EngineContext, { decided }: TaskRecord): readonly string[] | null {
+  const { spec } = decided;
+  const fault = clusterTypeFault(context, spec.type);
+  return tagsToRun(spec, fault, workerGroups(context, spec.type)) ?? null;
+}
+
+function nodeWhy(context: EngineContext, record: TaskRecord, node: ShownNode): NodeWhy {
+  const { name, state, lastSeenAt } = node;
+  return {
+    node: name,
+    state,
+    lastSeenAt,
+    reason: reasonOfOwner(context, record, node) ?? reasonOf(context, record, node),
+  };
+}
+
+/**
+ * Of a claimed task there is nothing to wait for but the node that has it, unless it may run again.
+ */
+function reasonOfOwner(
+  { members }: EngineContext,
+  { decided: { value, spec } }: TaskRecord,
+  { id, state }: ShownNode,
+): string | undefined {
+  if (value.phase !== "CLAIMED") return undefined;
+  if (value.owner === id) return isThere(state) ? "has it" : "has it, and may still run it";
+  return spec.onLost === "rerun" ? undefined : `leaves it to ${members.nameOf(value.owner)}`;
+}
+
+function isThere(state: ShownNode["state"]): boolean {
+  return state === "alive" || state === "suspect";
+}
+
+/** Why it does not claim a task that anybody may; empty where nothing is in the way. */
+function reasonOf(context: EngineContext, record: TaskRecord, node: ShownNode): string {
+  const { spec } = record.decided;
+  const seen = context.members.find(node.id as NodeId);
+  const isOwn = node.id === context.options.nodeId;
+  const fault = isOwn
+    ? typeFault(context.ports.types.lookup(spec.type))
+    : seen?.member.types[spec.type] === undefined
+      ? "missing"
+      : undefined;
+  const others = seen === undefined ? [] : groupsOf(seen);
+  const groups = isOwn ? context.workers.summary() : others;
+  if (!isThere(node.state)) {
+    return whyNotHere(spec, fault, groups.map(idle)) || "could run it: it does when it is back";
+  }
+  return node.cordoned ? "is cordoned" : whyNotHere(spec, fault, groups);
+}
+
+/** Of a node that is away it matters what it can do, not what it was doing. */
+function idle(group: WorkerGroup): WorkerGroup {
+  return { ...group, free: group.total };
+}

@@ -1,0 +1,151 @@
+import { BlanketError } from "../../core/errors.ts";
+import type { TaskId } from "../../core/ids.ts";
+import { logRest, offsetInRest } from "../../core/log/rest.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { isFinal, type TaskState } from "../../core/task/state.ts";
+import type { Control, LogEvent, LogRequest } from "../../ports/control.ts";
+import type { StreamPlaces } from "../base/stream-slots.ts";
+import type { EngineContext } from "../context.ts";
+import { createResultFiles, type ResultFiles } from "../files/result-files.ts";
+import { readLogOrder } from "../logs/order.ts";
+import { readLogEvents } from "../logs/reader.ts";
+import { logTail } from "../logs/tail.ts";
+import type { View } from "../query/task-view.ts";
+import { findRecord, lookUp } from "../replication/lookup.ts";
+
+/** The part of control that reads what tasks wrote. */
+export type LogControl = Pick<
+  Control,
+  "log" | "rawLog" | "logOrder" | "logTail" | "result" | "archive"
+>;
+
+interface State {
+  readonly context: EngineContext;
+  readonly view: View;
+  readonly files: ResultFiles;
+}
+
+export function createLogControl(
+  context: EngineContext,
+  view: View,
+  places: StreamPlaces,
+): LogControl {
+  const files = createResultFiles(context);
+  const state: State = { context, view, files };
+  return {
+    async log(idOrPrefix, request, signal) {
+      const id = await findAttempt(state, idOrPrefix, request.attempt);
+      // Once the answer has begun, it can't be said any more that the node with the log is away.
+      await files.logSize(id, "stdout", request.attempt ?? request.from.attempt);
+      return events(state, id, request, signal, places.take(signal));
+    },
+    async rawLog(idOrPrefix, stream, offset, attempt) {
+      const id = await findAttempt(state, idOrPrefix, attempt);
+      const file = await files.open(id, `blanket.${stream}.log`, attempt);
+      if (file?.kind !== "file") return undefined;
+      return logRest(file, offset, await files.logHole(id, stream, attempt));
+    },
+    async logOrder(idOrPrefix, attempt) {
+      const id = await findAttempt(state, idOrPrefix, attempt);
+      const order = await readLogOrder(files, id, attempt);
+      if (order.length === 0) return order;
+      const outHole = await files.logHole(id, "stdout", attempt);
+      const errHole = await files.logHole(id, "stderr", attempt);
+      return order.map(({ stdout, stderr }) => ({
+        stdout: offsetInRest(stdout, outHole),
+        stderr: offsetInRest(stderr, errHole),
+      }));
+    },
+    async logTail(idOrPrefix, streams, lines, attempt) {
+      const id = await findAttempt(state, idOrPrefix, attempt);
+      return logTail({ files }, { id, streams, lines, attempt });
+    },
+    async result(idOrPrefix, path, attempt) {
+      const id = await findAttempt(state, idOrPrefix, attempt);
+      const found = await files.open(id, path, attempt);
+      if (found !== undefined) return found;
+      throw noResult(id, path);
+    },
+    async archive(idOrPrefix, attempt, signal) {
+      const id = await findAttempt(state, idOrPrefix, attempt);
+      const bytes = await files.pack(id, attempt);
+      if (bytes === undefined) throw noResult(id, "");
+      const tarBytes = await files.tarBytes(id, attempt);
+      return { id, tarBytes, bytes: withPlace(bytes, places.take(signal)) };
+    },
+  };
+}
+
+/**
+ * The task, where it has that attempt: one that will never be is no empty log. An open task may
+ * have it yet, or have it elsewhere.
+ */
+async function findAttempt(
+  { context, view }: State,
+  idOrPrefix: string,
+  attempt: number | undefined,
+): Promise<TaskId> {
+  if (attempt === undefined) return lookUp(context, idOrPrefix);
+  const record = await findRecord(context, idOrPrefix);
+  const { id } = record;
+  const { n } = record.decided.value;
+  if (attempt <= n || !isFinal(view.stateOf(record))) return id;
+  const last = n === 0 ? "it never started" : `its last one was ${n}`;
+  throw new BlanketError("FILE_UNKNOWN", `${id} has no attempt ${attempt}: ${last}.`, { id });
+}
+
+function noResult(id: TaskId, path: string): BlanketError {
+  const sentence =
+    path === ""
+      ? `${id} has no results: it has not started yet, or its directory was removed.`
+      : `${id} has no file ${path}; \`/results/${id}/\` lists what is there.`;
+  return new BlanketError("FILE_UNKNOWN", sentence, { id, path });
+}
+
+async function* withPlace(
+  bytes: AsyncIterable<Uint8Array>,
+  giveBack: () => void,
+): AsyncGenerator<Uint8Array> {
+  try {
+    yield* bytes;
+  } finally {
+    giveBack();
+  }
+}
+
+/** Reads on until the task is closed, which a watcher tells at once. */
+async function* events(
+  state: State,
+  id: TaskId,
+  request: LogRequest,
+  signal: AbortSignal,
+  giveBack: () => void,
+): AsyncGenerator<LogEvent> {
+  const { replica, ports } = state.context;
+  let told: TaskRecord | undefined;
+  let found: TaskRecord | undefined;
+  let wake: (() => void) | undefined;
+  const stop = replica.watch(id, (next) => {
+    told = next;
+    wake?.();
+  });
+  const last = (): TaskRecord | undefined => told ?? found;
+  const isEnded = (): TaskState | undefined => {
+    const record = last();
+    const now = record === undefined ? undefined : state.view.stateOf(record);
+    return now !== undefined && isFinal(now) ? now : undefined;
+  };
+  const newestAttempt = (): number => Math.max(1, last()?.decided.value.n ?? 1);
+  const onEnd = (call: () => void): void => {
+    wake = call;
+  };
+  try {
+    // Only now: it may have ended since the reader was let in.
+    found = await replica.fetch(id);
+    const reader = { files: state.files, clock: ports.clock };
+    yield* readLogEvents(reader, { id, ...request, isEnded, newestAttempt, onEnd, signal });
+  } finally {
+    giveBack();
+    stop();
+  }
+}

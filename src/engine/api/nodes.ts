@@ -1,0 +1,145 @@
+import { BlanketError } from "../../core/errors.ts";
+import type { NodeId } from "../../core/ids.ts";
+import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { SeenMember } from "../../core/membership/view.ts";
+import type { WorkerGroup } from "../../core/placement/why.ts";
+import { rfc3339 } from "../../core/rfc3339.ts";
+import type { Control } from "../../ports/control.ts";
+import { refuseUnlessReady, type EngineContext } from "../context.ts";
+import { groupsOf } from "../execution/worker-groups.ts";
+import { askNode } from "../membership/call-node.ts";
+import { clockOffsetMs } from "../membership/cluster-time.ts";
+import { strangerNamed } from "../membership/find-former-node.ts";
+import { memberNamed, nodeNamed, unknownNode } from "../membership/find-node.ts";
+import type { Cluster } from "../peer-api/cluster.ts";
+
+/** The part of control that is about nodes. */
+export type NodeView = Pick<Control, "nodes" | "node" | "cordon" | "drain" | "removeNode">;
+
+export function createNodeView(
+  context: EngineContext,
+  cluster: Pick<Cluster, "agreement" | "retire" | "cordon">,
+): NodeView {
+  const { members, options } = context;
+  const show = (id: NodeId): ShownNode => {
+    const seen = members.find(id);
+    return id === options.nodeId || seen === undefined
+      ? self(context)
+      : other(context, cluster, seen);
+  };
+
+  async function cordon(nameOrId: string, isCordoned: boolean): Promise<ShownNode> {
+    const id = nodeNamed(context, nameOrId);
+    if (id === options.nodeId) await cluster.cordon(isCordoned);
+    else await askNode(context, id, { kind: "cordon", isCordoned }, "done");
+    return { ...show(id), cordoned: isCordoned };
+  }
+
+  return {
+    nodes: () =>
+      Promise.resolve([
+        self(context),
+        ...members.all().flatMap(({ member, status }) => {
+          return member.id === options.nodeId || status === "retired" ? [] : [show(member.id)];
+        }),
+      ]),
+    node: async (nameOrId) => show(nodeNamed(context, nameOrId)),
+    cordon,
+    drain: (nameOrId) => cordon(nameOrId, true),
+    async removeNode(nameOrId) {
+      refuseUnlessReady(context);
+      // A machine that lost its disk came back under its name as another member.
+      const lost = members.all().find(({ member, status }) => {
+        return member.name === nameOrId && status !== "retired" && !members.isAlive(member.id);
+      });
+      const known = lost?.member.id ?? memberNamed(context, nameOrId);
+      // Last, since that looks through all open tasks.
+      const id = known ?? strangerNamed(context, nameOrId);
+      if (id === undefined) throw unknownNode(nameOrId);
+      if (members.isAlive(id)) throw stillThere(show(id));
+      await cluster.retire(id);
+      return show(id);
+    },
+  };
+}
+
+function stillThere({ id, name }: ShownNode): BlanketError {
+  return new BlanketError(
+    "TRANSITION_ILLEGAL",
+    `${name} is there, and only a node that is gone can be removed; stop it first.`,
+    { id },
+  );
+}
+
+function self({ ports, options, session, workers }: EngineContext): ShownNode {
+  const { load, disk } = ports.host();
+  const valid = ports.types.all().filter(({ type }) => type !== undefined);
+  return {
+    id: options.nodeId,
+    name: options.name,
+    state: "alive",
+    evidence: "self",
+    syncing: session.isSyncing,
+    cordoned: session.isCordoned,
+    lag: 0,
+    equalAt: null,
+    gaps: 0,
+    refused: ports.network.status().refusedHandshakes,
+    rttMs: null,
+    clockOffsetMs: null,
+    ...capacityOf(workers.summary(), workers.free()),
+    types: Object.fromEntries(valid.map(({ name, digest }) => [name, digest])),
+    addresses: ports.network.addresses(),
+    version: options.version.version,
+    boot: session.boot,
+    lastSeenAt: rfc3339(ports.clock.now()),
+    load,
+    disk,
+  };
+}
+
+/** Of workers that take tasks, also where a user has added them. */
+function capacityOf(
+  groups: readonly WorkerGroup[],
+  free: number,
+): Pick<ShownNode, "tags" | "slots"> {
+  return {
+    tags: [...new Set(groups.flatMap(({ tags }) => [...tags]))],
+    slots: { total: groups.reduce((sum, { total }) => sum + total, 0), free },
+  };
+}
+
+function other(
+  { ports }: EngineContext,
+  { agreement }: Pick<Cluster, "agreement">,
+  seen: SeenMember,
+): ShownNode {
+  const { member, status, evidence, statusSince, lastHeardAt, vitals, rttMs } = seen;
+  const { clock, network } = ports;
+  const now = clock.monotonic();
+  const { differsSince, equalAt, gaps } = agreement(member.id);
+  const offsetMs = clockOffsetMs(clock, seen);
+  const timeOf = (at: number): string => rfc3339(clock.now() - (now - at));
+  return {
+    id: member.id,
+    name: member.name,
+    state: status === "retired" ? "left" : status,
+    evidence,
+    syncing: member.syncing,
+    cordoned: member.cordoned,
+    lag: differsSince === undefined ? 0 : Math.round((now - differsSince) / 1_000),
+    equalAt: equalAt === undefined ? null : timeOf(equalAt),
+    gaps,
+    refused: network.status().refusedOf[member.id] ?? 0,
+    rttMs: rttMs === undefined ? null : Math.round(rttMs * 10) / 10,
+    clockOffsetMs: offsetMs === undefined ? null : Math.round(offsetMs),
+    ...capacityOf(groupsOf(seen), vitals?.free ?? 0),
+    types: member.types,
+    addresses: member.addresses,
+    version: member.version,
+    boot: member.boot,
+    lastSeenAt: timeOf(lastHeardAt ?? statusSince),
+    load: vitals?.load ?? [],
+    disk: vitals?.disk ?? { freeBytes: 0, totalBytes: 0 },
+  };
+}

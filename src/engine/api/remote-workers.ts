@@ -1,0 +1,33 @@
+import type { NodeId } from "../../core/ids.ts";
+import type { ShownWorker } from "../../core/worker.ts";
+import type { EngineContext } from "../context.ts";
+import type { WantedWorkers } from "../dispatch/attach-workers.ts";
+import { askNode } from "../membership/call-node.ts";
+
+/** All workers of another node, in as many answers as it takes, in the order of their making. */
+export async function workersAt(
+  context: EngineContext,
+  node: NodeId,
+): Promise<readonly ShownWorker[]> {
+  const found: ShownWorker[] = [];
+  for (;;) {
+    const question = { kind: "workers", skip: found.length } as const;
+    const { workers, isCut } = await askNode(context, node, question, "workers");
+    found.push(...workers);
+    if (isCut !== true) return found;
+  }
+}
+
+/** Adds workers to another node, which stay. */
+export async function addWorkersAt(
+  context: EngineContext,
+  node: NodeId,
+  { tags, count }: WantedWorkers,
+): Promise<readonly ShownWorker[]> {
+  const question = { kind: "add-workers", tags, count, workerKind: "added" } as const;
+  const { workers, isCut } = await askNode(context, node, question, "workers");
+  if (isCut !== true) return workers;
+  const listed = await workersAt(context, node);
+  const first = listed.findIndex((worker) => worker.id === workers[0]?.id);
+  return listed.slice(first, first + count);
+}

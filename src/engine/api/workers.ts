@@ -1,0 +1,101 @@
+import { BlanketError } from "../../core/errors.ts";
+import type { NodeId, WorkerId } from "../../core/ids.ts";
+import type { ShownWorker } from "../../core/worker.ts";
+import type { Control } from "../../ports/control.ts";
+import { refuseWhileLoading, type EngineContext } from "../context.ts";
+import { attachWorkers } from "../dispatch/attach-workers.ts";
+import type { LocalWorkers } from "../dispatch/local-workers.ts";
+import { findWorker } from "../execution/find-worker.ts";
+import { askNode } from "../membership/call-node.ts";
+import { nodeNamed } from "../membership/find-node.ts";
+import { holdWorkers } from "../peer-api/worker-streams.ts";
+import { addWorkersAt, workersAt } from "./remote-workers.ts";
+
+/** The part of control that is about workers, those of all nodes. */
+export type WorkerControl = Pick<
+  Control,
+  | "workers"
+  | "worker"
+  | "addWorkers"
+  | "attachWorkers"
+  | "stopWorker"
+  | "pauseWorker"
+  | "resumeWorker"
+  | "restartWorker"
+  | "workerId"
+>;
+
+export function createWorkerControl(context: EngineContext, own: LocalWorkers): WorkerControl {
+  const { options, members, ports } = context;
+
+  const idOf = (node: string | undefined): NodeId =>
+    node === undefined ? options.nodeId : nodeNamed(context, node);
+
+  /** Of a node that does not answer none are listed: nobody can use them now. */
+  async function workersOf(node: NodeId): Promise<readonly ShownWorker[]> {
+    try {
+      return await workersAt(context, node);
+    } catch (error) {
+      ports.log.debug("a node does not tell its workers", { node, error });
+      return [];
+    }
+  }
+
+  async function all(): Promise<readonly ShownWorker[]> {
+    refuseWhileLoading(context);
+    const others = await Promise.all(members.others().map(workersOf));
+    return [...own.list(), ...others.flat()];
+  }
+
+  async function find(idOrPrefix: string): Promise<ShownWorker> {
+    return findWorker(await all(), idOrPrefix);
+  }
+
+  async function change(
+    idOrPrefix: string,
+    how: "stop" | "pause" | "resume",
+  ): Promise<ShownWorker> {
+    // Own ones are found without asking anybody, and go on being handled when nobody answers.
+    if (own.list().some(({ id }) => id === idOrPrefix) || members.isAlone()) {
+      return own[how](idOrPrefix);
+    }
+    const { id, node } = await find(idOrPrefix);
+    if (node === options.name) return own[how](id);
+    const question = { kind: "change-worker", id, change: how } as const;
+    const { workers } = await askNode(context, nodeNamed(context, node), question, "workers");
+    return findWorker(workers, id);
+  }
+
+  return {
+    workers: all,
+    worker: find,
+    workerId: async (idOrPrefix) => (await find(idOrPrefix)).id as WorkerId,
+    async addWorkers(tags, count, node) {
+      const id = idOf(node);
+      return id === options.nodeId
+        ? own.add(tags, count, "added")
+        : addWorkersAt(context, id, { tags, count });
+    },
+    async attachWorkers(tags, count, hold, node) {
+      const id = idOf(node);
+      const wanted = { tags, count };
+      return id === options.nodeId
+        ? attachWorkers(context, own, wanted, hold.signal)
+        : holdWorkers(context, id, wanted, hold);
+    },
+    stopWorker: (idOrPrefix) => change(idOrPrefix, "stop"),
+    pauseWorker: (idOrPrefix) => change(idOrPrefix, "pause"),
+    resumeWorker: (idOrPrefix) => change(idOrPrefix, "resume"),
+    restartWorker: (idOrPrefix) =>
+      change(idOrPrefix, "resume").catch((error: unknown) => {
+        if (takesTasksAlready(error)) return find(idOrPrefix);
+        throw error;
+      }),
+  };
+}
+
+/** Told by the refusal to resume it, which nodes of every version give. */
+function takesTasksAlready(error: unknown): boolean {
+  if (!(error instanceof BlanketError)) return false;
+  return error.code === "TRANSITION_ILLEGAL" && error.details["state"] !== "stopping";
+}

@@ -1,0 +1,26 @@
+import type { EngineContext } from "../context.ts";
+import type { LiveTask } from "../replica/replica.ts";
+import type { Verdict, Wish } from "./decisions.ts";
+
+/**
+ * Has it decided what follows a claim. One that rode on the Create stands in its owner's record
+ * from the first moment, and an owner that died then may be the only one that ever heard of it: its
+ * voters agree that the task is open, and whatever follows the claim is refused. Then the claim is
+ * decided after all, and given back: nothing is started before a majority has voted for it.
+ */
+export async function decideAfterClaim(
+  { decisions, ports }: EngineContext,
+  task: LiveTask,
+  wish: Wish,
+): Promise<Verdict> {
+  const verdict = await decisions.decide(task, wish);
+  if (verdict.kind !== "decided" || verdict.applied) return verdict;
+  const { value } = verdict.record.decided;
+  if (value.phase !== "CLAIMED") return verdict;
+  const { owner, rev, n } = value;
+  const claim = await decisions.decide(task, { command: { kind: "claim", by: owner, rev } });
+  if (claim.kind !== "decided" || !claim.applied) return claim;
+  const { more = [] } = wish;
+  const at = ports.clock.now();
+  return decisions.decide(task, { command: { kind: "release", n, at }, more });
+}

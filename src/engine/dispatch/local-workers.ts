@@ -1,0 +1,145 @@
+import { BlanketError } from "../../core/errors.ts";
+import type { ExternalTerms } from "../../core/journal.ts";
+import { limits } from "../../core/limits.ts";
+import { rfc3339 } from "../../core/rfc3339.ts";
+import type { ShownWorker, StoredWorker } from "../../core/worker.ts";
+import type { StoreOperation } from "../../ports/store.ts";
+import type { EngineOptions } from "../base/ports.ts";
+import { refuseUnlessReady, type EngineContext } from "../context.ts";
+import { workerState, type Worker } from "../execution/workers.ts";
+import type { Picker } from "./picker.ts";
+
+/** The workers of this node, as users and other nodes handle them. */
+export interface LocalWorkers {
+  list(): readonly ShownWorker[];
+  /** @throws FIELD_INVALID, QUEUE_FULL, STORE_UNAVAILABLE */
+  add(
+    tags: readonly string[],
+    count: number,
+    kind: "added" | "attached" | "external",
+    external?: ExternalTerms,
+  ): Promise<readonly ShownWorker[]>;
+  /** Ids may be a unique prefix. @throws WORKER_UNKNOWN, ID_AMBIGUOUS, TRANSITION_ILLEGAL */
+  stop(idOrPrefix: string): Promise<ShownWorker>;
+  pause(idOrPrefix: string): Promise<ShownWorker>;
+  resume(idOrPrefix: string): Promise<ShownWorker>;
+}
+
+/** `changed` is called when this node can take more, less or other work than before. */
+export function createLocalWorkers(
+  context: EngineContext,
+  picker: Picker,
+  changed: () => void,
+): LocalWorkers {
+  const { options, workers } = context;
+  const { store, clock } = context.ports;
+
+  const show = (worker: Worker): ShownWorker => shown(options, worker);
+
+  /** Stores new workers and their numbers; those that could not be stored were never there. */
+  async function keepNew(added: readonly Worker[]): Promise<void> {
+    const value = workers.lastNumber();
+    try {
+      await store.write([
+        { kind: "put", table: "meta", key: "workerNumber", value },
+        ...storedOperations(added),
+      ]);
+    } catch (error) {
+      for (const worker of added) workers.remove(worker);
+      throw error;
+    }
+  }
+
+  async function setPaused(idOrPrefix: string, paused: boolean): Promise<ShownWorker> {
+    refuseUnlessReady(context);
+    const worker = workers.find(idOrPrefix);
+    refuseImpossible(worker, paused);
+    worker.stopping = false;
+    worker.paused = paused;
+    workers.refresh(worker);
+    const operations = storedOperations([worker]);
+    if (operations.length > 0) await store.write(operations);
+    changed();
+    picker.pick();
+    return show(worker);
+  }
+
+  return {
+    list: () => workers.list().map(show),
+    async add(tags, count, kind, external) {
+      refuseUnlessReady(context);
+      refusePastMost(context, count);
+      const added = Array.from({ length: count }, () =>
+        workers.add(tags, kind, clock.now(), external),
+      );
+      await keepNew(added);
+      changed();
+      picker.pick();
+      return added.map(show);
+    },
+    async stop(idOrPrefix) {
+      // Nothing of these is stored: they go with their connection or their program, store or not.
+      const kind = workers.byId(idOrPrefix)?.kind;
+      if (kind !== "attached" && kind !== "external") refuseUnlessReady(context);
+      const worker = workers.find(idOrPrefix);
+      worker.stopping = true;
+      workers.refresh(worker);
+      const last = show(worker);
+      if (worker.task === undefined) workers.remove(worker);
+      if (worker.kind === "added") {
+        await store.write([{ kind: "delete", table: "worker", key: worker.id }]);
+      }
+      changed();
+      return last;
+    },
+    pause: (idOrPrefix) => setPaused(idOrPrefix, true),
+    resume: (idOrPrefix) => setPaused(idOrPrefix, false),
+  };
+}
+
+function shown({ name, daemonPid }: EngineOptions, worker: Worker): ShownWorker {
+  return {
+    id: worker.id,
+    node: name,
+    tags: worker.tags,
+    state: workerState(worker),
+    task: worker.task ?? null,
+    pid: daemonPid,
+    startedTs: Math.floor(worker.createdAt / 1_000),
+    startedAt: rfc3339(worker.createdAt),
+    kind: worker.kind,
+  };
+}
+
+function refusePastMost({ options, workers }: EngineContext, count: number): void {
+  if (workers.total() + count <= limits.slotsMax) return;
+  throw new BlanketError(
+    "QUEUE_FULL",
+    `${options.name} has ${workers.total()} workers and may have ${limits.slotsMax}; ask for fewer.`,
+    { workersMax: limits.slotsMax },
+  );
+}
+
+/** Workers of users outlive the node; its own slots are made anew at each start. */
+function storedOperations(workers: readonly Worker[]): readonly StoreOperation[] {
+  const added = workers.filter(({ kind }) => kind === "added");
+  return added.map(({ id, tags, paused, createdAt }) => {
+    const value: StoredWorker = { id, tags, paused, createdAt };
+    return { kind: "put", table: "worker", key: id, value };
+  });
+}
+
+/**
+ * One that is to end can be kept, unless somebody holds it who may be gone: nobody would end it.
+ * @throws TRANSITION_ILLEGAL
+ */
+function refuseImpossible(worker: Worker, paused: boolean): void {
+  const isOurs = worker.kind === "node" || worker.kind === "added";
+  if (worker.stopping ? isOurs && !paused : worker.paused !== paused) return;
+  const state = workerState(worker);
+  throw new BlanketError(
+    "TRANSITION_ILLEGAL",
+    `the worker ${worker.id} is ${state} and can't be ${paused ? "paused" : "resumed"}.`,
+    { id: worker.id, state },
+  );
+}

@@ -1,0 +1,196 @@
+import type { TaskId } from "../../core/ids.ts";
+import { hasTags, type Needs } from "../../core/placement/eligible.ts";
+import {
+  createWaitingLines,
+  type WaitingLines,
+  type WaitingTask,
+} from "../../core/placement/ready-queue.ts";
+import { claimableInMs } from "../../core/task/claimable-at.ts";
+import { isTask, type TaskRecord } from "../../core/task/record.ts";
+import { createAgenda, type Agenda } from "../base/timer-queue.ts";
+import { startsFrom, type EngineContext } from "../context.ts";
+import { hasExpired, typeFault } from "../execution/attempt-plan.ts";
+import type { SlotGroup, Worker } from "../execution/workers.ts";
+import { whyHeld } from "../query/held-reason.ts";
+import type { LiveTask } from "../replica/replica.ts";
+import { createTurns, type Turns } from "./claim-order.ts";
+
+/** Brings claimable tasks and free workers together. */
+export interface Picker {
+  /** Looks at a task anew: it may wait, wait for its time, have expired, or be none of these. */
+  reconsider(id: TaskId): void;
+  /** Looks at it anew after a while: it could not be claimed now. */
+  postpone(id: TaskId, pauseMs?: number): void;
+  /** The task left OPEN: it waits no longer. */
+  withdraw(id: TaskId): void;
+  /** Looks anew at the tasks that too few voters answered for: members have come or gone. */
+  reconsiderHeld(): void;
+  /** Gives every free worker the task that is first for it. */
+  pick(): void;
+  /** A free worker that has what a new task needs: then no older task waits for it. */
+  freeWorkerFor(needs: Needs): Worker | undefined;
+  waiting(): number;
+  clear(): void;
+}
+
+/** What follows from a pick. */
+export interface PickerOutlets {
+  /** Claims the task for that worker; false where that can't even be tried now. */
+  take(task: LiveTask, worker: Worker): boolean;
+  /** Closes a task that was not claimed in its time. */
+  expire(task: LiveTask): void;
+}
+
+/** A task that could not be claimed yet, or whose type is not here, is looked at again so soon. */
+const claimAgainMs = 250;
+const typeLookMs = 1_000;
+
+interface State {
+  readonly context: EngineContext;
+  readonly outlets: PickerOutlets;
+  readonly lines: WaitingLines;
+  readonly waiting: Map<TaskId, WaitingTask>;
+  /** Open tasks about which nothing can be decided while members are as they are. */
+  readonly held: Set<TaskId>;
+  readonly agenda: Agenda;
+  readonly turns: Turns;
+  cancelLook: (() => void) | undefined;
+  cancelTurn: (() => void) | undefined;
+}
+
+export function createPicker(context: EngineContext, outlets: PickerOutlets): Picker {
+  const state: State = {
+    context,
+    outlets,
+    lines: createWaitingLines(),
+    waiting: new Map(),
+    held: new Set(),
+    agenda: createAgenda(context.ports.clock, (id) => reconsider(state, id)),
+    turns: createTurns(context),
+    cancelLook: undefined,
+    cancelTurn: undefined,
+  };
+  return {
+    reconsider: (id) => reconsider(state, id),
+    postpone: (id, pauseMs = claimAgainMs) =>
+      state.agenda.at(context.ports.clock.now() + pauseMs, id),
+    reconsiderHeld() {
+      const held = [...state.held];
+      state.held.clear();
+      for (const id of held) reconsider(state, id);
+    },
+    withdraw: (id) => withdraw(state, id),
+    pick: () => pick(state),
+    freeWorkerFor: (needs) => freeWorkerFor(state, needs),
+    waiting: () => state.waiting.size,
+    clear() {
+      state.lines.clear();
+      state.waiting.clear();
+      state.held.clear();
+      state.agenda.clear();
+      state.turns.clear();
+      state.cancelLook?.();
+      state.cancelTurn?.();
+      state.cancelLook = undefined;
+      state.cancelTurn = undefined;
+    },
+  };
+}
+
+function reconsider(state: State, id: TaskId): void {
+  const { context, outlets, agenda, waiting, held, lines } = state;
+  const task = context.replica.live(id);
+  if (task?.shown === undefined) return;
+  const { working } = task;
+  const { value, spec } = working.decided;
+  if (value.phase !== "OPEN" || working.forced || !isTask(working)) return;
+  if (context.unheard.has(id)) return;
+  if (whyHeld(context, working) !== undefined) return void held.add(id);
+  const now = context.ports.clock.now();
+  if (hasExpired(spec, now)) return outlets.expire(task);
+  if (spec.expires !== undefined) agenda.at(spec.expires, id);
+  if (value.paused) return;
+  const waitMs = claimableInMs(working, { now, time: context.members.time });
+  if (waitMs > 0) return agenda.at(now + waitMs, id);
+  if (waiting.has(id)) return;
+  const entry = waitingTask(working);
+  waiting.set(id, entry);
+  lines.add(entry);
+  pick(state);
+}
+
+function withdraw({ waiting, held, lines, agenda, turns }: State, id: TaskId): void {
+  held.delete(id);
+  agenda.forget(id);
+  turns.forget(id);
+  const entry = waiting.get(id);
+  if (entry === undefined) return;
+  waiting.delete(id);
+  lines.remove(entry);
+}
+
+function pick(state: State): void {
+  const { context, turns } = state;
+  if (startsFrom(context.session) === undefined || !context.members.mayClaim()) return;
+  turns.reset();
+  for (const group of context.workers.groups()) {
+    for (const worker of group.free) {
+      if (!pickFor(state, group, worker)) break;
+    }
+  }
+  const nextMs = turns.nextIn();
+  if (nextMs === undefined) return;
+  state.cancelTurn?.();
+  state.cancelTurn = context.ports.clock.after(nextMs, () => {
+    state.cancelTurn = undefined;
+    pick(state);
+  });
+}
+
+/** Whether there was a task for the worker. Those that can't be claimed now leave their line. */
+function pickFor(state: State, group: SlotGroup, worker: Worker): boolean {
+  const { context, outlets, lines, turns } = state;
+  const accepts = (needs: Needs): boolean =>
+    hasTags(needs.tags, group.tags) && isHere(state, needs);
+  const next = (): WaitingTask | undefined => lines.first(accepts, turns.turnOf);
+  for (let waiting = next(); waiting; waiting = next()) {
+    withdraw(state, waiting.id);
+    const task = context.replica.live(waiting.id);
+    if (task === undefined) continue;
+    const { spec } = task.working.decided;
+    // Timers may be late, most of all where the clock was set: the time is looked at once more. So
+    // is what it needs, which an edit may have changed a moment ago.
+    if (hasExpired(spec, context.ports.clock.now())) outlets.expire(task);
+    else if (accepts(spec) && outlets.take(task, worker)) return true;
+    else state.agenda.at(context.ports.clock.now() + claimAgainMs, task.id);
+  }
+  return false;
+}
+
+/** Type files come and go without a word: while a task waits for one, look again. */
+function isHere(state: State, { type }: Needs): boolean {
+  const { types, clock } = state.context.ports;
+  if (typeFault(types.lookup(type)) === undefined) return true;
+  state.cancelLook ??= clock.after(typeLookMs, () => {
+    state.cancelLook = undefined;
+    pick(state);
+  });
+  return false;
+}
+
+function freeWorkerFor(state: State, needs: Needs): Worker | undefined {
+  const { session, workers, members } = state.context;
+  if (startsFrom(session) === undefined || !members.mayClaim()) return undefined;
+  if (!isHere(state, needs)) return undefined;
+  for (const group of workers.groups()) {
+    if (group.free.size === 0 || !hasTags(needs.tags, group.tags)) continue;
+    for (const worker of group.free) return worker;
+  }
+  return undefined;
+}
+
+function waitingTask({ id, createdAt, fast, decided }: TaskRecord): WaitingTask {
+  const { type, tags, priority } = decided.spec;
+  const isNamed = fast !== undefined && decided.value.n === 0;
+  return { id, priority, createdAt, needs: { type, tags }, ...(isNamed ? { fast } : {}) };
+}

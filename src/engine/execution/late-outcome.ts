@@ -1,0 +1,28 @@
+import type { TaskId } from "../../core/ids.ts";
+import type { Outcome } from "../../core/register/value.ts";
+import { withTrueEnd } from "../../core/task/late-outcome.ts";
+import type { EngineContext } from "../context.ts";
+
+/**
+ * Stores how an attempt of this node truly ended, where others had stopped waiting for it, and that
+ * it is over. Undefined is an end of which nothing can be told.
+ */
+export async function storeTrueEnd(
+  { replica, ports }: EngineContext,
+  id: TaskId,
+  attempt: number,
+  outcome: Outcome | undefined,
+): Promise<void> {
+  const journal = { kind: "delete", table: "journal", key: `${id}/${attempt}` } as const;
+  const task = await replica.revive(id);
+  const { working } = task ?? {};
+  const next =
+    working === undefined || outcome === undefined
+      ? working
+      : withTrueEnd(working, attempt, outcome);
+  if (task === undefined || next === undefined || next === working) {
+    await task?.committed;
+    if (task !== undefined) replica.rest(task);
+    await ports.store.write([journal]);
+  } else await replica.commit(task, next, { more: [journal] });
+}

@@ -1,0 +1,49 @@
+import type { SeenMember } from "../../core/membership/view.ts";
+import type { TypeFault, WorkerGroup } from "../../core/placement/why.ts";
+import type { EngineContext } from "../context.ts";
+import { typeFault } from "./attempt-plan.ts";
+
+/**
+ * The workers of all nodes that are there, by node and tags, for a task of this type; of nodes that
+ * take no work those that are cordoned are among them, and say so.
+ * Of other nodes it is known how many are free in all, not in which group: each is taken to have as
+ * many as it can.
+ */
+export function workerGroups(
+  { workers, members, ports, session }: EngineContext,
+  type: string,
+): readonly WorkerGroup[] {
+  const { isCordoned } = session;
+  const lacksOwn = typeFault(ports.types.lookup(type)) !== undefined;
+  const own = session.isSyncing
+    ? []
+    : workers.summary().map((group) => ({ ...group, isCordoned, lacksType: lacksOwn }));
+  const others = members.others().flatMap((id) => {
+    const seen = members.find(id);
+    if (seen === undefined || seen.member.syncing) return [];
+    const lacksType = seen.member.types[type] === undefined;
+    const isOtherCordoned = seen.member.cordoned;
+    return groupsOf(seen).map((group) => ({ ...group, lacksType, isCordoned: isOtherCordoned }));
+  });
+  return [...own, ...others];
+}
+
+/** The workers that another node has told of. */
+export function groupsOf({ member, vitals }: SeenMember): readonly WorkerGroup[] {
+  return member.groups.map(({ tags, slots }) => ({
+    node: member.name,
+    tags: new Set(tags),
+    total: slots,
+    free: Math.min(slots, vitals?.free ?? 0),
+  }));
+}
+
+/** Whether and why tasks of this type can't be run by any node that is there. */
+export function clusterTypeFault({ ports, members }: EngineContext, type: string): TypeFault {
+  const fault = typeFault(ports.types.lookup(type));
+  if (fault === undefined || members.isAlone()) return fault;
+  const isElsewhere = members
+    .others()
+    .some((id) => members.find(id)?.member.types[type] !== undefined);
+  return isElsewhere ? undefined : fault;
+}

@@ -1,0 +1,146 @@
+import type { TaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import type { LogOrder } from "../../core/log/order.ts";
+import type { LogStream } from "../../core/task/results.ts";
+import type { ResultFiles } from "../files/result-files.ts";
+import { decodeText } from "./lines.ts";
+import { readLogOrder } from "./order.ts";
+
+const newline = 0x0a;
+
+export interface TailRequest {
+  readonly id: TaskId;
+  readonly streams: readonly LogStream[];
+  readonly lines: number;
+  /** Default: the newest. */
+  readonly attempt?: number | undefined;
+}
+
+interface TailLine {
+  /** With its line feed, where it has one. */
+  readonly text: string;
+  /** The offset behind it. */
+  readonly end: number;
+}
+
+/**
+ * The last `lines` lines of the streams together as text, in the order in which they grew. Read
+ * from the end, at most `limits.logTailBytesMax` of each; before a line that is cut there stands
+ * one that says so.
+ */
+export async function logTail(
+  { files }: { readonly files: ResultFiles },
+  request: TailRequest,
+): Promise<string> {
+  const tails = new Map<LogStream, readonly TailLine[]>();
+  for (const stream of request.streams) {
+    const lines = await tailOf(files, request, stream);
+    if (lines.length > 0) tails.set(stream, lines);
+  }
+  const order = tails.size > 1 ? await readLogOrder(files, request.id, request.attempt) : [];
+  return [...tails]
+    .flatMap(([stream, lines]) => withTurns(lines, stream, order))
+    .toSorted((a, b) => a.turn - b.turn)
+    .slice(-request.lines)
+    .map(({ text }, index, { length }) =>
+      text.endsWith("\n") || index === length - 1 ? text : `${text}\n`,
+    )
+    .join("");
+}
+
+async function tailOf(files: ResultFiles, request: TailRequest, stream: LogStream) {
+  const { id, lines, attempt } = request;
+  const size = await files.logSize(id, stream, attempt);
+  const least = Math.max(0, size - limits.logTailBytesMax);
+  const parts: Uint8Array[] = [];
+  let start = size;
+  let missing = lines;
+  while (start > least && missing > 0) {
+    const length = Math.min(limits.logChunkBytes, start - least);
+    const part = await readWhole(length, (done) =>
+      files.readLog(id, stream, start - length + done, length - done, attempt),
+    );
+    const found = lineStart(part, missing, start === size);
+    parts.unshift(part.subarray(found.index));
+    start -= part.length - found.index;
+    missing = found.missing;
+  }
+  const isCut = missing > 0 && start > 0 && lines > 0;
+  const bytes = concatenated(parts);
+  if (!isCut) return linesOf(bytes, size);
+  const cut = `[cut: the last ${bytes.length} of ${size} bytes]\n`;
+  return linesOf(afterHalfCharacter(bytes), size).map(({ text, end }, index) => ({
+    text: index === 0 ? cut + text : text,
+    end,
+  }));
+}
+
+/** Of the last bytes of a file. */
+function linesOf(bytes: Uint8Array, sizeBytes: number): readonly TailLine[] {
+  const lines: TailLine[] = [];
+  for (let start = 0; start < bytes.length;) {
+    const next = bytes.indexOf(newline, start) + 1 || bytes.length;
+    lines.push({
+      text: decodeText(bytes.subarray(start, next)),
+      end: sizeBytes - bytes.length + next,
+    });
+    start = next;
+  }
+  return lines;
+}
+
+/** The turn of a line is the first moment at which it was whole. */
+function withTurns(lines: readonly TailLine[], stream: LogStream, order: LogOrder) {
+  let turn = 0;
+  return lines.map(({ text, end }) => {
+    while ((order[turn]?.[stream] ?? Infinity) < end) turn += 1;
+    return { text, turn };
+  });
+}
+
+async function readWhole(
+  length: number,
+  readFrom: (done: number) => Promise<Uint8Array>,
+): Promise<Uint8Array> {
+  const whole = new Uint8Array(length);
+  for (let done = 0; done < length;) {
+    const part = await readFrom(done);
+    if (part.length === 0) break;
+    whole.set(part, done);
+    done += part.length;
+  }
+  return whole;
+}
+
+/**
+ * Where the last `missing` lines of a part begin, or 0 with how many are still missing. The line
+ * feed at the very end of a file ends its last line and begins none.
+ */
+function lineStart(part: Uint8Array, missing: number, isFileEnd: boolean) {
+  let left = missing;
+  let before = isFileEnd && part.at(-1) === newline ? part.length - 2 : part.length - 1;
+  for (; before >= 0; before -= 1) {
+    before = part.lastIndexOf(newline, before);
+    if (before === -1) break;
+    left -= 1;
+    if (left === 0) return { index: before + 1, missing: 0 };
+  }
+  return { index: 0, missing: left };
+}
+
+function concatenated(parts: readonly Uint8Array[]): Uint8Array {
+  const whole = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
+  let offset = 0;
+  for (const part of parts) {
+    whole.set(part, offset);
+    offset += part.length;
+  }
+  return whole;
+}
+
+/** Without the bytes that go on with a character whose beginning was cut away. */
+function afterHalfCharacter(bytes: Uint8Array): Uint8Array {
+  let start = 0;
+  while (start < 3 && ((bytes[start] ?? 0) & 0xc0) === 0x80) start += 1;
+  return bytes.subarray(start);
+}

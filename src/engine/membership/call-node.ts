@@ -1,0 +1,48 @@
+import { formatDuration } from "../../core/duration.ts";
+import { BlanketError } from "../../core/errors.ts";
+import type { NodeId } from "../../core/ids.ts";
+import type { Answer, NodeQuestion } from "../../core/peer/rpc.ts";
+import type { EngineContext } from "../context.ts";
+
+/** What only one node can answer may take it a while, and there is nobody else to ask. */
+const waitMsMax = 5_000;
+
+/**
+ * Asks the one node that can tell. What it refuses is thrown here as it would be there.
+ * @throws NODE_AWAY where it does not answer
+ */
+export async function askNode<K extends Answer["kind"]>(
+  context: EngineContext,
+  node: NodeId,
+  question: NodeQuestion,
+  kind: K,
+): Promise<Extract<Answer, { kind: K }>> {
+  const { members } = context;
+  const isThere = members.isAlive(node);
+  const answer = isThere ? await members.peers.ask(node, question, waitMsMax) : undefined;
+  if (answer?.kind === "refused") {
+    throw new BlanketError(answer.code, answer.message, answer.details);
+  }
+  if (answer !== undefined && isOfKind(answer, kind)) return answer;
+  throw nodeAway(context, node, isChange(question));
+}
+
+/** For a node that gives no answer; `isToAct`: it is to do something, rather than to tell. */
+export function nodeAway({ members }: EngineContext, node: NodeId, isToAct: boolean): BlanketError {
+  const name = members.nameOf(node);
+  const awayMs = members.awayMs(node);
+  const why = awayMs === undefined ? "does not answer" : `is away since ${formatDuration(awayMs)}`;
+  const what = isToAct ? `${name} ${why}` : `only ${name} has this, and it ${why}`;
+  return new BlanketError("NODE_AWAY", `${what}; try again when it is back.`, { node: name });
+}
+
+function isChange({ kind }: NodeQuestion): boolean {
+  return ["cordon", "add-workers", "change-worker", "checkpoint"].includes(kind);
+}
+
+function isOfKind<K extends Answer["kind"]>(
+  answer: Answer,
+  kind: K,
+): answer is Extract<Answer, { kind: K }> {
+  return answer.kind === kind;
+}

@@ -1,0 +1,124 @@
+import type { NodeId } from "../../core/ids.ts";
+import type { Vitals } from "../../core/membership/member.ts";
+import { nextTickAt, startMembership, stepMembership } from "../../core/membership/membership.ts";
+import type { Rumour } from "../../core/membership/messages.ts";
+import type {
+  DisownedReason,
+  MemberFacts,
+  Membership,
+  MembershipEffect,
+  MembershipInput,
+} from "../../core/membership/state.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import { createAddressBook } from "./address-book.ts";
+
+/** Runs the membership machine: its messages, its timers, and the address book on disk. */
+export interface MembershipLoop {
+  state(): Membership | undefined;
+  version(): number;
+  onChange(listener: () => void): () => void;
+  start(start: MembershipLoopStart): void;
+  step(input: MembershipInput): void;
+  /** Removes a member for good; resolves once that is on disk. @throws STORE_UNAVAILABLE */
+  retire(id: NodeId): Promise<void>;
+  stop(): void;
+}
+
+/** What is known once the store was read. */
+export interface MembershipLoopStart {
+  readonly boot: number;
+  readonly nonce: string;
+  readonly seed: number;
+  readonly facts: MemberFacts;
+  /** The address book. */
+  readonly rumours: readonly Rumour[];
+}
+
+export interface MembershipLoopDeps {
+  readonly ports: Pick<EnginePorts, "clock" | "network" | "store" | "log">;
+  readonly self: NodeId;
+  readonly softwareVersion: string;
+  vitals(): Vitals;
+  /** This identity must not go on. */
+  disowned(reason: DisownedReason): void;
+}
+
+export function createMembershipLoop(deps: MembershipLoopDeps): MembershipLoop {
+  const { clock, store, log } = deps.ports;
+  const book = createAddressBook(store);
+  const listeners = new Set<() => void>();
+  let state: Membership | undefined;
+  let version = 0;
+  let cancelTick: (() => void) | undefined;
+
+  function step(input: MembershipInput): void {
+    if (state === undefined) return;
+    const [next, effects] = stepMembership(state, input, clock.monotonic());
+    state = next;
+    const changed = effects.flatMap((effect) => (effect.kind === "changed" ? [effect.id] : []));
+    for (const effect of effects) perform(deps, effect);
+    if (changed.length > 0) {
+      version += 1;
+      keep(changed).catch((error: unknown) => log.debug("members could not be stored", { error }));
+      for (const listener of Array.from(listeners)) listener();
+    }
+    planTick();
+  }
+
+  async function keep(ids: readonly NodeId[]): Promise<void> {
+    // Whoever was told just before may have stopped the loop.
+    if (state !== undefined) await book.keep(state, ids);
+  }
+
+  function planTick(): void {
+    cancelTick?.();
+    // With nobody to ping nothing falls due: whoever comes says hello.
+    const at = state === undefined || state.known.size === 1 ? undefined : nextTickAt(state);
+    cancelTick =
+      at === undefined
+        ? undefined
+        : clock.after(Math.max(0, at - clock.monotonic()), () => step({ kind: "tick" }));
+  }
+
+  return {
+    state: () => state,
+    version: () => version,
+    onChange(listener) {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+    start({ boot, nonce, seed, facts, rumours }) {
+      const own = { id: deps.self, boot, incarnation: 0, version: deps.softwareVersion };
+      state = startMembership({ member: { ...facts, ...own }, nonce, seed }, clock.monotonic());
+      step({ kind: "restore", rumours });
+    },
+    step,
+    retire(id) {
+      step({ kind: "retire", id });
+      return keep([id]);
+    },
+    stop() {
+      cancelTick?.();
+      state = undefined;
+    },
+  };
+}
+
+function perform(deps: MembershipLoopDeps, effect: MembershipEffect): void {
+  const { network } = deps.ports;
+  switch (effect.kind) {
+    case "send": {
+      const { to, message } = effect;
+      network.send(to, { kind: "member", message, vitals: deps.vitals() });
+      return;
+    }
+    case "seek":
+      return network.seek(effect.id, effect.addresses);
+    case "abandon":
+      return network.abandon(effect.id);
+    case "disowned":
+      return deps.disowned(effect.reason);
+    case "changed":
+      return;
+  }
+}

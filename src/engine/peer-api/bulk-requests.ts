@@ -1,0 +1,38 @@
+import { readBulkRequest, type BulkAnswer } from "../../core/peer/bulk.ts";
+import type { BulkHandler, BulkReply } from "../../ports/network.ts";
+import type { NodeHands } from "./node-requests.ts";
+import { createWorkerGiver } from "./worker-streams.ts";
+
+/** Gives other nodes the bytes of results and uploads that are here, and workers to hold. */
+export function createBulkHandler(hands: NodeHands): BulkHandler {
+  const { files } = hands.context.ports;
+  const giveWorkers = createWorkerGiver(hands);
+  return async (from, head, signal) => {
+    const request = readBulkRequest(head);
+    if (request === undefined) return absent;
+    if (request.kind === "workers") {
+      return { head: bytes, body: giveWorkers(from, request, signal) };
+    }
+    if (request.kind === "blob") {
+      const { sha256 } = request;
+      return (await files.hasBlob(sha256)) ? { head: bytes, body: files.readBlob(sha256) } : absent;
+    }
+    if (request.kind === "archive") {
+      const body = await files.pack(request.id, request.attempt);
+      return body === undefined ? absent : { head: bytes, body };
+    }
+    const { id, path, attempt, start } = request;
+    const found = await files.open(id, path, attempt);
+    return found?.kind === "file" ? { head: bytes, body: found.read(start) } : absent;
+  };
+}
+
+const bytes: BulkAnswer = "bytes";
+const absent: BulkReply = {
+  head: "absent" satisfies BulkAnswer,
+  body: { [Symbol.asyncIterator]: noBytes },
+};
+
+function noBytes(): AsyncIterator<Uint8Array> {
+  return { next: () => Promise.resolve({ done: true, value: undefined }) };
+}

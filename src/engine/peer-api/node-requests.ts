@@ -1,0 +1,122 @@
+import { BlanketError } from "../../core/errors.ts";
+import type { NodeId } from "../../core/ids.ts";
+import type { Answer, NodeQuestion, RemoteResult } from "../../core/peer/rpc.ts";
+import type { ShownWorker } from "../../core/worker.ts";
+import type { Files } from "../../ports/files.ts";
+import { firstThatFit, tellable } from "../base/frame-size.ts";
+import { refuseUnlessReady, type EngineContext } from "../context.ts";
+import type { LocalWorkers } from "../dispatch/local-workers.ts";
+import { fetchBlobs } from "../files/fetch-blobs.ts";
+import { specOf } from "../submission/submission-spec.ts";
+import { storeCheckpoint } from "../tasks/checkpoint.ts";
+
+/** What another node may have done here. */
+export interface NodeHands {
+  readonly context: EngineContext;
+  readonly workers: LocalWorkers;
+  cordon(isCordoned: boolean): Promise<void>;
+}
+
+/** Answers what only this node can tell; its refusals are for the user of the node that asks. */
+export async function answerNode(
+  hands: NodeHands,
+  from: NodeId,
+  question: NodeQuestion,
+): Promise<Answer> {
+  try {
+    return await answer(hands, from, question);
+  } catch (error) {
+    return refusalOf(error);
+  }
+}
+
+/** An error that is for the user of the node that asks; others are thrown again. */
+export function refusalOf(error: unknown): Extract<Answer, { kind: "refused" }> {
+  if (!(error instanceof BlanketError)) throw error;
+  const { code, message, details } = error;
+  return { kind: "refused", code, message, details };
+}
+
+async function answer(hands: NodeHands, from: NodeId, question: NodeQuestion): Promise<Answer> {
+  const { context, workers } = hands;
+  const { files, types } = context.ports;
+  switch (question.kind) {
+    case "log": {
+      const { id, stream, attempt, offset, bytesMax } = question;
+      const sizeBytes = await files.logSize(id, stream, attempt);
+      const bytes =
+        bytesMax === 0
+          ? new Uint8Array()
+          : await files.readLog(id, stream, offset, bytesMax, attempt);
+      const hole = await files.logHole(id, stream, attempt);
+      return { kind: "log", sizeBytes, bytes, ...(hole === undefined ? {} : { hole }) };
+    }
+    case "results":
+      return results(files, question);
+    case "hold":
+      return hold(context, from, question);
+    case "check":
+      return {
+        kind: "spec",
+        spec: specOf(context, question.submission, question.submittedBy),
+      };
+    case "type": {
+      const found = types.lookup(question.name);
+      if (found === undefined) return { kind: "type" };
+      const { type: _type, ...entry } = found;
+      return { kind: "type", entry };
+    }
+    case "workers":
+      return workersOf(workers.list().slice(question.skip));
+    case "add-workers":
+      refuseUnlessReady(context);
+      return workersOf(await workers.add(question.tags, question.count, question.workerKind));
+    case "change-worker":
+      refuseUnlessReady(context);
+      return { kind: "workers", workers: [await workers[question.change](question.id)] };
+    case "checkpoint":
+      return { kind: "records", records: [tellable(await storeCheckpoint(context, question))] };
+    case "cordon":
+      await hands.cordon(question.isCordoned);
+      return { kind: "done" };
+  }
+}
+
+async function results(
+  files: Files,
+  { id, path, attempt, isMeasured }: Extract<NodeQuestion, { kind: "results" }>,
+): Promise<Answer> {
+  if (isMeasured === true) {
+    const tarBytes = await files.tarBytes(id, attempt);
+    return { kind: "results", ...(tarBytes === undefined ? {} : { tarBytes }) };
+  }
+  const found = await files.open(id, path, attempt);
+  if (found === undefined) return { kind: "results" };
+  if (found.kind === "directory") return { kind: "results", found: listingOf(found) };
+  const { kind, sizeBytes, modifiedAt } = found;
+  return { kind: "results", found: { kind, sizeBytes, modifiedAt } };
+}
+
+type Listing = Extract<RemoteResult, { kind: "directory" }>;
+
+function listingOf(found: Listing): Listing {
+  const entries = firstThatFit(found.entries);
+  return entries === found.entries ? found : { ...found, entries, isCut: true };
+}
+
+function workersOf(all: readonly ShownWorker[]): Answer {
+  const workers = firstThatFit(all);
+  return { kind: "workers", workers, ...(workers === all ? {} : { isCut: true }) };
+}
+
+async function hold(
+  context: EngineContext,
+  from: NodeId,
+  { files }: Extract<NodeQuestion, { kind: "hold" }>,
+): Promise<Answer> {
+  await fetchBlobs(context, files, [from]);
+  for (const { sha256 } of files) {
+    if (!(await context.ports.files.hasBlob(sha256))) return { kind: "busy" };
+  }
+  return { kind: "done" };
+}

@@ -1,0 +1,50 @@
+import type { ExportedTask } from "../../core/task/exported-task.ts";
+import type { ExportFilter } from "../../core/task/filter.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { isFinal, taskStates } from "../../core/task/state.ts";
+import type { EngineContext } from "../context.ts";
+import type { Row } from "../replica/task-index.ts";
+import type { View } from "./task-view.ts";
+
+/** Records that are read from disk at once. */
+const chunkTasks = 100;
+
+/** Tasks that have ended, oldest first, as they are when their turn comes. */
+export async function* exportTasks(
+  context: EngineContext,
+  view: View,
+  filter: ExportFilter,
+): AsyncGenerator<ExportedTask> {
+  const { replica, ports } = context;
+  const rows = taskStates
+    .filter(isFinal)
+    .flatMap((state) => replica.rows.bucket(state).filter((row) => isAsked(row, filter)))
+    .toSorted((a, b) => a.createdAt - b.createdAt);
+  for (let next = 0; next < rows.length; next += chunkTasks) {
+    const ids = rows.slice(next, next + chunkTasks).map(({ id }) => id);
+    for (const record of await ports.store.getMany("task", ids)) {
+      if (record !== undefined && !record.removed) yield exportedTask(context, view, record);
+    }
+  }
+}
+
+/** An ended task with all that another cluster needs of it, but its files. */
+export function exportedTask(
+  { members }: EngineContext,
+  view: View,
+  record: TaskRecord,
+): ExportedTask {
+  const names = ownersOf(record).map((id) => {
+    return [id, record.imported?.names[id] ?? members.nameOf(id)] as const;
+  });
+  return { ...view.show(record), record, nodes: Object.fromEntries(names) };
+}
+
+function isAsked({ type, finishedAt }: Row, { finishedAfter = 0, types }: ExportFilter): boolean {
+  return finishedAt >= finishedAfter && (types === undefined || types.includes(type));
+}
+
+function ownersOf({ started, decided: { value } }: TaskRecord) {
+  const last = value.phase === "CLOSED" && value.owner !== undefined ? [value.owner] : [];
+  return [...new Set([...Object.values(started).map(({ node }) => node), ...last])];
+}

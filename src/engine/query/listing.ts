@@ -1,0 +1,218 @@
+import type { NodeId } from "../../core/ids.ts";
+import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { isFinal, type TaskState } from "../../core/task/state.ts";
+import type { Store } from "../../ports/store.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Bucket, Row, Rows } from "../replica/task-index.ts";
+import { mergeRows, type MergedRows } from "./merged-rows.ts";
+
+/** Finds tasks without looking at more rows than the answer needs. */
+export interface Listing {
+  /** Records in the order of the page. */
+  page(filter: TaskFilter, page: TaskPage): Promise<readonly TaskRecord[]>;
+  count(filter: TaskFilter): Promise<number>;
+}
+
+export interface ListingDeps {
+  readonly replica: Replica;
+  readonly store: Store;
+  stateOf(record: TaskRecord): TaskState;
+  nameOf(node: NodeId): string;
+}
+
+/** Records read from disk at once while a search goes through old tasks. */
+const chunkRows = 500;
+
+export function createListing(deps: ListingDeps): Listing {
+  return {
+    page: (filter, page) => pageOf(deps, filter, page),
+    async count(filter) {
+      return filter.search === undefined ? countRows(deps, filter) : countFound(deps, filter);
+    },
+  };
+}
+
+async function pageOf(
+  deps: ListingDeps,
+  filter: TaskFilter,
+  page: TaskPage,
+): Promise<readonly TaskRecord[]> {
+  const { offset, limit } = page;
+  const rows = rowsFor(deps.replica, filter, page);
+  if (filter.search !== undefined) {
+    const matching = [...matchingRows(deps, filter, rows)];
+    return (await search(deps, matching, filter, offset + limit)).slice(offset);
+  }
+  const taken = takePage(deps, filter, page, rows);
+  const records = await recordsOf(deps, taken, filter);
+  const last = taken.at(-1);
+  if (last === undefined || records.length === taken.length) return records;
+  // Some can't be read: others take their place, so that a page that is not full is the last one.
+  const rest = { ...page, offset: 0, limit: limit - records.length, after: last };
+  return [...records, ...(await pageOf(deps, filter, rest))];
+}
+
+function takePage(
+  deps: ListingDeps,
+  filter: TaskFilter,
+  { offset, limit }: TaskPage,
+  rows: MergedRows,
+): readonly Row[] {
+  const buckets = bucketsFor(deps.replica.rows, filter.states);
+  if (buckets.every((bucket) => isBucketAlone(filter, bucket))) {
+    rows.skip(offset);
+    return take(rows, limit);
+  }
+  return take(matchingRows(deps, filter, rows), offset + limit).slice(offset);
+}
+
+function take<T>(items: Iterable<T>, count: number): T[] {
+  const taken: T[] = [];
+  if (count === 0) return taken;
+  for (const item of items) {
+    taken.push(item);
+    if (taken.length === count) break;
+  }
+  return taken;
+}
+
+/** The first `wanted` records that mention the text; old ones are read from disk in chunks. */
+async function search(
+  deps: ListingDeps,
+  rows: readonly Row[],
+  filter: TaskFilter,
+  wanted: number,
+): Promise<readonly TaskRecord[]> {
+  const found: TaskRecord[] = [];
+  for (let start = 0; start < rows.length && found.length < wanted; start += chunkRows) {
+    found.push(...(await recordsOf(deps, rows.slice(start, start + chunkRows), filter)));
+  }
+  return found.slice(0, wanted);
+}
+
+/** As `search`, but never with more than one chunk in memory. */
+async function countFound(deps: ListingDeps, filter: TaskFilter): Promise<number> {
+  const rows = [
+    ...matchingRows(deps, filter, rowsFor(deps.replica, filter, { newestFirst: false })),
+  ];
+  let count = 0;
+  for (let start = 0; start < rows.length; start += chunkRows) {
+    count += (await recordsOf(deps, rows.slice(start, start + chunkRows), filter)).length;
+  }
+  return count;
+}
+
+function* matchingRows(deps: ListingDeps, filter: TaskFilter, rows: Iterable<Row>): Generator<Row> {
+  for (const row of rows) if (rowMatches(deps, row, filter)) yield row;
+}
+
+function countRows(deps: ListingDeps, filter: TaskFilter): number {
+  const { rows } = deps.replica;
+  let count = 0;
+  for (const bucket of bucketsFor(deps.replica.rows, filter.states)) {
+    const list = rows.bucket(bucket);
+    if (isBucketAlone(filter, bucket)) count += list.length;
+    else for (const row of list) if (rowMatches(deps, row, filter)) count += 1;
+  }
+  return count;
+}
+
+/** Whether being in the bucket is all that the filter asks. */
+function isBucketAlone(filter: TaskFilter, bucket: Bucket): boolean {
+  const { states, ...others } = filter;
+  if (Object.values(others).some((value) => value !== undefined)) return false;
+  return states === undefined || (bucket !== "open" && bucket !== "claimed");
+}
+
+/** The rows of all buckets in question, merged by age, from where the page begins. */
+function rowsFor(
+  { rows }: Replica,
+  { createdAfter, states }: TaskFilter,
+  { newestFirst, after }: Pick<TaskPage, "newestFirst" | "after">,
+): MergedRows {
+  const lists = bucketsFor(rows, states).map((bucket) => {
+    const list = rows.bucket(bucket);
+    const from = createdAfter === undefined ? 0 : rows.firstSince(bucket, createdAfter);
+    if (after === undefined) return { rows: list, from, to: list.length };
+    const place = rows.firstSince(bucket, after.createdAt, after.id);
+    if (newestFirst) return { rows: list, from, to: place };
+    const isThere = list[place]?.id === after.id;
+    return { rows: list, from: Math.max(from, isThere ? place + 1 : place), to: list.length };
+  });
+  return mergeRows(lists, newestFirst);
+}
+
+function bucketsFor(rows: Rows, states: TaskFilter["states"]): readonly Bucket[] {
+  if (states === undefined) return rows.buckets();
+  const buckets = new Set<Bucket>();
+  for (const state of states) {
+    if (isFinal(state)) buckets.add(state);
+    else if (state === "CLAIMED" || state === "RUNNING") buckets.add("claimed");
+    else buckets.add("open");
+    if (state === "HELD") buckets.add("claimed");
+    // One that was given up is not closed before its voters are there.
+    if (state === "LOST") buckets.add("open").add("claimed");
+  }
+  return [...buckets];
+}
+
+function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
+  if (filter.types !== undefined && !filter.types.includes(row.type)) return false;
+  if (!timesMatch(row, filter)) return false;
+  if (filter.requiredTags?.some((tag) => !row.tags.includes(tag)) === true) return false;
+  const { maxTags } = filter;
+  if (maxTags !== undefined && row.tags.some((tag) => !maxTags.includes(tag))) return false;
+  if (filter.nodes !== undefined) {
+    const { owner } = row;
+    if (owner === undefined) return false;
+    // Its node may have had another identity then.
+    const named = deps.nameOf(owner);
+    if (!filter.nodes.some((node) => node === named || node === owner)) return false;
+  }
+  return row.finishedAt > 0 || stateMatches(deps, row, filter);
+}
+
+function timesMatch(row: Row, filter: TaskFilter): boolean {
+  if (filter.createdAfter !== undefined && row.createdAt < filter.createdAfter) return false;
+  if (filter.createdBefore !== undefined && row.createdAt >= filter.createdBefore) return false;
+  const { finishedAfter, finishedBefore } = filter;
+  if (finishedAfter === undefined && finishedBefore === undefined) return true;
+  if (row.finishedAt === 0) return false;
+  if (finishedAfter !== undefined && row.finishedAt < finishedAfter) return false;
+  return finishedBefore === undefined || row.finishedAt < finishedBefore;
+}
+
+/** Open and claimed rows hold their record: their state depends on more than it. */
+function stateMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
+  if (filter.states === undefined) return true;
+  return row.record !== undefined && filter.states.includes(deps.stateOf(row.record));
+}
+
+async function recordsOf(
+  { store }: ListingDeps,
+  rows: readonly Row[],
+  filter: TaskFilter,
+): Promise<readonly TaskRecord[]> {
+  // Taken before anything is read: memory may let go of a record meanwhile.
+  const records = rows.map((row) => row.record);
+  const missing = [...records.keys()].filter((index) => records[index] === undefined);
+  if (missing.length > 0) {
+    const ids = missing.map((index) => rows[index]?.id ?? "");
+    const read = await store.getMany("task", ids);
+    for (const [place, index] of missing.entries()) records[index] = read[place];
+  }
+  const text = filter.search;
+  return records.filter(
+    (record) => record !== undefined && (text === undefined || mentions(record, text)),
+  ) as readonly TaskRecord[];
+}
+
+function mentions(record: TaskRecord, wanted: string): boolean {
+  const text = wanted.toLowerCase();
+  const { spec } = record.decided;
+  const places = [record.id, spec.type, spec.key ?? "", ...spec.tags];
+  return [...places, ...Object.values(spec.environment)].some((place) =>
+    place.toLowerCase().includes(text),
+  );
+}

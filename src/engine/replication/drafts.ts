@@ -1,0 +1,79 @@
+import type { NodeId, TaskId } from "../../core/ids.ts";
+import { ballotZero, compareBallots } from "../../core/register/value.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { EngineContext } from "../context.ts";
+import { fetchRecords } from "../membership/record-rpc.ts";
+import { numberGone } from "../retention/collect.ts";
+import { absorbRecords } from "./merge-records.ts";
+
+/** After so long an origin that lives has said whether a task counts; see `limits.createMsMax`. */
+const draftMsMax = 15_000;
+
+export interface DraftKeeper {
+  /** To be called from time to time. */
+  look(): Promise<void>;
+}
+
+/**
+ * Finds out about tasks that this node votes on and was never told to count (PROTOCOL section 5,
+ * "201"): a claim that rode on the Create may have been decided, and accepted, by an origin that
+ * died before it could tell anybody.
+ */
+export function createDraftKeeper(context: EngineContext): DraftKeeper {
+  const { votes, ports, members } = context;
+  const seenAt = new Map<TaskId, number>();
+
+  async function settle(draft: TaskRecord): Promise<void> {
+    const { id, origin } = draft;
+    if (members.isAlive(origin)) {
+      const { records, isWhole } = await fetchRecords(members.peers, origin, [id]);
+      // An origin that does not answer has not said that it never counted.
+      if (!isWhole) return;
+      if (records.length > 0) await absorbRecords(context, records);
+    } else if (wasClaimed(context, id)) {
+      await absorbRecords(context, [draft]);
+      const task = context.replica.live(id);
+      if (task !== undefined) await context.decisions.decide(task, { command: { kind: "read" } });
+      return;
+    }
+    if (!votes.drafts.delete(id)) return;
+    votes.release(id);
+    await ports.store.write([{ kind: "delete", table: "draft", key: id }]);
+  }
+
+  return {
+    async look() {
+      const now = ports.clock.monotonic();
+      for (const id of seenAt.keys()) if (!votes.drafts.has(id)) seenAt.delete(id);
+      for (const [id, draft] of Array.from(votes.drafts)) {
+        // Whether those of keys count is for the key space to say.
+        if (draft.decided.spec.key !== undefined) continue;
+        const since = seenAt.get(id) ?? now;
+        seenAt.set(id, since);
+        if (now - since >= draftMsMax) await settle(draft);
+      }
+    },
+  };
+}
+
+/** As a voter: its origin has given the task up, so that no vote for it may ever be counted. */
+export async function dropDraft(
+  context: EngineContext,
+  origin: NodeId,
+  draft: Pick<TaskRecord, "id" | "boot" | "seq">,
+): Promise<void> {
+  const { votes, replica, ports } = context;
+  const { id } = draft;
+  if (replica.rows.get(id) !== undefined) return;
+  votes.forget(id);
+  await ports.store.write([
+    numberGone(context, origin, draft),
+    { kind: "delete", table: "draft", key: id },
+    { kind: "delete", table: "register", key: `${id}/0` },
+  ]);
+}
+
+function wasClaimed({ votes }: EngineContext, id: TaskId): boolean {
+  const ballot = votes.get(id, 0)?.acceptedBallot ?? ballotZero;
+  return compareBallots(ballot, ballotZero) > 0;
+}

@@ -1,0 +1,27 @@
+import type { NodeId } from "../../core/ids.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import type { Submission } from "../../core/task/submission.ts";
+import type { EngineContext } from "../context.ts";
+import { askNode } from "../membership/call-node.ts";
+import { specOf } from "./submission-spec.ts";
+
+/**
+ * The spec of a submission, held against its type here, or on a node that has the type.
+ * @throws as `specOf`, and NODE_AWAY
+ */
+export async function checkedSpec(
+  context: EngineContext,
+  submission: Submission,
+  submittedBy: string,
+): Promise<TaskSpec> {
+  const checker = checkerFor(context, submission.type);
+  if (checker === undefined) return specOf(context, submission, submittedBy);
+  const question = { kind: "check", submission, submittedBy } as const;
+  return (await askNode(context, checker, question, "spec")).spec;
+}
+
+/** A node that could check a submission whose type is not here. */
+function checkerFor({ ports, members }: EngineContext, type: string): NodeId | undefined {
+  if (members.isAlone() || ports.types.lookup(type) !== undefined) return undefined;
+  return members.others().find((id) => members.find(id)?.member.types[type] !== undefined);
+}

@@ -1,0 +1,187 @@
+import { assert, BlanketError } from "../../core/errors.ts";
+import { taskIdOf, type NodeId, type TaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import { createCommit, type Commit } from "../consensus/commits.ts";
+import { foundTask, type Founded, type NewTask } from "../consensus/new-record.ts";
+import { otherVoters } from "../consensus/other-voters.ts";
+import { spreadTask, type Spread } from "../consensus/replicate-create.ts";
+import { refuseUnlessReady, type EngineContext } from "../context.ts";
+import type { Picker } from "../dispatch/picker.ts";
+import { hasExpired, makeDirectory, planClaim, type Claim } from "../execution/attempt-plan.ts";
+import type { Runs } from "../execution/runs.ts";
+import { holdFiles } from "../files/replicate-blobs.ts";
+import type { LiveTask } from "../replica/replica.ts";
+import { numberGone } from "../retention/collect.ts";
+
+/** Makes tasks that count: on disk with a majority of their voters before anybody is told. */
+export interface Creator {
+  /** @throws STORE_UNAVAILABLE, TASK_UNDECIDED, NODE_STOPPING */
+  create(spec: TaskSpec, retryOf?: TaskId): Promise<TaskRecord>;
+}
+
+interface State {
+  readonly context: EngineContext;
+  readonly picker: Picker;
+  readonly runs: Runs;
+  readonly commit: Commit;
+}
+
+/** One try to make a task; with a claim where a worker of this node is free for it. */
+interface Try {
+  readonly task: LiveTask;
+  readonly founded: Founded;
+  readonly claim: Claim | undefined;
+}
+
+export function createCreator(context: EngineContext, picker: Picker, runs: Runs): Creator {
+  const commit = createCommit(context.members.peers);
+  const state: State = { context, picker, runs, commit };
+  return { create: (spec, retryOf) => create(state, spec, retryOf) };
+}
+
+/**
+ * Creates are tentative: only their origin knows which one counts. One that too few voters answered
+ * in time is abandoned and tried again under another number without the silent ones, at the end
+ * with this node as the only voter (PROTOCOL section 5, "201").
+ */
+async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<TaskRecord> {
+  const { ports, options, session, members } = state.context;
+  const silent = new Set<NodeId>();
+  for (;;) {
+    session.seq += 1;
+    const { seq } = session;
+    const source = { kind: "origin", origin: options.nodeId, boot: session.boot, seq } as const;
+    const id = taskIdOf(ports.hash, source);
+    const voters =
+      spec.files.length === 0
+        ? members.votersFor(id, silent)
+        : await votersWithFiles(state.context, id, spec, silent);
+    const one = begin(state, { id, seq, spec, voters, ...(retryOf && { retryOf }) });
+    const spread = await follow(state, one);
+    if (spread.kind === "counts") return one.task.shown ?? one.task.working;
+    if (spread.kind === "unsure") throw unsure(one.task.id);
+    await abandon(state, one);
+    for (const node of spread.silent) silent.add(node);
+  }
+}
+
+/**
+ * Voters for the task; a majority of them has its uploads on disk before they are asked to vote.
+ */
+async function votersWithFiles(
+  context: EngineContext,
+  id: TaskId,
+  { files }: TaskSpec,
+  silent: Set<NodeId>,
+): Promise<readonly NodeId[]> {
+  const { members, options } = context;
+  for (;;) {
+    const voters = members.votersFor(id, silent);
+    const { others, needed } = otherVoters(options.nodeId, voters);
+    if (needed === 0) return voters;
+    const holders = await holdFiles(context, others, needed, files);
+    if (holders.length >= needed) return voters;
+    for (const voter of others) if (!holders.includes(voter)) silent.add(voter);
+  }
+}
+
+function begin(state: State, wanted: Omit<NewTask, "createdAt" | "fast">): Try {
+  const { context, picker } = state;
+  const { ports, options, session, members, votes, replica, workers } = context;
+  const { id, spec } = wanted;
+  refuseUnlessReady(context);
+  const createdAt = ports.clock.now();
+  const isOpen = spec.notBefore === undefined && !hasExpired(spec, createdAt);
+  const free = isOpen ? picker.freeWorkerFor(spec) : undefined;
+  const runner = free === undefined ? members.runnerFor(id, spec) : options.nodeId;
+  const worker = mayClaimAtOnce(wanted) ? free : undefined;
+  const founded = foundTask(
+    { hash: ports.hash, self: options.nodeId, boot: session.boot },
+    { ...wanted, createdAt, fast: isOpen ? runner : undefined },
+    worker !== undefined,
+    votes.contextFor(id),
+  );
+  const task = replica.begin(founded.record);
+  if (worker === undefined) return { task, founded, claim: undefined };
+  const claim = planClaim(context, task, 1, worker);
+  assert(claim !== undefined, `the type of ${id} went within a turn of the loop`);
+  workers.occupy(worker, id);
+  return { task, founded, claim };
+}
+
+/**
+ * Voters that hear of a claim, and not that its try was abandoned, take it for decided. What is
+ * safe to run again they would run again, beside the task that was made in its place.
+ */
+function mayClaimAtOnce({ spec, voters }: Pick<NewTask, "spec" | "voters">): boolean {
+  return spec.onLost !== "rerun" || voters.length === 1;
+}
+
+/** Writes it here and at the other voters, shows it once it counts, and starts what was claimed. */
+async function follow(
+  { context, picker, runs, commit }: State,
+  { task, founded, claim }: Try,
+): Promise<Spread> {
+  const { replica, votes, ports, members, decisions, options } = context;
+  const { record, register } = founded;
+  const self = options.nodeId;
+  const directory = claim === undefined ? undefined : makeDirectory(context, claim);
+  const own = ports.store.write([
+    { kind: "put", table: "task", key: task.id, value: record },
+    votes.cast(register),
+    ...(claim?.operations ?? []),
+  ]);
+  const voting = { self, clock: ports.clock, members, decisions, commit };
+  const spreading = spreadTask(voting, founded, own);
+  const both = Promise.all([spreading, own]);
+  task.committed = both.then(() => undefined);
+  let spread: Spread;
+  try {
+    await task.committed;
+    [spread] = await both;
+  } catch (error) {
+    if (replica.live(task.id) === task) replica.forget(task.id);
+    throw error;
+  }
+  if (spread.kind === "abandoned") return spread;
+  // Read anew after the store was away: what became of it is looked after like any other task.
+  if (replica.live(task.id) !== task) return spread;
+  await replica.settle(task, record, own);
+  if (claim === undefined || directory === undefined) picker.reconsider(task.id);
+  else runs.launch(claim, directory);
+  // The only voter may be lost with its disk: another node has a copy before anybody is told.
+  if (register.voters.length === 1) await members.copy(record);
+  return spread;
+}
+
+/** An abandoned try never happened: its number is collected before there is another one. */
+async function abandon({ context }: State, { task, claim }: Try): Promise<void> {
+  const { replica, votes, workers, options, ports, members } = context;
+  const { id, boot, seq } = task.working;
+  const self = options.nodeId;
+  replica.forget(id);
+  votes.forget(id);
+  if (claim !== undefined) workers.release(claim.worker, id);
+  await ports.store.write([
+    numberGone(context, self, task.working),
+    { kind: "delete", table: "task", key: id },
+    { kind: "delete", table: "register", key: `${id}/0` },
+    { kind: "delete", table: "journal", key: `${id}/1` },
+  ]);
+  // Whoever voted too late would take the claim for decided if this node died now. One that does
+  // not hear of it asks later.
+  const { others } = otherVoters(self, votersOf(task.working));
+  for (const voter of others) {
+    void members.peers.ask(voter, { kind: "abandon", id, boot, seq }, limits.answerMsMax);
+  }
+}
+
+function unsure(id: TaskId): BlanketError {
+  return new BlanketError(
+    "TASK_UNDECIDED",
+    `too few nodes have confirmed that they hold the task; it may run as ${id}: look before you submit it again.`,
+    { id },
+  );
+}

@@ -1,0 +1,142 @@
+import type { RunTable } from "../run-table.ts";
+import { startTicksOf, type Run } from "../run.ts";
+import { isLive, type ProcessStat } from "./proc-stat.ts";
+import { createChildrenReader, listProcesses, nonceOf, readProcess } from "./processes.ts";
+
+/** Finds the processes of a run, wherever they went. */
+export interface Survey {
+  /**
+   * Whether anything of a run may have outlived its command, at the price of a few system calls:
+   * by then whatever it left is a child of the keeper, or below one.
+   */
+  mayHaveLeftBehind(run: Run): boolean;
+  /** All that is alive of it, the command included, at the price of a walk through `/proc`. */
+  survivors(run: Run): Survivors;
+  /** What carries the nonce of one of these runs, at the price of one walk for all of them. */
+  marked(runs: readonly Run[]): readonly number[];
+}
+
+export interface Survivors {
+  readonly processes: readonly ProcessStat[];
+  /** Else one that may be of it ended while it was looked at, and may have left one not seen. */
+  readonly areAll: boolean;
+}
+
+/** `adoptsOrphans`: whether orphans come to the keeper, so that its children are all there is. */
+export function createSurvey(
+  { byPid, liveByNonce }: RunTable,
+  keeperPid: number,
+  adoptsOrphans: boolean,
+): Survey {
+  const readChildren = adoptsOrphans ? createChildrenReader(keeperPid) : undefined;
+
+  /** Undefined: it ended before it could be told. */
+  function belongs(run: Run, process: ProcessStat): boolean | undefined {
+    if (process.pid === run.pid) {
+      return run.isChild ? run.exit === undefined : process.startTicks === run.startTicks;
+    }
+    if (byPid.has(process.pid) || process.startTicks < (run.startTicks ?? 0)) return false;
+    if (isInGroup(run, process)) return true;
+    const nonce = nonceOf(process.pid);
+    if (nonce !== undefined && nonce === run.nonce) return true;
+    if (nonce === undefined && !isStill(process)) return undefined;
+    return (
+      run.isChild && process.parent === keeperPid && isOrphanOf(run, process, nonce, liveByNonce)
+    );
+  }
+
+  /** An ended child stays until it is reaped; what it left was a child too before it ended. */
+  function mayHaveLeftBehind(run: Run): boolean {
+    if (readChildren === undefined) return true;
+    const dead = new Set<number>();
+    for (let before = -1; dead.size > before;) {
+      before = dead.size;
+      for (const pid of readChildren()) {
+        if (pid === run.pid || byPid.has(pid) || dead.has(pid)) continue;
+        const nonce = nonceOf(pid);
+        const orphan = readProcess(pid);
+        if (orphan === undefined || !isLive(orphan)) dead.add(pid);
+        else if (isOrphanOf(run, orphan, nonce, liveByNonce)) return true;
+      }
+    }
+    return false;
+  }
+
+  return {
+    mayHaveLeftBehind,
+    survivors(run) {
+      const { processes, isWhole } = listProcesses();
+      const living = processes.filter((process) => isLive(process) && process.pid !== keeperPid);
+      const roots: ProcessStat[] = [];
+      const untold: ProcessStat[] = [];
+      for (const process of living) {
+        const belongsTo = belongs(run, process);
+        if (belongsTo === true) roots.push(process);
+        else if (belongsTo === undefined) untold.push(process);
+      }
+      const isNoneMissed = isWhole || (run.isChild && !mayHaveLeftBehind(run));
+      const areAll = isNoneMissed && (untold.length === 0 || !mayBeOrphans(untold, living));
+      return { processes: withDescendants(roots, living), areAll };
+    },
+    marked(runs) {
+      if (runs.length === 0) return [];
+      const nonces = new Set<string | undefined>(runs.map(({ nonce }) => nonce));
+      return listProcesses()
+        .processes.map(({ pid }) => pid)
+        .filter((pid) => nonces.has(nonceOf(pid)));
+    },
+  };
+}
+
+/**
+ * Whether a child of the keeper that is no command is the run's: by the nonce it carries or the
+ * group it is in. One that shed both may be of any run that began before it; the last of those to
+ * end takes it along.
+ */
+function isOrphanOf(
+  run: Run,
+  orphan: ProcessStat,
+  nonce: string | undefined,
+  liveByNonce: RunTable["liveByNonce"],
+): boolean {
+  const owner = nonce === undefined ? undefined : liveByNonce.get(nonce);
+  if (owner !== undefined) return owner === run;
+  if (isInGroup(run, orphan)) return true;
+  for (const other of liveByNonce.values()) {
+    if (other === run || !other.isChild) continue;
+    if (isInGroup(other, orphan) || (startTicksOf(other) ?? 0) <= orphan.startTicks) return false;
+  }
+  return true;
+}
+
+function isStill({ pid, startTicks }: ProcessStat): boolean {
+  const now = readProcess(pid);
+  return now !== undefined && isLive(now) && now.startTicks === startTicks;
+}
+
+/**
+ * Whether one of them may have lost its parent, which else answers for it: what a run started is
+ * the run's, and what another process started is not. Orphans go to the keeper, which is not among
+ * the living here, or to a process outside of all sessions that a run can be in.
+ */
+function mayBeOrphans(untold: readonly ProcessStat[], living: readonly ProcessStat[]): boolean {
+  const sessions = new Map(living.map(({ pid, session }) => [pid, session]));
+  return untold.some(({ parent, session }) => sessions.get(parent) !== session);
+}
+
+/** Group numbers are pids, so they come back; a session keeps the groups of two keepers apart. */
+function isInGroup(run: Run, { group, session }: ProcessStat): boolean {
+  return run.pid > 0 && group === run.pid && session === run.session;
+}
+
+function withDescendants(
+  roots: readonly ProcessStat[],
+  living: readonly ProcessStat[],
+): readonly ProcessStat[] {
+  const children = Map.groupBy(living, ({ parent }) => parent);
+  const found = new Map(roots.map((root) => [root.pid, root]));
+  for (const { pid } of found.values()) {
+    for (const child of children.get(pid) ?? []) found.set(child.pid, child);
+  }
+  return [...found.values()];
+}

@@ -1,0 +1,142 @@
+/**
+ * Goal: a backup that is made while a node runs gives back its history, files included, on another
+ * one, and a copy never acts as the node that it was made of.
+ * Method: two `blanket node` that know nothing of each other; every command is a process.
+ */
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import { createCli, launcher, type Cli } from "../../support/cli.ts";
+import { startTestNode, type TestNode } from "../../support/node.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
+import { startOnTerminal } from "../../support/terminal.ts";
+
+/** Fails at first. */
+const twice = `
+command = 'echo "attempt $BLANKET_ATTEMPT" && test "$BLANKET_ATTEMPT" = 2'
+[retry]
+attempts = 2
+delay = 0
+`;
+
+let nodes: readonly TestNode[] = [];
+let old: Cli;
+let young: Cli;
+
+beforeAll(async () => {
+  const dataDirectory = mkdtempSync(join(tmpdir(), "blanket-node-"));
+  mkdirSync(join(dataDirectory, "task-types"));
+  writeFileSync(join(dataDirectory, "task-types/twice.toml"), twice);
+  const [first, second] = await Promise.all([
+    startTestNode({ args: ["--name", "rabbit"], dataDirectory }),
+    startTestNode({ args: ["--name", "otter"] }),
+  ]);
+  nodes = [first, second];
+  old = createCli(first.url);
+  young = createCli(second.url);
+});
+
+afterAll(() => Promise.all(nodes.map((node) => node.dispose())));
+
+const shown = async (cli: Cli, id: string) =>
+  JSON.parse(await cli.output("show", id, "--json")) as ShownTask;
+
+test("ended tasks come to another cluster as they were, once", async () => {
+  const running = await old.sleeping();
+  const secret = "API_TOKEN=hush";
+  const command = "DEFAULT_COMMAND=echo $API_TOKEN > kept; echo said; exit 3";
+  const failed = await old.submitted("bash_task", "-e", secret, "-e", command);
+  const retried = await old.submitted("twice");
+  for (const id of [failed, retried]) await old.blanket("wait", id);
+
+  const backup = join(await tempDirectory(), "backup");
+  expect(await old.output("export", backup)).toMatch(/^2 tasks with \d archives of files in /);
+  expect(readdirSync(backup)).toContain(`${failed}.tar.gz`);
+  expect(await young.output("import", backup)).toBe("2 tasks imported\n");
+  expect(await young.output("import", backup)).toBe("0 tasks imported, 2 tasks already there\n");
+
+  for (const id of [failed, retried]) {
+    const [before, after] = [await shown(old, id), await shown(young, id)];
+    const { resultDir: _there, voters: _voters, ...facts } = before;
+    expect(after).toMatchObject(facts);
+    expect(after.node).toBe("rabbit");
+    expect(await young.output("logs", id)).toBe(await old.output("logs", id));
+  }
+  expect(await young.output("logs", retried, "--attempt", "1")).toBe("attempt 1\n");
+  const kept = await nodes[1]?.request("GET", `/results/${failed}/kept`);
+  expect(await kept?.text()).toBe("hush\n");
+  expect((await young.blanket("show", running)).code).toBe(4);
+
+  await young.output("rm", failed);
+  expect(await young.output("import", backup)).toBe(
+    "0 tasks imported, 1 task already there, 1 task left out: removed from this cluster before\n",
+  );
+  await old.output("cancel", running);
+});
+
+test("a terminal shows how many of how many tasks are through", async () => {
+  await old.blanket("wait", await old.submitted("bash_task", "-e", "DEFAULT_COMMAND=true"));
+  const backup = join(await tempDirectory(), "backup");
+  for (const [command, node] of [
+    ["export", nodes[0]],
+    ["import", nodes[1]],
+  ] as const) {
+    const terminal = startOnTerminal([launcher, command, backup], { BLANKET_URL: node?.url });
+    expect(await terminal.ended).toBe(0);
+    expect(terminal.out()).toMatch(/\[#*-*\] +\d+ % {2}1 of \d tasks?/);
+  }
+});
+
+test("an export that has no place ends at once", async () => {
+  const file = join(await tempDirectory(), "file");
+  writeFileSync(file, "");
+  const { code, err } = await old.blanket("export", file);
+  expect([code, err]).toEqual([2, expect.stringContaining("a file is in the way")]);
+});
+
+test("an export is narrowed by time and type, and goes to stdout without files", async () => {
+  const id = await old.submitted("echo_task");
+  await old.blanket("wait", id);
+  const lines = (await old.output("export", "-", "--types", "echo_task")).trim().split("\n");
+  expect(lines.map((line) => (JSON.parse(line) as ShownTask).id)).toEqual([id]);
+  expect(await old.output("export", "-", "--since", "2100-01-01T00:00:00Z")).toBe("");
+  expect(await old.blanket("export", "-", "--since", "tuesday")).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('--since is "tuesday"') as string,
+  });
+  expect(await old.output("export", "-", "--since", "1h")).toContain(id);
+  expect(await old.output("export", "-", "--since", "1ms")).not.toContain(id);
+  const refused = await young.blanket("import", await tempDirectory());
+  expect(refused).toMatchObject({ code: 2, err: expect.stringContaining("tasks.jsonl") as string });
+});
+
+test("what a node has kept of tasks that left is listed, and comes into another cluster", async () => {
+  const id = await old.submitted("echo_task", "-e", "MESSAGE=kept", "--key", "weekly");
+  await old.blanket("wait", id);
+  const backup = join(await tempDirectory(), "backup");
+  await old.output("export", backup, "-t", "echo_task");
+  const lines = readFileSync(join(backup, "tasks.jsonl"), "utf8").split("\n");
+  const archive = join(nodes[0]?.dataDirectory ?? "", "archive");
+  mkdirSync(archive);
+  writeFileSync(join(archive, "2026-11-0a1b2c3d.jsonl.gz"), gzipSync(`${lines.at(-2)}\n`));
+  const day = (await shown(old, id)).createdAt.slice(0, "2026-11-24".length);
+  copyFileSync(join(backup, `${id}.tar.gz`), join(archive, `${id}.${day}.tar.gz`));
+  expect(await old.output("ls", "tasks", "--archived", "-q")).toBe(`${id}\n`);
+  expect(await old.output("ls", "tasks", "--archived")).toMatch(/SUCCESS +unix +echo_task/);
+  expect(await young.output("ls", "tasks", "--archived")).toBe("no tasks\n");
+  expect(await old.blanket("ls", "nodes", "--archived")).toMatchObject({ code: 2 });
+  expect(await young.output("import", archive)).toBe("1 task imported\n");
+  expect(await young.output("logs", id)).toBe("kept\n");
+});

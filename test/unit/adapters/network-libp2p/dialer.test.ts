@@ -1,0 +1,190 @@
+/**
+ * Goal: a node finds all whom it seeks, sooner or later, without dialling more than it should.
+ * Method: the seeker alone, with a clock that is moved by hand and a dial that a test answers.
+ */
+import { describe, expect, it } from "vitest";
+
+import { createSeeker } from "../../../../src/adapters/network-libp2p/dialer.ts";
+import type { NodeId } from "../../../../src/core/ids.ts";
+import { createManualClock } from "../../../doubles/manual-clock.ts";
+import { createSeededRandom } from "../../../doubles/seeded-random.ts";
+import { ada, ben, cyd, dan } from "../../../support/values.ts";
+
+const second = 1_000;
+const minute = 60 * second;
+
+/** A seeker whose dials reach whoever `there` says: `undefined` refuses, `silent` never answers. */
+function open(self: NodeId = ben) {
+  const clock = createManualClock();
+  const there = new Map<string, NodeId | "silent">();
+  const linked = new Set<NodeId>();
+  const dials: { readonly address: string; readonly at: number }[] = [];
+  const seeker = createSeeker({
+    clock,
+    random: createSeededRandom(1),
+    self,
+    isLinked: (peer) => linked.has(peer),
+    dial(address) {
+      dials.push({ address, at: clock.monotonic() });
+      const peer = there.get(address);
+      if (peer === undefined) return Promise.reject(new Error("refused"));
+      return peer === "silent" ? new Promise(() => undefined) : Promise.resolve(peer);
+    },
+  });
+  return {
+    clock,
+    there,
+    dials,
+    seeker,
+    link(peer: NodeId) {
+      linked.add(peer);
+      seeker.found(peer);
+    },
+    lose(peer: NodeId, isThere: boolean) {
+      linked.delete(peer);
+      seeker.lost(peer, isThere);
+    },
+  };
+}
+
+describe("who is sought", () => {
+  it("is dialled at once, then less and less often, and never given up", async () => {
+    const { clock, dials, seeker } = open();
+    seeker.seek(ada, ["a"]);
+    expect(dials).toEqual([{ address: "a", at: 0 }]);
+    await clock.run(60 * minute);
+    const gaps = dials.slice(1).map(({ at }, index) => at - (dials[index]?.at ?? 0));
+    const usual = [1, 2, 4, 8, ...gaps.slice(4).map(() => 15)];
+    for (const [index, gap] of gaps.entries()) {
+      expect(gap / second / (usual[index] ?? 0)).toBeGreaterThanOrEqual(0.75);
+      expect(gap / second / (usual[index] ?? 0)).toBeLessThanOrEqual(1.25);
+    }
+    expect(gaps.length).toBeGreaterThan(180);
+  });
+
+  it("is dialled no more once there is a link, and at other addresses when it has moved", async () => {
+    const { clock, there, dials, seeker, link } = open();
+    there.set("a", ada);
+    seeker.seek(ada, ["a"]);
+    await clock.run(second);
+    link(ada);
+    await clock.run(60 * minute);
+    expect(dials).toHaveLength(1);
+    seeker.seek(ada, ["b"]);
+    expect(dials).toHaveLength(1);
+    expect(seeker.addressesOf(ada)).toEqual(["b"]);
+  });
+
+  it("is dialled again where a connection brought no link", async () => {
+    const { clock, there, dials, seeker } = open();
+    there.set("a", ada);
+    seeker.seek(ada, ["a"]);
+    await clock.run(25 * second);
+    expect(dials.map(({ at }) => at)).toEqual([0, 10 * second, 20 * second]);
+  });
+
+  it("is tried at the next address while the first one is silent", async () => {
+    const { clock, there, dials, seeker } = open();
+    there.set("a", "silent");
+    there.set("b", ada);
+    seeker.seek(ada, ["a", "b", "c"]);
+    await clock.run(second);
+    expect(dials).toEqual([
+      { address: "a", at: 0 },
+      { address: "b", at: 250 },
+    ]);
+  });
+
+  it("is not taken for another node that answers in its place", async () => {
+    const { clock, there, dials, seeker } = open();
+    there.set("a", cyd);
+    seeker.seek(ada, ["a"]);
+    await clock.run(2 * second);
+    expect(dials).toHaveLength(2);
+  });
+
+  it("is dialled no more once abandoned, not as a seed either", async () => {
+    const { clock, there, dials, seeker, link, lose } = open();
+    there.set("seed", ada);
+    seeker.seek(undefined, ["seed"]);
+    await clock.run(0);
+    link(ada);
+    seeker.seek(ada, ["a"]);
+    seeker.abandon(ada);
+    lose(ada, true);
+    await clock.run(60 * minute);
+    expect(dials).toHaveLength(1);
+  });
+});
+
+describe("a seed", () => {
+  it("is whoever answers, and is sought again when that node is lost", async () => {
+    const { clock, there, dials, seeker, link, lose } = open();
+    there.set("a", cyd);
+    seeker.seek(undefined, ["a"]);
+    await clock.run(0);
+    link(cyd);
+    expect(seeker.addressesOf(cyd)).toEqual(["a"]);
+    lose(cyd, true);
+    await clock.run(0);
+    expect(dials).toHaveLength(2);
+  });
+
+  it("is left to its node's own addresses where that is sought as well", async () => {
+    const { clock, there, dials, seeker, link, lose } = open();
+    there.set("a", cyd);
+    seeker.seek(undefined, ["a"]);
+    await clock.run(0);
+    link(cyd);
+    seeker.seek(cyd, ["c"]);
+    there.clear();
+    lose(cyd, true);
+    await clock.run(2 * second);
+    expect(dials.map(({ address }) => address)).toEqual(["a", "c", "c"]);
+  });
+
+  it("is forgotten where it is the node itself", async () => {
+    const { clock, there, dials, seeker } = open();
+    there.set("a", ben);
+    there.set("b", ben);
+    seeker.seek(undefined, ["a", "b"]);
+    await clock.run(60 * minute);
+    expect(dials).toHaveLength(2);
+  });
+});
+
+describe("who was lost", () => {
+  it("is dialled at once by the node with the lower id, and later by the other", async () => {
+    for (const [peer, dueMs] of [
+      [cyd, 0],
+      [ada, 10 * second],
+    ] as const) {
+      const { clock, dials, seeker, link, lose } = open();
+      link(peer);
+      seeker.seek(peer, ["a"]);
+      lose(peer, true);
+      await clock.run(11 * second);
+      expect(dials[0]).toEqual({ address: "a", at: dueMs });
+    }
+  });
+
+  it("is one of many dialled slowly, and quickly once one of them is back", async () => {
+    const { clock, dials, seeker, link, lose } = open();
+    const many = Array.from({ length: 100 }, (_, number) => `node-${number}` as NodeId);
+    for (const peer of many) {
+      link(peer);
+      seeker.seek(peer, [peer]);
+    }
+    for (const peer of many) lose(peer, false);
+    await clock.run(60 * minute);
+    expect(dials.length / 1_200).toBeGreaterThan(0.7);
+    expect(dials.length / 1_200).toBeLessThan(1.3);
+    dials.length = 0;
+    link(dan);
+    await clock.run(second);
+    expect(dials.length).toBeLessThan(3);
+    link(many[0] ?? dan);
+    await clock.run(20 * second);
+    expect(new Set(dials.map(({ address }) => address)).size).toBe(99);
+  });
+});

@@ -1,0 +1,29 @@
+/**
+ * Goal: `all` stands for every task that a command is about, also for long lists.
+ * Method: a client that lists tasks as a node does, and tasks that end as soon as they are listed.
+ */
+import { expect, it } from "vitest";
+
+import { resolveIds } from "../../../../src/cli/actions/task-ids.ts";
+import type { Client } from "../../../../src/client/client.ts";
+import type { TaskQuery } from "../../../../src/client/task-query.ts";
+import { formatTaskCursor } from "../../../../src/contract/rest/task-cursor.ts";
+import { shownTask } from "../../../support/shown.ts";
+import { taskIdAt } from "../../../support/stored.ts";
+
+it("`all` passes no task over where others end between two pages", async () => {
+  const newestFirst = Array.from({ length: 1_200 }, (_, place) =>
+    shownTask({ id: taskIdAt(9_999 - place) }),
+  );
+  const ended = new Set<string>();
+  const tasks = async ({ cursor, offset = 0, limit }: TaskQuery) => {
+    const place = newestFirst.findIndex((task) => formatTaskCursor(task) === cursor) + 1;
+    const open = newestFirst.slice(place).filter(({ id }) => !ended.has(id));
+    const page = open.slice(offset, offset + (limit ?? 0));
+    for (const { id } of page) ended.add(id);
+    return page;
+  };
+  const all = { verb: "Cancel", filter: { limit: 10_000 }, yes: true };
+  const ids = await resolveIds({ tasks } as unknown as Client, ["all"], all);
+  expect(ids).toEqual(newestFirst.map(({ id }) => id).toReversed());
+});

@@ -1,0 +1,236 @@
+/**
+ * Goal: ended tasks stay as long as their type, or else the node that took them, has said, and
+ * their files take no more room than they may.
+ * Method: a whole engine on doubles, with types of the test's own and a clock that it moves.
+ */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterEach, beforeEach, expect, it } from "vitest";
+
+import type { TaskId } from "../../../../src/core/ids.ts";
+import { limits } from "../../../../src/core/limits.ts";
+import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
+
+const hourMs = 3_600_000;
+const dayMs = 24 * hourMs;
+
+let world: EngineWorld;
+const emptyDisk = { freeBytes: 1_000_000, totalBytes: 1_000_000 };
+let disk = emptyDisk;
+/** Its files can't be deleted. */
+let stuck: TaskId | undefined;
+/** Its files can't be packed. */
+let unreadable: TaskId | undefined;
+let removals: TaskId[];
+let isArchiveFull = false;
+
+beforeEach(async () => {
+  disk = emptyDisk;
+  isArchiveFull = false;
+  stuck = unreadable = undefined;
+  removals = [];
+  world = await createEngineWorld({ retention: { errorMs: 2 * dayMs } }, (ports) => ({
+    ...ports,
+    host: () => ({ ...ports.host(), disk }),
+    files: {
+      ...ports.files,
+      async remove(id) {
+        removals.push(id);
+        if (id === stuck) throw new Error("it belongs to root");
+        await ports.files.remove(id);
+      },
+      async keep(task) {
+        if (isArchiveFull || task.id === unreadable) throw new Error("the disk is broken");
+        await ports.files.keep(task);
+      },
+    },
+  }));
+  addType("brief", '[retention]\nsuccess = "1h"');
+  addType("bulky", "[retention]\nmax_bytes = 100");
+});
+
+afterEach(() => world.dispose());
+
+function addType(name: string, more: string): void {
+  writeFileSync(join(world.types, `${name}.toml`), `command = "true"\n${more}\n`);
+}
+
+/** Lets the janitor look once after so much time. */
+async function pass(ms: number): Promise<void> {
+  world.clock.jump(ms);
+  world.clock.advance(60_001);
+  for (let turn = 0; turn < 30; turn += 1) await world.clock.run(0);
+}
+
+async function ended(type: string, exitCode = 0, bytes = 0): Promise<TaskId> {
+  const { id } = await world.submit({ type });
+  await world.reaches(id, "RUNNING");
+  world.files.write(id as TaskId, "out", "x".repeat(bytes));
+  world.runner.end(id, { exitCode });
+  await world.reaches(id, exitCode === 0 ? "SUCCESS" : "ERROR");
+  world.clock.jump(1);
+  return id as TaskId;
+}
+
+async function isKnown(id: string): Promise<boolean> {
+  return (await world.engine.control.count({ search: id })) === 1;
+}
+
+it("a type's word counts over the node's, and either over the default", async () => {
+  const brief = await ended("brief");
+  const failed = await ended("brief", 1);
+  const plain = await ended("plain");
+  await pass(hourMs - 120_000);
+  expect(await isKnown(brief)).toBe(true);
+  await pass(hourMs);
+  expect([await isKnown(brief), await isKnown(failed)]).toEqual([false, true]);
+  await pass(2 * dayMs);
+  expect([await isKnown(failed), await isKnown(plain)]).toEqual([false, true]);
+  await pass(limits.retentionMs);
+  expect(await isKnown(plain)).toBe(false);
+});
+
+it("what was said at submit counts, whatever the type says later", async () => {
+  const id = await ended("brief");
+  addType("brief", '[retention]\nsuccess = "30d"');
+  await pass(2 * hourMs);
+  expect(await isKnown(id)).toBe(false);
+});
+
+it("a task with a key stays as long as its key must be known", async () => {
+  const submission = { type: "brief", environment: {}, tags: [], files: [], key: "nightly" };
+  const { id } = (await world.engine.control.submit(submission, "local")).task;
+  await world.reaches(id, "RUNNING");
+  world.runner.end(id);
+  await world.reaches(id, "SUCCESS");
+  await pass(limits.retentionMs - hourMs);
+  expect(await isKnown(id)).toBe(true);
+  await pass(2 * hourMs);
+  expect(await isKnown(id)).toBe(false);
+});
+
+it("a key makes another task as soon as its time is over, also where the old one can't be kept", async () => {
+  addType("kept", '[retention]\nkeep = "archive"');
+  isArchiveFull = true;
+  const submission = { type: "kept", environment: {}, tags: [], files: [], key: "weekly" };
+  const { id } = (await world.engine.control.submit(submission, "local")).task;
+  await world.reaches(id, "RUNNING");
+  world.runner.end(id);
+  await world.reaches(id, "SUCCESS");
+  await pass(limits.retentionMs + hourMs);
+  expect(await isKnown(id)).toBe(true);
+  expect(await world.engine.control.submit(submission, "local")).toMatchObject({ created: true });
+});
+
+it("what its type wants kept is kept by the node that has the files, and what was removed is not", async () => {
+  addType("kept", '[retention]\nsuccess = "1h"\nkeep = "archive"');
+  const ids = [await ended("kept"), await ended("brief"), await ended("kept")];
+  await world.engine.control.remove(ids[2] ?? "");
+  const { control } = world.engine;
+  expect(await control.archived({}, 10)).toEqual([]);
+  await pass(2 * hourMs);
+  expect(world.files.has(ids[0] as TaskId)).toBe(false);
+  const [task, ...others] = await control.archived({}, 10);
+  expect(others).toEqual([]);
+  expect(task).toMatchObject({ id: ids[0], state: "SUCCESS", node: "rabbit" });
+  expect(await control.archived({ types: ["brief"] }, 10)).toEqual([]);
+  expect(await control.archived({ states: ["ERROR"] }, 10)).toEqual([]);
+  expect(await control.archived({}, 0)).toEqual([]);
+  await pass(limits.retentionMs);
+  expect(await control.archived({}, 10)).toHaveLength(1);
+});
+
+it("what is kept takes no more than it may, and the oldest of it goes first", async () => {
+  addType("kept", '[retention]\nsuccess = "1h"\nkeep = "archive"');
+  world = await world.restart({ retention: { archiveBytesMax: 2_000 } });
+  const ids = [await ended("kept"), await ended("kept"), await ended("kept")];
+  await pass(2 * hourMs);
+  const { control } = world.engine;
+  expect((await control.archived({}, 10)).map(({ id }) => id)).toEqual(ids.slice(1));
+  expect(control.status().archiveBytes).toBe(2_000);
+  world = await world.restart({ retention: {} });
+  disk = { freeBytes: 1_000, totalBytes: 4_000 };
+  await pass(0);
+  expect((await control.archived({}, 10)).map(({ id }) => id)).toEqual(ids.slice(2));
+});
+
+it("nothing makes room on a disk whose size is not known", async () => {
+  const id = await ended("bulky", 0, 60);
+  disk = { freeBytes: 0, totalBytes: 0 };
+  await pass(0);
+  expect(world.files.has(id)).toBe(true);
+});
+
+it("files beyond the bound of their type go, the oldest first, and their tasks stay", async () => {
+  const ids = [
+    await ended("bulky", 0, 60),
+    await ended("bulky", 0, 60),
+    await ended("plain", 0, 60),
+  ];
+  const running = await world.submit({ type: "bulky" });
+  world.files.write(running.id as TaskId, "out", "x".repeat(1_000));
+  await pass(0);
+  expect(ids.map((id) => world.files.has(id))).toEqual([false, true, true]);
+  expect(world.files.has(running.id as TaskId)).toBe(true);
+  expect(await isKnown(ids[0] ?? "")).toBe(true);
+});
+
+it("files that can't be deleted are tried once, and cost newer tasks none of theirs", async () => {
+  const ids = [await ended("bulky", 0, 60), await ended("bulky", 0, 60)];
+  [stuck] = ids;
+  await pass(0);
+  await pass(0);
+  expect(removals).toEqual([stuck]);
+  ids.push(await ended("bulky", 0, 60));
+  await pass(0);
+  expect(ids.map((id) => world.files.has(id))).toEqual([true, false, true]);
+});
+
+it("tasks that can't be kept stay, and the files of others are bounded all the same", async () => {
+  addType("kept", '[retention]\nsuccess = "1h"\nkeep = "archive"');
+  isArchiveFull = true;
+  const ids = [await ended("kept"), await ended("bulky", 0, 60), await ended("bulky", 0, 60)];
+  await pass(2 * hourMs);
+  expect(ids.map((id) => world.files.has(id))).toEqual([true, false, true]);
+  isArchiveFull = false;
+  world.clock.advance(10 * 60_000);
+  await pass(0);
+  expect(await isKnown(ids[0] ?? "")).toBe(false);
+  expect(await world.engine.control.archived({}, 10)).toMatchObject([{ id: ids[0] }]);
+});
+
+it("one task that can't be kept holds up no other, and is told of once", async () => {
+  addType("kept", '[retention]\nsuccess = "1h"\nkeep = "archive"');
+  const ids = [await ended("kept"), await ended("kept"), await ended("brief")];
+  [unreadable] = ids;
+  await pass(2 * hourMs);
+  await pass(hourMs);
+  expect(await Promise.all(ids.map(isKnown))).toEqual([true, false, false]);
+  expect(await world.engine.control.archived({}, 10)).toMatchObject([{ id: ids[1] }]);
+  const told = world.log.entries.filter(({ message }) => message.includes("could not be kept"));
+  expect(told).toMatchObject([{ level: "warn", fields: { task: unreadable } }]);
+});
+
+it("files are packed once there is room for them, and for what else the node does", async () => {
+  addType("kept", '[retention]\nsuccess = "1h"\nkeep = "archive"');
+  const id = await ended("kept", 0, 60);
+  disk = { ...emptyDisk, freeBytes: 100 };
+  await pass(2 * hourMs);
+  expect(await isKnown(id)).toBe(true);
+  expect(await world.engine.control.archived({}, 10)).toEqual([]);
+  disk = emptyDisk;
+  world.clock.advance(10 * 60_000);
+  await pass(0);
+  expect(await world.engine.control.archived({}, 10)).toMatchObject([{ id }]);
+});
+
+it("files of all types together take half of the disk at most", async () => {
+  const ids = [await ended("plain", 0, 60), await ended("brief", 0, 60)];
+  disk = { freeBytes: 150, totalBytes: 400 };
+  await pass(0);
+  expect(ids.map((id) => world.files.has(id))).toEqual([true, true]);
+  disk = { freeBytes: 80, totalBytes: 200 };
+  await pass(0);
+  expect(ids.map((id) => world.files.has(id))).toEqual([false, true]);
+});

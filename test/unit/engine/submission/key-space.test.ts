@@ -1,0 +1,100 @@
+/**
+ * Goal: keys make their tasks, with the voters of now, where a disk's word on who decides about
+ * them is damaged or out of date.
+ * Method: whole engines in virtual time, whose disks are changed between two daemons. Among fewer
+ * than three, rabbit decides about keys alone.
+ */
+import { hash } from "node:crypto";
+
+import { expect, it } from "vitest";
+
+import type { RegisterState } from "../../../../src/core/register/acceptor-state.ts";
+import { keySpaceId } from "../../../../src/engine/consensus/key-space.ts";
+import type { SimDisk } from "../../../sim/host/sim-disk.ts";
+import type { Voice } from "../../../sim/network/voice.ts";
+import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
+
+const keySpace = keySpaceId((bytes) => hash("sha256", bytes, "buffer"));
+const key = "weekly";
+
+async function startThreeVoters() {
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: {}, badger: {} });
+  const disks = Object.values(cluster.machines).map((machine) => machine.disk());
+  await cluster.until("all decide about keys", async () =>
+    disks.every((disk) => disk.get("task", keySpace)?.chain.at(-1)?.voters.length === 3),
+  );
+  return cluster;
+}
+
+/** In the middle of a move: no key makes a task before that ends, and it takes this vote. */
+function loseOnlyVote(disk: SimDisk): void {
+  disk.apply([{ kind: "put", table: "meta", key: "keysSealed", value: 0 }]);
+  disk.damage("register", `${keySpace}/0`);
+}
+
+it("a founder whose record is damaged hears from the others who decides", async () => {
+  const cluster = await startThreeVoters();
+  const { rabbit } = cluster.machines;
+  for (const machine of Object.values(cluster.machines)) machine.killDaemon();
+  rabbit.disk().damage("task", keySpace);
+  await cluster.start("rabbit");
+  await expect(cluster.submit("rabbit", 0, { key })).rejects.toMatchObject({
+    code: "TASK_UNDECIDED",
+  });
+  await cluster.start("otter", "badger");
+  await cluster.until("it has heard", async () => !rabbit.disk().isDamaged("task", keySpace));
+  const { id } = await cluster.submit("rabbit", 0, { key });
+  expect((await cluster.reaches("rabbit", id, "SUCCESS")).voters).toHaveLength(3);
+});
+
+it("the only voter begins anew where its vote is damaged", async () => {
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: {} });
+  const { rabbit } = cluster.machines;
+  rabbit.killDaemon();
+  loseOnlyVote(rabbit.disk());
+  await cluster.start("rabbit");
+  const { id } = await cluster.submit("rabbit", 0, { key });
+  await cluster.pass(30_000);
+  expect((await cluster.ask("rabbit", (control) => control.find(id))).state).toBe("SUCCESS");
+});
+
+it("a founder without others begins anew where its record is damaged, too", async () => {
+  const cluster = await startVirtualCluster({ rabbit: {} });
+  const { rabbit } = cluster.machines;
+  rabbit.killDaemon();
+  loseOnlyVote(rabbit.disk());
+  rabbit.disk().damage("task", keySpace);
+  await cluster.start("rabbit");
+  expect((await cluster.submit("rabbit", 0, { key })).state).not.toBe("HELD");
+});
+
+it("whoever takes over waits for what a peer can't say, but not for a minute", async () => {
+  const voice: Voice = (message) =>
+    message.kind === "answer" && message.answer.kind === "branches" ? undefined : message;
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: { voice } });
+  const { rabbit } = cluster.machines;
+  rabbit.killDaemon();
+  loseOnlyVote(rabbit.disk());
+  await cluster.start("rabbit");
+  await cluster.sees("rabbit", "otter", "alive");
+  const { id } = await cluster.submit("rabbit", 0, { key });
+  const find = () => cluster.ask("rabbit", (control) => control.find(id));
+  await cluster.pass(30_000);
+  expect(await find()).toMatchObject({ state: "HELD" });
+  await cluster.pass(20_000);
+  expect(await find()).toMatchObject({ state: "SUCCESS" });
+});
+
+it("a vote from before the keys moved names the voters of now once its task is known", async () => {
+  const cluster = await startThreeVoters();
+  const { rabbit, otter } = cluster.machines;
+  rabbit.killDaemon();
+  const { id } = await cluster.submit("otter", 0, { key, tags: ["nowhere"] });
+  const register = `${id}/0`;
+  const vote = otter.disk().get("register", register) as RegisterState;
+  const value = { ...vote, voters: [rabbit.nodeId()] };
+  rabbit.disk().apply([{ kind: "put", table: "register", key: register, value }]);
+  await cluster.start("rabbit");
+  await cluster.until("rabbit has the task", async () => rabbit.disk().get("task", id));
+  expect(rabbit.disk().get("register", register)).toEqual(vote);
+});
