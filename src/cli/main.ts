@@ -2,7 +2,7 @@ import { fileURLToPath } from "node:url";
 
 import type { PJSON } from "@oclif/core/interfaces";
 
-import { nearest } from "../core/did-you-mean.ts";
+import { didYouMean } from "../core/did-you-mean.ts";
 import { BlanketError } from "../core/errors.ts";
 import { version } from "../core/version.ts";
 import { aliases } from "./command-aliases.ts";
@@ -68,7 +68,7 @@ async function runCommand(id: string, argv: readonly string[]): Promise<void> {
 }
 
 function unknownCommand(id: string): BlanketError {
-  const close = nearest(id, ["help", ...Object.keys(commands), ...Object.keys(aliases)]);
+  const close = didYouMean(id, ["help", ...Object.keys(commands), ...Object.keys(aliases)]);
   const advice = close === undefined ? "`blanket help` lists all." : `did you mean ${close}?`;
   return new BlanketError("COMMAND_INVALID", `there is no command ${id}; ${advice}`, {
     command: id,

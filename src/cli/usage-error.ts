@@ -1,4 +1,4 @@
-import { nearest } from "../core/did-you-mean.ts";
+import { didYouMean } from "../core/did-you-mean.ts";
 import { BlanketError } from "../core/errors.ts";
 
 /**
@@ -39,7 +39,7 @@ function unknownFlag(
   const [flag] = flags ?? [];
   if (flag === undefined) return undefined;
   const known = Object.keys(parse?.input?.flags ?? {}).map((name) => `--${name}`);
-  const close = flag.startsWith("--") ? nearest(flag.replace(/=.*/, ""), known) : undefined;
+  const close = flag.startsWith("--") ? didYouMean(flag.replace(/=.*/, ""), known) : undefined;
   if (close !== undefined) return `\`${command}\` has no flag ${flag}; did you mean ${close}?`;
   const advice =
     command === "blanket run"

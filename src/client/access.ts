@@ -1,9 +1,9 @@
 import type { Scope } from "../core/access/scope.ts";
-import type { ShownToken, ToldNodes } from "../core/access/token-view.ts";
+import type { TokenView, ToldNodes } from "../core/access/token-view.ts";
 import type { Http } from "./http.ts";
 
 /** An access token to be made. */
-export interface TokenWish {
+export interface TokenOptions {
   readonly scope: Scope;
   readonly name?: string | undefined;
   /** Seconds, or a text such as `30d`. */
@@ -12,21 +12,23 @@ export interface TokenWish {
 
 /** What can be asked about access tokens. */
 export interface AccessRequests {
-  accessTokens(): Promise<readonly ShownToken[]>;
+  accessTokens(): Promise<readonly TokenView[]>;
   /** `token` is its secret, told only now. */
-  createAccessToken(wish: TokenWish): Promise<ShownToken & ToldNodes & { readonly token: string }>;
+  createAccessToken(
+    options: TokenOptions,
+  ): Promise<TokenView & ToldNodes & { readonly token: string }>;
   /** By name, id or unique prefix of an id. */
-  removeAccessToken(nameOrId: string): Promise<ShownToken & ToldNodes>;
+  removeAccessToken(nameOrId: string): Promise<TokenView & ToldNodes>;
 }
 
 export function accessRequests(http: Http): AccessRequests {
   return {
     accessTokens: () => http.json({ method: "GET", path: "/token/" }),
-    createAccessToken: (wish) =>
+    createAccessToken: (options) =>
       http.json({
         method: "POST",
         path: "/token/",
-        body: { kind: "text", text: JSON.stringify(wish) },
+        body: { kind: "text", text: JSON.stringify(options) },
       }),
     removeAccessToken: (nameOrId) =>
       http.json({ method: "DELETE", path: `/token/${encodeURIComponent(nameOrId)}` }),

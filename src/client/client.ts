@@ -1,22 +1,22 @@
-import type { ShownEvent } from "../core/events/event.ts";
+import type { EventView } from "../core/events/event.ts";
 import type { LogOrder } from "../core/log/order.ts";
 import type { Why } from "../core/placement/explanation.ts";
-import type { ShownTaskType } from "../core/task-type/type-view.ts";
-import type { ShownTask } from "../core/task/task-view.ts";
-import type { ShownWorker } from "../core/worker.ts";
+import type { TaskTypeView } from "../core/task-type/type-view.ts";
+import type { TaskView } from "../core/task/task-view.ts";
+import type { WorkerView } from "../core/worker.ts";
 import { accessRequests, type AccessRequests } from "./access.ts";
 import { parseBaseUrl } from "./base-url.ts";
 import { editTask, type EditOptions, type TaskChanges } from "./edit.ts";
 import { followEvents } from "./events.ts";
 import {
-  carryRequests,
+  exportImportRequests,
   type ArchiveQuery,
-  type ExportWish,
+  type ExportOptions,
   type ImportedTask,
 } from "./export-import.ts";
 import { perhapsTaken } from "./failures.ts";
 import { createHttp, type Http } from "./http.ts";
-import { followLog, logLines, logOrder, type LogItem, type LogWish } from "./log.ts";
+import { followLog, logLines, logOrder, type LogItem, type LogOptions } from "./log.ts";
 import type { UploadFile } from "./multipart.ts";
 import { nodeRequests, type NodeRequests } from "./nodes.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
@@ -59,12 +59,12 @@ export interface Client extends NodeRequests, AccessRequests {
   submit(task: NewTask, files?: readonly UploadFile[]): Promise<SubmittedTask>;
   /** What became of each task of a list, in its order; sent again where all have keys. */
   submitAll(tasks: readonly NewTask[]): Promise<readonly ListOutcome[]>;
-  tasks(query: TaskQuery): Promise<readonly ShownTask[]>;
+  tasks(query: TaskQuery): Promise<readonly TaskView[]>;
   /** How many there are, whatever the limit. */
   countTasks(query: TaskQuery): Promise<number>;
   /** Those that have left the cluster and are kept on the node that is asked, the newest last. */
-  archivedTasks(query: ArchiveQuery): Promise<readonly ShownTask[]>;
-  task(id: string): Promise<ShownTask>;
+  archivedTasks(query: ArchiveQuery): Promise<readonly TaskView[]>;
+  task(id: string): Promise<TaskView>;
   /** Why it does not run, node by node. */
   why(id: string): Promise<Why>;
   /** Answers once the task is gone, for a running one after its processes are. */
@@ -73,17 +73,17 @@ export interface Client extends NodeRequests, AccessRequests {
    * Answers once it is decided, for a running task after its processes are gone; HELD where its
    * node is away, unless `isForced` gives it up.
    */
-  cancelTask(id: string, isForced?: boolean): Promise<ShownTask>;
+  cancelTask(id: string, isForced?: boolean): Promise<TaskView>;
   /** Changes what it will run with, until it is claimed. */
-  editTask(id: string, changes: TaskChanges, options?: EditOptions): Promise<ShownTask>;
-  pauseTask(id: string): Promise<ShownTask>;
-  resumeTask(id: string): Promise<ShownTask>;
+  editTask(id: string, changes: TaskChanges, options?: EditOptions): Promise<TaskView>;
+  pauseTask(id: string): Promise<TaskView>;
+  resumeTask(id: string): Promise<TaskView>;
   /** The new task. With `isForced` also of a HELD one, which may then run twice. */
-  retryTask(id: string, isForced?: boolean): Promise<ShownTask>;
+  retryTask(id: string, isForced?: boolean): Promise<TaskView>;
   /** How far a running task is; with `attempt` refused once that one is over. */
-  tellProgress(id: string, progress: ToldProgress): Promise<ShownTask>;
-  followLog(id: string, wish: LogWish): AsyncGenerator<LogItem>;
-  logLines(id: string, wish: LogWish): AsyncGenerator<LogItem>;
+  tellProgress(id: string, progress: ToldProgress): Promise<TaskView>;
+  followLog(id: string, options: LogOptions): AsyncGenerator<LogItem>;
+  logLines(id: string, options: LogOptions): AsyncGenerator<LogItem>;
   logOrder(id: string, attempt?: number): Promise<LogOrder>;
   /** The bytes of one log file as they are now. */
   readLog(
@@ -93,19 +93,19 @@ export interface Client extends NodeRequests, AccessRequests {
   ): Promise<AsyncIterable<Uint8Array>>;
   archive(id: string, attempt?: number): Promise<FetchedArchive>;
   /** Tasks that have ended, one JSON object a line, secrets included. */
-  exportTasks(wish: ExportWish): Promise<AsyncIterable<Uint8Array>>;
+  exportTasks(options: ExportOptions): Promise<AsyncIterable<Uint8Array>>;
   /** Takes in a line of an export with archives of its files. @throws TASK_GONE */
   importTask(line: string, archives: readonly UploadFile[]): Promise<ImportedTask>;
   /** What happens from now on. `types` are names of events with commas between them; all else. */
-  events(types: string | undefined, signal: AbortSignal): AsyncGenerator<ShownEvent>;
-  taskTypes(): Promise<readonly ShownTaskType[]>;
-  taskType(name: string): Promise<ShownTaskType>;
-  workers(): Promise<readonly ShownWorker[]>;
-  addWorkers(workers: NewWorkers): Promise<readonly ShownWorker[]>;
+  events(types: string | undefined, signal: AbortSignal): AsyncGenerator<EventView>;
+  taskTypes(): Promise<readonly TaskTypeView[]>;
+  taskType(name: string): Promise<TaskTypeView>;
+  workers(): Promise<readonly WorkerView[]>;
+  addWorkers(workers: NewWorkers): Promise<readonly WorkerView[]>;
   /** Workers that live as long as the connection does. */
   attachWorkers(workers: NewWorkers, signal: AbortSignal): Promise<AttachedWorkers>;
-  worker(id: string): Promise<ShownWorker>;
-  changeWorker(id: string, change: "pause" | "resume" | "restart"): Promise<ShownWorker>;
+  worker(id: string): Promise<WorkerView>;
+  changeWorker(id: string, change: "pause" | "resume" | "restart"): Promise<WorkerView>;
   removeWorker(id: string): Promise<{ readonly id: string }>;
   /** Closes idle connections. */
   close(): void;
@@ -125,7 +125,7 @@ export function createClient(options: ClientOptions): Client {
     submitAll: (tasks) => submitTasks(http, tasks),
     ...taskRequests(http),
     ...logRequests(http),
-    ...carryRequests(http),
+    ...exportImportRequests(http),
     events: (types, signal) => followEvents(http, types, signal),
     taskTypes: () => get(http, "/task_type/"),
     taskType: (name) => get(http, `/task_type/${encodeURIComponent(name)}`),
@@ -149,24 +149,24 @@ function taskRequests(http: Http) {
   const change = <T>(method: "PUT" | "DELETE", path: string) =>
     http.json<T>({ method, path, timeoutMs: 0 });
   return {
-    tasks: (query: TaskQuery) => get<readonly ShownTask[]>(http, taskListPath(query)),
+    tasks: (query: TaskQuery) => get<readonly TaskView[]>(http, taskListPath(query)),
     countTasks: (query: TaskQuery) => get<number>(http, taskListPath({ ...query, count: true })),
-    task: (id: string) => get<ShownTask>(http, taskPath(id)),
+    task: (id: string) => get<TaskView>(http, taskPath(id)),
     why: (id: string) => get<Why>(http, `${taskPath(id)}/why`),
     removeTask: (id: string, isForced = false) =>
       change<{ readonly id: string }>("DELETE", taskPath(id) + force(isForced)),
     cancelTask: (id: string, isForced = false) =>
-      change<ShownTask>("PUT", `${taskPath(id)}/cancel${force(isForced)}`),
+      change<TaskView>("PUT", `${taskPath(id)}/cancel${force(isForced)}`),
     editTask: (id: string, changes: TaskChanges, options: EditOptions = {}) =>
       editTask(http, taskPath(id), changes, options),
-    pauseTask: (id: string) => change<ShownTask>("PUT", `${taskPath(id)}/pause`),
-    resumeTask: (id: string) => change<ShownTask>("PUT", `${taskPath(id)}/resume`),
+    pauseTask: (id: string) => change<TaskView>("PUT", `${taskPath(id)}/pause`),
+    resumeTask: (id: string) => change<TaskView>("PUT", `${taskPath(id)}/resume`),
     retryTask: (id: string, isForced = false) =>
-      change<ShownTask>("PUT", `${taskPath(id)}/retry${force(isForced)}`).catch((error) => {
+      change<TaskView>("PUT", `${taskPath(id)}/retry${force(isForced)}`).catch((error) => {
         throw perhapsTaken(http.url, error);
       }),
     tellProgress: (id: string, progress: ToldProgress) =>
-      http.json<ShownTask>({
+      http.json<TaskView>({
         method: "PUT",
         path: `${taskPath(id)}/progress`,
         body: { kind: "text", text: JSON.stringify(progress) },
@@ -180,8 +180,8 @@ function force(isForced: boolean): string {
 
 function logRequests(http: Http) {
   return {
-    followLog: (id: string, wish: LogWish) => followLog(http, id, wish),
-    logLines: (id: string, wish: LogWish) => logLines(http, id, wish),
+    followLog: (id: string, options: LogOptions) => followLog(http, id, options),
+    logLines: (id: string, options: LogOptions) => logLines(http, id, options),
     logOrder: (id: string, attempt?: number) => logOrder(http, id, attempt),
     readLog(id: string, stream: "stdout" | "stderr", attempt?: number) {
       const query = attempt === undefined ? "" : `&attempt=${attempt}`;
@@ -199,18 +199,18 @@ function logRequests(http: Http) {
 
 function workerRequests(http: Http) {
   return {
-    workers: () => get<readonly ShownWorker[]>(http, "/worker/"),
+    workers: () => get<readonly WorkerView[]>(http, "/worker/"),
     addWorkers: (workers: NewWorkers) =>
-      http.json<readonly ShownWorker[]>({
+      http.json<readonly WorkerView[]>({
         method: "POST",
         path: "/worker/",
         body: { kind: "text", text: JSON.stringify(workers) },
       }),
     attachWorkers: (workers: NewWorkers, signal: AbortSignal) =>
       attachWorkers(http, workers, signal),
-    worker: (id: string) => get<ShownWorker>(http, `/worker/${encodeURIComponent(id)}`),
+    worker: (id: string) => get<WorkerView>(http, `/worker/${encodeURIComponent(id)}`),
     changeWorker: (id: string, change: string) =>
-      http.json<ShownWorker>({
+      http.json<WorkerView>({
         method: "PUT",
         path: `/worker/${encodeURIComponent(id)}/${change}`,
       }),

@@ -1,5 +1,5 @@
 import type { OnLost } from "../core/task/spec.ts";
-import type { ShownTask } from "../core/task/task-view.ts";
+import type { TaskView } from "../core/task/task-view.ts";
 import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
 
@@ -30,7 +30,7 @@ export function editTask(
   path: string,
   changes: TaskChanges,
   { files = [], revision }: EditOptions,
-): Promise<ShownTask> {
+): Promise<TaskView> {
   const text = JSON.stringify(changes);
   const match = revision === undefined ? {} : { "if-match": `"${revision}"` };
   const patch = { method: "PATCH", path, headers: match } as const;

@@ -1,4 +1,4 @@
-import type { ShownEvent } from "../core/events/event.ts";
+import type { EventView } from "../core/events/event.ts";
 import { followStream } from "./event-stream.ts";
 import type { Http } from "./http.ts";
 
@@ -7,11 +7,11 @@ export async function* followEvents(
   http: Http,
   types: string | undefined,
   signal: AbortSignal,
-): AsyncGenerator<ShownEvent> {
+): AsyncGenerator<EventView> {
   const query = types === undefined ? "" : `?types=${encodeURIComponent(types)}`;
   const path = `/events${query}`;
   // The node says in the data what the event is called.
   for await (const { data } of followStream(http, { path, signal })) {
-    yield JSON.parse(data) as ShownEvent;
+    yield JSON.parse(data) as EventView;
   }
 }

@@ -1,10 +1,10 @@
-import type { ShownTask } from "../core/task/task-view.ts";
+import type { TaskView } from "../core/task/task-view.ts";
 import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
 import { taskListPath, type TaskQuery } from "./task-query.ts";
 
 /** Which ended tasks are exported. */
-export interface ExportWish {
+export interface ExportOptions {
   /** RFC 3339, or unix seconds. */
   readonly since?: string | undefined;
   readonly types?: readonly string[] | undefined;
@@ -12,20 +12,20 @@ export interface ExportWish {
 
 /** A task of an export as the cluster has it now; not created where it was there already. */
 export interface ImportedTask {
-  readonly task: ShownTask;
+  readonly task: TaskView;
   readonly created: boolean;
 }
 
 /** Which kept tasks are listed. */
 export type ArchiveQuery = Pick<TaskQuery, "states" | "types" | "limit">;
 
-export function carryRequests(http: Http) {
+export function exportImportRequests(http: Http) {
   return {
     archivedTasks({ states, types, limit }: ArchiveQuery) {
       const query = taskListPath({ states, types, limit }).replace("/task/", "");
-      return http.json<readonly ShownTask[]>({ method: "GET", path: `/task/archived${query}` });
+      return http.json<readonly TaskView[]>({ method: "GET", path: `/task/archived${query}` });
     },
-    exportTasks({ since, types }: ExportWish) {
+    exportTasks({ since, types }: ExportOptions) {
       const query = new URLSearchParams({
         ...(since === undefined ? {} : { since }),
         ...(types === undefined ? {} : { types: types.join() }),
@@ -39,7 +39,7 @@ export function carryRequests(http: Http) {
           ? { body: { kind: "text", text: line } as const }
           : createMultipart(line, archives);
       const { status, text } = await http.text({ ...post, ...body });
-      return { task: JSON.parse(text) as ShownTask, created: status === 201 };
+      return { task: JSON.parse(text) as TaskView, created: status === 201 };
     },
   };
 }

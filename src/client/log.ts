@@ -12,16 +12,20 @@ export type LogItem =
   | { readonly kind: "line"; readonly stream: "stdout" | "stderr"; readonly text: string }
   | { readonly kind: "end"; readonly state: TaskState };
 
-export interface LogWish {
+export interface LogOptions {
   readonly stream: LogChoice;
   readonly attempt?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** The lines of a task's log until the task has ended. */
-export async function* followLog(http: Http, id: string, wish: LogWish): AsyncGenerator<LogItem> {
-  const { stream, signal } = wish;
-  for await (const event of followStream(http, { path: logPath(id, wish, true), signal })) {
+export async function* followLog(
+  http: Http,
+  id: string,
+  options: LogOptions,
+): AsyncGenerator<LogItem> {
+  const { stream, signal } = options;
+  for await (const event of followStream(http, { path: logPath(id, options, true), signal })) {
     const item = logItem(event, stream);
     yield item;
     if (item.kind === "end") return;
@@ -29,14 +33,18 @@ export async function* followLog(http: Http, id: string, wish: LogWish): AsyncGe
 }
 
 /** The lines that are there now. */
-export async function* logLines(http: Http, id: string, wish: LogWish): AsyncGenerator<LogItem> {
+export async function* logLines(
+  http: Http,
+  id: string,
+  options: LogOptions,
+): AsyncGenerator<LogItem> {
   const answer = await http.open({
     method: "GET",
-    path: logPath(id, wish, false),
-    signal: wish.signal,
+    path: logPath(id, options, false),
+    signal: options.signal,
   });
   for await (const event of readEvents(answer.setEncoding("utf8")))
-    yield logItem(event, wish.stream);
+    yield logItem(event, options.stream);
 }
 
 /** The order of the raw bytes of both files; an older node knows of none. */
@@ -51,7 +59,7 @@ export async function logOrder(http: Http, id: string, attempt?: number): Promis
   }
 }
 
-function logPath(id: string, { stream, attempt }: LogWish, follow: boolean): string {
+function logPath(id: string, { stream, attempt }: LogOptions, follow: boolean): string {
   const query = new URLSearchParams({ stream, follow: String(follow) });
   if (attempt !== undefined) query.set("attempt", String(attempt));
   return `/task/${encodeURIComponent(id)}/log?${query.toString()}`;

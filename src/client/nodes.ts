@@ -1,19 +1,19 @@
-import type { ShownStatus, ShownVersion } from "../contract/routes/operations.ts";
-import type { ShownNode } from "../core/membership/node-view.ts";
+import type { StatusView, VersionView } from "../contract/routes/operations.ts";
+import type { NodeView } from "../core/membership/node-view.ts";
 import type { Http } from "./http.ts";
 
 /** Requests about members of the cluster: by name, id or unique beginning of an id. */
 export interface NodeRequests {
-  nodes(): Promise<readonly ShownNode[]>;
+  nodes(): Promise<readonly NodeView[]>;
   /** Whether it takes new work. */
-  cordonNode(nameOrId: string, isCordoned: boolean): Promise<ShownNode>;
+  cordonNode(nameOrId: string, isCordoned: boolean): Promise<NodeView>;
   /** Cordons it so that it can be stopped; answers at once. */
-  drainNode(nameOrId: string): Promise<ShownNode>;
+  drainNode(nameOrId: string): Promise<NodeView>;
   /** Retires it for good. */
   removeNode(nameOrId: string): Promise<{ readonly id: string }>;
   /** How the node is doing that is asked, and what runs there. */
-  status(): Promise<ShownStatus>;
-  version(): Promise<ShownVersion>;
+  status(): Promise<StatusView>;
+  version(): Promise<VersionView>;
   /** The word that lets another machine join. */
   joinToken(): Promise<{ readonly token: string }>;
 }

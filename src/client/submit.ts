@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import type { OnLost } from "../core/task/spec.ts";
-import type { ShownTask } from "../core/task/task-view.ts";
+import type { TaskView } from "../core/task/task-view.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
@@ -25,7 +25,7 @@ export interface NewTask {
 
 /** What became of a submission. */
 export interface SubmittedTask {
-  readonly task: ShownTask;
+  readonly task: TaskView;
   /** False where the key had made this task before. */
   readonly created: boolean;
   readonly warnings: readonly string[];
@@ -89,7 +89,7 @@ function readAnswer(
 }
 
 /** A task as its submission answers it. */
-export type AnsweredTask = ShownTask & { readonly warnings?: readonly string[] };
+export type AnsweredTask = TaskView & { readonly warnings?: readonly string[] };
 
 export function submittedTask(
   status: number,

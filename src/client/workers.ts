@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 
 import { BlanketError } from "../core/errors.ts";
-import type { ShownWorker } from "../core/worker.ts";
+import type { WorkerView } from "../core/worker.ts";
 import { readEvents } from "./event-reader.ts";
 import { notBlanket, unreachable } from "./failures.ts";
 import type { Http } from "./http.ts";
@@ -16,7 +16,7 @@ export interface NewWorkers {
 
 /** Workers that a connection holds. */
 export interface AttachedWorkers {
-  readonly workers: readonly ShownWorker[];
+  readonly workers: readonly WorkerView[];
   /** Rejects with NODE_UNREACHABLE once they are gone: with their node, or the one between. */
   readonly lost: Promise<never>;
 }
@@ -46,7 +46,7 @@ export async function attachWorkers(
     answer.destroy();
     throw notBlanket(http.url);
   }
-  const added = JSON.parse(first.value.data) as readonly ShownWorker[];
+  const added = JSON.parse(first.value.data) as readonly WorkerView[];
   return { workers: added, lost: untilLost(http.url, answer, events) };
 }
 

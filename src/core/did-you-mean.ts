@@ -2,7 +2,7 @@
  * The candidate that `text` was probably meant to be: the least edit distance, two neighbours
  * swapped counting as one edit, at most a third of its length; undefined where none is that close.
  */
-export function nearest(text: string, candidates: readonly string[]): string | undefined {
+export function didYouMean(text: string, candidates: readonly string[]): string | undefined {
   let best: string | undefined;
   let least = Math.floor(Math.max(text.length, 3) / 3) + 1;
   for (const candidate of candidates) {

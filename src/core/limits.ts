@@ -115,7 +115,7 @@ export const limits = {
    * Rumours of one message between nodes, as JSON: half a frame, which leaves room for the sender's
    * own description.
    */
-  rumoursBytesMax: 32 * 1024,
+  memberUpdatesBytesMax: 32 * 1024,
   /** Operations of one synced batch of the store; the rest goes into the next batch. */
   batchOperationsMax: 2_048,
   /**

@@ -1,5 +1,5 @@
 /** What `act` makes of each item, in the order of the items; so many are under way at a time. */
-export async function sideBySide<T, R>(
+export async function mapConcurrent<T, R>(
   items: readonly T[],
   atOnceMax: number,
   act: (item: T) => Promise<R>,

@@ -1,5 +1,5 @@
 /** Resolves after `delayMs` of the clock that `after` belongs to. */
-export function pause(
+export function sleep(
   clock: { after(delayMs: number, act: () => void): unknown },
   delayMs: number,
 ): Promise<void> {

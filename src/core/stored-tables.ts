@@ -1,6 +1,6 @@
 import type { AccessToken } from "./access/access-token.ts";
 import type { JournalEntry } from "./journal.ts";
-import type { Rumour } from "./membership/messages.ts";
+import type { MemberUpdate } from "./membership/messages.ts";
 import type { RegisterState } from "./register/acceptor-state.ts";
 import type { GoneIntervals } from "./register/gone.ts";
 import type { TaskRecord } from "./task/record.ts";
@@ -36,7 +36,7 @@ export interface StoreTables {
   readonly worker: StoredWorker;
   readonly draft: TaskRecord;
   readonly pending: TaskRecord;
-  readonly member: Rumour;
+  readonly member: MemberUpdate;
   readonly token: AccessToken;
 }
 /** The name of a table. */

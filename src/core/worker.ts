@@ -16,7 +16,7 @@ export const workerStates = ["idle", "running", "paused", "stopping"] as const;
 export type WorkerState = (typeof workerStates)[number];
 
 /** A worker (a slot with tags) as REST answers it. */
-export interface ShownWorker {
+export interface WorkerView {
   readonly id: string;
   readonly node: string;
   readonly tags: readonly string[];

@@ -4,7 +4,7 @@ import type { JournalEntry } from "../core/journal.ts";
 import type { DigestTrie } from "../core/reconcile/trie.ts";
 import type { GoneIntervals } from "../core/register/gone.ts";
 import type { Tokens } from "./access/tokens.ts";
-import type { Lanes } from "./base/keyed-queue.ts";
+import type { KeyedQueue } from "./base/keyed-queue.ts";
 import type { EngineOptions, EnginePorts, ServedAt } from "./base/ports.ts";
 import type { Decisions } from "./consensus/decisions.ts";
 import type { Leases } from "./consensus/leases.ts";
@@ -13,7 +13,7 @@ import type { Feed } from "./events/feed.ts";
 import type { ExternalRuns } from "./execution/external-runs.ts";
 import type { Workers } from "./execution/workers.ts";
 import type { Members } from "./membership/members.ts";
-import type { PendingKeys } from "./replica/pending-submissions.ts";
+import type { PendingSubmissions } from "./replica/pending-submissions.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
 import type { Replica } from "./replica/replica.ts";
 
@@ -53,7 +53,7 @@ export interface Session {
 }
 
 /** Attempts of a task that the journal knows, by their number, and the record does not. */
-export interface UnheardStarts {
+export interface UnrecordedAttempts {
   readonly entries: ReadonlyMap<number, JournalEntry>;
   /** The voters are being asked. */
   isAsked: boolean;
@@ -70,13 +70,13 @@ export interface EngineContext {
   readonly votes: Votes;
   readonly decisions: Decisions;
   readonly leases: Leases;
-  readonly pendingKeys: PendingKeys;
+  readonly pendingSubmissions: PendingSubmissions;
   /** One submission at a time is decided about for each key. */
-  readonly keyLanes: Lanes<TaskId>;
+  readonly keyLocks: KeyedQueue<TaskId>;
   /** Whoever removes an ended task, or its files: its key may make another one in its place. */
-  readonly leaving: Lanes<TaskId>;
+  readonly deletionLocks: KeyedQueue<TaskId>;
   /** Ended tasks that could not be kept, and when that is tried again (monotonic milliseconds). */
-  readonly unkept: Map<TaskId, number>;
+  readonly archiveRetryAt: Map<TaskId, number>;
   /** Digests of all records that are on disk. */
   readonly trie: DigestTrie;
   readonly quarantine: Quarantine;
@@ -89,7 +89,7 @@ export interface EngineContext {
   readonly external: ExternalRuns;
   readonly gone: Map<NodeId, GoneIntervals>;
   /** Tasks that this node has started something of, and of which its disk does not say so. */
-  readonly unheard: Map<TaskId, UnheardStarts>;
+  readonly unrecorded: Map<TaskId, UnrecordedAttempts>;
 }
 
 /** Whether ends of attempts can be settled; if not, the keeper tells them again later. */
@@ -103,7 +103,7 @@ export function startsFrom({ phase, isRecovered, served }: Session): ServedAt | 
 }
 
 /** @throws STORE_UNAVAILABLE, NODE_STOPPING where nothing can be changed now */
-export function refuseUnlessReady({ session, options }: EngineContext): void {
+export function assertReady({ session, options }: EngineContext): void {
   if (session.phase === "ready") return;
   if (session.phase === "stopping") {
     throw new BlanketError("NODE_STOPPING", `${options.name} is stopping; start it again first.`);
@@ -112,7 +112,7 @@ export function refuseUnlessReady({ session, options }: EngineContext): void {
 }
 
 /** @throws STORE_UNAVAILABLE while what is asked for may be there and not be read yet */
-export function refuseWhileLoading({ session, options }: EngineContext): void {
+export function assertLoaded({ session, options }: EngineContext): void {
   if (session.phase === "loading") throw storeUnavailable(options, session);
 }
 
@@ -125,6 +125,6 @@ export function storeUnavailable({ name }: EngineOptions, { storeProblem }: Sess
 }
 
 /** What an error says, for a sentence of ours. */
-export function sentenceOf(error: unknown): string {
+export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

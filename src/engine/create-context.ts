@@ -5,7 +5,7 @@ import { createDigestTrie } from "../core/reconcile/trie.ts";
 import type { GoneIntervals } from "../core/register/gone.ts";
 import type { Store } from "../ports/store.ts";
 import { createTokens } from "./access/tokens.ts";
-import { createLanes } from "./base/keyed-queue.ts";
+import { createKeyedQueue } from "./base/keyed-queue.ts";
 import type { EngineOptions, EnginePorts } from "./base/ports.ts";
 import { createDecisions, type Decisions } from "./consensus/decisions.ts";
 import { isKeyVoter } from "./consensus/key-space.ts";
@@ -16,26 +16,26 @@ import {
   storeUnavailable,
   type EngineContext,
   type Session,
-  type UnheardStarts,
+  type UnrecordedAttempts,
 } from "./context.ts";
 import { createFeed, type Feed } from "./events/feed.ts";
 import { createExternalRuns } from "./execution/external-runs.ts";
-import { withExternal } from "./execution/route-runner.ts";
+import { routeRunner } from "./execution/route-runner.ts";
 import { createWorkers } from "./execution/workers.ts";
 import { createMembers, type Members } from "./membership/members.ts";
 import { createMembershipLoop, type MembershipLoop } from "./membership/membership-loop.ts";
-import { createPeers } from "./membership/rpc.ts";
-import { createSelfFacts, type SelfFacts } from "./peer-api/local-member.ts";
-import { createPendingKeys } from "./replica/pending-submissions.ts";
+import { createRpc } from "./membership/rpc.ts";
+import { createLocalMember, type LocalMember } from "./peer-api/local-member.ts";
+import { createPendingSubmissions } from "./replica/pending-submissions.ts";
 import { createQuarantine } from "./replica/quarantine.ts";
 import { createReplica, type LiveTask } from "./replica/replica.ts";
-import { dropOutlived } from "./retention/expired-keys.ts";
+import { dropExpiredKey } from "./retention/expired-keys.ts";
 
 /** What all loops share, and the two pieces that only the cluster's loop drives. */
 export interface EngineParts {
   readonly context: EngineContext;
   readonly membership: MembershipLoop;
-  readonly self: SelfFacts;
+  readonly self: LocalMember;
 }
 
 /** Builds what the loops share, from the store up. `disowned`: this identity must not go on. */
@@ -46,7 +46,7 @@ export function createContext(
 ): EngineParts {
   const session = newSession();
   const external = createExternalRuns(given.clock);
-  const runner = withExternal(given.runner, external);
+  const runner = routeRunner(given.runner, external);
   const ports = { ...given, runner, store: gateWrites(given.store, options, session) };
   const { clock, random, store } = ports;
   const { nodeId: self } = options;
@@ -56,7 +56,7 @@ export function createContext(
   const tokens = createTokens(ports);
   const gone = new Map<NodeId, GoneIntervals>();
   const facts = { options, ports, session, workers, trie, tokens };
-  const own = createSelfFacts(facts, () => feed.ring.next() - 1);
+  const own = createLocalMember(facts, () => feed.ring.next() - 1);
   const [membership, members] = createMembership(ports, options, own, disowned);
   const leases = createLeases({
     ports,
@@ -70,11 +70,11 @@ export function createContext(
     store,
     clock,
     replica,
-    refuseUnlessOpen: () => refuseUnlessOpen(options, session),
+    assertWritable: () => assertWritable(options, session),
     gone: (origin) => gone.get(origin),
     leases,
-    isPending: (id) => context.pendingKeys.has(id),
-    dropOutlived: (next) => dropOutlived(context, next),
+    isPending: (id) => context.pendingSubmissions.has(id),
+    dropExpiredKey: (next) => dropExpiredKey(context, next),
     isKeyVoter: (voters) => isKeyVoter(context, voters),
   });
   const decisions: Decisions = createDecisions({
@@ -87,18 +87,21 @@ export function createContext(
     members,
   });
   const feed: Feed = createFeed({ self, clock, isSyncing: () => session.isSyncing, members });
-  replica.onShown(({ record, before }) => {
+  replica.onPublished(({ record, before }) => {
     trie.put(record.id, recordDigest(record));
-    feed.shown({ record, before });
+    feed.onPublished({ record, before });
     if (record.decided.value.phase === "CLOSED") votes.release(record.id);
   });
   const records = { replica, gone, trie, tokens, feed, quarantine: createQuarantine(ports) };
-  const unheard = new Map<TaskId, UnheardStarts>();
-  const shared = { ports, options, session, workers, external, unheard, ...records };
-  const pendingKeys = createPendingKeys(store, replica);
-  const keyLanes = createLanes<TaskId>();
-  const agreement = { members, votes, decisions, leases, pendingKeys, keyLanes };
-  const collecting = { leaving: createLanes<TaskId>(), unkept: new Map<TaskId, number>() };
+  const unrecorded = new Map<TaskId, UnrecordedAttempts>();
+  const shared = { ports, options, session, workers, external, unrecorded, ...records };
+  const pendingSubmissions = createPendingSubmissions(store, replica);
+  const keyLocks = createKeyedQueue<TaskId>();
+  const agreement = { members, votes, decisions, leases, pendingSubmissions, keyLocks };
+  const collecting = {
+    deletionLocks: createKeyedQueue<TaskId>(),
+    archiveRetryAt: new Map<TaskId, number>(),
+  };
   const context: EngineContext = { ...shared, ...agreement, ...collecting };
   return { context, membership, self: own };
 }
@@ -106,15 +109,15 @@ export function createContext(
 function createMembership(
   ports: EnginePorts,
   { nodeId: self, version }: EngineOptions,
-  { vitals }: SelfFacts,
+  { vitals }: LocalMember,
   disowned: (reason: DisownedReason) => void,
 ): readonly [MembershipLoop, Members] {
   const { clock, hash, network } = ports;
   const softwareVersion = version.version;
   const loop = createMembershipLoop({ ports, self, softwareVersion, vitals, disowned });
-  const peers = createPeers(clock, network);
+  const rpc = createRpc(clock, network);
   const { onChange, state: membership } = loop;
-  const deps = { self, clock, hash, peers, version: loop.version, onChange, membership };
+  const deps = { self, clock, hash, rpc, version: loop.version, onChange, membership };
   return [loop, createMembers(deps)];
 }
 
@@ -143,13 +146,13 @@ function gateWrites(store: Store, options: EngineOptions, session: Session): Sto
   return {
     ...store,
     async write(operations) {
-      refuseUnlessOpen(options, session);
+      assertWritable(options, session);
       await store.write(operations);
     },
   };
 }
 
-function refuseUnlessOpen(options: EngineOptions, session: Session): void {
+function assertWritable(options: EngineOptions, session: Session): void {
   if (!canSettle(session)) throw storeUnavailable(options, session);
 }
 

@@ -1,37 +1,37 @@
 import { hexOf } from "../core/ids.ts";
-import type { EntryFault } from "../core/membership/admission.ts";
+import type { AdmissionFault } from "../core/membership/admission.ts";
 import type { DisownedReason } from "../core/membership/state.ts";
 import { isClaimedBy } from "../core/register/value.ts";
 import type { Control } from "../ports/control.ts";
 import { createControl } from "./api/control.ts";
 import { createExternalControl } from "./api/external-workers.ts";
-import { createNodeView } from "./api/nodes.ts";
+import { createNodeApi } from "./api/nodes.ts";
 import { createWorkerControl } from "./api/workers.ts";
 import type { EngineOptions, EnginePorts, ServedAt } from "./base/ports.ts";
 import { hasKeySpace, isKeySpaceDamaged, takeKeySpace } from "./consensus/key-space.ts";
 import type { EngineContext } from "./context.ts";
 import { createContext } from "./create-context.ts";
-import { createDesk } from "./dispatch/external-poll.ts";
+import { createExternalPoll } from "./dispatch/external-poll.ts";
 import { createLocalWorkers, type LocalWorkers } from "./dispatch/local-workers.ts";
-import { createLogBounds } from "./execution/log-limits.ts";
+import { createLogLimits } from "./execution/log-limits.ts";
 import { createLoops, type Loops } from "./loops.ts";
-import { watchEntry } from "./membership/join-check.ts";
+import { checkJoin } from "./membership/join-check.ts";
 import { createCluster, type Cluster } from "./peer-api/cluster.ts";
 import { declarePeerGauges } from "./peer-api/peer-gauges.ts";
 import { createListing } from "./query/listing.ts";
-import { createView } from "./query/task-view.ts";
-import { handOver } from "./recovery/handoff.ts";
-import { isUnheard, recoverUnheard } from "./recovery/recover-unrecorded.ts";
+import { createTaskPresenter } from "./query/task-view.ts";
+import { handOff } from "./recovery/handoff.ts";
+import { isUnrecorded, recoverUnrecorded } from "./recovery/recover-unrecorded.ts";
 import { recover, type Recovered } from "./recovery/recover.ts";
 import { createStoreGuard } from "./recovery/store-guard.ts";
 import type { LiveTask } from "./replica/replica.ts";
-import { createJanitor } from "./retention/cleaner.ts";
+import { createCleaner } from "./retention/cleaner.ts";
 import { createCreator } from "./submission/create.ts";
 import { createSubmitter } from "./submission/submit.ts";
 import { createEditor } from "./tasks/edit.ts";
 
 /** Why a node ends by itself: its identity can't go on, or it can't join. */
-export type EndReason = DisownedReason | EntryFault;
+export type EndReason = DisownedReason | AdmissionFault;
 
 /** The loops of one node, and the one door to them. */
 export interface Engine {
@@ -55,7 +55,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
     cluster.progressed(id, progress);
   });
   const { session, replica, workers } = context;
-  replica.onShown(({ record }) => void recoverUnheard({ context, ...loops }, record.id));
+  replica.onPublished(({ record }) => void recoverUnrecorded({ context, ...loops }, record.id));
   const ownWorkers = createLocalWorkers(context, loops.picker, () => cluster.describe());
   const cluster: Cluster = createCluster({
     context,
@@ -65,8 +65,8 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
     runs: loops.runs,
     workers: ownWorkers,
   });
-  const janitor = createJanitor(context, loops.runs);
-  const logBounds = createLogBounds(context, loops.runs);
+  const cleaner = createCleaner(context, loops.runs);
+  const logLimits = createLogLimits(context, loops.runs);
   const load = (): Promise<Recovered> => readAll(context, loops);
   const guard = createStoreGuard(context, ports.store, load, () => cluster.describe());
 
@@ -75,13 +75,14 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
     over: over.promise,
     async start() {
       guard.start();
-      const { runs, settler } = loops;
+      const { runs, completer } = loops;
       context.ports.runner.listen({
         started: runs.started,
         ended(id, attempt, end) {
-          if (!isUnheard({ context, runs, settler }, id, attempt)) settler.ended(id, attempt, end);
+          if (!isUnrecorded({ context, runs, completer }, id, attempt))
+            completer.ended(id, attempt, end);
         },
-        voided: settler.voided,
+        voided: completer.voided,
       });
       await readSession(ports, context);
       for (let slot = 0; slot < options.slots; slot += 1) {
@@ -90,11 +91,11 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
       declareGauges(context, loops);
       declarePeerGauges(context, cluster);
       const recovered = await load();
-      janitor.start();
-      logBounds.start();
+      cleaner.start();
+      logLimits.start();
       await cluster.start();
       if (isFounder(context)) await takeKeySpace(context);
-      await watchEntry(context, over.resolve);
+      await checkJoin(context, over.resolve);
       return recovered;
     },
     open(served) {
@@ -105,12 +106,12 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
     runningTasks: () => loops.runs.count(),
     async stop({ stopTasks }) {
       session.phase = "stopping";
-      janitor.stop();
-      const trimmed = logBounds.stop();
+      cleaner.stop();
+      const trimmed = logLimits.stop();
       // From now on: a store that comes back meanwhile must not bring the engine back to life.
       const unguarded = guard.stop();
       if (stopTasks) await endRuns(context, loops);
-      await handOver(context, loops.runs);
+      await handOff(context, loops.runs);
       await Promise.allSettled([...replica.liveTasks()].map((task) => task.committed));
       await cluster.stop();
       await Promise.all([unguarded, trimmed]);
@@ -130,11 +131,12 @@ function isFounder(context: EngineContext): boolean {
 
 /** Forgets what is known, and reads it from disk. */
 function readAll(context: EngineContext, loops: Loops): Promise<Recovered> {
-  const { replica, votes, leases, decisions, gone, trie, tokens, pendingKeys, keyLanes } = context;
-  context.unheard.clear();
+  const { replica, votes, leases, decisions, gone, trie, tokens, pendingSubmissions, keyLocks } =
+    context;
+  context.unrecorded.clear();
   for (const part of [replica, loops.picker, loops.runs]) part.clear();
   for (const part of [votes, leases, decisions]) part.clear();
-  for (const part of [gone, trie, tokens, pendingKeys, keyLanes]) part.clear();
+  for (const part of [gone, trie, tokens, pendingSubmissions, keyLocks]) part.clear();
   context.workers.reset();
   return recover({ context, ...loops });
 }
@@ -145,27 +147,27 @@ function controlOf(
   cluster: Cluster,
   ownWorkers: LocalWorkers,
 ): Control {
-  const { picker, runs, intervention } = loops;
-  const view = createView(context, runs);
+  const { picker, runs, taskActions } = loops;
+  const presenter = createTaskPresenter(context, runs);
   const workerControl = createWorkerControl(context, ownWorkers);
-  const desk = createDesk(context, ownWorkers, picker);
+  const externalPoll = createExternalPoll(context, ownWorkers, picker);
   return createControl({
     context,
     runs,
     picker,
-    view,
-    intervention,
+    presenter,
+    taskActions,
     editor: createEditor(context, picker),
     submitter: createSubmitter(context, createCreator(context, picker, runs)),
     listing: createListing({
       replica: context.replica,
       store: context.ports.store,
-      stateOf: view.stateOf,
+      stateOf: presenter.stateOf,
       nameOf: context.members.nameOf,
     }),
     workerControl,
-    externalControl: createExternalControl(context, desk, view, workerControl.worker),
-    nodeView: createNodeView(context, cluster),
+    externalControl: createExternalControl(context, externalPoll, presenter, workerControl.worker),
+    nodeApi: createNodeApi(context, cluster),
     heldUpTo: cluster.heldUpTo,
   });
 }
@@ -174,14 +176,14 @@ function controlOf(
 const afterGraceMs = 5_000;
 
 /** Those that are being claimed just now included: they would start a moment later. */
-async function endRuns(context: EngineContext, { runs, intervention }: Loops): Promise<void> {
+async function endRuns(context: EngineContext, { runs, taskActions }: Loops): Promise<void> {
   const { clock, log } = context.ports;
   const claimed = [...context.replica.liveTasks()].filter((task) => isClaimedHere(context, task));
   const graceMs = Math.max(0, ...runs.all().map(({ journal }) => journal.killGraceMs));
   const timeIsUp = Promise.withResolvers<void>();
   const cancel = clock.after(graceMs + afterGraceMs, timeIsUp.resolve);
   await Promise.race([
-    Promise.allSettled(claimed.map(({ id }) => intervention.cancel(id))),
+    Promise.allSettled(claimed.map(({ id }) => taskActions.cancel(id))),
     timeIsUp.promise,
   ]);
   cancel();

@@ -1,4 +1,4 @@
-import { later, nothing } from "./timer.ts";
+import { setLongTimeout, nothing } from "./timer.ts";
 
 /** Something that has to be over by a time of `performance.now()`. */
 interface Due {
@@ -20,7 +20,7 @@ export function createDeadlines<T extends Due>(
     if (dueAtMs >= armedFor) return;
     armedFor = dueAtMs;
     cancel();
-    cancel = later(Math.max(1, dueAtMs - performance.now()), elapse);
+    cancel = setLongTimeout(Math.max(1, dueAtMs - performance.now()), elapse);
   }
 
   function elapse(): void {

@@ -1,4 +1,4 @@
-import { later } from "./timer.ts";
+import { setLongTimeout } from "./timer.ts";
 
 /** After this much quiet. */
 const quietMs = 2_000;
@@ -8,14 +8,14 @@ const quietMs = 2_000;
  * keeper that has run thousands of tasks may then wait for days. Call the result for each event.
  * Needs `--expose-gc`; without it nothing happens.
  */
-export function createTidying(isBusy: () => boolean): () => void {
+export function createIdleGc(isBusy: () => boolean): () => void {
   let isWaiting = false;
   let latest = 0;
 
   function look(): void {
     const quietFor = performance.now() - latest;
     if (quietFor < quietMs) {
-      later(quietMs - quietFor, look);
+      setLongTimeout(quietMs - quietFor, look);
       return;
     }
     isWaiting = false;
@@ -26,6 +26,6 @@ export function createTidying(isBusy: () => boolean): () => void {
     latest = performance.now();
     if (isWaiting || globalThis.gc === undefined) return;
     isWaiting = true;
-    later(quietMs, look);
+    setLongTimeout(quietMs, look);
   };
 }

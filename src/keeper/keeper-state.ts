@@ -4,20 +4,20 @@ import type { Leases } from "./leases.ts";
 import type { Spawner } from "./process/spawner.ts";
 import type { RunTable } from "./run-table.ts";
 import type { Run } from "./run.ts";
-import type { Ender } from "./terminator.ts";
-import type { Forgotten } from "./tombstones.ts";
+import type { Terminator } from "./terminator.ts";
+import type { Tombstones } from "./tombstones.ts";
 
 /** What the parts of a keeper share. */
 export interface KeeperState {
   readonly table: RunTable;
-  readonly forgotten: Forgotten;
+  readonly tombstones: Tombstones;
   readonly spawner: Spawner;
   readonly journal: Journal;
-  readonly ender: Ender;
+  readonly terminator: Terminator;
   /** A text that nobody can guess, another one each time. */
   readonly nonce: () => string;
   /** Tells the daemon with the next turn; where there is none it will ask. */
-  readonly tell: (line: KeeperLine) => void;
+  readonly report: (line: KeeperLine) => void;
   /** Writes and tells what has come about. */
   readonly turn: () => void;
   /** Ends it when its time is over, daemon or not. */

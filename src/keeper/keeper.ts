@@ -8,15 +8,15 @@ import type { KeeperState } from "./keeper-state.ts";
 import { createLeases } from "./leases.ts";
 import { createNonces } from "./nonces.ts";
 import { msPerTick } from "./process/proc-stat.ts";
-import { createSurvey } from "./process/process-scan.ts";
+import { createProcessScan } from "./process/process-scan.ts";
 import type { Spawner } from "./process/spawner.ts";
 import { createIntroductions, finish, forget, forgetOthers, introduce, repeat } from "./report.ts";
 import { restoreRuns } from "./restore.ts";
 import { createRunTable } from "./run-table.ts";
 import { factsOf, leaseLine, linesOf, type Run } from "./run.ts";
 import { start, voidRun } from "./start.ts";
-import { createEnder } from "./terminator.ts";
-import { createForgotten } from "./tombstones.ts";
+import { createTerminator } from "./terminator.ts";
+import { createTombstones } from "./tombstones.ts";
 
 /** Starts each attempt at most once, sees to its end, and remembers until that is acknowledged. */
 export interface Keeper {
@@ -36,7 +36,7 @@ export interface KeeperDeps {
   /** What earlier keepers of this directory wrote. */
   readonly past: Past;
   readonly openJournal: (allLines: () => readonly JournalLine[]) => Journal;
-  readonly tell: (line: KeeperLine) => void;
+  readonly report: (line: KeeperLine) => void;
   /** Sends what was told, once the journal has it. */
   readonly send: () => void;
 }
@@ -48,14 +48,14 @@ export interface KeeperOptions {
 }
 
 export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
-  const { spawner, past, tell, send } = deps;
+  const { spawner, past, report, send } = deps;
   const table = createRunTable();
-  const forgotten = createForgotten(past.acknowledged);
+  const tombstones = createTombstones(past.acknowledged);
   restoreRuns(table, past, options.kernelBootId);
 
   const allLines = (): JournalLine[] => [
     { kind: "keeper", ...options },
-    ...forgotten.all().map((run) => ({ kind: "ack" as const, ...run })),
+    ...tombstones.all().map((run) => ({ kind: "ack" as const, ...run })),
     ...[...table.byKey.values()].flatMap(linesOf),
   ];
   const journal = deps.openJournal(allLines);
@@ -65,25 +65,25 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
     send();
   }
 
-  const survey = createSurvey(table, options.pid, spawner.adoptsOrphans);
-  const ender = createEnder(survey, (run) => finish(state, run), turn);
+  const scan = createProcessScan(table, options.pid, spawner.adoptsOrphans);
+  const terminator = createTerminator(scan, (run) => finish(state, run), turn);
   const introduceSoon = createIntroductions((run) => introduce(state, run), turn);
   const limitTime = createDeadlines(
     () => table.liveByNonce.values(),
     (run) => {
-      ender.stop(run, "timedout", run.killGraceMs);
+      terminator.stop(run, "timedout", run.killGraceMs);
       turn();
     },
   );
-  const leases = createLeases(() => table.liveByNonce.values(), ender.kill);
+  const leases = createLeases(() => table.liveByNonce.values(), terminator.kill);
   const state: KeeperState = {
     table,
-    forgotten,
+    tombstones,
     spawner,
     journal,
-    ender,
+    terminator,
     nonce: createNonces(),
-    tell,
+    report,
     turn,
     limitTime,
     leases,
@@ -93,13 +93,13 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
   spawner.listen(
     (pid, exit) => {
       const run = table.byPid.get(pid);
-      if (run === undefined) return ender.orphanEnded();
+      if (run === undefined) return terminator.orphanEnded();
       table.byPid.delete(pid);
       run.exit = exit;
-      ender.commandEnded(run);
+      terminator.commandEnded(run);
     },
     () => {
-      ender.turn();
+      terminator.turn();
       turn();
     },
   );
@@ -108,7 +108,7 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
     const { timeoutMs } = run;
     if (timeoutMs > 0) limitTime(run, Math.max(0, timeoutMs - ranMs(run, options.startTicks)));
     leases.keep(run);
-    ender.watch(run);
+    terminator.watch(run);
   }
   return { take: (line) => take(state, line), turn, isBusy: () => table.liveByNonce.size > 0 };
 }
@@ -129,13 +129,13 @@ function take(state: KeeperState, line: RunLine): void {
       else repeat(state, run);
       return;
     case "stop":
-      if (run?.phase === "running") state.ender.stop(run, "stopped", line.graceMs);
+      if (run?.phase === "running") state.terminator.stop(run, "stopped", line.graceMs);
       else if (run !== undefined) repeat(state, run);
       return;
     case "extend":
       return extend(state, run, line.untilMs);
     case "inquire":
-      return state.tell({ kind: "facts", id, attempt, facts: factsFor(state, line, run) });
+      return state.report({ kind: "facts", id, attempt, facts: factsFor(state, line, run) });
     case "acknowledge":
       if (run?.phase === "over") forget(state, run);
       else if (run !== undefined) run.isAcknowledged = true;
@@ -153,7 +153,7 @@ function extend({ leases, journal }: KeeperState, run: Run | undefined, untilMs:
 /** One that is not known never starts from now on. */
 function factsFor(state: KeeperState, name: RunName, run: Run | undefined): RunFacts {
   if (run !== undefined) return factsOf(run);
-  if (state.forgotten.has(name)) return { kind: "vanished", pid: 0, startedAt: 0 };
+  if (state.tombstones.has(name)) return { kind: "vanished", pid: 0, startedAt: 0 };
   return factsOf(voidRun(state, name, unasked));
 }
 

@@ -1,7 +1,7 @@
 import { uptime } from "node:os";
 
 import { extendedLease } from "../contract/keeper/protocol.ts";
-import { later, nothing } from "./timer.ts";
+import { setLongTimeout, nothing } from "./timer.ts";
 
 /** Something that may live until a time, in milliseconds since the kernel started, or for ever. */
 interface Leased {
@@ -36,10 +36,10 @@ export function createLeases<T extends Leased>(
     return leaseUntilMs !== undefined && leaseUntilMs <= sinceBootMs();
   }
 
-  function lookAfter(delayMs: number): void {
+  function diagnoseDisconnect(delayMs: number): void {
     isLooking = true;
     cancel();
-    cancel = later(delayMs, look);
+    cancel = setLongTimeout(delayMs, look);
   }
 
   function look(): void {
@@ -48,15 +48,15 @@ export function createLeases<T extends Leased>(
     const over: T[] = [];
     for (const one of all()) {
       if (one.leaseUntilMs === undefined) continue;
-      if (!isLooking) lookAfter(lookMs);
+      if (!isLooking) diagnoseDisconnect(lookMs);
       if (one.leaseUntilMs <= now) over.push(one);
     }
     if (over.length > 0) lapsed(over);
   }
 
   function keep({ leaseUntilMs }: T): void {
-    if (isOver(leaseUntilMs)) lookAfter(0);
-    else if (leaseUntilMs !== undefined && !isLooking) lookAfter(lookMs);
+    if (isOver(leaseUntilMs)) diagnoseDisconnect(0);
+    else if (leaseUntilMs !== undefined && !isLooking) diagnoseDisconnect(lookMs);
   }
 
   return {

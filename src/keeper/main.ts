@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 
 import { keeperProtocol } from "../contract/keeper/protocol.ts";
 import { version } from "../core/version.ts";
-import { createTidying } from "./idle-gc.ts";
+import { createIdleGc } from "./idle-gc.ts";
 import type { Past } from "./journal-lines.ts";
 import { openJournal, readJournal } from "./journal.ts";
 import { createKeeper } from "./keeper.ts";
@@ -13,8 +13,8 @@ import { closeInheritedFiles } from "./process/inherited-files.ts";
 import { loadNative } from "./process/load-native.ts";
 import { isLive } from "./process/proc-stat.ts";
 import { readProcess } from "./process/processes.ts";
-import { createDaemonDoor } from "./server.ts";
-import { later } from "./timer.ts";
+import { createKeeperServer } from "./server.ts";
+import { setLongTimeout } from "./timer.ts";
 
 /**
  * The keeper's program: `main.ts [--connected] [--fork] DATA-DIRECTORY`. With `--connected` file
@@ -46,14 +46,14 @@ async function main(directory: string): Promise<void> {
   let cancelEnd: (() => void) | undefined;
   const endWhenIdle = (): void => {
     const isIdle = !keeper.isBusy() && !door.hasDaemon();
-    if (isIdle) cancelEnd ??= later(lingerMs, () => end(directory));
+    if (isIdle) cancelEnd ??= setLongTimeout(lingerMs, () => end(directory));
     else {
       cancelEnd?.();
       cancelEnd = undefined;
     }
   };
-  const tidyLater = createTidying(() => keeper.isBusy());
-  const door = createDaemonDoor(
+  const scheduleGc = createIdleGc(() => keeper.isBusy());
+  const door = createKeeperServer(
     {
       kind: "hello",
       protocol: keeperProtocol,
@@ -74,11 +74,11 @@ async function main(directory: string): Promise<void> {
       spawner,
       past,
       openJournal: (allLines) => openJournal(join(directory, "journal"), allLines),
-      tell: door.tell,
+      report: door.report,
       send() {
         door.send();
         endWhenIdle();
-        tidyLater();
+        scheduleGc();
       },
     },
     { pid: process.pid, startTicks: readProcess(process.pid)?.startTicks ?? 0, kernelBootId },

@@ -3,42 +3,42 @@ import type { RunEnd } from "../core/journal.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import { endOf, pidLine, startTicksOf, type Run } from "./run.ts";
-import { later } from "./timer.ts";
+import { setLongTimeout } from "./timer.ts";
 
 /** Says again what is known of a run: the daemon that was told may be gone. */
-export function repeat({ tell }: KeeperState, run: Run): void {
+export function repeat({ report }: KeeperState, run: Run): void {
   const { id, attempt, pid, startedAt, end, voided } = run;
-  if (voided !== undefined) return tell({ kind: "voided", id, attempt, reason: voided });
-  if (pid > 0) tell({ kind: "started", id, attempt, pid, at: startedAt });
-  if (end !== undefined) tell({ kind: "ended", id, attempt, end });
+  if (voided !== undefined) return report({ kind: "voided", id, attempt, reason: voided });
+  if (pid > 0) report({ kind: "started", id, attempt, pid, at: startedAt });
+  if (end !== undefined) report({ kind: "ended", id, attempt, end });
 }
 
 /** Writes down and tells that it runs, and as which process. */
-export function introduce({ journal, tell }: KeeperState, run: Run): void {
+export function introduce({ journal, report }: KeeperState, run: Run): void {
   const { id, attempt, pid, startedAt } = run;
   run.isIntroduced = true;
   if (startTicksOf(run) !== undefined) journal.append(pidLine(run));
-  tell({ kind: "started", id, attempt, pid, at: startedAt });
+  report({ kind: "started", id, attempt, pid, at: startedAt });
 }
 
 /** Writes down and tells that nothing of it is alive. From here on it is only remembered. */
 export function finish(state: KeeperState, run: Run, end: RunEnd = endOf(run, Date.now())): void {
-  const { table, journal, tell } = state;
+  const { table, journal, report } = state;
   const { id, attempt, pid, startedAt } = run;
   run.end = end;
   run.phase = "over";
   table.liveByNonce.delete(run.nonce);
   journal.append({ kind: "exit", id, attempt, pid, startedAt, end });
-  if (!run.isIntroduced && pid > 0) tell({ kind: "started", id, attempt, pid, at: startedAt });
-  tell({ kind: "ended", id, attempt, end });
+  if (!run.isIntroduced && pid > 0) report({ kind: "started", id, attempt, pid, at: startedAt });
+  report({ kind: "ended", id, attempt, end });
   if (run.isAcknowledged) forget(state, run);
 }
 
 /** Its end is stored elsewhere: all that needs to be known is that it does not start again. */
-export function forget({ table, forgotten, journal }: KeeperState, run: Run): void {
+export function forget({ table, tombstones, journal }: KeeperState, run: Run): void {
   const { id, attempt, key } = run;
   table.byKey.delete(key);
-  forgotten.add({ id, attempt });
+  tombstones.add({ id, attempt });
   journal.append({ kind: "ack", id, attempt, at: Date.now() });
 }
 
@@ -69,6 +69,6 @@ export function createIntroductions(
 
   return (run) => {
     waiting.push(run);
-    if (waiting.length === 1) later(introductionDelayMs, elapse);
+    if (waiting.length === 1) setLongTimeout(introductionDelayMs, elapse);
   };
 }

@@ -11,17 +11,17 @@ import {
 import { limits } from "../core/limits.ts";
 
 /** Where daemons connect. The latest to say hello is the daemon; the one before is let go. */
-export interface DaemonDoor {
+export interface KeeperServer {
   readonly server: Server;
   /** Takes in a connection that came another way. */
   welcome(socket: Socket): void;
-  tell(line: KeeperLine): void;
+  report(line: KeeperLine): void;
   /** Sends what was told since. Without a daemon it is dropped: the next one asks. */
   send(): void;
   hasDaemon(): boolean;
 }
 
-export interface DoorEvents {
+export interface ServerEvents {
   take(line: Exclude<DaemonLine, { kind: "hello" }>): void;
   /** All that came at once has been taken. */
   turn(): void;
@@ -30,7 +30,7 @@ export interface DoorEvents {
   say(sentence: string): void;
 }
 
-export function createDaemonDoor(hello: KeeperHello, events: DoorEvents): DaemonDoor {
+export function createKeeperServer(hello: KeeperHello, events: ServerEvents): KeeperServer {
   let daemon: Socket | undefined;
   let told = "";
   const ignore = createIgnoring(events.say);
@@ -78,7 +78,7 @@ export function createDaemonDoor(hello: KeeperHello, events: DoorEvents): Daemon
   return {
     server: createServer(welcome),
     welcome,
-    tell(line) {
+    report(line) {
       if (daemon !== undefined) told += encodeLine(line);
     },
     send() {

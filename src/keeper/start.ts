@@ -10,11 +10,11 @@ import { createRun, linesOf, type Run } from "./run.ts";
 
 /** Starts an attempt that is not known. Written down first, so that it never starts twice. */
 export function start(state: KeeperState, line: StartLine): void {
-  const { table, journal, spawner, nonce, tell, turn } = state;
+  const { table, journal, spawner, nonce, report, turn } = state;
   const { id, attempt, argv, environment, directory, leaseUntilMs } = line;
-  if (state.forgotten.has(line)) {
+  if (state.tombstones.has(line)) {
     const reason = "It was started before, and its end was acknowledged.";
-    return tell({ kind: "ended", id, attempt, end: { cause: "lost", at: Date.now(), reason } });
+    return report({ kind: "ended", id, attempt, end: { cause: "lost", at: Date.now(), reason } });
   }
   if (table.byKey.size >= limits.keeperRunsMax) {
     const reason = "The keeper holds too many ends that nobody has taken note of.";
@@ -76,7 +76,7 @@ export function voidRun(state: KeeperState, { id, attempt }: RunName, reason: st
 }
 
 function refuse(state: KeeperState, run: RunName, reason: string): Run {
-  state.tell({ kind: "voided", id: run.id, attempt: run.attempt, reason });
+  state.report({ kind: "voided", id: run.id, attempt: run.attempt, reason });
   return voidRun(state, run, reason);
 }
 

@@ -1,11 +1,11 @@
 import { isLive, type ProcessStat } from "./process/proc-stat.ts";
-import type { Survey } from "./process/process-scan.ts";
+import type { ProcessScan } from "./process/process-scan.ts";
 import { readProcess, signal } from "./process/processes.ts";
 import { startTicksOf, type Run } from "./run.ts";
-import { later } from "./timer.ts";
+import { setLongTimeout } from "./timer.ts";
 
 /** Sees to it that nothing of a run is alive when it is said to have ended. */
-export interface Ender {
+export interface Terminator {
   /** TERM to all of it, KILL to what is left after `graceMs`. */
   stop(run: Run, cause: "stopped" | "timedout", graceMs: number): void;
   /** Their leases are over: KILL to all of them now, whatever grace they were given. */
@@ -25,18 +25,18 @@ const firstLookMs = 2;
 const lastLookMs = 200;
 
 /** `finished` is called once for each run, when nothing of it is alive; `after` after a timer. */
-export function createEnder(
-  survey: Survey,
+export function createTerminator(
+  scan: ProcessScan,
   finished: (run: Run) => void,
   after: () => void,
-): Ender {
+): Terminator {
   const sweeping = new Set<Run>();
   let isOrphanGone = false;
 
   function lookAgain(run: Run, delayMs: number): void {
     sweeping.add(run);
     run.cancelSweep();
-    run.cancelSweep = later(delayMs, () => {
+    run.cancelSweep = setLongTimeout(delayMs, () => {
       sweep(run, Math.min(2 * delayMs, lastLookMs));
       after();
     });
@@ -52,7 +52,7 @@ export function createEnder(
   function sweep(run: Run, nextLookMs = firstLookMs): void {
     const untilKill = run.killAtMs - performance.now();
     if (!Number.isFinite(untilKill) && isStrayAlive(run)) return lookAgain(run, lastLookMs);
-    const { processes, areAll } = survey.survivors(run);
+    const { processes, areAll } = scan.survivors(run);
     const alive = processes.filter(({ pid }) => !run.beyondReach.has(pid));
     const isCommandAlive = isCommandAmong(run, alive);
     if (!isCommandAlive && alive.length === 0 && areAll) return finish(run);
@@ -72,13 +72,13 @@ export function createEnder(
       const isFirst = run.stopCause === undefined;
       run.stopCause ??= cause;
       run.killAtMs = Math.min(run.killAtMs, performance.now() + graceMs);
-      if (isFirst && graceMs > 0) terminate(run, survey.survivors(run).processes);
+      if (isFirst && graceMs > 0) terminate(run, scan.survivors(run).processes);
       sweep(run);
     },
-    kill: (runs) => killNow(runs, survey, lookAgain),
+    kill: (runs) => killNow(runs, scan, lookAgain),
     commandEnded(run) {
       if (run.stopCause === undefined) {
-        if (!survey.mayHaveLeftBehind(run)) return finish(run);
+        if (!scan.mayHaveLeftBehind(run)) return finish(run);
         beginKilling(run);
       }
       sweep(run);
@@ -113,7 +113,7 @@ function isStrayAlive({ isChild, pid, startTicks }: Run): boolean {
  */
 function killNow(
   runs: readonly Run[],
-  survey: Survey,
+  scan: ProcessScan,
   lookAgain: (run: Run, delayMs: number) => void,
 ): void {
   const now = performance.now();
@@ -124,7 +124,7 @@ function killNow(
     if (run.exit === undefined) run.stopCause ??= "lapsed";
     run.killAtMs = 0;
   }
-  for (const pid of survey.marked(lapsed)) signal(pid, "SIGKILL");
+  for (const pid of scan.marked(lapsed)) signal(pid, "SIGKILL");
   for (const run of lapsed) lookAgain(run, firstLookMs);
 }
 

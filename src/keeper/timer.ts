@@ -6,7 +6,7 @@ export function nothing(): void {
 }
 
 /** Calls `act` once after `delayMs`, however long that is, unless the result is called before. */
-export function later(delayMs: number, act: () => void): () => void {
+export function setLongTimeout(delayMs: number, act: () => void): () => void {
   const step = Math.min(delayMs, delayMsMax);
   let timer = setTimeout(
     function elapse(rest: number) {

@@ -8,7 +8,7 @@ export interface Acknowledged extends RunName {
 }
 
 /** The latest of them: known only as not to be started again. */
-export interface Forgotten {
+export interface Tombstones {
   add(run: RunName): void;
   /**
    * Not for ever: once a key's task has left, the key may make another one under the same id, whose
@@ -20,10 +20,10 @@ export interface Forgotten {
 }
 
 /** `past` as a journal tells it, which may not know the times. */
-export function createForgotten(
+export function createTombstones(
   past: readonly (RunName & { readonly at?: number })[],
   now: () => number = Date.now,
-): Forgotten {
+): Tombstones {
   const runs = new Map<string, Acknowledged>();
 
   function add({ id, attempt, at = now() }: RunName & { readonly at?: number }): void {

@@ -1,6 +1,6 @@
 import type { Bearer } from "../core/access/caller.ts";
 import type { NewToken } from "../core/access/new-token.ts";
-import type { ShownToken, ToldNodes } from "../core/access/token-view.ts";
+import type { TokenView, ToldNodes } from "../core/access/token-view.ts";
 
 /** Who may ask a node: the part of what users can ask that is about access tokens. */
 export interface Access {
@@ -10,7 +10,7 @@ export interface Access {
    */
   bearerOf(word: string): Bearer | undefined;
   /** Good and expired ones, the oldest first. */
-  accessTokens(): readonly ShownToken[];
+  accessTokens(): readonly TokenView[];
   /**
    * Resolves once it is on disk and the nodes that are there know it. `token` is told only now.
    * @throws TOKEN_EXISTS, FIELD_INVALID, QUEUE_FULL
@@ -18,10 +18,10 @@ export interface Access {
   createAccessToken(
     wish: NewToken,
     createdBy: string,
-  ): Promise<ShownToken & ToldNodes & { readonly token: string }>;
+  ): Promise<TokenView & ToldNodes & { readonly token: string }>;
   /**
    * Revokes it for good, at all nodes, by its name, its id or a unique beginning of that.
    * @throws TOKEN_UNKNOWN, ID_AMBIGUOUS
    */
-  removeAccessToken(nameOrId: string): Promise<ShownToken & ToldNodes>;
+  removeAccessToken(nameOrId: string): Promise<TokenView & ToldNodes>;
 }

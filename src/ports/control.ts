@@ -1,18 +1,18 @@
-import type { EventName, ShownEvent } from "../core/events/event.ts";
+import type { EventName, EventView } from "../core/events/event.ts";
 import type { EventPosition } from "../core/events/position.ts";
 import type { TaskId, WorkerId } from "../core/ids.ts";
 import type { LogOrder } from "../core/log/order.ts";
-import type { ShownNode } from "../core/membership/node-view.ts";
+import type { NodeView } from "../core/membership/node-view.ts";
 import type { Why } from "../core/placement/explanation.ts";
 import type { TypeEntry } from "../core/task-type/type-entry.ts";
 import type { TaskEdit } from "../core/task/edit.ts";
-import type { CarriedTask, ExportedTask } from "../core/task/exported-task.ts";
+import type { ImportedTaskBody, ExportedTask } from "../core/task/exported-task.ts";
 import type { ExportFilter, TaskFilter, TaskPage } from "../core/task/filter.ts";
 import type { LogStream } from "../core/task/results.ts";
 import type { TaskState } from "../core/task/state.ts";
 import type { Submission } from "../core/task/submission.ts";
-import type { ShownTask } from "../core/task/task-view.ts";
-import type { ShownWorker } from "../core/worker.ts";
+import type { TaskView } from "../core/task/task-view.ts";
+import type { WorkerView } from "../core/worker.ts";
 import type { Access } from "./access.ts";
 import type { ExternalControl } from "./external-control.ts";
 import type { ResultFile, ResultNode, StoredBlob } from "./files.ts";
@@ -22,7 +22,7 @@ import type { StoreStatus } from "./store.ts";
 
 /** What became of a submission. */
 export interface Submitted {
-  readonly task: ShownTask;
+  readonly task: TaskView;
   /** False where the key had made this task before. */
   readonly created: boolean;
   readonly warnings: readonly string[];
@@ -65,7 +65,7 @@ export interface LogRequest {
 
 /** What a reader of events gets; `position` is where one that has it goes on, on any node. */
 export type EventItem =
-  | { readonly kind: "event"; readonly event: ShownEvent; readonly position: EventPosition }
+  | { readonly kind: "event"; readonly event: EventView; readonly position: EventPosition }
   /** Nothing to tell for a while: keeps connection and position alive. */
   | { readonly kind: "idle"; readonly position: EventPosition };
 
@@ -100,7 +100,7 @@ export interface NodeStatus extends HostStatus {
 }
 
 /** A task type as users see it. */
-export interface TypeView extends TypeEntry {
+export interface ClusterType extends TypeEntry {
   /** Which node holds which content. */
   readonly nodes: Readonly<Record<string, string>>;
 }
@@ -118,12 +118,12 @@ export interface Control extends Access, ExternalControl {
   submit(submission: Submission, submittedBy: string): Promise<Submitted>;
   /** Stores an uploaded file; name it in a submission within the hour. @throws UPLOAD_TOO_LARGE */
   upload(chunks: AsyncIterable<Uint8Array>): Promise<StoredBlob>;
-  list(filter: TaskFilter, page: TaskPage): Promise<readonly ShownTask[]>;
+  list(filter: TaskFilter, page: TaskPage): Promise<readonly TaskView[]>;
   count(filter: TaskFilter): Promise<number>;
   /** @throws TASK_UNKNOWN, ID_AMBIGUOUS, RECORD_DAMAGED */
-  find(idOrPrefix: string): Promise<ShownTask>;
+  find(idOrPrefix: string): Promise<TaskView>;
   /** Resolves once the task is in a final state, or when `signal` aborts, with what it is then. */
-  wait(id: TaskId, signal: AbortSignal): Promise<ShownTask>;
+  wait(id: TaskId, signal: AbortSignal): Promise<TaskView>;
   /** Why it does not run, node by node. @throws TASK_UNKNOWN, ID_AMBIGUOUS, RECORD_DAMAGED */
   why(idOrPrefix: string): Promise<Why>;
   /**
@@ -132,13 +132,13 @@ export interface Control extends Access, ExternalControl {
    * LOST, whatever that node may still run.
    * @throws TRANSITION_ILLEGAL
    */
-  cancel(idOrPrefix: string, isForced?: boolean): Promise<ShownTask>;
+  cancel(idOrPrefix: string, isForced?: boolean): Promise<TaskView>;
   /**
    * Cancels if needed, then removes the record from listings and the results from disk. A task that
    * nothing can be decided about, or whose node is away, goes with `isForced` alone.
    * @throws TRANSITION_ILLEGAL naming the node that is away
    */
-  remove(idOrPrefix: string, isForced?: boolean): Promise<ShownTask>;
+  remove(idOrPrefix: string, isForced?: boolean): Promise<TaskView>;
   /**
    * Changes what a task will run with, until it is claimed. With `revisions` only where its
    * revision is one of these.
@@ -146,18 +146,18 @@ export interface Control extends Access, ExternalControl {
    * @throws TASK_CHANGED where it has another revision
    * @throws FILE_UNKNOWN, UPLOAD_INVALID, UPLOAD_TOO_LARGE, and as `submit` for what can't be run
    */
-  edit(idOrPrefix: string, edit: TaskEdit, revisions?: readonly number[]): Promise<ShownTask>;
+  edit(idOrPrefix: string, edit: TaskEdit, revisions?: readonly number[]): Promise<TaskView>;
   /** A file that was uploaded with the task. @throws TASK_UNKNOWN, FILE_UNKNOWN, NODE_AWAY */
   taskFile(idOrPrefix: string, path: string): Promise<Extract<ResultNode, { kind: "file" }>>;
   /** @throws TRANSITION_ILLEGAL unless it is open and not paused / paused. */
-  pause(idOrPrefix: string): Promise<ShownTask>;
-  resume(idOrPrefix: string): Promise<ShownTask>;
+  pause(idOrPrefix: string): Promise<TaskView>;
+  resume(idOrPrefix: string): Promise<TaskView>;
   /**
    * Makes a new task like an ended one. With `isForced` also like a HELD one, which is given up:
    * the one way in which a task may run twice.
    * @throws TRANSITION_ILLEGAL, NODE_AWAY where nobody there has its files
    */
-  retry(idOrPrefix: string, submittedBy: string, isForced?: boolean): Promise<ShownTask>;
+  retry(idOrPrefix: string, submittedBy: string, isForced?: boolean): Promise<TaskView>;
   /**
    * 0 to 100, with a note; kept in memory only. With `attempt` only for that one, and an external
    * worker's word that it lives. @throws TRANSITION_ILLEGAL unless it runs.
@@ -167,13 +167,13 @@ export interface Control extends Access, ExternalControl {
     percent: number,
     note: string | null,
     attempt?: number,
-  ): Promise<ShownTask>;
+  ): Promise<TaskView>;
   /**
    * Leaves a text for later attempts; resolves once a majority of the voters has it on disk. With
    * `attempt` only for that one.
    * @throws TRANSITION_ILLEGAL unless it runs, TASK_UNDECIDED, NODE_AWAY
    */
-  checkpoint(idOrPrefix: string, text: string, attempt?: number): Promise<ShownTask>;
+  checkpoint(idOrPrefix: string, text: string, attempt?: number): Promise<TaskView>;
 
   /** @throws TASK_UNKNOWN, STREAMS_TOO_MANY */
   log(
@@ -216,14 +216,14 @@ export interface Control extends Access, ExternalControl {
     filter: Pick<TaskFilter, "states" | "types">,
     limit: number,
     signal?: AbortSignal,
-  ): Promise<readonly ShownTask[]>;
+  ): Promise<readonly TaskView[]>;
   /** Tasks that have ended, oldest first, secrets included. */
   export(filter: ExportFilter): AsyncIterable<ExportedTask>;
   /**
    * Takes in an ended task with the directories of its attempts, in their order; they stay on this
    * node. One that is known here is answered as it is. @throws TASK_GONE, UPLOAD_INVALID
    */
-  import(task: CarriedTask, archives: AsyncIterable<PackedAttempt>): Promise<Submitted>;
+  import(task: ImportedTaskBody, archives: AsyncIterable<PackedAttempt>): Promise<Submitted>;
 
   /**
    * What happens in the cluster from now on, or behind a position. That a task has ended is told at
@@ -236,23 +236,19 @@ export interface Control extends Access, ExternalControl {
     signal: AbortSignal,
   ): Promise<AsyncIterable<EventItem>>;
 
-  types(): Promise<readonly TypeView[]>;
+  types(): Promise<readonly ClusterType[]>;
   /** @throws TYPE_NOT_FOUND */
-  type(name: string): Promise<TypeView>;
+  type(name: string): Promise<ClusterType>;
 
   /** Those of all nodes. */
-  workers(): Promise<readonly ShownWorker[]>;
+  workers(): Promise<readonly WorkerView[]>;
   /** @throws WORKER_UNKNOWN, ID_AMBIGUOUS */
-  worker(idOrPrefix: string): Promise<ShownWorker>;
+  worker(idOrPrefix: string): Promise<WorkerView>;
   /**
    * Adds `count` workers, to this node unless another is named as in {@link Control.node}.
    * @throws FIELD_INVALID, QUEUE_FULL, NODE_UNKNOWN, NODE_AWAY
    */
-  addWorkers(
-    tags: readonly string[],
-    count: number,
-    node?: string,
-  ): Promise<readonly ShownWorker[]>;
+  addWorkers(tags: readonly string[], count: number, node?: string): Promise<readonly WorkerView[]>;
   /**
    * The same with workers that end with `hold`. Where they are lost before, because their node is,
    * it is aborted.
@@ -262,34 +258,34 @@ export interface Control extends Access, ExternalControl {
     count: number,
     hold: WorkerHold,
     node?: string,
-  ): Promise<readonly ShownWorker[]>;
+  ): Promise<readonly WorkerView[]>;
   /** The worker ends after the task that it runs. */
-  stopWorker(idOrPrefix: string): Promise<ShownWorker>;
-  pauseWorker(idOrPrefix: string): Promise<ShownWorker>;
-  resumeWorker(idOrPrefix: string): Promise<ShownWorker>;
+  stopWorker(idOrPrefix: string): Promise<WorkerView>;
+  pauseWorker(idOrPrefix: string): Promise<WorkerView>;
+  resumeWorker(idOrPrefix: string): Promise<WorkerView>;
   /** As `resumeWorker`, but one that takes tasks already is no mistake. */
-  restartWorker(idOrPrefix: string): Promise<ShownWorker>;
+  restartWorker(idOrPrefix: string): Promise<WorkerView>;
   /** Resolved prefix of a worker, for callers that keep it. */
   workerId(idOrPrefix: string): Promise<WorkerId>;
 
-  nodes(): Promise<readonly ShownNode[]>;
+  nodes(): Promise<readonly NodeView[]>;
   /** By name, id or unique prefix of an id. @throws NODE_UNKNOWN */
-  node(nameOrId: string): Promise<ShownNode>;
+  node(nameOrId: string): Promise<NodeView>;
   /**
    * Whether it takes new work; what it runs goes on.
    * @throws NODE_UNKNOWN, TRANSITION_ILLEGAL
    */
-  cordon(nameOrId: string, isCordoned: boolean): Promise<ShownNode>;
+  cordon(nameOrId: string, isCordoned: boolean): Promise<NodeView>;
   /**
    * Cordons it, and readies it to go: resolves at once, while what it runs goes on to its end.
    * @throws NODE_UNKNOWN, TRANSITION_ILLEGAL
    */
-  drain(nameOrId: string): Promise<ShownNode>;
+  drain(nameOrId: string): Promise<NodeView>;
   /**
    * Retires its identity, which never comes back: what it ran is given up.
    * @throws NODE_UNKNOWN, TRANSITION_ILLEGAL
    */
-  removeNode(nameOrId: string): Promise<ShownNode>;
+  removeNode(nameOrId: string): Promise<NodeView>;
   /** The word that lets another machine join. */
   joinToken(): string;
 

@@ -1,10 +1,10 @@
 import type { LogStream } from "../core/task/results.ts";
-import type { ShownTask } from "../core/task/task-view.ts";
-import type { ShownWorker } from "../core/worker.ts";
+import type { TaskView } from "../core/task/task-view.ts";
+import type { WorkerView } from "../core/worker.ts";
 
 /** A task that an external worker is to run, with all that it needs for that. */
 export interface Assignment {
-  readonly task: ShownTask;
+  readonly task: TaskView;
   /** What a worker of the node would run: program and arguments. */
   readonly argv: readonly string[];
   /** The task's variables and Blanket's own, nothing masked; none of the node's. */
@@ -34,7 +34,7 @@ export interface ExternalControl {
     tags: readonly string[],
     count: number,
     leaseMs: number,
-  ): Promise<readonly ShownWorker[]>;
+  ): Promise<readonly WorkerView[]>;
   /**
    * A task for the worker; undefined where there was none before `signal` aborted. One that it was
    * given and has not begun is given again.
@@ -46,9 +46,9 @@ export interface ExternalControl {
    * Resolves once it is on disk that the worker begins: before, it must not. Asked again, it only
    * says that the worker lives. @throws TRANSITION_ILLEGAL also where the task has to end
    */
-  runTask(idOrPrefix: string, attempt: number): Promise<ShownTask>;
+  runTask(idOrPrefix: string, attempt: number): Promise<TaskView>;
   /** Resolves once the end is stored; saying it twice is no harm. @throws TASK_UNDECIDED */
-  finishTask(idOrPrefix: string, attempt: number, end: ToldEnd): Promise<ShownTask>;
+  finishTask(idOrPrefix: string, attempt: number, end: ToldEnd): Promise<TaskView>;
   /** Adds to one of the task's logs. */
   addToLog(
     idOrPrefix: string,

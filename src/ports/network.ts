@@ -54,7 +54,7 @@ export interface Network {
    * until `abandon`. Without an id (a seed) whoever answers there is meant. Later addresses of the
    * same peer replace earlier ones.
    */
-  seek(peer: NodeId | undefined, addresses: readonly string[]): void;
+  keepConnected(peer: NodeId | undefined, addresses: readonly string[]): void;
   /** Dials it no more, and closes what is open. */
   abandon(peer: NodeId): void;
   /** False where no stream is open or its queue is full: the message is lost. */

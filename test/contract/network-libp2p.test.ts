@@ -74,7 +74,7 @@ describe.each(["lower", "higher"])("an old link to a node whose id is %s", (orde
     const twins = [libp2pPeer(key), libp2pPeer(key)] as const;
     await start(peer, ...twins);
     for (const twin of twins) {
-      twin.network.seek(own.id, peer.network.addresses());
+      twin.network.keepConnected(own.id, peer.network.addresses());
       await eventually("it is linked", () => twin.isConnected(own.id));
       // Links that are new are not replaced.
       age();
@@ -88,13 +88,13 @@ describe.each(["lower", "higher"])("an old link to a node whose id is %s", (orde
     const { clock, age } = createAgingClock();
     const [peer, other] = [libp2pPeer(own, {}, { clock }), libp2pPeer(key, {}, { clock })];
     await start(peer, other);
-    other.network.seek(own.id, peer.network.addresses());
+    other.network.keepConnected(own.id, peer.network.addresses());
     await eventually("it is linked", () => peer.isConnected(key.id));
     age();
     const gone = await newIdentity();
-    peer.network.seek(gone.id, other.network.addresses());
+    peer.network.keepConnected(gone.id, other.network.addresses());
     // As a seed it is dialled together with the other one, and this tells that somebody answered.
-    peer.network.seek(undefined, other.network.addresses());
+    peer.network.keepConnected(undefined, other.network.addresses());
     await eventually("it was dialled", () => peer.network.status().seeds.includes(key.id));
     await peer.network.request(key.id, "are you there?", new AbortController().signal);
     expect([peer.told, other.told]).toEqual([[`connected ${key.id}`], [`connected ${own.id}`]]);

@@ -28,7 +28,7 @@ function inMemory(): NetworkHarness {
     async mortal(name, addresses) {
       const { id, network, answer } = await peer(name);
       answer(endlessly);
-      network.seek(undefined, addresses);
+      network.keepConnected(undefined, addresses);
       return { id, addresses: network.addresses(), kill: () => networks.crash(id) };
     },
     until: async (what, condition) => {
@@ -52,7 +52,7 @@ describe("a cut between nodes in memory", () => {
       TestPeer,
     ];
     await Promise.all([one.network.start(), other.network.start()]);
-    one.network.seek(ben, other.network.addresses());
+    one.network.keepConnected(ben, other.network.addresses());
     await clock.run(100);
     networks.cut(ada, ben);
     expect(one.network.send(ben, numbered(1))).toBe(true);

@@ -84,7 +84,7 @@ async function linkedWithBare(clock?: Clock) {
   const bare = await bareNode(high);
   const log = createSilentLog();
   const peer = await started(libp2pPeer(low, {}, clock === undefined ? { log } : { log, clock }));
-  peer.network.seek(high.id, bare.node.listening());
+  peer.network.keepConnected(high.id, bare.node.listening());
   await eventually("the link is there", () => peer.isConnected(high.id));
   return { peer, bare, log, other: high.id };
 }
@@ -116,8 +116,8 @@ describe("two nodes", () => {
         await started(libp2pPeer(await newIdentity())),
         await started(libp2pPeer(await newIdentity())),
       ];
-      ada.network.seek(ben.id, ben.network.addresses());
-      ben.network.seek(ada.id, ada.network.addresses());
+      ada.network.keepConnected(ben.id, ben.network.addresses());
+      ben.network.keepConnected(ada.id, ada.network.addresses());
       await eventually("one connection is left", () => {
         const isLinked = ada.isConnected(ben.id) && ben.isConnected(ada.id);
         return isLinked && openSockets() - before === 2;
@@ -131,7 +131,7 @@ describe("two nodes", () => {
     const ada = await started(libp2pPeer(await newIdentity(), {}, { log }));
     const secret = new Uint8Array(32).fill(8);
     const eve = await started(libp2pPeer(await newIdentity(), { secret }));
-    eve.network.seek(undefined, ada.network.addresses());
+    eve.network.keepConnected(undefined, ada.network.addresses());
     await eventually("it has tried again", () => ada.network.status().refusedHandshakes >= 2);
     expect(eve.network.status().refusedHandshakes).toBeGreaterThanOrEqual(2);
     expect([...ada.told, ...eve.told]).toEqual([]);
@@ -153,7 +153,7 @@ describe("two nodes", () => {
       await node.dial(ada.network.addresses()[0] ?? "", new AbortController().signal);
       await eventually("it has come", () => ada.isConnected(lost.id));
       const second = await started(libp2pPeer(lost));
-      second.network.seek(kept.id, ada.network.addresses());
+      second.network.keepConnected(kept.id, ada.network.addresses());
       await eventually("its next life has come", () => second.isConnected(kept.id));
       second.network.send(kept.id, numbered(1));
       await eventually("it is heard", () => ada.messages.length === 1);
@@ -178,7 +178,7 @@ it("a node that comes back by two addresses at once is linked once", async () =>
   await eventually("it has come", () => ada.isConnected(high.id));
   const before = openSockets();
   const second = await started(libp2pPeer(high));
-  for (const place of places) second.network.seek(undefined, [place]);
+  for (const place of places) second.network.keepConnected(undefined, [place]);
   await eventually("it has come again", () => second.isConnected(low.id));
   await eventually("one connection is left", () => openSockets() === before);
   expect(second.told).toEqual([`connected ${low.id}`]);
@@ -190,11 +190,13 @@ it("a dial that had to wait for others does not replace the link that came meanw
   const ben = await started(libp2pPeer(await newIdentity(), {}, { clock }));
   const silent = await silentServer();
   for (let number = 1; number <= 16; number += 1) {
-    ada.network.seek(`gone-${number}` as NodeId, [`/ip4/127.0.0.${number}/tcp/${silent.port}`]);
+    ada.network.keepConnected(`gone-${number}` as NodeId, [
+      `/ip4/127.0.0.${number}/tcp/${silent.port}`,
+    ]);
   }
   await eventually("all of them are dialled", () => silent.sockets.length === 16);
-  ada.network.seek(undefined, ben.network.addresses());
-  ben.network.seek(ada.id, ada.network.addresses());
+  ada.network.keepConnected(undefined, ben.network.addresses());
+  ben.network.keepConnected(ada.id, ada.network.addresses());
   await eventually("the link is there", () => ada.isConnected(ben.id));
   age();
   for (const socket of silent.sockets) socket.destroy();
@@ -210,7 +212,7 @@ it("a dozen nodes on one machine that come at once get in at the first attempt",
     const other = await started(
       libp2pPeer(await newIdentity(), {}, { clock: createManualClock() }),
     );
-    other.network.seek(undefined, hub.network.addresses());
+    other.network.keepConnected(undefined, hub.network.addresses());
   }
   await eventually("all are there", () => hub.network.status().connected.length === 12);
   expect(hub.told).toHaveLength(12);
@@ -332,7 +334,7 @@ it("more bulk requests than libp2p allows by itself go on at once, up to our lim
     await started(libp2pPeer(await newIdentity())),
   ];
   ben.answer(endlessly);
-  ada.network.seek(ben.id, ben.network.addresses());
+  ada.network.keepConnected(ben.id, ben.network.addresses());
   await eventually("the link is there", () => ada.isConnected(ben.id));
   const control = new AbortController();
   const ask = () => ada.network.request(ben.id, "log", control.signal);

@@ -40,7 +40,7 @@ export function describeNetwork(name: string, open: () => NetworkHarness): void 
 
     async function pair(): Promise<readonly [TestPeer, TestPeer]> {
       const [ada, ben] = [await harness.peer("ada"), await harness.peer("ben")];
-      ada.network.seek(ben.id, ben.network.addresses());
+      ada.network.keepConnected(ben.id, ben.network.addresses());
       await linked(ada, ben);
       return [ada, ben];
     }
@@ -48,8 +48,8 @@ export function describeNetwork(name: string, open: () => NetworkHarness): void 
     describe("a link", () => {
       it("comes about once, though both ends dial at once", async () => {
         const [ada, ben] = [await harness.peer("ada"), await harness.peer("ben")];
-        ada.network.seek(ben.id, ben.network.addresses());
-        ben.network.seek(ada.id, ada.network.addresses());
+        ada.network.keepConnected(ben.id, ben.network.addresses());
+        ben.network.keepConnected(ada.id, ada.network.addresses());
         await linked(ada, ben);
         ada.network.send(ben.id, numbered(1));
         ben.network.send(ada.id, numbered(1));
@@ -60,7 +60,7 @@ export function describeNetwork(name: string, open: () => NetworkHarness): void 
 
       it("comes about with a seed, of which only the address is known", async () => {
         const [ada, ben] = [await harness.peer("ada"), await harness.peer("ben")];
-        ada.network.seek(undefined, ben.network.addresses());
+        ada.network.keepConnected(undefined, ben.network.addresses());
         expect(ada.network.status().seeds).toEqual([null]);
         await linked(ada, ben);
         await harness.until("it has answered", () => ada.network.status().seeds.includes(ben.id));
@@ -69,7 +69,10 @@ export function describeNetwork(name: string, open: () => NetworkHarness): void 
 
       it("comes about with others alone, though a seed is the node itself", async () => {
         const [ada, ben] = [await harness.peer("ada"), await harness.peer("ben")];
-        ada.network.seek(undefined, [...ada.network.addresses(), ...ben.network.addresses()]);
+        ada.network.keepConnected(undefined, [
+          ...ada.network.addresses(),
+          ...ben.network.addresses(),
+        ]);
         await linked(ada, ben);
         expect(ada.told).toEqual([`connected ${ben.id}`]);
       });
@@ -79,7 +82,7 @@ export function describeNetwork(name: string, open: () => NetworkHarness): void 
         const addresses = early.network.addresses();
         await early.network.stop();
         const ada = await harness.peer("ada");
-        ada.network.seek(early.id, addresses);
+        ada.network.keepConnected(early.id, addresses);
         const ben = await harness.peer("ben");
         await linked(ada, ben);
         expect(ada.times(`connected ${ben.id}`)).toBe(1);
@@ -201,7 +204,7 @@ export function describeNetwork(name: string, open: () => NetworkHarness): void 
       const ada = await harness.peer("ada");
       const first = await harness.mortal("ben", ada.network.addresses());
       await harness.until("it has come", () => ada.isConnected(first.id));
-      ada.network.seek(first.id, first.addresses);
+      ada.network.keepConnected(first.id, first.addresses);
       const { body } = await ada.network.request(first.id, "log", never);
       const pieces = body[Symbol.asyncIterator]();
       expect(await pieces.next()).toMatchObject({ done: false });

@@ -1,5 +1,5 @@
 import type { Bearer } from "../../src/core/access/caller.ts";
-import type { ShownToken } from "../../src/core/access/token-view.ts";
+import type { TokenView } from "../../src/core/access/token-view.ts";
 import { BlanketError } from "../../src/core/errors.ts";
 import type { Access } from "../../src/ports/access.ts";
 
@@ -12,7 +12,7 @@ export interface FakeAccess extends Access {
 /** Access tokens in memory, whose secrets are their names. */
 export function createFakeAccess(): FakeAccess {
   const bearers = new Map<string, Bearer>();
-  const tokens = new Map<string, ShownToken>();
+  const tokens = new Map<string, TokenView>();
   return {
     bearers,
     bearerOf: (word) => bearers.get(word),

@@ -3,7 +3,7 @@ import type { TaskEdit } from "../../src/core/task/edit.ts";
 import type { TaskFilter, TaskPage } from "../../src/core/task/filter.ts";
 import type { TaskState } from "../../src/core/task/state.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import type {
   Control,
   EventItem,
@@ -50,7 +50,7 @@ export interface FakeControl extends Control, FakeAccess {
   /** Thrown by everything that changes or reads a task, until it is taken away. */
   failure: Error | undefined;
   /** Takes a task into the list, as if it had been submitted. */
-  put(task: ShownTask): void;
+  put(task: TaskView): void;
   end(id: string, state: TaskState): void;
   /** Adds to the log that every open and later stream of a task reads. */
   tell(id: string, ...events: readonly LogEvent[]): void;

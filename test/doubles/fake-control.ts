@@ -4,8 +4,8 @@ import { BlanketError } from "../../src/core/errors.ts";
 import type { TaskId, WorkerId } from "../../src/core/ids.ts";
 import { logRest } from "../../src/core/log/rest.ts";
 import { isFinal } from "../../src/core/task/state.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
-import type { ShownWorker } from "../../src/core/worker.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
+import type { WorkerView } from "../../src/core/worker.ts";
 import type { LogEvent, LogRequest } from "../../src/ports/control.ts";
 import type { ResultNode } from "../../src/ports/files.ts";
 import { shownTask, shownWorker } from "../support/shown.ts";
@@ -16,10 +16,10 @@ import { fakeNode, fakePeer, fakePosition, fakeStatus, fakeType } from "./fake-f
 
 /** A node in memory behind the port that REST talks to: its tasks never run by themselves. */
 export function createFakeControl(): FakeControl {
-  const tasks = new Map<string, ShownTask>();
+  const tasks = new Map<string, TaskView>();
   const results = new Map<string, ResultNode>();
   const told = new Map<string, LogEvent[]>();
-  const workers = new Map<string, ShownWorker>();
+  const workers = new Map<string, WorkerView>();
   const nodes = new Map([fakeNode, fakePeer].map((node) => [node.id, node]));
   const wakers = new Set<() => void>();
   let count = 0;
@@ -40,7 +40,7 @@ export function createFakeControl(): FakeControl {
     });
   }
 
-  function found(idOrPrefix: string): ShownTask {
+  function found(idOrPrefix: string): TaskView {
     if (fake.failure !== undefined) throw fake.failure;
     const exact = tasks.get(idOrPrefix);
     if (exact !== undefined) return exact;
@@ -53,14 +53,14 @@ export function createFakeControl(): FakeControl {
     return first;
   }
 
-  function set(idOrPrefix: string, change: Partial<ShownTask>): ShownTask {
+  function set(idOrPrefix: string, change: Partial<TaskView>): TaskView {
     const task = { ...found(idOrPrefix), ...change };
     tasks.set(task.id, task);
     wake();
     return task;
   }
 
-  function open(idOrPrefix: string, change: Partial<ShownTask>): ShownTask {
+  function open(idOrPrefix: string, change: Partial<TaskView>): TaskView {
     const task = found(idOrPrefix);
     if (isFinal(task.state)) {
       throw new BlanketError("TRANSITION_ILLEGAL", `${task.id} has ended already.`);
@@ -68,17 +68,17 @@ export function createFakeControl(): FakeControl {
     return set(task.id, change);
   }
 
-  function foundWorker(idOrPrefix: string): ShownWorker {
+  function foundWorker(idOrPrefix: string): WorkerView {
     const worker = [...workers.values()].find(({ id }) => id.startsWith(idOrPrefix));
     if (worker !== undefined && idOrPrefix !== "") return worker;
     throw new BlanketError("WORKER_UNKNOWN", `no worker is called ${idOrPrefix}.`);
   }
 
   async function newWorkers(
-    fields: Partial<ShownWorker>,
+    fields: Partial<WorkerView>,
     number: number,
     nodeNamed = "rabbit",
-  ): Promise<readonly ShownWorker[]> {
+  ): Promise<readonly WorkerView[]> {
     const { name: node } = await fake.node(nodeNamed);
     return Array.from({ length: number }, () => {
       count += 1;
@@ -88,7 +88,7 @@ export function createFakeControl(): FakeControl {
     });
   }
 
-  function newTask(fields: Partial<ShownTask>): ShownTask {
+  function newTask(fields: Partial<TaskView>): TaskView {
     count += 1;
     const id = `${count.toString(16).padStart(8, "0")}-0000-8000-8000-000000000000`;
     const task = shownTask({ ...fields, id });

@@ -1,13 +1,13 @@
 import type { TaskId } from "../../src/core/ids.ts";
 import { isFinal } from "../../src/core/task/state.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { Control } from "../../src/ports/control.ts";
 import { shownTask } from "../support/shown.ts";
 import { endedTask } from "../support/stored.ts";
 
 /** Exports and imports of a fake node; `keep` is given what comes with a task, as `ID@ATTEMPT`. */
 export function createFakeCarry(
-  tasks: Map<string, ShownTask>,
+  tasks: Map<string, TaskView>,
   keep: (name: string, bytes: Uint8Array) => void,
 ): Pick<Control, "archived" | "export" | "import"> {
   const ended = () => [...tasks.values()].filter(({ state }) => isFinal(state));

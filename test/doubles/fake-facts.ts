@@ -1,10 +1,10 @@
 import type { EventPosition } from "../../src/core/events/position.ts";
-import type { NodeStatus, TypeView } from "../../src/ports/control.ts";
+import type { NodeStatus, ClusterType } from "../../src/ports/control.ts";
 import { shownNode } from "../support/shown.ts";
 
 // What a fake product says of itself.
 
-export const fakeType: TypeView = {
+export const fakeType: ClusterType = {
   name: "bash_task",
   configFile: "/types/bash_task.toml",
   digest: "d".repeat(64),

@@ -159,7 +159,7 @@ export function createMemoryNetworks(
       },
       stop: async () => end(self, false),
       addresses: () => [self.address],
-      seek(peer, addresses) {
+      keepConnected(peer, addresses) {
         if (!self.isUp || peer === self.id) return;
         const target: Target = { peer, addresses, answeredBy: undefined };
         self.targets.set(peer ?? addresses.join(), target);

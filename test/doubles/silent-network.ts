@@ -7,7 +7,7 @@ export function createSilentNetwork(): Network {
     start: () => Promise.resolve(),
     stop: () => Promise.resolve(),
     addresses: () => [],
-    seek: () => undefined,
+    keepConnected: () => undefined,
     abandon: () => undefined,
     send: () => false,
     request: () => Promise.reject(new Error("nobody is there")),

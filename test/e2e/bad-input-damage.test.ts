@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { Level } from "level";
 import { afterEach, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { NodeStatus } from "../../src/ports/control.ts";
 import { createCli } from "../support/cli.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
@@ -47,15 +47,15 @@ function damageLog(): void {
   writeFileSync(path, bytes);
 }
 
-async function startWithTasks(): Promise<{ ended: ShownTask[]; waiting: ShownTask[] }> {
+async function startWithTasks(): Promise<{ ended: TaskView[]; waiting: TaskView[] }> {
   const dataDirectory = mkdtempSync(join(tmpdir(), "blanket-damage-"));
   node = await startTestNode({ dataDirectory, args: ["--slots", "2", "--name", "rabbit"] });
-  const ended: ShownTask[] = [];
+  const ended: TaskView[] = [];
   for (const word of ["one", "two", "three"]) {
     const { id } = await node.submit(bashTask(`echo ${word}`));
     ended.push(await node.reaches(id, "SUCCESS"));
   }
-  const waiting: ShownTask[] = [];
+  const waiting: TaskView[] = [];
   for (const word of ["four", "five"]) {
     waiting.push(await node.submit(bashTask(`echo ${word}`, { tags: ["gpu"] })));
   }
@@ -68,10 +68,10 @@ async function status(): Promise<NodeStatus> {
 
 async function idsOf(query: string): Promise<readonly string[]> {
   const answer = await node.request("GET", `/task/${query}`);
-  return ((await answer.json()) as ShownTask[]).map(({ id }) => id).toSorted();
+  return ((await answer.json()) as TaskView[]).map(({ id }) => id).toSorted();
 }
 
-function sorted(tasks: readonly (ShownTask | undefined)[]): readonly string[] {
+function sorted(tasks: readonly (TaskView | undefined)[]): readonly string[] {
   return tasks.map((task) => task?.id ?? "").toSorted();
 }
 

@@ -12,8 +12,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/node-view.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { NodeView } from "../../src/core/membership/node-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { createCli, type Cli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { processesWith } from "../support/keeper.ts";
@@ -29,7 +29,7 @@ const endOfWay = {
   itself: { state: "ERROR", exitCode: 7 },
   "its timeout": { state: "TIMEDOUT" },
   "blanket cancel": { state: "STOPPED" },
-} as const satisfies Record<Way, Partial<ShownTask>>;
+} as const satisfies Record<Way, Partial<TaskView>>;
 
 /** `$MARK` stands among the arguments of each of the task's processes. */
 const bad = {
@@ -85,7 +85,7 @@ name = "MARK"
 }
 
 /** The task once it has ended; at that moment nothing with the mark is alive. */
-function ended(id: string, mark: string): Promise<ShownTask> {
+function ended(id: string, mark: string): Promise<TaskView> {
   return eventually(`${id} has ended`, async () => {
     const now = await node.task(id);
     if (!finals.includes(now.state)) return false;
@@ -111,7 +111,7 @@ describe.each(Object.keys(bad))("a command that %s", (kind) => {
       expect(said.out).toMatch(/stopped/);
     }
     expect(await watched).toMatchObject(endOfWay[way]);
-    const [self] = (await (await node.request("GET", "/node/")).json()) as ShownNode[];
+    const [self] = (await (await node.request("GET", "/node/")).json()) as NodeView[];
     expect(self?.slots).toEqual({ total: 1, free: 1 });
   });
 });

@@ -11,8 +11,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTaskType } from "../../src/core/task-type/type-view.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskTypeView } from "../../src/core/task-type/type-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { createCli, type Cli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
@@ -104,7 +104,7 @@ describe("a bad task type file", () => {
   });
 
   it("is shown by every list, and hides no other", async () => {
-    const shown = (await (await node.request("GET", "/task_type/")).json()) as ShownTaskType[];
+    const shown = (await (await node.request("GET", "/task_type/")).json()) as TaskTypeView[];
     const names = (valid: boolean) =>
       shown.filter((type) => type.valid === valid).map(({ name }) => name);
     const bad = [...badFiles.map(({ name }) => name), "directory", "huge"].toSorted();
@@ -219,7 +219,7 @@ describe("a type whose file changes between submit and start", () => {
 });
 
 /** A task that waits for a worker with its type's name as tag. */
-function submitted(type: string): Promise<ShownTask> {
+function submitted(type: string): Promise<TaskView> {
   return node.submit({ type, tags: [type] });
 }
 
@@ -228,13 +228,13 @@ async function addWorker(tag: string): Promise<void> {
   expect(answer.status).toBe(201);
 }
 
-async function runs({ id, type }: ShownTask, state: string): Promise<ShownTask> {
+async function runs({ id, type }: TaskView, state: string): Promise<TaskView> {
   await addWorker(type);
   const ended = await node.reaches(id, "SUCCESS", "ERROR", "LOST");
   expect(ended.state).toBe(state);
   return ended;
 }
 
-async function logOf({ id }: ShownTask): Promise<string> {
+async function logOf({ id }: TaskView): Promise<string> {
   return (await node.request("GET", `/task/${id}/log/tail`)).text();
 }

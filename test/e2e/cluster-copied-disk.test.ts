@@ -8,7 +8,7 @@ import { cpSync, rmSync } from "node:fs";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/node-view.ts";
+import type { NodeView } from "../../src/core/membership/node-view.ts";
 import { createCli, type Started } from "../support/cli.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
@@ -72,7 +72,7 @@ test("a machine and its copy end up as two nodes", { timeout: 2 * noticedMs }, a
 
 /** The ids of nodes of that name that are alive, as rabbit sees them. */
 async function idsOf(wanted: string): Promise<readonly string[]> {
-  const shown = (await (await rabbit.request("GET", "/node/")).json()) as readonly ShownNode[];
+  const shown = (await (await rabbit.request("GET", "/node/")).json()) as readonly NodeView[];
   return shown.flatMap(({ id, name, state }) => (name === wanted && state === "alive" ? [id] : []));
 }
 

@@ -9,8 +9,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/node-view.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { NodeView } from "../../src/core/membership/node-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { NodeStatus } from "../../src/ports/control.ts";
 import { createCli } from "../support/cli.ts";
 import { startTestCluster, untilThreeVote, untilVoters } from "../support/cluster.ts";
@@ -108,7 +108,7 @@ test("one of three goes on alone, and holds what it can't decide until that is s
   });
   const unsure = await rabbit.request("POST", "/task/", bashTask("exit 0", { key: "nightly" }));
   expect(unsure.status).toBe(202);
-  const keyed = (await unsure.json()) as ShownTask;
+  const keyed = (await unsure.json()) as TaskView;
   expect(keyed).toMatchObject({
     state: "HELD",
     reason: expect.stringMatching(/^its key can't be decided now: /),
@@ -194,7 +194,7 @@ test("one of three that stays alone says how to settle what it holds, and that w
   const fresh = await rabbit.submit(bashTask("exit 0", { tags: ["gpu"] }));
   await rabbit.reaches(fresh.id, "SUCCESS");
 
-  const settle = async ({ id }: ShownTask, verb: string): Promise<string> => {
+  const settle = async ({ id }: TaskView, verb: string): Promise<string> => {
     const why = await cli.output("why", id);
     expect(why).toContain("is held: 2 of its 3 voters are away");
     const [advice = ""] = new RegExp(`(?<=blanket )${verb} \\S+ \\S+`).exec(why) ?? [];
@@ -205,7 +205,7 @@ test("one of three that stays alone says how to settle what it holds, and that w
 
   for (const name of ["otter", "badger"]) await cli.output("rm", "node", name);
   const keyed = await rabbit.request("POST", "/task/", bashTask("exit 0", { key: "weekly" }));
-  await rabbit.reaches(((await keyed.json()) as ShownTask).id, "SUCCESS");
+  await rabbit.reaches(((await keyed.json()) as TaskView).id, "SUCCESS");
   expect((await listed(rabbit)).filter((line) => line.endsWith(" HELD"))).toEqual([]);
 });
 
@@ -222,8 +222,8 @@ async function seen(node: TestNode): Promise<readonly string[]> {
   return (await shownBy(node)).map(({ name, state }) => `${name} ${state}`);
 }
 
-async function shownBy(node: TestNode): Promise<readonly ShownNode[]> {
-  return (await (await node.request("GET", "/node/")).json()) as ShownNode[];
+async function shownBy(node: TestNode): Promise<readonly NodeView[]> {
+  return (await (await node.request("GET", "/node/")).json()) as NodeView[];
 }
 
 async function statusOf(url: string): Promise<NodeStatus> {

@@ -6,7 +6,7 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 
-import type { ShownWorker } from "../../src/core/worker.ts";
+import type { WorkerView } from "../../src/core/worker.ts";
 import { createCli, type Started } from "../support/cli.ts";
 import { joinTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
@@ -30,13 +30,13 @@ afterAll(async () => {
   await Promise.all([rabbit, otter].map((node) => node.dispose()));
 });
 
-async function workersOfOtter(): Promise<readonly ShownWorker[]> {
-  const workers = (await (await otter.request("GET", "/worker/")).json()) as ShownWorker[];
+async function workersOfOtter(): Promise<readonly WorkerView[]> {
+  const workers = (await (await otter.request("GET", "/worker/")).json()) as WorkerView[];
   return workers.filter(({ node, kind }) => node === "otter" && kind === "attached");
 }
 
 /** Those that are there once none of `before` is left, and the command has heard of them. */
-function othersThan(before: readonly ShownWorker[]): Promise<readonly ShownWorker[]> {
+function othersThan(before: readonly WorkerView[]): Promise<readonly WorkerView[]> {
   const old = new Set(before.map(({ id }) => id));
   return eventually("they are given again", async () => {
     const now = await workersOfOtter();
@@ -62,7 +62,7 @@ test("a worker of the other node is drained, which waits for its task, and resta
 
 test("an external worker of the other node is told where to claim", async () => {
   const added = await fetch(`${otter.url}/worker/`, { method: "POST", body: '{"external": true}' });
-  const [worker] = (await added.json()) as ShownWorker[];
+  const [worker] = (await added.json()) as WorkerView[];
   const answer = await rabbit.request("POST", `/task/claim/${worker?.id}`);
   expect([answer.status, await answer.json()]).toMatchObject([
     409,

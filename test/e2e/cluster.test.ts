@@ -10,8 +10,8 @@ import { gunzipSync } from "node:zlib";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/node-view.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { NodeView } from "../../src/core/membership/node-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { createCli, short } from "../support/cli.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
@@ -50,7 +50,7 @@ afterAll(async () => {
 
 test("each node lists all three as alive", async () => {
   for (const { url } of nodes) {
-    const shown = JSON.parse(await createCli(url).output("ls", "nodes", "--json")) as ShownNode[];
+    const shown = JSON.parse(await createCli(url).output("ls", "nodes", "--json")) as NodeView[];
     expect(shown.map(({ name, state }) => `${name} ${state}`).toSorted()).toEqual([
       "badger alive",
       "otter alive",
@@ -89,7 +89,7 @@ test.each([0, 1, 2])(
     writeFileSync(join(place, "blanket.json"), '{"fruit": "pear"}\n');
     const files = `-F data=@${place}/data.json -F blanket.json=@${place}/blanket.json`;
     const submitted = await shell(`curl -s -X POST localhost:${here.port}/task/ ${files}`);
-    const { id } = JSON.parse(submitted.out) as ShownTask;
+    const { id } = JSON.parse(submitted.out) as TaskView;
     await there.reaches(id, "SUCCESS");
 
     const row = new RegExp(`^${short(id)} +bash_task +SUCCESS `, "m");
@@ -147,7 +147,7 @@ test("a key that is submitted to all nodes at once makes one task, which runs on
   const answers = await Promise.all(nodes.map((node) => node.request("POST", "/task/", body)));
   expect(answers.filter(({ status }) => status === 201)).toHaveLength(1);
   expect(answers.filter(({ status }) => status === 200)).toHaveLength(2);
-  const tasks = (await Promise.all(answers.map((answer) => answer.json()))) as ShownTask[];
+  const tasks = (await Promise.all(answers.map((answer) => answer.json()))) as TaskView[];
   const [id = "", ...others] = new Set(tasks.map((task) => task.id));
   expect(others).toEqual([]);
   for (const node of nodes) await node.reaches(id, "SUCCESS");

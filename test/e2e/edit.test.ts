@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { createCli } from "../support/cli.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import type { TestNode } from "../support/node.ts";
@@ -66,7 +66,7 @@ test("beside a claim an edit counts, or is told who claimed the task and when", 
     const node = nodes[index % nodes.length] ?? rabbit;
     const answer = await node.request("PATCH", `/task/${id}`, { environment: { INK: "new" } });
     if (answer.status === 200) return "new\n";
-    const refusal = (await answer.json()) as { error: string; details: Partial<ShownTask> };
+    const refusal = (await answer.json()) as { error: string; details: Partial<TaskView> };
     expect([answer.status, refusal.details.node]).toEqual([409, "otter"]);
     expect(refusal.error).toMatch(/otter claimed it (?:just now|and started it at 2)/);
     return "old\n";

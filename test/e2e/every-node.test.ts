@@ -10,7 +10,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import type { TestNode } from "../support/node.ts";
@@ -75,7 +75,7 @@ describe.each([0, 1, 2])("node %i of the cluster", (index) => {
       "-d @$PLACE/data.json $URL/task",
       "-H 'Content-Type: text/plain' -d @$PLACE/data.json $URL/task/",
     ]) {
-      const { id } = JSON.parse(await curl(args)) as ShownTask;
+      const { id } = JSON.parse(await curl(args)) as TaskView;
       const hasFile = args.includes(file);
       await asked().reaches(id, hasFile ? "SUCCESS" : "ERROR");
       expect(await text(`/results/${id}/blanket.stdout.log`)).toBe(
@@ -109,7 +109,7 @@ describe.each([0, 1, 2])("node %i of the cluster", (index) => {
       ids.push((await asked().submit(there("true", [own]))).id);
     }
     const list = async (query: string) =>
-      (await json<readonly ShownTask[]>(`/task/?requiredTags=${own}&${query}`)).map(({ id }) => id);
+      (await json<readonly TaskView[]>(`/task/?requiredTags=${own}&${query}`)).map(({ id }) => id);
     expect(await list("states=WAITING&types=bash_task")).toEqual(ids);
     expect(await list("reverseSort=true&limit=2")).toEqual(ids.toReversed().slice(0, 2));
     expect(await list("offset=1&limit=1")).toEqual(ids.slice(1, 2));

@@ -8,7 +8,7 @@ import { once } from "node:events";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
-import type { ShownWorker } from "../../src/core/worker.ts";
+import type { WorkerView } from "../../src/core/worker.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask } from "../support/tasks.ts";
@@ -63,7 +63,7 @@ test("a task goes on while the daemon is killed and comes back, and runs once", 
   expect(await node.reaches(id, "SUCCESS")).toMatchObject({ attempt: 1 });
   expect(await textOf(`/task/${id}/log/tail`)).toBe("begun\ndone\n");
   await eventually("it has registered anew", async () => {
-    const workers = (await (await node.request("GET", "/worker/")).json()) as ShownWorker[];
+    const workers = (await (await node.request("GET", "/worker/")).json()) as WorkerView[];
     return workers.some(({ kind }) => kind === "external");
   });
 });

@@ -10,7 +10,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { isAlive, processesWith } from "../support/keeper.ts";
 import { killKeeper, startTestNode, type TestNode } from "../support/node.ts";
@@ -98,7 +98,7 @@ describe("a task that is cancelled", () => {
     const { pid } = await node.reaches(task.id, "RUNNING");
     await eventually("it is stopped", () => statOf(pid).includes(") T "));
     const answer = await node.request("PUT", `/task/${task.id}/cancel`);
-    expect(endOf((await answer.json()) as ShownTask)).toMatchObject({ state: "STOPPED", pid });
+    expect(endOf((await answer.json()) as TaskView)).toMatchObject({ state: "STOPPED", pid });
     expect(isAlive(pid)).toBe(false);
   });
 
@@ -130,7 +130,7 @@ describe("a task that is cancelled", () => {
   it("before it starts never starts", async () => {
     const task = await node.submit(bashTask("exit 0", { tags: "no-worker-has-this" }));
     const answer = await node.request("PUT", `/task/${task.id}/cancel`);
-    const stopped = (await answer.json()) as ShownTask;
+    const stopped = (await answer.json()) as TaskView;
     expect(endOf(stopped)).toMatchObject({ state: "STOPPED", attempt: 0, pid: 0 });
     expect(stopped.reason).toBe("cancelled before it started");
   });
@@ -173,7 +173,7 @@ describe("a timeout", () => {
   });
 });
 
-async function ended(command: string): Promise<ShownTask> {
+async function ended(command: string): Promise<TaskView> {
   const { id } = await node.submit(bashTask(command));
   return node.reaches(id, ...finals);
 }
@@ -184,7 +184,7 @@ async function running(
   count: number,
   command: string,
   more: Readonly<Record<string, unknown>> = {},
-): Promise<ShownTask> {
+): Promise<TaskView> {
   const { id } = await node.submit(bashTask(command, more));
   await eventually(`${count} of ${mark} run`, () => alive(mark).length === count);
   return node.reaches(id, "RUNNING");

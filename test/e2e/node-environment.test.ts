@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { launcher } from "../support/cli.ts";
 import { keeperPid, startTestNode, type TestNode } from "../support/node.ts";
 import { multipartBody } from "../support/rest.ts";
@@ -126,7 +126,7 @@ describe("a command", () => {
       { name: "sub/b.bin", content: Buffer.from([0x66, 0xff, 0x0a]), filename: "b" },
     ]);
     const answer = await fetch(`${node.url}/task/?wait=20s`, { method: "POST", headers, body });
-    const task = (await answer.json()) as ShownTask;
+    const task = (await answer.json()) as TaskView;
     expect(task).toMatchObject({
       state: "SUCCESS",
       files: [{ path: "a.txt" }, { path: "sub/b.bin" }],
@@ -163,12 +163,12 @@ interface Entry {
   readonly kind: string;
 }
 
-async function ended(body: Record<string, unknown>): Promise<ShownTask> {
+async function ended(body: Record<string, unknown>): Promise<TaskView> {
   const { id } = await node.submit(body);
   return node.reaches(id, "SUCCESS");
 }
 
-function environmentIn(task: ShownTask, file: string): Record<string, string> {
+function environmentIn(task: TaskView, file: string): Record<string, string> {
   const text = readFileSync(join(task.resultDir, file), "utf8");
   return Object.fromEntries(
     text.split("\0").flatMap((entry) => {

@@ -10,7 +10,7 @@ import { join } from "node:path";
 
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { isAlive } from "../support/keeper.ts";
 import { keeperPid, killKeeper, startTestNode, type TestNode } from "../support/node.ts";
@@ -108,13 +108,13 @@ describe("a keeper that is killed", () => {
 });
 
 /** Tasks that run until `go`, one for each way to deal with a lost one. */
-async function start(...onLost: readonly string[]): Promise<[ShownTask, ShownTask, ShownTask]> {
+async function start(...onLost: readonly string[]): Promise<[TaskView, TaskView, TaskView]> {
   const command = witnessed(`until [ -e ${place}/go ]; do sleep 0.05; done`);
   const tasks = await Promise.all(
     onLost.map((choice) => node.submit(bashTask(command, { onLost: choice }))),
   );
   const running = await Promise.all(tasks.map(({ id }) => node.reaches(id, "RUNNING")));
-  return running as [ShownTask, ShownTask, ShownTask];
+  return running as [TaskView, TaskView, TaskView];
 }
 
 function go(): void {
@@ -126,12 +126,12 @@ function witnessed(command: string): string {
 }
 
 /** How many times each was started. */
-function startsOf(...tasks: readonly ShownTask[]): readonly number[] {
+function startsOf(...tasks: readonly TaskView[]): readonly number[] {
   const ids = existsSync(witness) ? readFileSync(witness, "utf8").trim().split("\n") : [];
   return tasks.map(({ id }) => ids.filter((line) => line === id).length);
 }
 
-async function shown(...tasks: readonly ShownTask[]) {
+async function shown(...tasks: readonly TaskView[]) {
   const now = await Promise.all(tasks.map(({ id }) => node.task(id)));
   return now.map(({ pid, state }) => [pid, state]);
 }

@@ -10,7 +10,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask } from "../support/tasks.ts";
@@ -99,7 +99,7 @@ describe("attempts", () => {
     await node.reaches(first.id, "ERROR");
     const answer = await node.request("PUT", `/task/${first.id}/retry`);
     expect(answer.status).toBe(201);
-    const again = (await answer.json()) as ShownTask;
+    const again = (await answer.json()) as TaskView;
     expect(again).toMatchObject({ retryOf: first.id, key: null, priority: 2 });
     expect(again.id).not.toBe(first.id);
     expect(await node.reaches(again.id, "ERROR")).toMatchObject({ exitCode: 3, attempt: 1 });
@@ -185,7 +185,7 @@ describe("a key", () => {
     const answers = await Promise.all(
       Array.from({ length: 5 }, () => node.request("POST", "/task/", body)),
     );
-    const tasks = (await Promise.all(answers.map((answer) => answer.json()))) as ShownTask[];
+    const tasks = (await Promise.all(answers.map((answer) => answer.json()))) as TaskView[];
     expect(answers.filter(({ status }) => status === 201)).toHaveLength(1);
     expect(answers.filter(({ status }) => status === 200)).toHaveLength(4);
     expect(new Set(tasks.map(({ id }) => id)).size).toBe(1);
@@ -193,7 +193,7 @@ describe("a key", () => {
     await node.kill("SIGKILL");
     node = await node.restart();
     const later = await node.request("POST", "/task/", body);
-    expect([later.status, ((await later.json()) as ShownTask).id]).toEqual([200, tasks[0]?.id]);
+    expect([later.status, ((await later.json()) as TaskView).id]).toEqual([200, tasks[0]?.id]);
     const other = await node.request("POST", "/task/", { ...body, priority: 7 });
     expect([other.status, ((await other.json()) as { code: string }).code]).toEqual([
       409,

@@ -13,7 +13,7 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import { createClient } from "../../src/client/client.ts";
 import type { LogItem } from "../../src/client/log.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { isAlive } from "../support/keeper.ts";
 import { keeperPid, startTestNode, type TestNode } from "../support/node.ts";
@@ -122,7 +122,7 @@ interface Witness {
 }
 
 /** Half of them end while there is no daemon, the others with the next one. */
-function submitAll(to: TestNode, files: Witness): Promise<readonly ShownTask[]> {
+function submitAll(to: TestNode, files: Witness): Promise<readonly TaskView[]> {
   const commands = Array.from({ length: count }, (_, index) => {
     const awaited = index < count / 2 ? files.down : files.up;
     const mark = (file: string) => `echo $BLANKET_TASK_ID >> ${file}`;

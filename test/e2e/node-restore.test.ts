@@ -8,7 +8,7 @@ import { cpSync } from "node:fs";
 
 import { expect, test } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/node-view.ts";
+import type { NodeView } from "../../src/core/membership/node-view.ts";
 import { createCli, short } from "../support/cli.ts";
 import { startTestNode } from "../support/node.ts";
 import { shell } from "../support/shell.ts";
@@ -20,7 +20,7 @@ test("a copy without its key is another node, with all that the first one had", 
   const { id: ended } = await original.submit(bashTask("echo said; echo frogs > made"));
   await original.reaches(ended, "SUCCESS");
   const { id: waiting } = await original.submit(bashTask("true", { tags: ["later"] }));
-  const [before] = (await (await original.request("GET", "/node/")).json()) as ShownNode[];
+  const [before] = (await (await original.request("GET", "/node/")).json()) as NodeView[];
   await original.kill("SIGTERM");
 
   const place = await tempDirectory();
@@ -34,7 +34,7 @@ test("a copy without its key is another node, with all that the first one had", 
     dataDirectory: `${place}/blanket`,
   });
   try {
-    const [after] = (await (await copy.request("GET", "/node/")).json()) as ShownNode[];
+    const [after] = (await (await copy.request("GET", "/node/")).json()) as NodeView[];
     expect(after?.id).not.toBe(before?.id);
     const cli = createCli(copy.url);
     expect(await cli.output("logs", ended)).toBe("said\n");

@@ -13,7 +13,7 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { isAlive } from "../support/keeper.ts";
 import { freePort, removeAll, startTestNode, type TestNode } from "../support/node.ts";
@@ -147,10 +147,10 @@ describe("npm start", () => {
     const body = JSON.stringify(slow);
     const { id } = (await (
       await fetch(`http://127.0.0.1:${port}/task/`, { method: "POST", body })
-    ).json()) as ShownTask;
+    ).json()) as TaskView;
     const task = await eventually("it runs", async () => {
       const answer = await fetch(`http://127.0.0.1:${port}/task/${id}`);
-      const now = (await answer.json()) as ShownTask;
+      const now = (await answer.json()) as TaskView;
       return now.state === "RUNNING" && now;
     });
     const ended = once(npm, "exit");
@@ -181,7 +181,7 @@ interface ErrorBody {
   readonly details: { readonly id: string };
 }
 
-async function runningTasks(count: number): Promise<readonly ShownTask[]> {
+async function runningTasks(count: number): Promise<readonly TaskView[]> {
   const tasks = await Promise.all(
     Array.from({ length: count }, () => node.submit(bashTask("sleep 60 & wait"))),
   );
@@ -192,7 +192,7 @@ async function running(): Promise<number> {
   return Number(await (await node.request("GET", "/task/?states=RUNNING&count=true")).text());
 }
 
-async function logOf({ id }: ShownTask): Promise<string> {
+async function logOf({ id }: TaskView): Promise<string> {
   return (await node.request("GET", `/task/${id}/log/raw`)).text();
 }
 

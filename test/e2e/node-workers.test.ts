@@ -9,8 +9,8 @@ import { once } from "node:events";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
-import type { ShownWorker } from "../../src/core/worker.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
+import type { WorkerView } from "../../src/core/worker.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask } from "../support/tasks.ts";
@@ -138,27 +138,27 @@ describe("blanket worker", () => {
   });
 });
 
-async function workers(): Promise<readonly ShownWorker[]> {
-  return (await (await node.request("GET", "/worker/")).json()) as ShownWorker[];
+async function workers(): Promise<readonly WorkerView[]> {
+  return (await (await node.request("GET", "/worker/")).json()) as WorkerView[];
 }
 
-async function add(wanted: readonly string[], count = 1): Promise<readonly ShownWorker[]> {
+async function add(wanted: readonly string[], count = 1): Promise<readonly WorkerView[]> {
   const answer = await node.request("POST", "/worker/", { tags: wanted, count });
   expect(answer.status).toBe(201);
-  return (await answer.json()) as ShownWorker[];
+  return (await answer.json()) as WorkerView[];
 }
 
-async function put(worker: ShownWorker | undefined, action: string): Promise<ShownWorker> {
+async function put(worker: WorkerView | undefined, action: string): Promise<WorkerView> {
   const answer = await node.request("PUT", `/worker/${worker?.id}/${action}`);
   expect(answer.status).toBe(200);
-  return (await answer.json()) as ShownWorker;
+  return (await answer.json()) as WorkerView;
 }
 
-async function remove(worker: ShownWorker | undefined): Promise<void> {
+async function remove(worker: WorkerView | undefined): Promise<void> {
   expect((await node.request("DELETE", `/worker/${worker?.id}`)).status).toBe(200);
 }
 
-async function running(body: Record<string, unknown>): Promise<ShownTask> {
+async function running(body: Record<string, unknown>): Promise<TaskView> {
   const { id } = await node.submit(body);
   return node.reaches(id, "RUNNING");
 }

@@ -14,8 +14,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
-import type { ShownWorker } from "../../src/core/worker.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
+import type { WorkerView } from "../../src/core/worker.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort, startTestNode, type TestNode } from "../support/node.ts";
 
@@ -147,17 +147,17 @@ async function text(path: string): Promise<string> {
 
 /** Workers with the tag that only the README's worker has. */
 async function python27(): Promise<number> {
-  const workers = (await (await node.request("GET", "/worker/")).json()) as ShownWorker[];
+  const workers = (await (await node.request("GET", "/worker/")).json()) as WorkerView[];
   return workers.filter((worker) => worker.tags.includes("python27")).length;
 }
 
 async function listed(): Promise<readonly string[]> {
-  const tasks = (await (await node.request("GET", "/task/")).json()) as ShownTask[];
+  const tasks = (await (await node.request("GET", "/task/")).json()) as TaskView[];
   return tasks.map(({ id }) => id);
 }
 
 /** The task once it has ended well. */
-async function finished({ id }: ShownTask): Promise<ShownTask> {
+async function finished({ id }: TaskView): Promise<TaskView> {
   return node.reaches(id, "SUCCESS");
 }
 

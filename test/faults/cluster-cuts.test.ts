@@ -11,8 +11,8 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/node-view.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { NodeView } from "../../src/core/membership/node-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { canUnshare } from "../support/hosts/can-unshare.ts";
 import { type HostCluster, startHostCluster } from "../support/hosts/host-cluster.ts";
@@ -78,7 +78,7 @@ describe.skipIf(!canUnshare())("five hosts", () => {
     const answers = await Promise.all(sent);
     // Only where most of those are who decide about keys.
     expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([201, 202]));
-    const kept = (await answers.find(({ status }) => status === 202)?.json()) as ShownTask;
+    const kept = (await answers.find(({ status }) => status === 202)?.json()) as TaskView;
     expect(kept).toMatchObject({
       state: "HELD",
       reason: expect.stringMatching(/^its key can't be decided now: /),
@@ -121,14 +121,14 @@ describe.skipIf(!canUnshare())("five hosts", () => {
 });
 
 /** Tasks for a worker that nobody has yet. */
-function submitWaiting(nodes: readonly TestNode[], count: number): Promise<readonly ShownTask[]> {
+function submitWaiting(nodes: readonly TestNode[], count: number): Promise<readonly TaskView[]> {
   const task = { type: "hold", tags: ["later"] };
   const all = Array.from({ length: count }, (_, number) => nodes[number % nodes.length]);
   return Promise.all(all.flatMap((node) => node?.submit(task) ?? []));
 }
 
 /** Whether a waiting task is shown as it should be on the side of these nodes. */
-function isHeldRightly(task: ShownTask | undefined, there: readonly string[]): boolean {
+function isHeldRightly(task: TaskView | undefined, there: readonly string[]): boolean {
   if (task === undefined) return false;
   const away = task.voters.filter((voter) => !there.includes(voter));
   // One that was just submitted may have a single voter still.
@@ -152,7 +152,7 @@ async function untilSeen(node: TestNode, count: number): Promise<void> {
   await eventually(
     `${node.url} sees that ${count} are left`,
     async () => {
-      const shown = (await (await node.request("GET", "/node/")).json()) as readonly ShownNode[];
+      const shown = (await (await node.request("GET", "/node/")).json()) as readonly NodeView[];
       return shown.filter(({ state }) => state !== "dead").length === count;
     },
     noticedWithinMs,

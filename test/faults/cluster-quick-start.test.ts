@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 
 import { describe, expect, it, onTestFinished } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/node-view.ts";
+import type { NodeView } from "../../src/core/membership/node-view.ts";
 import { launcher } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { canUnshare } from "../support/hosts/can-unshare.ts";
@@ -54,7 +54,7 @@ describe.skipIf(!canUnshare())("four commands on three machines", () => {
       await eventually(
         `${host.name} lists all three`,
         async () => {
-          const shown = JSON.parse(await ask("blanket ls nodes --json")) as readonly ShownNode[];
+          const shown = JSON.parse(await ask("blanket ls nodes --json")) as readonly NodeView[];
           const states = shown.map(({ name, state }) => `${name} ${state}`).toSorted();
           return states.join() === "badger alive,otter alive,rabbit alive";
         },

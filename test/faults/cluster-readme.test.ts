@@ -10,8 +10,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownNode } from "../../src/core/membership/node-view.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { NodeView } from "../../src/core/membership/node-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { checkout } from "../support/fault-tree.ts";
 import { canUnshare } from "../support/hosts/can-unshare.ts";
@@ -45,7 +45,7 @@ describe.skipIf(!canUnshare())("a cluster in a minute", () => {
   });
 
   it("has three nodes that know each other", async () => {
-    await allAnswer("/node/", (nodes: readonly ShownNode[]) => {
+    await allAnswer("/node/", (nodes: readonly NodeView[]) => {
       return nodes.filter(({ state, syncing }) => state === "alive" && !syncing).length === 3;
     });
     expect(await run("blanket ls nodes -q | sort", printedPort)).toBe("badger\notter\nrabbit\n");
@@ -82,7 +82,7 @@ function printedUnder(heading: string): readonly string[] {
 
 /** Waits until each node lists these tasks as succeeded, and no others. */
 function allList(ids: readonly string[]): Promise<void> {
-  return allAnswer("/task/", (tasks: readonly ShownTask[]) => {
+  return allAnswer("/task/", (tasks: readonly TaskView[]) => {
     const haveSucceeded = tasks.every(({ state }) => state === "SUCCESS");
     return haveSucceeded && tasks.map(({ id }) => id).join() === ids.join();
   });

@@ -7,7 +7,7 @@
  */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { launcher } from "../support/cli.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { buildEarlier, type EarlierBuild, hasCommit } from "../support/earlier-build.ts";
@@ -79,7 +79,7 @@ async function submitToEach(nodes: readonly TestNode[], key: string): Promise<re
   );
   const keyed = await Promise.all(nodes.map((node) => node.submit({ type: "hold", key })));
   expect(new Set(keyed.map(({ id }) => id)).size).toBe(1);
-  return [...tasks, ...keyed].map(({ id }: ShownTask) => id);
+  return [...tasks, ...keyed].map(({ id }: TaskView) => id);
 }
 
 async function expectUnderstood(node: TestNode): Promise<void> {

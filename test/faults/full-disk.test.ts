@@ -10,7 +10,7 @@ import { join } from "node:path";
 
 import { describe, expect, it, onTestFinished } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { NodeStatus } from "../../src/ports/control.ts";
 import { canMount } from "../support/can-mount.ts";
 import { createCli } from "../support/cli.ts";
@@ -104,13 +104,13 @@ describe.skipIf(!canMount())("a node whose disk is full", () => {
     await node.kill("SIGTERM");
     const next = await node.restart();
     onTestFinished(() => next.dispose());
-    const states = async (of: ShownTask) => (await next.task(of.id)).state;
+    const states = async (of: TaskView) => (await next.task(of.id)).state;
     expect(await Promise.all([ends, runs, later].map(states))).toEqual([
       "ERROR",
       "STOPPED",
       "WAITING",
     ]);
-    const all = (await (await next.request("GET", "/task/")).json()) as ShownTask[];
+    const all = (await (await next.request("GET", "/task/")).json()) as TaskView[];
     expect(all).toHaveLength(accepted.length + 4);
   });
 
@@ -142,7 +142,7 @@ async function submitUntilRefused(node: TestNode): Promise<readonly string[]> {
   await eventually("a submission is refused", async () => {
     const answer = await node.request("POST", "/task/", bashTask("exit 0"));
     if (answer.status === 503) return true;
-    accepted.push(((await answer.json()) as ShownTask).id);
+    accepted.push(((await answer.json()) as TaskView).id);
     return false;
   });
   return accepted;

@@ -14,7 +14,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, describe, expect, it } from "vitest";
 
 import type { TaskState } from "../../src/core/task/state.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { parseJournal } from "../../src/keeper/journal-lines.ts";
 import { createChance, type Chance } from "../support/chance.ts";
 import { eventually } from "../support/eventually.ts";
@@ -142,14 +142,14 @@ async function submit(world: World): Promise<void> {
   };
   const body = { type: "chaos", environment, onLost: plan.onLost };
   const answer = await ask(world, "POST", "/task/", body);
-  if (answer.ok) plans.set(((await answer.json()) as ShownTask).id, plan);
+  if (answer.ok) plans.set(((await answer.json()) as TaskView).id, plan);
 }
 
 async function cancel(world: World, id: string): Promise<void> {
   world.cancelled.add(id);
   const answer = await ask(world, "PUT", `/task/${id}/cancel`);
   if (!answer.ok) return;
-  const { state, attempt } = (await answer.json()) as ShownTask;
+  const { state, attempt } = (await answer.json()) as TaskView;
   if (state === "STOPPED" && attempt === 0) world.neverStarted.add(id);
   lookForUndead(world, id);
 }
@@ -165,7 +165,7 @@ async function remove(world: World, id: string): Promise<void> {
 async function retry({ plans, ...world }: World, id: string): Promise<void> {
   const answer = await ask({ plans, ...world }, "PUT", `/task/${id}/retry`);
   const plan = plans.get(id);
-  if (answer.ok && plan !== undefined) plans.set(((await answer.json()) as ShownTask).id, plan);
+  if (answer.ok && plan !== undefined) plans.set(((await answer.json()) as TaskView).id, plan);
 }
 
 function lookForUndead({ undead }: World, id: string): void {
@@ -187,7 +187,7 @@ async function killer({ chance, plans }: World): Promise<void> {
   }
 }
 
-function check(world: World, tasks: readonly ShownTask[]): void {
+function check(world: World, tasks: readonly TaskView[]): void {
   const { plans, cancelled, removed, undead, neverStarted } = world;
   const shown = new Map(tasks.map((task) => [task.id, task]));
   const { began, ended } = readWitness(world.witness);
@@ -212,7 +212,7 @@ function check(world: World, tasks: readonly ShownTask[]): void {
 }
 
 interface Seen {
-  readonly task: ShownTask;
+  readonly task: TaskView;
   readonly plan: Plan;
   /** The code that the command itself wrote down. */
   readonly ownEnd: number | undefined;
@@ -231,14 +231,14 @@ const truths: Partial<Record<TaskState, (seen: Seen) => boolean>> = {
     (plan.onLost === "hold" || wasCancelled) && /nobody/i.test(task.reason ?? ""),
 };
 
-function allEnded(): Promise<readonly ShownTask[]> {
+function allEnded(): Promise<readonly TaskView[]> {
   return eventually(
     "all tasks have ended",
     async () => {
       const states = "SCHEDULED,WAITING,CLAIMED,RUNNING,HELD";
       const open = await node.request("GET", `/task/?states=${states}&count=true`);
       if (Number(await open.text()) > 0) return false;
-      return (await (await node.request("GET", "/task/?limit=10000")).json()) as ShownTask[];
+      return (await (await node.request("GET", "/task/?limit=10000")).json()) as TaskView[];
     },
     120_000,
   );

@@ -10,7 +10,7 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 
@@ -68,12 +68,12 @@ describe("a daemon that is killed ten times", () => {
   );
 });
 
-function allEnded(at: TestNode, count: number): Promise<readonly ShownTask[]> {
+function allEnded(at: TestNode, count: number): Promise<readonly TaskView[]> {
   return eventually(
     "all tasks have ended",
     async () => {
       const answer = await at.request("GET", "/task/?states=SUCCESS,ERROR,LOST,STOPPED&limit=1000");
-      const tasks = (await answer.json()) as ShownTask[];
+      const tasks = (await answer.json()) as TaskView[];
       return tasks.length === count && tasks;
     },
     180_000,

@@ -12,7 +12,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { afterEach, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { killKeeper, startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask } from "../support/tasks.ts";
@@ -102,7 +102,7 @@ async function submitAll(witness: string, planned: Map<string, number>): Promise
   return unsure;
 }
 
-function allEnded(): Promise<readonly ShownTask[]> {
+function allEnded(): Promise<readonly TaskView[]> {
   return eventually(
     "all tasks have ended",
     async () => {
@@ -111,7 +111,7 @@ function allEnded(): Promise<readonly ShownTask[]> {
         "/task/?states=WAITING,CLAIMED,RUNNING,HELD&count=true",
       );
       if (Number(await open.text()) > 0) return false;
-      return (await (await node.request("GET", "/task/?limit=10000")).json()) as ShownTask[];
+      return (await (await node.request("GET", "/task/?limit=10000")).json()) as TaskView[];
     },
     300_000,
   );

@@ -8,7 +8,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { canonicalBytes, type Canonical } from "../../src/core/canonical.ts";
-import { nearest } from "../../src/core/did-you-mean.ts";
+import { didYouMean } from "../../src/core/did-you-mean.ts";
 import { isTaskId, isTaskIdPrefix, taskIdOf, type NodeId } from "../../src/core/ids.ts";
 import { rfc3339 } from "../../src/core/rfc3339.ts";
 import { createSortedList } from "../../src/core/sorted-list.ts";
@@ -104,10 +104,10 @@ describe("RFC 3339 times", () => {
 describe("suggestions", () => {
   it("find a name with a slip of the finger, and nothing for something else", () => {
     const names = ["bash_task", "echo_task", "python_hello"];
-    expect(nearest("bash_taks", names)).toBe("bash_task");
-    expect(nearest("pyton_hello", names)).toBe("python_hello");
-    expect(nearest("render", names)).toBeUndefined();
-    expect(nearest("", names)).toBeUndefined();
+    expect(didYouMean("bash_taks", names)).toBe("bash_task");
+    expect(didYouMean("pyton_hello", names)).toBe("python_hello");
+    expect(didYouMean("render", names)).toBeUndefined();
+    expect(didYouMean("", names)).toBeUndefined();
   });
 });
 

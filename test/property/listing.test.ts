@@ -24,7 +24,7 @@ import type { NodeId, TaskId } from "../../src/core/ids.ts";
 import type { OutcomeKind, Value } from "../../src/core/register/value.ts";
 import type { TaskFilter, TaskPage } from "../../src/core/task/filter.ts";
 import type { TaskRecord } from "../../src/core/task/record.ts";
-import { shownState, taskStates, type TaskState } from "../../src/core/task/state.ts";
+import { taskState, taskStates, type TaskState } from "../../src/core/task/state.ts";
 import { createListing } from "../../src/engine/query/listing.ts";
 import { createReplica } from "../../src/engine/replica/replica.ts";
 import type { Store } from "../../src/ports/store.ts";
@@ -232,7 +232,7 @@ function createWorld(lives: readonly Life[]) {
   }
   const stateOf = (task: TaskRecord): TaskState => {
     const answers = !held.has(task.id);
-    return shownState(task, {
+    return taskState(task, {
       now: noon,
       time: () => noon,
       votersAnswer: answers,

@@ -48,7 +48,7 @@ function createPair() {
   }
 
   const peers = { ada: start(ada), ben: start(ben) };
-  peers.ada.network.seek(ben, [net.addressOf(ben)]);
+  peers.ada.network.keepConnected(ben, [net.addressOf(ben)]);
   const pass = (ms: number) => timeline.runUntil(timeline.now() + ms);
   pass(1_000);
   return { ...peers, start, weather, net, pass };
@@ -152,7 +152,7 @@ describe("a control stream", () => {
     pair.net.move(ben);
     pair.pass(30_000);
     expect(pair.ada.heard).toEqual(["ben connected", "ben lost"]);
-    pair.ada.network.seek(ben, pair.ben.network.addresses());
+    pair.ada.network.keepConnected(ben, pair.ben.network.addresses());
     pair.pass(15_000);
     expect(pair.ada.heard.at(-1)).toBe("ben connected");
   });
@@ -168,8 +168,8 @@ describe("a control stream", () => {
 
 it("lets whoever answers at a seed be found, but never oneself", () => {
   const pair = createPair();
-  pair.ben.network.seek(undefined, [pair.net.addressOf(ben)]);
-  pair.ben.network.seek(undefined, [pair.net.addressOf(ada)]);
+  pair.ben.network.keepConnected(undefined, [pair.net.addressOf(ben)]);
+  pair.ben.network.keepConnected(undefined, [pair.net.addressOf(ada)]);
   pair.pass(10_000);
   expect(pair.ben.network.status().connected).toEqual([ada]);
   expect(pair.ben.heard).toEqual(["ada connected"]);

@@ -1,5 +1,5 @@
 import { isFinal, taskStates } from "../../src/core/task/state.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { calm } from "./faults/calm.ts";
 import type { Machine } from "./host/machine.ts";
 import { Finding } from "./judge/finding.ts";
@@ -32,7 +32,7 @@ export async function comeToRest(world: World, users: Users, isOver: () => boole
   else judge.find(new Finding("liveness", `after ${restMs / 1_000} s without faults, ${fault}`));
 }
 
-type Lists = ReadonlyMap<Machine, readonly ShownTask[]>;
+type Lists = ReadonlyMap<Machine, readonly TaskView[]>;
 
 const openStates = taskStates.filter((state) => !isFinal(state));
 
@@ -44,7 +44,7 @@ export async function listed(
   which: "open" | "all",
 ): Promise<Lists> {
   const filter = which === "open" ? { states: openStates } : {};
-  const lists = new Map<Machine, readonly ShownTask[]>();
+  const lists = new Map<Machine, readonly TaskView[]>();
   const page = { limit: 10_000, offset: 0, newestFirst: false };
   for (const machine of machines) {
     client.ask(

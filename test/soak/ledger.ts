@@ -1,5 +1,5 @@
 import { isFinal } from "../../src/core/task/state.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { viewSince } from "../support/hosts/views.ts";
 import { kinds } from "../support/hosts/witness.ts";
 import type { TestNode } from "../support/node.ts";
@@ -43,7 +43,7 @@ export function createLedger(): Ledger {
         return;
       }
       accepted += 1;
-      open.set((told as ShownTask).id, Date.now());
+      open.set((told as TaskView).id, Date.now());
     },
     async audit(nodes, openMsMax) {
       const asked = new Map(open);

@@ -7,7 +7,7 @@ import { openLevelStore } from "../../src/adapters/store-level/store-level.ts";
 import { createTomlTypes } from "../../src/adapters/types-toml/types-toml.ts";
 import type { NodeId } from "../../src/core/ids.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { EngineOptions, EnginePorts } from "../../src/engine/base/ports.ts";
 import { createEngine, type Engine } from "../../src/engine/engine.ts";
 import type { Store } from "../../src/ports/store.ts";
@@ -33,10 +33,10 @@ export interface EngineWorld {
   /** Directory of the type files, which tests may edit. */
   readonly types: string;
   /** Gives the task as it is a turn of the loop later: started, where a worker was free. */
-  submit(submission: Partial<Submission>): Promise<ShownTask>;
-  find(id: string): Promise<ShownTask>;
+  submit(submission: Partial<Submission>): Promise<TaskView>;
+  find(id: string): Promise<TaskView>;
   /** The task once it is in that state, without time passing. */
-  reaches(id: string, state: ShownTask["state"]): Promise<ShownTask>;
+  reaches(id: string, state: TaskView["state"]): Promise<TaskView>;
   /**
    * Another engine on the same disk, runner and clock, as after `kill -9` of the daemon: this one
    * hears and does nothing any more.

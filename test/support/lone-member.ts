@@ -5,7 +5,7 @@ import {
   startMembership,
   stepMembership,
 } from "../../src/core/membership/membership.ts";
-import type { MemberMessage, Rumour } from "../../src/core/membership/messages.ts";
+import type { MemberMessage, MemberUpdate } from "../../src/core/membership/messages.ts";
 import type {
   Membership,
   MembershipEffect,
@@ -56,7 +56,7 @@ export interface LoneMember {
   give(input: MembershipInput): void;
   hear(from: string, message: MemberMessage): void;
   /** A stream to that member opens, and its hello comes. */
-  meet(member: Member, rumours?: readonly Rumour[]): void;
+  meet(member: Member, rumours?: readonly MemberUpdate[]): void;
   /** Lets that much time pass; `onMessage` plays whoever is sent one. */
   wait(ms: number, onMessage?: (send: Send) => void): void;
   /** Time passes, and the machine is not there to notice. */

@@ -2,10 +2,10 @@ import type { Member, Vitals } from "../../src/core/membership/member.ts";
 import type { MemberMessage } from "../../src/core/membership/messages.ts";
 import type { Delta } from "../../src/core/peer/delta.ts";
 import type { PeerMessage } from "../../src/core/peer/message.ts";
-import type { Answer, Question } from "../../src/core/peer/rpc.ts";
+import type { RpcResponse, RpcRequest } from "../../src/core/peer/rpc.ts";
 import type { Reply, Request } from "../../src/core/register/messages.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
-import type { ShownWorker } from "../../src/core/worker.ts";
+import type { WorkerView } from "../../src/core/worker.ts";
 import { oneOfEach, taskIdAt } from "./stored.ts";
 import { ada, ballot, ben, claimed, contentOf, fresh, noon } from "./values.ts";
 
@@ -102,7 +102,7 @@ const submission: Submission = {
   files: task.decided.spec.files,
 };
 
-const worker: ShownWorker = {
+const worker: WorkerView = {
   id: "rabbit-1",
   node: "rabbit",
   tags: ["gpu"],
@@ -123,7 +123,7 @@ const entry = {
   problems: [{ message: "no", key: "tags", line: 1, column: 2 }],
 };
 
-const questions: readonly Question[] = [
+const questions: readonly RpcRequest[] = [
   ...requests.map((request) => ({ kind: "register", request, draft: task }) as const),
   { kind: "commit", ids: [id] },
   { kind: "store", records: [task] },
@@ -149,7 +149,7 @@ const questions: readonly Question[] = [
   { kind: "cordon", isCordoned: true },
 ];
 
-const answers: readonly Answer[] = [
+const answers: readonly RpcResponse[] = [
   ...replies.map((reply) => ({ kind: "register", reply }) as const),
   { kind: "stored", ids: [id], gone: [taskIdAt(2)] },
   { kind: "records", records: [task] },

@@ -11,5 +11,5 @@ const identity = { id: "" as NodeId, privateKey: Buffer.from(key, "hex") };
 const { network, answer } = libp2pPeer(identity, { listen: [listen] });
 answer(endlessly);
 await network.start();
-for (const seed of seeds) network.seek(undefined, [seed]);
+for (const seed of seeds) network.keepConnected(undefined, [seed]);
 process.stdout.write(JSON.stringify(network.addresses()));

@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "./eventually.ts";
 import { isAlive, processesWith } from "./keeper.ts";
 
@@ -35,10 +35,10 @@ export interface TestNode {
   /** What it has written so far. */
   output(): string;
   request(method: string, path: string, body?: unknown): Promise<Response>;
-  submit(body: Record<string, unknown>): Promise<ShownTask>;
-  task(id: string): Promise<ShownTask>;
+  submit(body: Record<string, unknown>): Promise<TaskView>;
+  task(id: string): Promise<TaskView>;
   /** The task once it is in one of the states. */
-  reaches(id: string, ...states: readonly string[]): Promise<ShownTask>;
+  reaches(id: string, ...states: readonly string[]): Promise<TaskView>;
   /** Ends the daemon with a signal and waits until it is gone. */
   kill(signal: NodeJS.Signals): Promise<void>;
   /** Starts another daemon on the same data directory and port. */
@@ -112,10 +112,10 @@ function testNode(
     await ended;
   }
 
-  async function task(id: string): Promise<ShownTask> {
+  async function task(id: string): Promise<TaskView> {
     const answer = await request("GET", `/task/${id}`);
     if (!answer.ok) throw new Error(`${id}: ${answer.status} ${await answer.text()}`);
-    return (await answer.json()) as ShownTask;
+    return (await answer.json()) as TaskView;
   }
 
   return {
@@ -130,7 +130,7 @@ function testNode(
     async submit(body) {
       const answer = await request("POST", "/task/", body);
       if (!answer.ok) throw new Error(`${answer.status} ${await answer.text()}`);
-      return (await answer.json()) as ShownTask;
+      return (await answer.json()) as TaskView;
     },
     reaches: (id, ...states) =>
       eventually(`${id} reaches ${states.join(" or ")}`, async () => {

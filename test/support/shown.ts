@@ -1,9 +1,9 @@
-import type { ShownNode } from "../../src/core/membership/node-view.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
-import type { ShownWorker } from "../../src/core/worker.ts";
+import type { NodeView } from "../../src/core/membership/node-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
+import type { WorkerView } from "../../src/core/worker.ts";
 
 /** A waiting task as users see it, with whatever a test wants otherwise. */
-export function shownTask(fields: Partial<ShownTask> = {}): ShownTask {
+export function shownTask(fields: Partial<TaskView> = {}): TaskView {
   return {
     id: "0e4f61d2-0000-8000-8000-000000000000",
     type: "bash_task",
@@ -47,7 +47,7 @@ export function shownTask(fields: Partial<ShownTask> = {}): ShownTask {
 }
 
 /** An idle worker as users see it, with whatever a test wants otherwise. */
-export function shownWorker(fields: Partial<ShownWorker> = {}): ShownWorker {
+export function shownWorker(fields: Partial<WorkerView> = {}): WorkerView {
   return {
     id: "rabbit-1",
     node: "rabbit",
@@ -63,7 +63,7 @@ export function shownWorker(fields: Partial<ShownWorker> = {}): ShownWorker {
 }
 
 /** A living node as users see it, with whatever a test wants otherwise. */
-export function shownNode(fields: Partial<ShownNode> = {}): ShownNode {
+export function shownNode(fields: Partial<NodeView> = {}): NodeView {
   return {
     id: "12D3KooWfake",
     name: "rabbit",

@@ -1,4 +1,4 @@
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 
 /** The body of a submission that runs `command` with bash. */
 export function bashTask(
@@ -15,6 +15,6 @@ export function bashTask(
 }
 
 /** What of a task's end users build upon. */
-export function endOf({ state, exitCode, signal, attempt, pid }: ShownTask) {
+export function endOf({ state, exitCode, signal, attempt, pid }: TaskView) {
   return { state, exitCode, signal, attempt, pid };
 }

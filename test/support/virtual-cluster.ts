@@ -1,11 +1,11 @@
 import { encodeFrame } from "../../src/contract/wire/frames.ts";
 import type { NodeId } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
-import type { ShownNode } from "../../src/core/membership/node-view.ts";
+import type { NodeView } from "../../src/core/membership/node-view.ts";
 import type { PeerMessage } from "../../src/core/peer/message.ts";
 import type { TaskState } from "../../src/core/task/state.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
-import type { ShownTask } from "../../src/core/task/task-view.ts";
+import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { Control } from "../../src/ports/control.ts";
 import type { Network } from "../../src/ports/network.ts";
 import { createMachine, type Machine } from "../sim/host/machine.ts";
@@ -49,13 +49,13 @@ export interface VirtualCluster<Name extends string> {
   /** Lets time pass until `look` finds something. */
   until<T>(what: string, look: () => Promise<T | false | undefined>): Promise<T>;
   /** Hands in a task whose command runs that long. */
-  submit(to: Name, runMs: number, fields?: Partial<Submission>): Promise<ShownTask>;
+  submit(to: Name, runMs: number, fields?: Partial<Submission>): Promise<TaskView>;
   /** The task once that node shows it in this state. */
-  reaches(name: Name, id: string, state: TaskState): Promise<ShownTask>;
+  reaches(name: Name, id: string, state: TaskState): Promise<TaskView>;
   /** The network of one more node, which the test plays, once it has a stream to this one. */
   stranger(to: Name): Promise<Network>;
   /** Waits until that node sees the other one so. */
-  sees(name: Name, other: Name, state: ShownNode["state"]): Promise<void>;
+  sees(name: Name, other: Name, state: NodeView["state"]): Promise<void>;
 }
 
 /** Virtual milliseconds that anything is waited for. */
@@ -157,7 +157,7 @@ export async function startVirtualCluster<Name extends string>(
         Promise.reject(new Error("a stranger has nothing")),
       );
       await port.start();
-      port.seek(undefined, [network.addressOf(to)]);
+      port.keepConnected(undefined, [network.addressOf(to)]);
       await until("the stranger is let in", () =>
         Promise.resolve(port.status().connected.length === 1),
       );

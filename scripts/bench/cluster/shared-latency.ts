@@ -74,10 +74,10 @@ async function startEach({ url }: TestNode, count: number): Promise<readonly num
   const connection = connect(url);
   const times: number[] = [];
   for (let index = 0; index < count; index += 1) {
-    const knocked = once(door, "connection").then(() => performance.now());
+    const probed = once(door, "connection").then(() => performance.now());
     const since = performance.now();
     const ended = connection.ask("POST", "/task/?wait=30s", body);
-    times.push((await knocked) - since);
+    times.push((await probed) - since);
     await ended;
   }
   connection.close();

@@ -1,5 +1,5 @@
 import { createClient } from "../../../src/client/client.ts";
-import type { ShownEvent } from "../../../src/core/events/event.ts";
+import type { EventView } from "../../../src/core/events/event.ts";
 import { eventually } from "../../../test/support/eventually.ts";
 import type { TestNode } from "../../../test/support/node.ts";
 import { noopType } from "../bench-node.ts";
@@ -7,13 +7,13 @@ import { noopType } from "../bench-node.ts";
 /** Hears what nodes tell, each by itself, as it comes. */
 export interface Watch {
   /** When the last of the nodes told such an event for the first time, by `performance.now()`. */
-  toldByAll(isMeant: (event: ShownEvent) => boolean): Promise<number>;
+  toldByAll(isMeant: (event: EventView) => boolean): Promise<number>;
   end(): void;
 }
 
 /** What one node has told so far; both grow. */
 interface Ear {
-  readonly told: { readonly at: number; readonly event: ShownEvent }[];
+  readonly told: { readonly at: number; readonly event: EventView }[];
   /** Why it is deaf, where it is. */
   readonly faults: unknown[];
 }
@@ -26,7 +26,7 @@ export async function watchNodes(nodes: readonly TestNode[]): Promise<Watch> {
   const stopping = new AbortController();
   const ears = nodes.map(({ url }) => listen(url, stopping.signal));
 
-  function toldByAll(isMeant: (event: ShownEvent) => boolean): Promise<number> {
+  function toldByAll(isMeant: (event: EventView) => boolean): Promise<number> {
     return eventually(
       "all nodes have told it",
       () => {

@@ -18,7 +18,7 @@ import { serveBulk } from "./routes/bulk.ts";
 import { serveDescription } from "./routes/description.ts";
 import { serveEdits } from "./routes/edit.ts";
 import { serveEvents } from "./routes/events.ts";
-import { serveCarry } from "./routes/export-import.ts";
+import { serveExportImport } from "./routes/export-import.ts";
 import { serveExternalWorkers } from "./routes/external.ts";
 import { serveNodes } from "./routes/nodes.ts";
 import { serveOperations } from "./routes/operations.ts";
@@ -153,7 +153,7 @@ async function build(
   deps.metrics.gauge("streams_open", holds.open);
   const routeDeps: RouteDeps = { ...deps, holds, stopping, uploadBytesMax };
   serveSubmit(app, routeDeps);
-  serveCarry(app, routeDeps);
+  serveExportImport(app, routeDeps);
   serveTasks(app, routeDeps);
   await serveEdits(app, routeDeps);
   serveBulk(app, routeDeps);

@@ -5,7 +5,7 @@ import { Compile } from "typebox/compile";
 import type { TLocalizedValidationError } from "typebox/error";
 
 import { queryValues } from "../../contract/rest/query-values.ts";
-import { describeFault } from "../../contract/rest/validation-error.ts";
+import { describeValidationError } from "../../contract/rest/validation-error.ts";
 import { BlanketError } from "../../core/errors.ts";
 
 /**
@@ -26,7 +26,7 @@ export function validateQueries(app: FastifyInstance): void {
       };
       if (result.error === undefined) return { value: result.value };
       const what = "query parameter";
-      const { sentence, field } = describeFault(route.schema, result.error, query, what);
+      const { sentence, field } = describeValidationError(route.schema, result.error, query, what);
       return { error: new BlanketError("QUERY_INVALID", sentence, { field }) };
     };
   });
@@ -41,7 +41,7 @@ export function createBodyCheck<const S extends TSchema>(schema: S) {
   const shape = Compile(schema);
   return (body: unknown) => {
     if (shape.Check(body)) return body;
-    const { sentence, field } = describeFault(schema, shape.Errors(body), body, "field");
+    const { sentence, field } = describeValidationError(schema, shape.Errors(body), body, "field");
     if (field === undefined) throw new BlanketError("BODY_MALFORMED", sentence);
     throw new BlanketError("FIELD_INVALID", sentence, { field });
   };

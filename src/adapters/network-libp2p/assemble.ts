@@ -6,9 +6,9 @@ import type { Log } from "../../ports/log.ts";
 import type { BulkHandler, NetworkListener } from "../../ports/network.ts";
 import type { Random } from "../../ports/random.ts";
 import { answerInBulk } from "./bulk-streams.ts";
-import { lookAfter } from "./diagnose-disconnect.ts";
-import { firstToAnswer } from "./dial-race.ts";
-import { createSeeker, type Seeker } from "./dialer.ts";
+import { diagnoseDisconnect } from "./diagnose-disconnect.ts";
+import { raceDials } from "./dial-race.ts";
+import { createDialer, type Dialer } from "./dialer.ts";
 import type { Libp2pNode, NodeOptions } from "./libp2p-node.ts";
 import { createPeerLinks, type PeerLinks, peerOf } from "./peer-links.ts";
 import type { Refusals } from "./refusals.ts";
@@ -17,7 +17,7 @@ import type { Refusals } from "./refusals.ts";
 export interface Parts {
   readonly node: Libp2pNode;
   readonly links: PeerLinks;
-  readonly seeker: Seeker;
+  readonly dialer: Dialer;
 }
 
 export interface PartsDeps {
@@ -65,7 +65,7 @@ export async function assemble(
     listener: {
       connected(peer) {
         listener().connected(peer);
-        seeker.found(peer);
+        dialer.found(peer);
       },
       frame: (peer, bytes) => receive(deps, peer, bytes),
       tooLong: (peer) => refusals.frame(peer, "it is over the limit"),
@@ -75,14 +75,14 @@ export async function assemble(
         const after = {
           clock,
           isBack: () => links.get(peer) !== undefined,
-          lost: (isThere: boolean) => seeker.lost(peer, isThere),
+          lost: (isThere: boolean) => dialer.lost(peer, isThere),
           dead: () => listener().disconnected(peer, true),
         };
-        void lookAfter(after, connection, seeker.addressesOf(peer));
+        void diagnoseDisconnect(after, connection, dialer.addressesOf(peer));
       },
     },
   });
-  const seeker = createSeeker({
+  const dialer = createDialer({
     clock,
     random,
     self: node.id,
@@ -90,7 +90,7 @@ export async function assemble(
     isLinked: (peer) => links.get(peer) !== undefined,
   });
 
-  return { node, links, seeker };
+  return { node, links, dialer };
 }
 
 /** Once: it is found again every few seconds while it is there. */
@@ -104,7 +104,7 @@ function dialFound(
     // It names loopback, too, where this node itself may answer.
     if ((await node.dial(address, signal)) !== peer) throw new Error("another node is there");
   };
-  void firstToAnswer(clock, addresses, dial, AbortSignal.timeout(foundDialMs));
+  void raceDials(clock, addresses, dial, AbortSignal.timeout(foundDialMs));
 }
 
 function receive({ refusals, listener }: PartsDeps, peer: NodeId, bytes: Uint8Array): void {

@@ -4,7 +4,7 @@ import { pack } from "../../contract/records/message-pack.ts";
 import { frameHeader } from "../../contract/wire/framing.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { BulkHandler } from "../../ports/network.ts";
-import { createBell } from "./notifier.ts";
+import { createNotifier } from "./notifier.ts";
 import { readBulk } from "./read-bulk.ts";
 
 type BulkAnswer = Awaited<ReturnType<BulkHandler>>;
@@ -45,12 +45,12 @@ export async function answerInBulk(
 
 /** `onDrain` of libp2p gives its first promise for ever, and so would let everything through. */
 async function pour(body: AsyncIterable<Uint8Array>, stream: Stream): Promise<void> {
-  const bell = createBell();
-  stream.addEventListener("drain", bell.ring);
-  stream.addEventListener("close", bell.ring);
+  const notifier = createNotifier();
+  stream.addEventListener("drain", notifier.ring);
+  stream.addEventListener("close", notifier.ring);
   for await (const bytes of body) {
     stream.send(bytes);
-    while (stream.writableNeedsDrain && stream.status === "open") await bell.heard();
+    while (stream.writableNeedsDrain && stream.status === "open") await notifier.heard();
   }
 }
 

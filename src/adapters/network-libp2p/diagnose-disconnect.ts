@@ -1,8 +1,8 @@
 import type { Connection } from "@libp2p/interface";
 
-import { pause } from "../../core/sleep.ts";
+import { sleep } from "../../core/sleep.ts";
 import type { Clock } from "../../ports/clock.ts";
-import { knock } from "./tcp-probe.ts";
+import { probeTcp } from "./tcp-probe.ts";
 
 interface Deps {
   readonly clock: Clock;
@@ -21,22 +21,22 @@ const againAfterMs = [50, 100, 200, 400, 800];
  * Finds out what has become of the node behind a connection that is lost, which may be dialled at
  * `addresses`. One that was killed refuses connections from then on, and so is known to be dead.
  */
-export async function lookAfter(
+export async function diagnoseDisconnect(
   { clock, isBack, lost, dead }: Deps,
   connection: Connection,
   addresses: readonly string[],
 ): Promise<void> {
   const places = listenersBehind(connection, addresses);
-  let knocked = await knock(places);
+  let probed = await probeTcp(places);
   if (isBack()) return;
-  lost(knocked === "open");
+  lost(probed === "open");
   for (const delayMs of againAfterMs) {
-    if (knocked !== "open") break;
-    await pause(clock, delayMs);
+    if (probed !== "open") break;
+    await sleep(clock, delayMs);
     if (isBack()) return;
-    knocked = await knock(places);
+    probed = await probeTcp(places);
   }
-  if (knocked === "refused" && !isBack()) dead();
+  if (probed === "refused" && !isBack()) dead();
 }
 
 /** Where the connection's other end listens, as far as that is known. */

@@ -1,4 +1,4 @@
-import { pause } from "../../core/sleep.ts";
+import { sleep } from "../../core/sleep.ts";
 import type { Clock } from "../../ports/clock.ts";
 
 /** RFC 8305, section 5: long enough for a machine that is there, and short for who waits. */
@@ -8,7 +8,7 @@ const staggerMs = 250;
  * The first that `dial` gives for any of the addresses, or undefined. They are tried in turn, but
  * without waiting for those that are silent: a node has addresses that not everybody can reach.
  */
-export async function firstToAnswer<T>(
+export async function raceDials<T>(
   clock: Clock,
   addresses: readonly string[],
   dial: (address: string, signal: AbortSignal) => Promise<T>,
@@ -17,7 +17,7 @@ export async function firstToAnswer<T>(
   const done = new AbortController();
   const over = AbortSignal.any([signal, done.signal]);
   const attempts = addresses.map(async (address, index) => {
-    if (index > 0) await pause(clock, index * staggerMs);
+    if (index > 0) await sleep(clock, index * staggerMs);
     over.throwIfAborted();
     return dial(address, over);
   });

@@ -2,12 +2,12 @@ import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Random } from "../../ports/random.ts";
-import { firstToAnswer } from "./dial-race.ts";
+import { raceDials } from "./dial-race.ts";
 import { retryDelayMs } from "./retry-delay.ts";
 
 /** Whom this node wants a link with, and when it dials them. */
-export interface Seeker {
-  seek(peer: NodeId | undefined, addresses: readonly string[]): void;
+export interface Dialer {
+  keepConnected(peer: NodeId | undefined, addresses: readonly string[]): void;
   abandon(peer: NodeId): void;
   /** Where the peer is sought. */
   addressesOf(peer: NodeId): readonly string[];
@@ -19,7 +19,7 @@ export interface Seeker {
   stop(): void;
 }
 
-interface SeekerDeps {
+interface DialerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly self: string;
@@ -28,7 +28,7 @@ interface SeekerDeps {
   readonly isLinked: (peer: NodeId) => boolean;
 }
 
-interface SeekerState extends SeekerDeps {
+interface DialerState extends DialerDeps {
   readonly targets: Map<string, Target>;
 }
 
@@ -56,12 +56,12 @@ const healingEveryMs = 200;
  * Dials whom it is told to seek, and never gives up: a node that was cut off finds back by itself,
  * and so does half of a cluster, without a storm.
  */
-export function createSeeker(deps: SeekerDeps): Seeker {
-  const state: SeekerState = { ...deps, targets: new Map() };
+export function createDialer(deps: DialerDeps): Dialer {
+  const state: DialerState = { ...deps, targets: new Map() };
   const { targets, self } = state;
   return {
-    seek: (peer, addresses) => {
-      if (peer !== self) seek(state, peer, addresses.slice(0, limits.peerAddressesMax));
+    keepConnected: (peer, addresses) => {
+      if (peer !== self) keepConnected(state, peer, addresses.slice(0, limits.peerAddressesMax));
     },
     abandon(peer) {
       for (const target of targets.values()) {
@@ -89,7 +89,11 @@ export function createSeeker(deps: SeekerDeps): Seeker {
   };
 }
 
-function seek(state: SeekerState, peer: NodeId | undefined, addresses: readonly string[]): void {
+function keepConnected(
+  state: DialerState,
+  peer: NodeId | undefined,
+  addresses: readonly string[],
+): void {
   const key = peer ?? addresses.join();
   const known = state.targets.get(key);
   const isSame = known?.addresses.join() === addresses.join();
@@ -109,13 +113,13 @@ function seek(state: SeekerState, peer: NodeId | undefined, addresses: readonly 
 }
 
 /** A peer that is sought by its id is not sought as a seed as well. */
-function targetsFor({ targets }: SeekerState, peer: NodeId): readonly Target[] {
+function targetsFor({ targets }: DialerState, peer: NodeId): readonly Target[] {
   const own = targets.get(peer);
   if (own !== undefined) return [own];
   return [...targets.values()].filter(({ answeredBy }) => answeredBy === peer);
 }
 
-function isMissing({ targets, isLinked }: SeekerState, { peer, answeredBy }: Target): boolean {
+function isMissing({ targets, isLinked }: DialerState, { peer, answeredBy }: Target): boolean {
   const meant = peer ?? answeredBy;
   if (meant === undefined) return true;
   return !isLinked(meant) && (peer !== undefined || !targets.has(meant));
@@ -127,16 +131,16 @@ function rest(target: Target): void {
   target.dialling = undefined;
 }
 
-function attemptAfter(delayMs: number, state: SeekerState, target: Target): void {
+function attemptAfter(delayMs: number, state: DialerState, target: Target): void {
   rest(target);
   target.stopWaiting = state.clock.after(delayMs, () => void attempt(state, target));
 }
 
-async function attempt(state: SeekerState, target: Target): Promise<void> {
+async function attempt(state: DialerState, target: Target): Promise<void> {
   if (!isMissing(state, target)) return;
   const dialling = new AbortController();
   target.dialling = dialling;
-  const answered = await firstToAnswer(
+  const answered = await raceDials(
     state.clock,
     target.addresses,
     (address, signal) => reach(state, target, address, signal),
@@ -151,7 +155,7 @@ async function attempt(state: SeekerState, target: Target): Promise<void> {
 }
 
 async function reach(
-  state: SeekerState,
+  state: DialerState,
   target: Target,
   address: string,
   signal: AbortSignal,
@@ -168,13 +172,13 @@ async function reach(
   return answered;
 }
 
-function retry(state: SeekerState, target: Target): void {
+function retry(state: DialerState, target: Target): void {
   target.failures += 1;
   const missing = [...state.targets.values()].filter((each) => isMissing(state, each)).length;
   attemptAfter(retryDelayMs(target.failures, missing, state.random.float()), state, target);
 }
 
-function found(state: SeekerState, peer: NodeId): void {
+function found(state: DialerState, peer: NodeId): void {
   const targets = targetsFor(state, peer);
   const wasMissing = targets.some(({ failures }) => failures > 0);
   for (const target of targets) {
@@ -186,7 +190,7 @@ function found(state: SeekerState, peer: NodeId): void {
   if (wasMissing) retryAll(state);
 }
 
-function retryAll(state: SeekerState): void {
+function retryAll(state: DialerState): void {
   const missing = [...state.targets.values()].filter(
     (target) => target.failures > 0 && target.dialling === undefined && isMissing(state, target),
   );

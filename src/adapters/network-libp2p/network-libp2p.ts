@@ -73,14 +73,14 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
       starting = undefined;
       parts = undefined;
       listener = silentListener;
-      stopping?.seeker.stop();
+      stopping?.dialer.stop();
       await stopping?.links.close();
       await stopping?.node.stop();
     },
     addresses,
-    seek: (peer, at) => parts?.seeker.seek(peer, at),
+    keepConnected: (peer, at) => parts?.dialer.keepConnected(peer, at),
     abandon(peer) {
-      parts?.seeker.abandon(peer);
+      parts?.dialer.abandon(peer);
       parts?.links.drop(peer);
     },
     send(to, message) {
@@ -95,7 +95,7 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
     status: () => ({
       addresses: addresses(),
       connected: parts?.links.peers() ?? [],
-      seeds: parts?.seeker.seeds() ?? [],
+      seeds: parts?.dialer.seeds() ?? [],
       ...refusals.counts(),
     }),
   };

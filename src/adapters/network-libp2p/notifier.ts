@@ -1,11 +1,11 @@
 /** Wakes the one that waits. */
-export interface Bell {
+export interface Notifier {
   ring(): void;
   /** Resolves when the bell rings next. */
   heard(): Promise<void>;
 }
 
-export function createBell(): Bell {
+export function createNotifier(): Notifier {
   let wake: (() => void) | undefined;
   return {
     ring: () => wake?.(),

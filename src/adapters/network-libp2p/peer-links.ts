@@ -1,7 +1,7 @@
 import type { Connection, Stream } from "@libp2p/interface";
 
 import type { NodeId } from "../../core/ids.ts";
-import { pause } from "../../core/sleep.ts";
+import { sleep } from "../../core/sleep.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { type ControlStream, createControlStream } from "./control-stream.ts";
 
@@ -144,7 +144,7 @@ async function opened(
   peer: NodeId,
   connection: Connection,
 ): Promise<ControlStream | undefined> {
-  if (delayMs > 0) await pause(state.clock, delayMs);
+  if (delayMs > 0) await sleep(state.clock, delayMs);
   try {
     return carry(state, peer, connection, await state.openControl(connection));
   } catch (error) {

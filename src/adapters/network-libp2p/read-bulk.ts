@@ -4,7 +4,7 @@ import { unpack } from "../../contract/records/message-pack.ts";
 import { firstFrame, joined } from "../../contract/wire/framing.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { createBell } from "./notifier.ts";
+import { createNotifier } from "./notifier.ts";
 
 /** One side of a bulk stream as it is read: a head, then bytes to the end. */
 export interface BulkReader {
@@ -21,19 +21,19 @@ export interface BulkReader {
 export function readBulk(stream: Stream): BulkReader {
   const pieces: Uint8Array[] = [];
   let isComplete = false;
-  const bell = createBell();
+  const notifier = createNotifier();
 
   stream.addEventListener("message", ({ data }) => {
     if (data.byteLength > 0) pieces.push(data.subarray());
-    bell.ring();
+    notifier.ring();
     // Not at once: a stream that is paused within its own `resume` goes on taking in.
     queueMicrotask(pauseUnlessRead);
   });
   stream.addEventListener("remoteCloseWrite", () => {
     isComplete = true;
-    bell.ring();
+    notifier.ring();
   });
-  stream.addEventListener("close", bell.ring);
+  stream.addEventListener("close", notifier.ring);
 
   function pauseUnlessRead(): void {
     if (pieces.length > 0 && stream.readStatus === "readable") stream.pause();
@@ -47,7 +47,7 @@ export function readBulk(stream: Stream): BulkReader {
       if (stream.readStatus === "paused") resume(stream);
       else if (isComplete && stream.readBufferLength === 0) return undefined;
       else if (stream.status !== "open") throw brokenOff();
-      else await bell.heard();
+      else await notifier.heard();
     }
   }
 

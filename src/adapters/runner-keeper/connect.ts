@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import { take } from "./handle-message.ts";
+import { handleMessage } from "./handle-message.ts";
 import type { HeldRun } from "./held-runs.ts";
 import { createKeeperLink, type LinkOptions } from "./keeper-link.ts";
 import type { RunnerState } from "./runner-state.ts";
@@ -18,7 +18,7 @@ const firstPauseMs = 50;
 export async function start(state: RunnerState, options: LinkOptions): Promise<void> {
   if (state.link !== undefined) return;
   state.link = createKeeperLink({ clock: state.clock, log: state.log }, options, {
-    line: (line) => take(state, line),
+    line: (line) => handleMessage(state, line),
     lost: (afterMs) => lost(state, afterMs),
   });
   try {

@@ -3,7 +3,7 @@ import type { RunnerState } from "./runner-state.ts";
 import type { SaidLine } from "./session.ts";
 
 /** Takes in what the keeper says, in order. */
-export function take(state: RunnerState, line: SaidLine): void {
+export function handleMessage(state: RunnerState, line: SaidLine): void {
   if (state.inbox !== undefined) {
     state.inbox.push(line);
     return;
@@ -24,7 +24,7 @@ export function take(state: RunnerState, line: SaidLine): void {
   setImmediate(() => {
     const lines = state.inbox ?? [];
     state.inbox = undefined;
-    for (const next of lines) take(state, next);
+    for (const next of lines) handleMessage(state, next);
   });
 }
 

@@ -14,14 +14,14 @@ export interface Inquiries {
   fail(error: BlanketError): void;
 }
 
-interface Question {
+interface RpcRequest {
   readonly id: TaskId;
   readonly attempt: number;
   readonly answer: PromiseWithResolvers<RunFacts>;
 }
 
 export function createInquiries(): Inquiries {
-  const questions = new Map<string, Question>();
+  const questions = new Map<string, RpcRequest>();
   return {
     ask(id, attempt) {
       const key = keyOf(id, attempt);

@@ -6,7 +6,7 @@ import {
   keeperProtocol,
 } from "../../contract/keeper/protocol.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { pause } from "../../core/sleep.ts";
+import { sleep } from "../../core/sleep.ts";
 import { version } from "../../core/version.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
@@ -16,7 +16,7 @@ import {
   type KeeperProgram,
   startKeeper,
 } from "./keeper-socket.ts";
-import { type Conversation, converse, type SaidLine } from "./session.ts";
+import { type KeeperSession, openSession, type SaidLine } from "./session.ts";
 
 /** The way to the keeper: there is one, or one is made. */
 export interface KeeperLink {
@@ -58,10 +58,10 @@ interface LinkState {
   readonly log: Log;
   readonly options: LinkOptions;
   readonly events: LinkEvents;
-  open: { readonly conversation: Conversation; readonly hello: KeeperHello } | undefined;
+  open: { readonly session: KeeperSession; readonly hello: KeeperHello } | undefined;
   opening: Promise<boolean> | undefined;
   /** Talked to, but not yet or no longer of use. */
-  pending: Conversation | undefined;
+  pending: KeeperSession | undefined;
   isClosed: boolean;
   /** A keeper must keep leases. */
   mustLease: boolean;
@@ -93,10 +93,10 @@ export function createKeeperLink(
       });
       return state.opening;
     },
-    say: (line) => state.open?.conversation.say(line),
+    say: (line) => state.open?.session.say(line),
     renew() {
       state.mustLease = true;
-      state.open?.conversation.end();
+      state.open?.session.end();
       state.open = undefined;
     },
     close: () => close(state),
@@ -113,7 +113,7 @@ async function reach(state: LinkState, mayStart: boolean): Promise<boolean> {
       if (way.kind === "open") return true;
       if (way.kind === "absent") return false;
       failure = way.error;
-      await pause(state.clock, pauseMs);
+      await sleep(state.clock, pauseMs);
       if (state.isClosed) break;
     }
   } catch (error) {
@@ -131,15 +131,15 @@ async function tryOnce(state: LinkState, mayStart: boolean): Promise<Way> {
   const { options, log } = state;
   try {
     const socket = await connectToKeeper(keeperDirectory(options.dataDirectory));
-    if (socket !== undefined) return await greet(state, converse(socket, log), "old", mayStart);
+    if (socket !== undefined) return await greet(state, openSession(socket, log), "old", mayStart);
     if (!mayStart) return { kind: "absent" };
     const started = startKeeper(options, options.dataDirectory);
-    const conversation = converse(started.socket, log);
+    const session = openSession(started.socket, log);
     const early = started.ended.then((code): never => {
       throw new Error(code === anotherLives ? "another keeper lives" : `it ended with ${code}`);
     });
     early.catch(() => undefined);
-    return await Promise.race([greet(state, conversation, "new", true), early]);
+    return await Promise.race([greet(state, session, "new", true), early]);
   } catch (error) {
     return { kind: "failed", error };
   }
@@ -151,32 +151,32 @@ async function tryOnce(state: LinkState, mayStart: boolean): Promise<Way> {
  */
 async function greet(
   state: LinkState,
-  conversation: Conversation,
+  session: KeeperSession,
   age: keyof typeof helloWithinMs,
   mayWait: boolean,
 ): Promise<Way> {
   const { clock, log } = state;
-  state.pending = conversation;
+  state.pending = session;
   const withinMs = helloWithinMs[age];
   const silence = new Error(`it said nothing for ${withinMs / 1000} s`);
-  const cancel = clock.after(withinMs, () => conversation.destroy(silence));
+  const cancel = clock.after(withinMs, () => session.destroy(silence));
   try {
-    const hello = await conversation.hello;
+    const hello = await session.hello;
     if (hello.protocol !== keeperProtocol || (state.mustLease && !hello.leases)) {
       if (!mayWait) {
-        conversation.destroy();
+        session.destroy();
         return { kind: "absent" };
       }
       const { version: keeperVersion, pid } = hello;
       const message = "a keeper of another version holds the runs; waiting until it has none";
       log.warn(message, { keeperVersion, pid });
       cancel();
-      await conversation.closed;
+      await session.closed;
       throw new Error("a keeper of another version has ended");
     }
     if (state.isClosed) throw new Error("it is not wanted any more");
-    conversation.say({ kind: "hello", protocol: keeperProtocol, version });
-    enter(state, conversation, hello);
+    session.say({ kind: "hello", protocol: keeperProtocol, version });
+    enter(state, session, hello);
     return { kind: "open" };
   } finally {
     cancel();
@@ -184,12 +184,12 @@ async function greet(
   }
 }
 
-function enter(state: LinkState, conversation: Conversation, hello: KeeperHello): void {
+function enter(state: LinkState, session: KeeperSession, hello: KeeperHello): void {
   const since = state.clock.monotonic();
-  state.open = { conversation, hello };
-  conversation.listen((line) => state.events.line(line));
-  void conversation.closed.then(() => {
-    if (state.open?.conversation !== conversation) return;
+  state.open = { session, hello };
+  session.listen((line) => state.events.line(line));
+  void session.closed.then(() => {
+    if (state.open?.session !== session) return;
     state.open = undefined;
     if (!state.isClosed) state.events.lost(state.clock.monotonic() - since);
   });
@@ -198,12 +198,12 @@ function enter(state: LinkState, conversation: Conversation, hello: KeeperHello)
 async function close(state: LinkState): Promise<void> {
   state.isClosed = true;
   state.pending?.destroy();
-  const conversation = state.open?.conversation;
-  if (conversation === undefined) return;
+  const session = state.open?.session;
+  if (session === undefined) return;
   state.open = undefined;
-  conversation.end();
-  const cancel = state.clock.after(closeWithinMs, () => conversation.destroy());
-  await conversation.closed;
+  session.end();
+  const cancel = state.clock.after(closeWithinMs, () => session.destroy());
+  await session.closed;
   cancel();
 }
 

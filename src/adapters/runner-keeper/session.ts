@@ -15,7 +15,7 @@ import type { Log } from "../../ports/log.ts";
 export type SaidLine = Exclude<KeeperLine, { kind: "hello" }>;
 
 /** Lines to and from one keeper. */
-export interface Conversation {
+export interface KeeperSession {
   /** The keeper's first line; rejects when the connection closes before. */
   readonly hello: Promise<KeeperHello>;
   /** Resolves when the connection is gone. */
@@ -30,7 +30,7 @@ export interface Conversation {
   destroy(reason?: Error): void;
 }
 
-export function converse(socket: Socket, log: Log): Conversation {
+export function openSession(socket: Socket, log: Log): KeeperSession {
   const hello = Promise.withResolvers<KeeperHello>();
   const closed = Promise.withResolvers<void>();
   // Whoever waits for it learns of the failure; where nobody does, it is none.

@@ -1,5 +1,5 @@
 import type { Client } from "../../client/client.ts";
-import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { wordArgument } from "../flags/word-argument.ts";
@@ -21,8 +21,8 @@ export const nodeChangeFlags = { ...connectionFlags, ...jsonFlag } as const sati
 export async function changeNodes(
   names: readonly string[],
   flags: GivenFlags<typeof nodeChangeFlags>,
-  change: (client: Client, name: string) => Promise<ShownNode>,
-  sentence: (node: ShownNode) => string,
+  change: (client: Client, name: string) => Promise<NodeView>,
+  sentence: (node: NodeView) => string,
 ): Promise<void> {
   const client = connect(flags);
   outliveReaders();

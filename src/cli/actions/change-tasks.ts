@@ -1,7 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskState } from "../../core/task/state.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { connect } from "../connect/connect.ts";
 import { readAllFilter } from "../flags/filter.ts";
 import {
@@ -47,9 +47,9 @@ export interface TaskChange {
   readonly states: readonly TaskState[];
   /** What may go wrong: said, and asked about, before anything is done. */
   readonly risk?: string | undefined;
-  change(client: Client, id: string): Promise<ShownTask>;
+  change(client: Client, id: string): Promise<TaskView>;
   /** Says how the task stands then, where that takes more than its state. */
-  readonly tell?: (task: ShownTask, now: number) => string;
+  readonly tell?: (task: TaskView, now: number) => string;
 }
 
 /** Changes the tasks that were named and tells of each how it stands then. */

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { workerChanges, type ShownWorker } from "../../core/worker.ts";
+import { workerChanges, type WorkerView } from "../../core/worker.ts";
 import { shortId } from "../present/short-id.ts";
 import { outliveReaders, say } from "../terminal/terminal.ts";
 import { forEachId } from "./for-each-id.ts";
@@ -41,7 +41,7 @@ export async function changeWorkers(
   await forEachId(ids, act, ids.length);
 }
 
-async function drain(client: Client, id: string): Promise<ShownWorker> {
+async function drain(client: Client, id: string): Promise<WorkerView> {
   let worker = await client.changeWorker(id, "pause").catch((error: unknown) => {
     const takesNone = error instanceof BlanketError && error.code === "TRANSITION_ILLEGAL";
     if (takesNone) return client.worker(id);
@@ -56,7 +56,7 @@ async function drain(client: Client, id: string): Promise<ShownWorker> {
 }
 
 /** One that is not listed has ended, or its node does not answer: its task tells which. */
-async function lookAgain(client: Client, worker: ShownWorker): Promise<ShownWorker> {
+async function lookAgain(client: Client, worker: WorkerView): Promise<WorkerView> {
   const listed = (await client.workers()).find(({ id }) => id === worker.id);
   if (listed !== undefined) return listed;
   const open = await client.tasks({ node: worker.node, states: ["CLAIMED", "RUNNING", "HELD"] });

@@ -1,12 +1,12 @@
 import type { TaskChanges } from "../../client/edit.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /** What people are given to edit: a task's fields as JSON, below lines that say how. */
-export function editableText(task: ShownTask): string {
+export function editableText(task: TaskView): string {
   return `# ${task.type}, task ${task.id}: change what it will run with, save, and leave the editor.
 # What you leave as it is stays so, and so do values that are ***. null takes a time back.
 # Files: blanket edit ${task.id.slice(0, 8)} -f PATH, or --rm-file NAME.
@@ -14,7 +14,7 @@ ${JSON.stringify(fieldsOf(task), undefined, 2)}
 `;
 }
 
-function fieldsOf(task: ShownTask): Fields {
+function fieldsOf(task: TaskView): Fields {
   const { defaultEnv, tags, priority, notBefore, expires, timeout, onLost } = task;
   return { environment: defaultEnv, tags, priority, notBefore, expires, timeout, onLost };
 }
@@ -24,7 +24,7 @@ function fieldsOf(task: ShownTask): Fields {
  * holds what the type adds, and masked values, neither of which is the task's own.
  * @throws COMMAND_INVALID where it is no JSON
  */
-export function changesIn(text: string, task: ShownTask): TaskChanges | undefined {
+export function changesIn(text: string, task: TaskView): TaskChanges | undefined {
   const before = fieldsOf(task);
   const after = readText(text);
   const changed = Object.entries(after).filter(([name, value]) => !sameData(value, before[name]));

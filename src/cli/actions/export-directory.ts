@@ -3,14 +3,14 @@ import { join } from "node:path";
 
 import { readLines } from "../../archive/read-lines.ts";
 import type { Client } from "../../client/client.ts";
-import type { ExportWish } from "../../client/export-import.ts";
+import type { ExportOptions } from "../../client/export-import.ts";
 import { archiveNameOf } from "../../contract/rest/exported-task.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { ExportedTask } from "../../core/task/exported-task.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { makeEmptyDirectory, saveFile } from "./save-archive.ts";
-import { tellTasks } from "./transfer-progress.ts";
+import { reportTransferProgress } from "./transfer-progress.ts";
 
 /** Where an export has its tasks; their files lie beside. */
 const tasksFile = "tasks.jsonl";
@@ -31,14 +31,14 @@ export interface Exported {
  */
 export async function exportDirectory(
   client: Client,
-  wish: ExportWish,
+  options: ExportOptions,
   directory: string,
 ): Promise<Exported> {
   const isThere = await makeEmptyDirectory(directory);
   const progress = createProgress();
   const ask = async () => {
-    const total = progress.isShown ? await countTasks(client, wish) : undefined;
-    return { total, lines: readLines(await client.exportTasks(wish)) };
+    const total = progress.isShown ? await countTasks(client, options) : undefined;
+    return { total, lines: readLines(await client.exportTasks(options)) };
   };
   const { total, lines } = await ask().catch(async (error: unknown) => {
     if (!isThere) await rmdir(directory);
@@ -55,7 +55,7 @@ export async function exportDirectory(
       archives += saved.archives;
       if (saved.reason !== undefined) incomplete += 1;
       reason ??= saved.reason;
-      tellTasks(progress, tasks, total);
+      reportTransferProgress(progress, tasks, total);
     }
     await list.sync();
   } finally {
@@ -65,7 +65,7 @@ export async function exportDirectory(
   return { tasks, archives, incomplete, ...(reason === undefined ? {} : { reason }) };
 }
 
-function countTasks(client: Client, { since, types }: ExportWish): Promise<number> {
+function countTasks(client: Client, { since, types }: ExportOptions): Promise<number> {
   return client.countTasks({ states: taskStates.filter(isFinal), types, finishedAfter: since });
 }
 

@@ -12,7 +12,7 @@ import { outliveReaders, print, say } from "../terminal/terminal.ts";
 import { asJson } from "./submit.ts";
 
 /** What a list is submitted with. */
-export interface LinesWish {
+export interface LinesOptions {
   /** A file, or `-` for stdin. */
   readonly from: string;
   /** What a line does not say itself. */
@@ -33,7 +33,7 @@ interface Line {
  * of each what became of it. One that is refused is reported and does not hold up the others; the
  * command then ends with the first failure's exit code.
  */
-export async function submitLines(client: Client, wish: LinesWish): Promise<void> {
+export async function submitLines(client: Client, options: LinesOptions): Promise<void> {
   outliveReaders();
   let place = 0;
   let waiting: Line[] = [];
@@ -41,7 +41,7 @@ export async function submitLines(client: Client, wish: LinesWish): Promise<void
     (text) => {
       if (text.trim() === "") return;
       place += 1;
-      const task = readLine(text, place, wish.defaults);
+      const task = readLine(text, place, options.defaults);
       if (task !== undefined) waiting.push(task);
     },
     () => {
@@ -55,9 +55,9 @@ export async function submitLines(client: Client, wish: LinesWish): Promise<void
   const submitWaiting = async (): Promise<void> => {
     const lists = listsOf(waiting);
     waiting = [];
-    for (const list of lists) await submitList(client, list, wish);
+    for (const list of lists) await submitList(client, list, options);
   };
-  for await (const chunk of openText(wish.from)) {
+  for await (const chunk of openText(options.from)) {
     split(chunk);
     await submitWaiting();
   }
@@ -126,7 +126,7 @@ function listsOf(lines: readonly Line[]): readonly (readonly Line[])[] {
 async function submitList(
   client: Client,
   lines: readonly Line[],
-  { quiet, json }: LinesWish,
+  { quiet, json }: LinesOptions,
 ): Promise<void> {
   const outcomes = await sendList(client, lines);
   let text = "";

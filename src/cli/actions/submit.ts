@@ -27,7 +27,7 @@ export const tellFlags = {
 type Tell = GivenFlags<typeof tellFlags> & { readonly json?: boolean | undefined };
 
 /** Hands a task in and tells what becomes of it, as far as is wanted. */
-export async function submitAndTell(
+export async function submitAndReport(
   client: Client,
   task: NewTask,
   files: readonly UploadFile[],

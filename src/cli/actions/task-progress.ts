@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Client } from "../../client/client.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { progressBar } from "../present/progress-bar.ts";
 import type { Progress } from "../terminal/progress.ts";
 
 const lookEveryMs = 1_000;
 
 /** Shows how far a task is, where it tells. */
-export function tellTaskProgress(progress: Progress, task: ShownTask): void {
+export function tellTaskProgress(progress: Progress, task: TaskView): void {
   const bar = progressBar(task);
   if (bar !== undefined) progress.tell(bar);
 }

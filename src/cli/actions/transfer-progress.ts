@@ -3,7 +3,11 @@ import type { Progress } from "../terminal/progress.ts";
 import { taskCount } from "./task-ids.ts";
 
 /** Shows how many tasks have been carried, and of how many where that is known. */
-export function tellTasks(progress: Progress, done: number, total: number | undefined): void {
+export function reportTransferProgress(
+  progress: Progress,
+  done: number,
+  total: number | undefined,
+): void {
   if (total === undefined) progress.tell(taskCount(done));
   else progress.tell(shareBar(done, total, `${done} of ${taskCount(total)}`));
 }

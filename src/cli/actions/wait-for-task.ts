@@ -3,10 +3,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Client } from "../../client/client.ts";
 import { mayPass } from "../../client/failures.ts";
-import type { LogWish } from "../../client/log.ts";
+import type { LogOptions } from "../../client/log.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal } from "../../core/task/state.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress, type Progress } from "../terminal/progress.ts";
@@ -38,9 +38,9 @@ interface Waiting {
 export async function waitForTask(
   client: Client,
   id: string,
-  isThere: (task: ShownTask) => boolean,
+  isThere: (task: TaskView) => boolean,
   waiting: Waiting = {},
-): Promise<ShownTask> {
+): Promise<TaskView> {
   try {
     return await lookUntil(client, id, isThere, waiting);
   } finally {
@@ -51,9 +51,9 @@ export async function waitForTask(
 async function lookUntil(
   client: Client,
   id: string,
-  isThere: (task: ShownTask) => boolean,
+  isThere: (task: TaskView) => boolean,
   { timeoutMs = Infinity, seenAt: seenBefore = -Infinity, pauseMsMin = 0, progress }: Waiting,
-): Promise<ShownTask> {
+): Promise<TaskView> {
   const from = Date.now();
   let seenAt = seenBefore;
   for (let pause = firstPauseMs; ; pause = Math.min(pause * 1.5, lastPauseMs)) {
@@ -70,7 +70,7 @@ async function lookUntil(
 }
 
 /** Undefined while the node is away for not too long after it was seen. */
-async function lookAt(client: Client, id: string, seenAt: number): Promise<ShownTask | undefined> {
+async function lookAt(client: Client, id: string, seenAt: number): Promise<TaskView | undefined> {
   try {
     return await client.task(id);
   } catch (error) {
@@ -94,18 +94,18 @@ function waitTimeout(id: string): BlanketError {
 export async function followTask(
   client: Client,
   id: string,
-  wish: Pick<LogWish, "stream" | "attempt"> = { stream: "both" },
-): Promise<ShownTask | undefined> {
+  options: Pick<LogOptions, "stream" | "attempt"> = { stream: "both" },
+): Promise<TaskView | undefined> {
   const signal = interruption();
   const progress = createProgress();
   const ended = new AbortController();
   void watchTaskProgress(client, id, progress, AbortSignal.any([signal, ended.signal]));
   try {
-    for await (const item of client.followLog(id, { ...wish, signal })) {
+    for await (const item of client.followLog(id, { ...options, signal })) {
       progress.end();
       if (item.kind === "end") break;
       // Asked for alone, what goes to stderr is what the command is about.
-      if (item.stream === "stdout" || wish.stream === "stderr") await print(`${item.text}\n`);
+      if (item.stream === "stdout" || options.stream === "stderr") await print(`${item.text}\n`);
       else process.stderr.write(`${item.text}\n`);
     }
   } catch (error) {
@@ -125,7 +125,7 @@ export async function followTask(
 }
 
 /** Makes a failed task a failed command. `pass` hands the task's own exit code on. */
-export function reportEnd(task: ShownTask, pass: boolean): void {
+export function reportEnd(task: TaskView, pass: boolean): void {
   if (task.state === "SUCCESS") return;
   const short = shortId(task.id);
   const log = task.startedAt === null ? "" : `; \`blanket logs ${short}\` shows its output`;
@@ -136,7 +136,7 @@ export function reportEnd(task: ShownTask, pass: boolean): void {
 }
 
 /** As a shell would have it: a signal is 128 and its number. */
-function ownCode({ exitCode, signal }: ShownTask): number | undefined {
+function ownCode({ exitCode, signal }: TaskView): number | undefined {
   if (signal === null) return exitCode || undefined;
   const number = Object.entries(constants.signals).find(([name]) => name === signal)?.[1];
   return number === undefined ? undefined : 128 + number;

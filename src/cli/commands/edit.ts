@@ -3,7 +3,7 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import type { TaskChanges } from "../../client/edit.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { changesIn, editableText } from "../actions/edit-text.ts";
 import { asJson } from "../actions/submit.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
@@ -98,15 +98,10 @@ function withNull(names: readonly string[]): Readonly<Record<string, null>> {
   return Object.fromEntries(names.map((name) => [name, null] as const));
 }
 
-const open: ReadonlySet<ShownTask["state"]> = new Set([
-  "SCHEDULED",
-  "BLOCKED",
-  "WAITING",
-  "PAUSED",
-]);
+const open: ReadonlySet<TaskView["state"]> = new Set(["SCHEDULED", "BLOCKED", "WAITING", "PAUSED"]);
 
 /** Holds the edit to the revision that was shown: writing it may take long. */
-async function editByHand(client: Client, id: string): Promise<ShownTask> {
+async function editByHand(client: Client, id: string): Promise<TaskView> {
   if (!process.stdin.isTTY || !process.stdout.isTTY) {
     throw new BlanketError(
       "COMMAND_INVALID",

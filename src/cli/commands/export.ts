@@ -1,6 +1,6 @@
 import { Command } from "@oclif/core/command";
 
-import type { ShownStatus } from "../../contract/routes/operations.ts";
+import type { StatusView } from "../../contract/routes/operations.ts";
 import { parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { parseTime, timeAdvice } from "../../core/parse-time.ts";
@@ -55,12 +55,12 @@ export class Export extends Command {
     const { args, flags } = await this.parse(Export);
     const client = connect(flags);
     const types = flags.types === undefined ? undefined : readNames("--types", flags.types);
-    const wish = { since: readSince(flags.since), types };
+    const options = { since: readSince(flags.since), types };
     if (args.dir === "-") {
-      for await (const chunk of await client.exportTasks(wish)) await print(chunk);
+      for await (const chunk of await client.exportTasks(options)) await print(chunk);
       return refuseDamage(await client.status());
     }
-    const exported = await exportDirectory(client, wish, args.dir);
+    const exported = await exportDirectory(client, options, args.dir);
     const { archives, incomplete, reason } = exported;
     const sentence = `${taskCount(exported.tasks)} with ${countText(archives)} archives of files in ${args.dir}\n`;
     await print(flags.json ? asJson(exported) : sentence);
@@ -82,7 +82,7 @@ function readSince(text: string | undefined): string | undefined {
 }
 
 /** What can't be read is in no list, so that nothing else would say that it is missing. */
-function refuseDamage({ store }: ShownStatus): void {
+function refuseDamage({ store }: StatusView): void {
   if (store.damaged === 0 && !store.corrupted) return;
   throw new BlanketError(
     "DOWNLOAD_FAILED",

@@ -10,7 +10,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { ExportedTask } from "../../core/task/exported-task.ts";
 import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
-import { tellTasks } from "../actions/transfer-progress.ts";
+import { reportTransferProgress } from "../actions/transfer-progress.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -43,10 +43,10 @@ export class Import extends Command {
     for await (const line of dir === "-" ? readLines(process.stdin) : linesIn(dir)) {
       counts[await importLine(client, line, dir)] += 1;
       tasks += 1;
-      tellTasks(progress, tasks, total);
+      reportTransferProgress(progress, tasks, total);
     }
     progress.end();
-    await print(flags.json ? asJson(counts) : `${sentenceOf(counts)}\n`);
+    await print(flags.json ? asJson(counts) : `${errorMessage(counts)}\n`);
   }
 }
 
@@ -99,7 +99,7 @@ function readTask(line: string): ExportedTask {
   }
 }
 
-function sentenceOf({ imported, known, removed }: Counts): string {
+function errorMessage({ imported, known, removed }: Counts): string {
   return [
     `${taskCount(imported)} imported`,
     ...(known === 0 ? [] : [`${taskCount(known)} already there`]),

@@ -41,10 +41,10 @@ export class Logs extends Command {
     const attempt = readAttempt(flags.attempt);
     const client = connect(flags);
     const id = await resolveId(client, args.id);
-    const wish = { stream, attempt };
+    const options = { stream, attempt };
     if (flags.json)
-      await printJson(flags.follow ? client.followLog(id, wish) : client.logLines(id, wish));
-    else if (flags.follow) await followTask(client, id, wish);
+      await printJson(flags.follow ? client.followLog(id, options) : client.logLines(id, options));
+    else if (flags.follow) await followTask(client, id, options);
     else await printLog(client, id, stream, attempt);
   }
 }

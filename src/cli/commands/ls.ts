@@ -1,10 +1,10 @@
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
-import { nearest } from "../../core/did-you-mean.ts";
+import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { nodeStates, type ShownNode } from "../../core/membership/node-view.ts";
-import { workerStates, type ShownWorker } from "../../core/worker.ts";
+import { nodeStates, type NodeView } from "../../core/membership/node-view.ts";
+import { workerStates, type WorkerView } from "../../core/worker.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { readFilter, type Filter } from "../flags/filter.ts";
@@ -163,7 +163,7 @@ async function listNodes(client: Client, filter: ListFilter): Promise<List> {
   };
 }
 
-function fits({ state, tags }: ShownWorker | ShownNode, filter: ListFilter): boolean {
+function fits({ state, tags }: WorkerView | NodeView, filter: ListFilter): boolean {
   return (filter.ownStates?.includes(state) ?? true) && tagsFit(tags, filter);
 }
 
@@ -176,7 +176,7 @@ function readKind(text: string): Kind {
   const wanted = text.toLowerCase().replaceAll(/[-_]/g, "");
   const kind = kinds.find((known) => known === wanted || known === `${wanted}s`);
   if (kind !== undefined) return kind;
-  const close = nearest(wanted, kinds);
+  const close = didYouMean(wanted, kinds);
   const advice =
     close === undefined ? "it lists tasks, types, workers or nodes." : `did you mean ${close}?`;
   throw new BlanketError("COMMAND_INVALID", `\`blanket ls\` does not list ${text}; ${advice}`);

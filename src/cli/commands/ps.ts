@@ -4,7 +4,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { connect } from "../connect/connect.ts";
 import { psFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { ps, readPsWish } from "../ps/ps.ts";
+import { ps, readPsOptions } from "../ps/ps.ts";
 import { watchPs } from "../ps/watch-ps.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print } from "../terminal/terminal.ts";
@@ -26,12 +26,12 @@ export class Ps extends Command {
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Ps);
-    const wish = readPsWish(flags);
+    const options = readPsOptions(flags);
     if (flags.watch) {
       refuseWithoutTerminal();
-      return untilQuit((signal) => watchPs(connect(flags), wish, ownTerminal(), signal));
+      return untilQuit((signal) => watchPs(connect(flags), options, ownTerminal(), signal));
     }
-    await print(await ps(connect(flags), wish, { ...readScreen(process.env), now: Date.now() }));
+    await print(await ps(connect(flags), options, { ...readScreen(process.env), now: Date.now() }));
   }
 }
 

@@ -1,7 +1,7 @@
 import { string } from "@oclif/core/args";
 import { Command } from "@oclif/core/command";
 
-import { submitAndTell, tellFlags } from "../actions/submit.ts";
+import { submitAndReport, tellFlags } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -42,6 +42,6 @@ export class Run extends Command {
       environment: { DEFAULT_COMMAND: shellLine(args.command) },
       ...(flags.tags === undefined ? {} : { tags: readList(flags.tags) }),
     };
-    await submitAndTell(connect(flags), task, [], flags);
+    await submitAndReport(connect(flags), task, [], flags);
   }
 }

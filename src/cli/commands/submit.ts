@@ -2,7 +2,7 @@ import { Command } from "@oclif/core/command";
 
 import { BlanketError } from "../../core/errors.ts";
 import { submitLines } from "../actions/submit-lines.ts";
-import { submitAndTell, tellFlags } from "../actions/submit.ts";
+import { submitAndReport, tellFlags } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -93,7 +93,7 @@ export class Submit extends Command {
     }
     if (type === undefined) throw noType();
     const files = (flags.file ?? []).map(readUpload);
-    await submitAndTell(connect(flags), { type, ...fields }, files, flags);
+    await submitAndReport(connect(flags), { type, ...fields }, files, flags);
   }
 }
 

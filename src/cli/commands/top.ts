@@ -8,7 +8,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print } from "../terminal/terminal.ts";
 import { renderTop } from "../top/render-top.ts";
-import { lookAtCluster } from "../top/snapshot.ts";
+import { takeSnapshot } from "../top/snapshot.ts";
 import { ownTerminal } from "../watch/terminal-page.ts";
 import { untilQuit } from "../watch/until-quit.ts";
 import { watch } from "../watch/watch.ts";
@@ -23,7 +23,7 @@ export class Top extends Command {
   async run(): Promise<void> {
     const { flags } = await this.parse(Top);
     const client = connect(flags);
-    const look = () => lookAtCluster(client);
+    const look = () => takeSnapshot(client);
     if (flags.json) {
       const { nodes, groups } = await look();
       const byWord = groups.map(({ word, ...group }) => [word, group] as const);

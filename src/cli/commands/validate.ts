@@ -1,7 +1,7 @@
 import { Command } from "@oclif/core/command";
 
 import { placedProblem } from "../../core/task-type/task-type.ts";
-import type { ShownTaskType } from "../../core/task-type/type-view.ts";
+import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
@@ -38,7 +38,7 @@ export class Validate extends Command {
   }
 }
 
-type Report = Pick<ShownTaskType, "name" | "configFile" | "valid" | "problems">;
+type Report = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems">;
 
 function reportType({ name, configFile, valid, problems }: Report): string {
   const lines = problems.map((problem) => placedProblem(configFile, problem));

@@ -3,7 +3,7 @@ import { Command } from "@oclif/core/command";
 import { durationAdvice, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal, taskStates, type TaskState } from "../../core/task/state.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { forEachId } from "../actions/for-each-id.ts";
 import { asJson } from "../actions/submit.ts";
 import { idsArgument, resolveIds } from "../actions/task-ids.ts";
@@ -65,7 +65,7 @@ export class Wait extends Command {
   }
 }
 
-function refuseOtherEnd(task: ShownTask, wanted: TaskState): void {
+function refuseOtherEnd(task: TaskView, wanted: TaskState): void {
   // It may have run and ended between two looks.
   if (task.state === wanted || (wanted === "RUNNING" && task.startedAt !== null)) return;
   throw new BlanketError("TASK_FAILED", `${taskSentence(task, Date.now())}.`, { id: task.id });

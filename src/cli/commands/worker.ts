@@ -7,7 +7,7 @@ import { mayPass } from "../../client/failures.ts";
 import type { NewWorkers } from "../../client/workers.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import type { ShownWorker } from "../../core/worker.ts";
+import type { WorkerView } from "../../core/worker.ts";
 import { changeWorkers } from "../actions/change-workers.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
@@ -83,7 +83,7 @@ export class Worker extends Command {
       ...(flags.node === undefined ? {} : { node: flags.node }),
     };
     const client = connect(flags);
-    const tell = async (workers: readonly ShownWorker[], end: string) => {
+    const tell = async (workers: readonly WorkerView[], end: string) => {
       if (flags.json) await print(asJson(workers));
       else if (flags.quiet) await print(workers.map(({ id }) => `${id}\n`).join(""));
       else await print(`${sentence(workers)}. ${end}\n`);
@@ -97,14 +97,14 @@ export class Worker extends Command {
   }
 }
 
-function sentence(workers: readonly ShownWorker[]): string {
+function sentence(workers: readonly WorkerView[]): string {
   const [first] = workers;
   const tags = first === undefined || first.tags.length === 0 ? "no tags" : first.tags.join(" ");
   const noun = workers.length === 1 ? "worker" : "workers";
   return `${workers.length} ${noun} on ${first?.node ?? "the node"} with ${tags}: ${idsOf(workers)}`;
 }
 
-function idsOf(workers: readonly ShownWorker[]): string {
+function idsOf(workers: readonly WorkerView[]): string {
   return workers.map(({ id }) => id).join(" ");
 }
 
@@ -112,7 +112,7 @@ function idsOf(workers: readonly ShownWorker[]): string {
 async function holdWorkers(
   client: Client,
   wanted: NewWorkers,
-  tell: (workers: readonly ShownWorker[]) => Promise<void>,
+  tell: (workers: readonly WorkerView[]) => Promise<void>,
 ): Promise<void> {
   const signal = interruption();
   let pauses: number[] = [];

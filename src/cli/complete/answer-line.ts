@@ -1,14 +1,14 @@
 import { parseBaseUrl } from "../../client/base-url.ts";
 import { createHttp } from "../../client/http.ts";
 import { taskListPath } from "../../client/task-query.ts";
-import type { ShownNode } from "../../core/membership/node-view.ts";
-import type { ShownTaskType } from "../../core/task-type/type-view.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
-import type { ShownWorker } from "../../core/worker.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
+import type { TaskTypeView } from "../../core/task-type/type-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import type { WorkerView } from "../../core/worker.ts";
 import { configuredUrl } from "../connect/configured-url.ts";
 import { readConnection, type Connection } from "../connect/connection.ts";
 import { readCa } from "../connect/read-ca.ts";
-import { askNode } from "../fast/ask-node.ts";
+import { callNode } from "../fast/ask-node.ts";
 import type { GetJson } from "../fast/pipeline.ts";
 import { readOutlines } from "../outline/read-outlines.ts";
 import { shortIds } from "../present/short-id.ts";
@@ -46,7 +46,7 @@ export async function answerLine(
 /** Over a bare socket where that will do: it is there in half the time. */
 function reach(connection: Connection): GetJson {
   const { url, token, caFile } = connection;
-  const quick = askNode(connection);
+  const quick = callNode(connection);
   if (quick !== undefined) return quick;
   const http = createHttp({ url: parseBaseUrl(url), token, ca: readCa(caFile), timeoutMs: 0 });
   return (path) => http.json({ method: "GET", path });
@@ -76,15 +76,15 @@ async function ask(get: GetJson, asked: Asked, typed: string): Promise<readonly 
     case "tasks":
       return taskCandidates(get, asked.states, typed);
     case "types": {
-      const types = (await get("/task_type/")) as readonly ShownTaskType[];
+      const types = (await get("/task_type/")) as readonly TaskTypeView[];
       return types.map(({ name, description }) => ({ word: name, text: firstLine(description) }));
     }
     case "nodes": {
-      const nodes = (await get("/node/")) as readonly ShownNode[];
+      const nodes = (await get("/node/")) as readonly NodeView[];
       return nodes.map(({ name, state }) => ({ word: name, text: state }));
     }
     case "workers": {
-      const workers = (await get("/worker/")) as readonly ShownWorker[];
+      const workers = (await get("/worker/")) as readonly WorkerView[];
       return workers.map(({ id, state }) => ({ word: id, text: state }));
     }
     case "files":
@@ -94,11 +94,11 @@ async function ask(get: GetJson, asked: Asked, typed: string): Promise<readonly 
 
 async function taskCandidates(
   get: GetJson,
-  states: readonly ShownTask["state"][] | undefined,
+  states: readonly TaskView["state"][] | undefined,
   typed: string,
 ): Promise<readonly Candidate[]> {
   const query = { states, limit: tasksMax, reverseSort: true };
-  const tasks = (await get(taskListPath(query))) as readonly ShownTask[];
+  const tasks = (await get(taskListPath(query))) as readonly TaskView[];
   const short = shortIds(tasks.map(({ id }) => id));
   return tasks.map(({ id, type, state }) => ({
     word: short(id).length < typed.length ? id : short(id),

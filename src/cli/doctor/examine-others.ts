@@ -1,5 +1,5 @@
 import { formatDuration } from "../../core/duration.ts";
-import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
 import { countText } from "../present/count.ts";
 import { age } from "../present/times.ts";
 import type { Finding } from "./finding.ts";
@@ -10,7 +10,7 @@ const clockOffsetMsMax = 2_000;
 const lagSecondsMax = 30;
 
 /** Whether clocks agree: times of tasks go by them. */
-export function clockFindings(nodes: readonly ShownNode[]): readonly Finding[] {
+export function clockFindings(nodes: readonly NodeView[]): readonly Finding[] {
   const known = nodes.filter(
     ({ state, clockOffsetMs }) => state === "alive" && clockOffsetMs !== null,
   );
@@ -32,7 +32,7 @@ export function clockFindings(nodes: readonly ShownNode[]): readonly Finding[] {
 }
 
 /** The copies of all tasks that other nodes hold. */
-export function recordFindings(nodes: readonly ShownNode[], now: number): readonly Finding[] {
+export function recordFindings(nodes: readonly NodeView[], now: number): readonly Finding[] {
   const findings = nodes.flatMap(({ name, state, lag, lastSeenAt }): readonly Finding[] => {
     if (state === "dead") {
       const text = `${name} is away since ${age(lastSeenAt, now)}; if for good: blanket rm node ${name}`;
@@ -49,7 +49,7 @@ export function recordFindings(nodes: readonly ShownNode[], now: number): readon
 }
 
 /** How well this node gets on with each of those that are there. */
-export function peerFindings(nodes: readonly ShownNode[], now: number): readonly Finding[] {
+export function peerFindings(nodes: readonly NodeView[], now: number): readonly Finding[] {
   const there = nodes.filter(({ state }) => state === "alive");
   return there.map(({ name, rttMs, equalAt, gaps }) => {
     const trip = rttMs === null ? "no answer yet" : `round trip ${rttMs.toFixed(1)}ms`;

@@ -1,6 +1,6 @@
-import type { ShownStatus, ShownVersion } from "../../contract/routes/operations.ts";
-import type { ShownNode } from "../../core/membership/node-view.ts";
-import type { ShownTaskType } from "../../core/task-type/type-view.ts";
+import type { StatusView, VersionView } from "../../contract/routes/operations.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
+import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { countText } from "../present/count.ts";
 import { clockFindings, peerFindings, recordFindings } from "./examine-others.ts";
 import type { Finding } from "./finding.ts";
@@ -8,10 +8,10 @@ import type { Finding } from "./finding.ts";
 /** What a node answers about itself. */
 export interface Answers {
   readonly url: string;
-  readonly version: ShownVersion;
-  readonly status: ShownStatus;
-  readonly nodes: readonly ShownNode[];
-  readonly types: readonly ShownTaskType[];
+  readonly version: VersionView;
+  readonly status: StatusView;
+  readonly nodes: readonly NodeView[];
+  readonly types: readonly TaskTypeView[];
   /** Unix milliseconds. */
   readonly now: number;
 }
@@ -55,7 +55,7 @@ function nodeFindings({ version, status }: Answers): readonly Finding[] {
   ];
 }
 
-function keeperFinding({ runner }: ShownStatus): Finding {
+function keeperFinding({ runner }: StatusView): Finding {
   if (runner.spawner === null) {
     return { about: "keeper", state: "ok", text: "it starts with the first task" };
   }
@@ -68,7 +68,7 @@ function keeperFinding({ runner }: ShownStatus): Finding {
     : { about: "keeper", state: "ok", text: "koffi is loaded: commands start by posix_spawn" };
 }
 
-function diskFinding({ disk, archiveBytes }: ShownStatus): Finding {
+function diskFinding({ disk, archiveBytes }: StatusView): Finding {
   const { freeBytes, totalBytes } = disk;
   const kept = archiveBytes > 0 ? `, kept tasks take ${gibibytes(archiveBytes)}` : "";
   const text = `${gibibytes(freeBytes)} of ${gibibytes(totalBytes)} GiB are free${kept}`;
@@ -83,7 +83,7 @@ function gibibytes(bytes: number): string {
   return (bytes / 1024 ** 3).toFixed(1);
 }
 
-function filesFinding({ openFilesMax }: ShownStatus): Finding {
+function filesFinding({ openFilesMax }: StatusView): Finding {
   if (openFilesMax === 0)
     return { about: "files", state: "note", text: "their limit is not known" };
   const text = `${countText(openFilesMax)} may be open at once`;
@@ -99,7 +99,7 @@ function portsFinding({ url, status: { network } }: Answers): Finding {
     : { about: "ports", state: "ok", text: `REST at ${url}, other nodes at ${first}` };
 }
 
-function typeFindings({ types, status }: Answers, node: ShownNode | undefined): readonly Finding[] {
+function typeFindings({ types, status }: Answers, node: NodeView | undefined): readonly Finding[] {
   const tags = new Set(node?.tags);
   const findings = types.map((type): Finding | undefined => {
     const { name, valid, problems } = type;
@@ -122,7 +122,7 @@ function typeFindings({ types, status }: Answers, node: ShownNode | undefined): 
 
 /** Why a type that loads can't run on a node with these tags. */
 function lackOf(
-  { tags, nodes }: ShownTaskType,
+  { tags, nodes }: TaskTypeView,
   node: string,
   own: ReadonlySet<string>,
 ): string | undefined {

@@ -3,7 +3,7 @@ import type { Connection } from "../connect/connection.ts";
 import { createPipeline, type GetJson } from "./pipeline.ts";
 
 /** Asks a node over a bare socket; undefined where it takes more than that to reach it. */
-export function askNode({ url, token }: Connection): GetJson | undefined {
+export function callNode({ url, token }: Connection): GetJson | undefined {
   const base = new URL(parseBaseUrl(url));
   const isPlain = base.protocol === "http:" && base.username === "";
   if (!isPlain || /[^\x21-\x7e]/.test(token ?? "")) return undefined;

@@ -8,7 +8,7 @@ export interface Target {
 /** Asks for the JSON at a path. */
 export type GetJson = (path: string) => Promise<unknown>;
 
-interface Question {
+interface RpcRequest {
   readonly path: string;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: Error) => void;
@@ -22,7 +22,7 @@ const silenceMs = 10_000;
  * start. Rejects for whatever is not a plain 200 with JSON: the caller then asks the long way.
  */
 export function createPipeline(target: Target): GetJson {
-  let questions: Question[] = [];
+  let questions: RpcRequest[] = [];
   return (path) =>
     new Promise((resolve, reject) => {
       if (questions.push({ path, resolve, reject }) > 1) return;
@@ -33,7 +33,7 @@ export function createPipeline(target: Target): GetJson {
     });
 }
 
-function ask({ url, token }: Target, questions: readonly Question[]): void {
+function ask({ url, token }: Target, questions: readonly RpcRequest[]): void {
   const socket = process.getBuiltinModule("node:net").connect({
     host: url.hostname.replace(/^\[(.*)\]$/, "$1"),
     port: Number(url.port || 80),
@@ -62,7 +62,7 @@ function ask({ url, token }: Target, questions: readonly Question[]): void {
 }
 
 /** Answers with a length, one behind the other, and nothing behind the last. */
-function answer(bytes: Buffer, questions: readonly Question[]): void {
+function answer(bytes: Buffer, questions: readonly RpcRequest[]): void {
   let from = 0;
   for (const { resolve } of questions) {
     const headEnd = bytes.indexOf("\r\n\r\n", from);

@@ -1,12 +1,12 @@
 import { taskListPath } from "../../client/task-query.ts";
 import { commandPlaces, directoriesOf } from "../../config/places.ts";
-import type { ShownNode } from "../../core/membership/node-view.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { readConnection, type Connection } from "../connect/connection.ts";
 import { psFlags } from "../flags/flag-table.ts";
-import { ps, readPsWish, type PsSource } from "../ps/ps.ts";
+import { ps, readPsOptions, type PsSource } from "../ps/ps.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { askNode } from "./ask-node.ts";
+import { callNode } from "./ask-node.ts";
 import { parseFlags } from "./parse-flags.ts";
 
 /**
@@ -22,10 +22,10 @@ export async function fastPs(
   const isNamed = Boolean(given.url ?? given.port ?? environment["BLANKET_URL"]);
   if (!isNamed && mayBeConfigured(environment)) return undefined;
   try {
-    const wish = readPsWish(given);
+    const options = readPsOptions(given);
     const source = sourceOf(readConnection(given, environment));
     if (source === undefined) return undefined;
-    return await ps(source, wish, { ...readScreen(environment), now: Date.now() });
+    return await ps(source, options, { ...readScreen(environment), now: Date.now() });
   } catch {
     return undefined;
   }
@@ -41,10 +41,10 @@ function mayBeConfigured(environment: Readonly<Record<string, string | undefined
 }
 
 function sourceOf(connection: Connection): PsSource | undefined {
-  const get = askNode(connection);
+  const get = callNode(connection);
   if (get === undefined) return undefined;
   return {
-    tasks: (query) => get(taskListPath(query)) as Promise<readonly ShownTask[]>,
-    nodes: () => get("/node/") as Promise<readonly ShownNode[]>,
+    tasks: (query) => get(taskListPath(query)) as Promise<readonly TaskView[]>,
+    nodes: () => get("/node/") as Promise<readonly NodeView[]>,
   };
 }

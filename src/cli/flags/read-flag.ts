@@ -1,4 +1,4 @@
-import { nearest } from "../../core/did-you-mean.ts";
+import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 
@@ -47,7 +47,7 @@ export function readStatesAmong<State extends string>(
   return readNames(flag, text).map((word) => {
     const state = states.find((known) => known.toUpperCase() === word.toUpperCase());
     if (state !== undefined) return state;
-    const close = nearest(word, states);
+    const close = didYouMean(word, states);
     const advice = close === undefined ? `states are ${states.join(", ")}` : undefined;
     throw invalidFlag(flag, word, advice ?? `did you mean ${close ?? ""}?`);
   });

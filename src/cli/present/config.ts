@@ -1,12 +1,12 @@
 import type { ConfigFile } from "../../contract/config/config-file.ts";
-import type { ShownConfig } from "../../contract/config/config.ts";
+import type { ConfigView } from "../../contract/config/config.ts";
 import { showPeerAddress } from "../../contract/config/peer-address.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { renderTable, type Screen } from "./table.ts";
 
 /** Settings by the keys that people write in a file. */
 const settings: Readonly<
-  Record<keyof ConfigFile, Exclude<keyof ShownConfig, "sources" | "configFile">>
+  Record<keyof ConfigFile, Exclude<keyof ConfigView, "sources" | "configFile">>
 > = {
   name: "name",
   data: "dataDirectory",
@@ -34,7 +34,7 @@ const settings: Readonly<
 };
 
 /** A line for each key: what holds, and who said so. */
-export function renderConfig(config: ShownConfig, screen: Screen): string {
+export function renderConfig(config: ConfigView, screen: Screen): string {
   const rows = Object.entries(settings).map(([key, setting]) => {
     const source = config.sources[setting] ?? "default";
     const from = source === "file" ? (config.configFile ?? source) : source;
@@ -43,13 +43,13 @@ export function renderConfig(config: ShownConfig, screen: Screen): string {
   return renderTable(["KEY", "FROM", "VALUE"], rows, screen);
 }
 
-function valueText(config: ShownConfig, setting: (typeof settings)[keyof ConfigFile]): string {
+function valueText(config: ConfigView, setting: (typeof settings)[keyof ConfigFile]): string {
   if (setting === "http") return showPeerAddress(config.http);
   if (setting === "retention") return retentionText(config.retention) || "-";
   return [config[setting] ?? []].flat().join(", ") || "-";
 }
 
-function retentionText({ successMs, errorMs, keep, bytesMax }: ShownConfig["retention"]): string {
+function retentionText({ successMs, errorMs, keep, bytesMax }: ConfigView["retention"]): string {
   return Object.entries({
     success: successMs === undefined ? undefined : formatDuration(successMs),
     error: errorMs === undefined ? undefined : formatDuration(errorMs),

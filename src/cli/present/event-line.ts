@@ -1,4 +1,4 @@
-import type { ShownEvent } from "../../core/events/event.ts";
+import type { EventView } from "../../core/events/event.ts";
 import { shortId } from "./short-id.ts";
 import { endText } from "./task-detail.ts";
 import { harmless } from "./width.ts";
@@ -7,11 +7,11 @@ import { harmless } from "./width.ts";
 const nameColumns = "task:progress".length;
 
 /** An event in a line: when, what, and of whom. */
-export function eventLine(event: ShownEvent): string {
+export function eventLine(event: EventView): string {
   return harmless(`${event.at}  ${event.event.padEnd(nameColumns)}  ${subject(event)}`.trimEnd());
 }
 
-function subject(event: ShownEvent): string {
+function subject(event: EventView): string {
   switch (event.event) {
     case "gap":
       return "events may be missing here; `blanket ps` lists the tasks as they are";

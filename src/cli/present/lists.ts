@@ -1,9 +1,9 @@
 import { formatDuration } from "../../core/duration.ts";
-import type { ShownNode } from "../../core/membership/node-view.ts";
-import type { ShownTaskType } from "../../core/task-type/type-view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
+import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { taskStates } from "../../core/task/state.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
-import type { ShownWorker } from "../../core/worker.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import type { WorkerView } from "../../core/worker.ts";
 import { bytesText } from "./bytes.ts";
 import { colourOf } from "./colour.ts";
 import { countText } from "./count.ts";
@@ -23,9 +23,9 @@ function ifWide<T>({ isWide }: ListScreen, ...columns: readonly T[]): readonly T
 
 /** Tasks by state and tags. One that waits and that no live worker can run stands out. */
 export function renderTasks(
-  tasks: readonly ShownTask[],
-  workers: readonly ShownWorker[],
-  nodes: readonly ShownNode[],
+  tasks: readonly TaskView[],
+  workers: readonly WorkerView[],
+  nodes: readonly NodeView[],
   screen: ListScreen,
 ): string {
   const short = shortIds(tasks.map(({ id }) => id));
@@ -45,7 +45,7 @@ export function renderTasks(
   return renderTable(["ID", "STATE", "TAGS", "TYPE", ...more, "AGE", ""], rows, screen);
 }
 
-function byStateAndTags(a: ShownTask, b: ShownTask): number {
+function byStateAndTags(a: TaskView, b: TaskView): number {
   const byState = taskStates.indexOf(a.state) - taskStates.indexOf(b.state);
   if (byState !== 0) return byState;
   const [left, right] = [a.tags.join(), b.tags.join()];
@@ -54,9 +54,9 @@ function byStateAndTags(a: ShownTask, b: ShownTask): number {
 }
 
 function isUnrunnable(
-  { state, type, tags }: ShownTask,
-  workers: readonly ShownWorker[],
-  nodes: readonly ShownNode[],
+  { state, type, tags }: TaskView,
+  workers: readonly WorkerView[],
+  nodes: readonly NodeView[],
 ): boolean {
   if (state !== "WAITING") return false;
   const there = nodes.filter((node) => node.state === "alive" || node.state === "suspect");
@@ -70,7 +70,7 @@ function isUnrunnable(
 }
 
 /** Task types with what makes one unusable. */
-export function renderTypes(types: readonly ShownTaskType[], screen: ListScreen): string {
+export function renderTypes(types: readonly TaskTypeView[], screen: ListScreen): string {
   const rows = types.map((type) => [
     type.name,
     type.valid ? { text: "yes" } : { text: "no", colour: "red" as const },
@@ -94,7 +94,7 @@ function plainText(value: unknown): string {
 }
 
 /** Workers with what they do. */
-export function renderWorkers(workers: readonly ShownWorker[], screen: ListScreen): string {
+export function renderWorkers(workers: readonly WorkerView[], screen: ListScreen): string {
   const rows = workers.map((worker) => [
     worker.id,
     worker.node,
@@ -112,7 +112,7 @@ export function renderWorkers(workers: readonly ShownWorker[], screen: ListScree
 const roomyColumns = 110;
 
 /** Nodes with what they have room for, and when and how well they were heard. */
-export function renderNodes(nodes: readonly ShownNode[], screen: ListScreen): string {
+export function renderNodes(nodes: readonly NodeView[], screen: ListScreen): string {
   const hasRoom = (screen.columns ?? Infinity) >= roomyColumns;
   const ifRoom = (...columns: readonly string[]) => (hasRoom ? columns : []);
   const rows = nodes.map((node) => [
@@ -145,7 +145,7 @@ export function renderNodes(nodes: readonly ShownNode[], screen: ListScreen): st
 }
 
 /** Its state, and what keeps it from taking tasks. */
-export function nodeState({ state, cordoned, syncing }: ShownNode): string {
+export function nodeState({ state, cordoned, syncing }: NodeView): string {
   return [state, ...(cordoned ? ["cordoned"] : []), ...(syncing ? ["syncing"] : [])].join(",");
 }
 

@@ -1,10 +1,10 @@
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "./width.ts";
 
 const barWidth = 20;
 
 /** How far a task says it is, on one line; undefined where it has not told, or does not run. */
-export function progressBar({ state, progress, progressNote }: ShownTask): string | undefined {
+export function progressBar({ state, progress, progressNote }: TaskView): string | undefined {
   if (state !== "RUNNING" || (progress === 0 && progressNote === null)) return undefined;
   return bar(progress, harmless(progressNote ?? ""));
 }

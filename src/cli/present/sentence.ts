@@ -1,35 +1,35 @@
 import type { TaskState } from "../../core/task/state.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { shortId } from "./short-id.ts";
 import { taskDetail } from "./task-detail.ts";
 import { ranFor, shortDuration } from "./times.ts";
 import { harmless } from "./width.ts";
 
 /** What became of a task that was just handed in. */
-export function submittedSentence(task: ShownTask, created: boolean, now: number): string {
+export function submittedSentence(task: TaskView, created: boolean, now: number): string {
   const id = shortId(task.id);
   if (!created) return `${id} was there already under this key: ${stateSentence(task, now)}`;
   return `${id} ${stateSentence(task, now)}`;
 }
 
 /** A task and how it stands. */
-export function taskSentence(task: ShownTask, now: number): string {
+export function taskSentence(task: TaskView, now: number): string {
   return `${shortId(task.id)} ${stateSentence(task, now)}`;
 }
 
 /** What a cancel did: a task whose node is away is there still. */
-export function cancelledSentence(task: ShownTask, now: number): string {
+export function cancelledSentence(task: TaskView, now: number): string {
   const sentence = taskSentence(task, now);
   if (task.state !== "HELD") return sentence;
   return `${sentence} (blanket cancel --force ${shortId(task.id)} gives it up now)`;
 }
 
 /** Tasks and their workers say a part of it. */
-function stateSentence(task: ShownTask, now: number): string {
+function stateSentence(task: TaskView, now: number): string {
   return harmless(sentences[task.state](task, now));
 }
 
-type Sentence = (task: ShownTask, now: number) => string;
+type Sentence = (task: TaskView, now: number) => string;
 
 const sentences: Readonly<Record<TaskState, Sentence>> = {
   SCHEDULED: (task, now) => taskDetail(task, now) || "waits for its time",
@@ -60,21 +60,21 @@ function ended(verb: string): Sentence {
   };
 }
 
-function place({ node }: ShownTask): string {
+function place({ node }: TaskView): string {
   return node === null ? "" : ` on ${node}`;
 }
 
-function because(task: ShownTask, now: number): string {
+function because(task: TaskView, now: number): string {
   const detail = taskDetail(task, now);
   return detail === "" ? "" : `: ${detail}`;
 }
 
-function after(task: ShownTask, now: number): string {
+function after(task: TaskView, now: number): string {
   return task.startedAt === null ? " before it started" : ` after ${ranFor(task, now)}`;
 }
 
 /** What a removal did; `before` is the task as it was. */
-export function removedSentence(before: ShownTask, now: number): string {
+export function removedSentence(before: TaskView, now: number): string {
   const id = shortId(before.id);
   if (before.state !== "RUNNING" || before.startedAt === null) return `${id} removed`;
   const ran = shortDuration(now - Date.parse(before.startedAt));

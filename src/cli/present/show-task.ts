@@ -1,5 +1,5 @@
 import { formatDuration } from "../../core/duration.ts";
-import type { ShownAttempt, ShownTask } from "../../core/task/task-view.ts";
+import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
 import { colourOf, paint } from "./colour.ts";
 import { shortId } from "./short-id.ts";
 import { endText, taskDetail } from "./task-detail.ts";
@@ -10,7 +10,7 @@ type Row = readonly [label: string, value: string];
 
 /** Everything known of a task, a line for each fact that there is. */
 export function renderTask(
-  task: ShownTask,
+  task: TaskView,
   { now, colour }: { readonly now: number; readonly colour: boolean },
 ): string {
   const rows: readonly Row[] = [
@@ -40,20 +40,20 @@ export function renderTask(
     .join("");
 }
 
-function stateText(task: ShownTask, now: number, colour: boolean): string {
+function stateText(task: TaskView, now: number, colour: boolean): string {
   const detail = harmless(taskDetail(task, now));
   const state = paint(task.state, colourOf(task.state), colour);
   return detail === "" ? state : `${state}: ${detail}`;
 }
 
-function placeRows({ node, workerId, pid }: ShownTask): readonly Row[] {
+function placeRows({ node, workerId, pid }: TaskView): readonly Row[] {
   if (node === null) return [];
   const worker = workerId === "" ? "" : `, worker ${workerId}`;
   const process = pid === 0 ? "" : `, process ${pid}`;
   return [["node", `${node}${worker}${process}`]];
 }
 
-function timeRows(task: ShownTask, now: number): readonly Row[] {
+function timeRows(task: TaskView, now: number): readonly Row[] {
   const { createdAt, startedAt, finishedAt, notBefore, expires, submittedBy } = task;
   return [
     ["created", `${age(createdAt, now)} ago by ${submittedBy} (${createdAt})`],
@@ -73,7 +73,7 @@ function timeRows(task: ShownTask, now: number): readonly Row[] {
   ];
 }
 
-function wishRows(task: ShownTask): readonly Row[] {
+function wishRows(task: TaskView): readonly Row[] {
   const { tags, priority, key, timeout, onLost, retryOf } = task;
   return [
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),
@@ -86,7 +86,7 @@ function wishRows(task: ShownTask): readonly Row[] {
 }
 
 /** One attempt says nothing that is not said above. */
-function attemptRows(attempts: readonly ShownAttempt[]): readonly Row[] {
+function attemptRows(attempts: readonly AttemptView[]): readonly Row[] {
   if (attempts.length < 2) return [];
   return attempts.map((attempt) => {
     const { node, startedAt, finishedAt, reason } = attempt;

@@ -1,15 +1,15 @@
 import type { TaskState } from "../../core/task/state.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { shortDuration } from "./times.ts";
 
 /** What there is to say of a task beside its state, in a few words; empty where nothing is. */
-export function taskDetail(task: ShownTask, now: number): string {
+export function taskDetail(task: TaskView, now: number): string {
   const words = (details[task.state] ?? reasonOf)(task, now);
   const attempt = task.attempt > 1 ? `attempt ${task.attempt}` : "";
   return [words, attempt].filter((part) => part !== "").join(", ");
 }
 
-type Detail = (task: ShownTask, now: number) => string;
+type Detail = (task: TaskView, now: number) => string;
 
 /** States that have more to say than their reason. */
 const details: Readonly<Partial<Record<TaskState, Detail>>> = {
@@ -18,7 +18,7 @@ const details: Readonly<Partial<Record<TaskState, Detail>>> = {
   ERROR: (task) => endText(task) || reasonOf(task),
 };
 
-function reasonOf({ reason }: ShownTask): string {
+function reasonOf({ reason }: TaskView): string {
   return reason ?? "";
 }
 
@@ -34,12 +34,12 @@ export function endText({
   return exitCode === null ? "" : `exit ${exitCode}`;
 }
 
-function progressText({ progress, progressNote }: ShownTask): string {
+function progressText({ progress, progressNote }: TaskView): string {
   const percent = progress > 0 ? `${Math.floor(progress)} %` : "";
   return [percent, progressNote ?? ""].filter((part) => part !== "").join("  ");
 }
 
-function startsIn({ notBefore, reason }: ShownTask, now: number): string {
+function startsIn({ notBefore, reason }: TaskView, now: number): string {
   if (notBefore === null) return reason ?? "";
   const ms = Date.parse(notBefore) - now;
   if (ms <= 0) return reason ?? "";

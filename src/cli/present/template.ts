@@ -1,4 +1,4 @@
-import { nearest } from "../../core/did-you-mean.ts";
+import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 
 const action = /\{\{\s*(.*?)\s*\}\}/g;
@@ -38,7 +38,7 @@ function renderRow(text: string, row: object): string {
 }
 
 function unknownField(name: string, known: readonly string[]): BlanketError {
-  const close = nearest(name, known);
+  const close = didYouMean(name, known);
   const advice = close === undefined ? "--json shows their names" : `did you mean ${close}?`;
   return invalid(`there is no field ${name}; ${advice}`);
 }

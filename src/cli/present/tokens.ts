@@ -1,10 +1,10 @@
-import type { ShownToken, ToldNodes } from "../../core/access/token-view.ts";
+import type { TokenView, ToldNodes } from "../../core/access/token-view.ts";
 import { renderTable, type Screen } from "./table.ts";
 import { age, shortDuration } from "./times.ts";
 
 /** Access tokens with what they are good for, and until when. */
 export function renderTokens(
-  tokens: readonly ShownToken[],
+  tokens: readonly TokenView[],
   screen: Screen & { readonly now: number },
 ): string {
   const rows = tokens.map(({ id, name, scope, createdAt, createdBy, expiresAt }) => [

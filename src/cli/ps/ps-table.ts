@@ -1,6 +1,6 @@
-import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import type { Filter } from "../flags/filter.ts";
 import { colourOf } from "../present/colour.ts";
 import { countText } from "../present/count.ts";
@@ -13,19 +13,19 @@ const headings = ["ID", "TYPE", "STATE", "NODE", "AGE", "RAN", ""];
 
 /** The table of `blanket ps`, and a line that sums it up. */
 export function renderPsTable(
-  tasks: readonly ShownTask[],
-  nodes: readonly ShownNode[],
-  wish: { readonly filter: Filter; readonly all: boolean },
+  tasks: readonly TaskView[],
+  nodes: readonly NodeView[],
+  options: { readonly filter: Filter; readonly all: boolean },
   screen: ListScreen,
 ): string {
-  const isRecent = !wish.all && wish.filter.states === undefined;
+  const isRecent = !options.all && options.filter.states === undefined;
   const parts = [sumTasks(tasks, isRecent, screen.now), sumSlots(nodes)];
-  if (tasks.length === wish.filter.limit) parts.push(cutOff(wish.filter.limit));
+  if (tasks.length === options.filter.limit) parts.push(cutOff(options.filter.limit));
   return `${renderTaskRows(tasks, screen)}${parts.filter((part) => part !== "").join(" · ")}\n`;
 }
 
 /** A row for each task below headings; nothing where there is none. */
-export function renderTaskRows(tasks: readonly ShownTask[], screen: ListScreen): string {
+export function renderTaskRows(tasks: readonly TaskView[], screen: ListScreen): string {
   if (tasks.length === 0) return "";
   const { now, isWide = false } = screen;
   const short = shortIds(tasks.map(({ id }) => id));
@@ -56,7 +56,7 @@ const openWords: Readonly<Partial<Record<TaskState, string>>> = {
   HELD: "held",
 };
 
-function sumTasks(tasks: readonly ShownTask[], isRecent: boolean, now: number): string {
+function sumTasks(tasks: readonly TaskView[], isRecent: boolean, now: number): string {
   const counts = Object.entries(openWords).flatMap(([state, word]) => {
     const those = tasks.filter((task) => task.state === state);
     const [oldest] = those;
@@ -74,7 +74,7 @@ function sumTasks(tasks: readonly ShownTask[], isRecent: boolean, now: number): 
 }
 
 /** How many slots are free, on how many nodes. */
-export function sumSlots(nodes: readonly ShownNode[]): string {
+export function sumSlots(nodes: readonly NodeView[]): string {
   const alive = nodes.filter(({ state }) => state === "alive");
   const total = alive.reduce((sum, { slots }) => sum + slots.total, 0);
   const free = alive.reduce((sum, { slots }) => sum + slots.free, 0);

@@ -1,8 +1,8 @@
 import type { TaskQuery } from "../../client/task-query.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { readFilter, type Filter } from "../flags/filter.ts";
 import type { GivenFlags, psFlags } from "../flags/flag-table.ts";
 import { readOutputForm, screenFor } from "../flags/output-form.ts";
@@ -11,7 +11,7 @@ import { renderTemplate } from "../present/template.ts";
 import { renderPsTable } from "./ps-table.ts";
 
 /** What `blanket ps` was asked. */
-export interface PsWish {
+export interface PsOptions {
   readonly filter: Filter;
   readonly all: boolean;
   readonly form:
@@ -23,8 +23,8 @@ export interface PsWish {
 
 /** A node, or what stands for one. */
 export interface PsSource {
-  tasks(query: TaskQuery): Promise<readonly ShownTask[]>;
-  nodes(): Promise<readonly ShownNode[]>;
+  tasks(query: TaskQuery): Promise<readonly TaskView[]>;
+  nodes(): Promise<readonly NodeView[]>;
 }
 
 /** How long ended tasks are listed without being asked for. */
@@ -33,7 +33,7 @@ const recentMs = 3_600_000;
 const openStates = taskStates.filter((state) => !isFinal(state));
 
 /** @throws COMMAND_INVALID */
-export function readPsWish(given: GivenFlags<typeof psFlags>): PsWish {
+export function readPsOptions(given: GivenFlags<typeof psFlags>): PsOptions {
   const { json = false, quiet = false, all = false, template, output } = given;
   if ([json, quiet, template !== undefined, output !== undefined].filter(Boolean).length > 1) {
     throw new BlanketError(
@@ -44,7 +44,7 @@ export function readPsWish(given: GivenFlags<typeof psFlags>): PsWish {
   return { filter: readFilter(given), all, form: formOf(given) };
 }
 
-function formOf(given: GivenFlags<typeof psFlags>): PsWish["form"] {
+function formOf(given: GivenFlags<typeof psFlags>): PsOptions["form"] {
   const { json, quiet, template } = given;
   if (template !== undefined) return { kind: "template", template };
   const output = readOutputForm(given);
@@ -59,17 +59,17 @@ function formOf(given: GivenFlags<typeof psFlags>): PsWish["form"] {
  */
 export async function ps(
   source: PsSource,
-  wish: PsWish,
+  options: PsOptions,
   screen: Screen & { readonly now: number },
 ): Promise<string> {
-  const { form } = wish;
+  const { form } = options;
   const [tasks, nodes] = await Promise.all([
-    listTasks(source, wish, screen.now),
+    listTasks(source, options, screen.now),
     form.kind === "table" ? source.nodes() : [],
   ]);
   switch (form.kind) {
     case "table":
-      return renderPsTable(tasks, nodes, wish, screenFor(screen, form.output));
+      return renderPsTable(tasks, nodes, options, screenFor(screen, form.output));
     case "ids":
       return tasks.map(({ id }) => `${id}\n`).join("");
     case "json":
@@ -82,9 +82,9 @@ export async function ps(
 /** The tasks of a wish as they are at `now`. */
 export async function listTasks(
   source: PsSource,
-  { filter, all }: PsWish,
+  { filter, all }: PsOptions,
   now: number,
-): Promise<readonly ShownTask[]> {
+): Promise<readonly TaskView[]> {
   // A limit is about the newest, and lists are read with the newest last.
   const query = { ...filter, reverseSort: true };
   if (all || filter.states !== undefined) return (await source.tasks(query)).toReversed();
@@ -98,7 +98,7 @@ export async function listTasks(
   return [...byId.values()].toSorted(oldestFirst).slice(-filter.limit);
 }
 
-function oldestFirst(a: ShownTask, b: ShownTask): number {
+function oldestFirst(a: TaskView, b: TaskView): number {
   if (a.createdAt !== b.createdAt) return a.createdAt < b.createdAt ? -1 : 1;
   return a.id < b.id ? -1 : 1;
 }

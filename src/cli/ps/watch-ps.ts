@@ -1,26 +1,26 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { ShownNode } from "../../core/membership/node-view.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import type { Terminal } from "../watch/terminal-page.ts";
 import { watch, type View } from "../watch/watch.ts";
 import { renderPsTable } from "./ps-table.ts";
-import { listTasks, type PsWish } from "./ps.ts";
+import { listTasks, type PsOptions } from "./ps.ts";
 
 /** Shows the table of `blanket ps` as it is, until `signal` aborts. @throws as `watch` does */
 export async function watchPs(
   client: Pick<Client, "tasks" | "nodes" | "events" | "close">,
-  wish: PsWish,
+  options: PsOptions,
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<void> {
-  if (wish.form.kind !== "table" || wish.form.output !== undefined) {
+  if (options.form.kind !== "table" || options.form.output !== undefined) {
     throw new BlanketError("COMMAND_INVALID", "--watch shows the table; leave out the other form.");
   }
-  const view: View<readonly [readonly ShownTask[], readonly ShownNode[]]> = {
-    look: (now) => Promise.all([listTasks(client, wish, now), client.nodes()]),
+  const view: View<readonly [readonly TaskView[], readonly NodeView[]]> = {
+    look: (now) => Promise.all([listTasks(client, options, now), client.nodes()]),
     lines([tasks, nodes], { rows, ...screen }) {
-      const table = renderPsTable(tasks, nodes, wish, screen);
+      const table = renderPsTable(tasks, nodes, options, screen);
       const [headings = "", ...lines] = table.trimEnd().split("\n");
       // The newest tasks and the sum stand at the end.
       return [headings, ...(lines.length < rows ? lines : lines.slice(1 - rows))];

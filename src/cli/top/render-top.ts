@@ -1,4 +1,4 @@
-import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
 import { countText } from "../present/count.ts";
 import { nodeState } from "../present/lists.ts";
 import { renderTable, type Screen } from "../present/table.ts";
@@ -28,7 +28,7 @@ export function renderTop(
 }
 
 function renderTopNodes(
-  nodes: readonly ShownNode[],
+  nodes: readonly NodeView[],
   screen: Screen & { readonly now: number },
 ): string {
   const rows = nodes.map((node) => [

@@ -1,11 +1,11 @@
 import type { Client } from "../../client/client.ts";
-import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
 import type { TaskState } from "../../core/task/state.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 
 /** What `blanket top` shows. */
 export interface Cluster {
-  readonly nodes: readonly ShownNode[];
+  readonly nodes: readonly NodeView[];
   readonly groups: readonly TaskGroup[];
 }
 
@@ -13,7 +13,7 @@ export interface Cluster {
 export interface TaskGroup {
   /** For the sum: `3 running`. */
   readonly word: string;
-  readonly tasks: readonly ShownTask[];
+  readonly tasks: readonly TaskView[];
   readonly count: number;
 }
 
@@ -28,7 +28,7 @@ const groups: readonly (readonly [word: string, states: readonly TaskState[]])[]
 const tasksMax = 200;
 
 /** Asks a node for all of it at once. */
-export async function lookAtCluster(
+export async function takeSnapshot(
   client: Pick<Client, "nodes" | "tasks" | "countTasks">,
 ): Promise<Cluster> {
   const [nodes, ...found] = await Promise.all([

@@ -1,5 +1,5 @@
 /** Tells one listener that something has happened, however often it has. */
-export interface Bell {
+export interface Notifier {
   ring(): void;
   /** Whether it has rung since it was asked last. */
   hasRung(): boolean;
@@ -7,7 +7,7 @@ export interface Bell {
   rung(): Promise<void>;
 }
 
-export function createBell(): Bell {
+export function createNotifier(): Notifier {
   let next = Promise.withResolvers<void>();
   let hasRung = false;
   return {

@@ -4,7 +4,7 @@ import type { Client } from "../../client/client.ts";
 import { mayPass } from "../../client/failures.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { harmless } from "../present/width.ts";
-import { createBell, type Bell } from "./notifier.ts";
+import { createNotifier, type Notifier } from "./notifier.ts";
 import { onPage, type PageSize, type Terminal } from "./terminal-page.ts";
 
 /** What is looked at, and how it is shown. */
@@ -35,7 +35,7 @@ export async function watch<Seen>(
 ): Promise<void> {
   // A question that nobody answers must not hold up who wants to leave.
   signal.addEventListener("abort", client.close, { once: true });
-  const news = createBell();
+  const news = createNotifier();
   let last = await look(view);
   void listen(client, news, signal);
   await onPage(terminal, async (draw) => {
@@ -84,7 +84,7 @@ function linesOf<Seen>(
 /** Rings whenever something has happened, and every now and then where no node tells. */
 async function listen(
   client: Pick<Client, "events">,
-  { ring }: Bell,
+  { ring }: Notifier,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {

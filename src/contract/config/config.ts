@@ -10,7 +10,7 @@ export interface NodeConfig {
   readonly dataDirectory: string;
   readonly http: { readonly host: string; readonly port: number };
   /** Whom to join; nobody is a cluster of its own. */
-  readonly join: JoinWish;
+  readonly join: JoinOptions;
   /** The cluster's secret, 32 bytes, where it was given beside the addresses. */
   readonly secret: Uint8Array | undefined;
   /** Multiaddrs at which other nodes reach this one. */
@@ -60,13 +60,13 @@ export interface NodeConfig {
 }
 
 /** A configuration as people are shown it: that there is a secret, and not which. */
-export interface ShownConfig extends Omit<NodeConfig, "join" | "secret" | "notes"> {
+export interface ConfigView extends Omit<NodeConfig, "join" | "secret" | "notes"> {
   readonly join: readonly string[];
   readonly secret: "***" | null;
 }
 
 /** Whom to join: all that was given for `--join`. */
-export interface JoinWish {
+export interface JoinOptions {
   /** That of the tokens among it, 32 bytes. */
   readonly secret: Uint8Array | undefined;
   /** Multiaddrs of members. */

@@ -29,7 +29,7 @@ export const vitals = Type.Object({
 });
 
 /** Something heard about a member; also how the address book keeps it. */
-export const rumour = Type.Object({
+export const memberUpdate = Type.Object({
   status: Type.Union([
     Type.Literal("alive"),
     Type.Literal("suspect"),
@@ -41,7 +41,7 @@ export const rumour = Type.Object({
   by: Type.Optional(Type.Immutable(Type.Array(nodeId))),
 });
 
-const rumours = Type.Immutable(Type.Array(rumour));
+const rumours = Type.Immutable(Type.Array(memberUpdate));
 
 /** What nodes tell each other about who is there; one row a kind. */
 export const memberMessage = Type.Union([

@@ -3,7 +3,7 @@ import Type, { type Static } from "typebox";
 import type { WorkerId } from "../../core/ids.ts";
 import type { StoreTables, TableName } from "../../core/stored-tables.ts";
 import type { Agrees } from "../schema/type-equality.ts";
-import { rumour } from "./member-schemas.ts";
+import { memberUpdate } from "./member-schemas.ts";
 import {
   ballot,
   count,
@@ -79,7 +79,7 @@ export const recordSchemas = {
   worker: storedWorker,
   draft: taskRecord,
   pending: taskRecord,
-  member: rumour,
+  member: memberUpdate,
   token: accessToken,
 };
 

@@ -6,7 +6,7 @@ import type { TaskEdit } from "../../core/task/edit.ts";
 import { EditBody } from "../routes/edit.ts";
 import { invalid, parseTags } from "../schema/text-checks.ts";
 import { parseTimeField, parseTimeout } from "./submission.ts";
-import { describeFault } from "./validation-error.ts";
+import { describeValidationError } from "./validation-error.ts";
 
 /** A body of `PATCH /task/:id` as values; new files come beside it. */
 export type ParsedEdit = Omit<TaskEdit, "files">;
@@ -64,7 +64,7 @@ function environmentOf(body: unknown): TaskEdit["environment"] {
 }
 
 function shapeError(body: unknown): BlanketError {
-  const { sentence, field } = describeFault(EditBody, shape.Errors(body), body, "field");
+  const { sentence, field } = describeValidationError(EditBody, shape.Errors(body), body, "field");
   if (field === undefined) return new BlanketError("BODY_MALFORMED", sentence);
   if (field === "type") {
     return invalid(

@@ -1,4 +1,4 @@
-import { nearest } from "../../core/did-you-mean.ts";
+import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { eventNames, type EventName } from "../../core/events/event.ts";
 import { splitCommas } from "../schema/text-checks.ts";
@@ -19,7 +19,7 @@ export function parseEventNames(text: string | undefined): ReadonlySet<EventName
 function namesOf(word: string): readonly EventName[] {
   const named = eventNames.filter((name) => name === word || groupOf(name) === word);
   if (named.length > 0) return named;
-  const close = nearest(word, [...eventNames, ...groups]);
+  const close = didYouMean(word, [...eventNames, ...groups]);
   const advice =
     close === undefined ? `they are ${eventNames.join(", ")}.` : `did you mean ${close}?`;
   throw new BlanketError(

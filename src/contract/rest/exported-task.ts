@@ -2,7 +2,7 @@ import { Compile } from "typebox/compile";
 
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskId } from "../../core/ids.ts";
-import type { CarriedTask, ExportedTask } from "../../core/task/exported-task.ts";
+import type { ImportedTaskBody, ExportedTask } from "../../core/task/exported-task.ts";
 import { taskRecord } from "../records/task-schemas.ts";
 import { ImportBody } from "../routes/export-import.ts";
 
@@ -10,7 +10,7 @@ const shape = Compile(ImportBody);
 const recordShape = Compile(taskRecord);
 
 /** What `POST /task/import` is given. @throws FIELD_INVALID for what no export has written */
-export function parseCarriedTask(body: unknown): CarriedTask {
+export function parseImportedTaskBody(body: unknown): ImportedTaskBody {
   if (shape.Check(body) && recordShape.Check(body.record)) {
     const { record, nodes } = body;
     const isEnded = record.decided.value.phase === "CLOSED" && !record.removed;
@@ -41,7 +41,7 @@ export function keptArchiveOf(task: ExportedTask, attempt: number): string {
 }
 
 /** Which attempt of the task a file of that name holds. @throws UPLOAD_INVALID */
-export function attemptOfArchive({ record }: CarriedTask, name: string): number {
+export function attemptOfArchive({ record }: ImportedTaskBody, name: string): number {
   const [, id, attempt] = archiveName.exec(name) ?? [];
   const { n } = record.decided.value;
   if (id === record.id) return attempt === undefined ? Math.max(1, n) : Number(attempt);

@@ -8,7 +8,7 @@ import { environmentError, readEnvironment } from "../../core/task-type/environm
 import type { Submission } from "../../core/task/submission.ts";
 import { SubmitBody } from "../routes/submit.ts";
 import { exceedsBytes, hasControlCharacter, invalid, parseTags } from "../schema/text-checks.ts";
-import { describeFault } from "./validation-error.ts";
+import { describeValidationError } from "./validation-error.ts";
 
 /** A body of `POST /task/` as values; the files come beside it. */
 export type ParsedSubmission = Omit<Submission, "files">;
@@ -66,7 +66,12 @@ function environmentOf(given: unknown): Readonly<Record<string, string>> {
 }
 
 function shapeError(given: unknown): BlanketError {
-  const { sentence, field } = describeFault(SubmitBody, shape.Errors(given), given, "field");
+  const { sentence, field } = describeValidationError(
+    SubmitBody,
+    shape.Errors(given),
+    given,
+    "field",
+  );
   if (field === undefined) return new BlanketError("BODY_MALFORMED", sentence);
   if (field === "type" && sentence.includes("missing")) {
     return invalid(

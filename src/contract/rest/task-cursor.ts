@@ -3,10 +3,10 @@ import { isTaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { parseTime } from "../../core/parse-time.ts";
 import type { TaskPosition } from "../../core/task/filter.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 
 /** The place of a task in listings as a text: `1795514400000-<id>`, the same on every node. */
-export function formatTaskCursor({ createdAt, id }: ShownTask): string {
+export function formatTaskCursor({ createdAt, id }: TaskView): string {
   return `${parseTime(createdAt)}-${id}`;
 }
 
@@ -28,7 +28,7 @@ export function parseTaskCursor(text: string): TaskPosition {
  */
 export async function idsInPages(
   count: number,
-  ask: (limit: number, cursor: string | undefined) => Promise<readonly ShownTask[]>,
+  ask: (limit: number, cursor: string | undefined) => Promise<readonly TaskView[]>,
 ): Promise<readonly string[]> {
   const ids: string[] = [];
   let cursor: string | undefined;

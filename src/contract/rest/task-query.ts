@@ -1,6 +1,6 @@
 import type { Static } from "typebox";
 
-import { nearest } from "../../core/did-you-mean.ts";
+import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { parseTime, timeAdvice } from "../../core/parse-time.ts";
@@ -71,7 +71,7 @@ function parseState(text: string): TaskState {
   const wanted = text.toUpperCase();
   const state = taskStates.find((known) => known === wanted);
   if (state !== undefined) return state;
-  const close = nearest(wanted, taskStates);
+  const close = didYouMean(wanted, taskStates);
   const advice =
     close === undefined ? `they are ${taskStates.join(", ")}.` : `did you mean ${close}?`;
   throw new BlanketError(

@@ -1,6 +1,6 @@
 import type { TLocalizedValidationError } from "typebox/error";
 
-import { nearest } from "../../core/did-you-mean.ts";
+import { didYouMean } from "../../core/did-you-mean.ts";
 
 /** A JSON schema as sentences need it: the parts that our schemas use. */
 interface SchemaFacts {
@@ -14,7 +14,7 @@ interface SchemaFacts {
 }
 
 /** Why a value does not fit its schema: a sentence for people, the field for programs. */
-export interface Fault {
+export interface ValidationError {
   readonly sentence: string;
   readonly field?: string;
 }
@@ -23,12 +23,12 @@ export interface Fault {
  * Puts what a schema found into one sentence. Our bodies and queries are flat objects, so that a
  * fault is about one top-level field. `what` is the word for one: "field", "query parameter".
  */
-export function describeFault(
+export function describeValidationError(
   schema: object,
   errors: readonly TLocalizedValidationError[],
   value: unknown,
   what: string,
-): Fault {
+): ValidationError {
   const facts = schema as SchemaFacts;
   const known = Object.keys(facts.properties ?? {});
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
@@ -58,18 +58,18 @@ function fieldOf(error: TLocalizedValidationError): string | undefined {
   return first?.replaceAll("~1", "/").replaceAll("~0", "~");
 }
 
-function unknownField(field: string, known: readonly string[], what: string): Fault {
+function unknownField(field: string, known: readonly string[], what: string): ValidationError {
   const name = JSON.stringify(field.slice(0, 80));
   if (known.length === 0) {
     return { field, sentence: `there is no ${what} ${name}; this route takes none.` };
   }
-  const close = nearest(field, known);
+  const close = didYouMean(field, known);
   const advice = close === undefined ? `it takes ${listed(known)}` : `did you mean ${close}?`;
   const end = advice.endsWith("?") ? "" : ".";
   return { field, sentence: `there is no ${what} ${name}; ${advice}${end}` };
 }
 
-function missingField(names: readonly string[], facts: SchemaFacts, what: string): Fault {
+function missingField(names: readonly string[], facts: SchemaFacts, what: string): ValidationError {
   const field = names[0] ?? "";
   const wanted = expected(facts.properties?.[field]);
   return { field, sentence: `the ${what} ${field} is missing; give ${wanted}.` };
@@ -80,7 +80,7 @@ function wrongField(
   schema: SchemaFacts | undefined,
   entries: readonly (readonly [string, unknown])[],
   what: string,
-): Fault {
+): ValidationError {
   const value = entries.find(([name]) => name === field)?.[1];
   if (what !== "field" && Array.isArray(value)) {
     return { field, sentence: `the ${what} ${field} is given more than once; give it once.` };

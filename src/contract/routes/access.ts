@@ -8,7 +8,7 @@ const ScopeChoice = Type.Enum([...scopes] as Scope[], {
   description: "read looks; submit also submits and changes tasks; admin does everything.",
 });
 
-/** An access token as REST answers it: `ShownToken` of core. */
+/** An access token as REST answers it: `TokenView` of core. */
 const AccessToken = Type.Object(
   {
     id: Type.String({ examples: ["3f9a0c51d27be684"] }),

@@ -17,7 +17,7 @@ const Version = Type.Object({
   platform: Type.String({ examples: ["linux-x64"] }),
 });
 /** What runs on a node. */
-export type ShownVersion = Static<typeof Version>;
+export type VersionView = Static<typeof Version>;
 
 export const showVersion = {
   method: "GET",
@@ -78,7 +78,7 @@ const Status = Type.Object(
   { additionalProperties: true, title: "Status" },
 );
 /** How a node is doing. */
-export type ShownStatus = Static<typeof Status>;
+export type StatusView = Static<typeof Status>;
 
 export const showStatus = {
   method: "GET",

@@ -41,7 +41,7 @@ const File = Type.Object({
 });
 
 /**
- * A task as REST answers it: `ShownTask` of core, field by field, which a test holds against it.
+ * A task as REST answers it: `TaskView` of core, field by field, which a test holds against it.
  */
 export const Task = Type.Object(
   {

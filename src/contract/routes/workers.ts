@@ -5,7 +5,7 @@ import { workerStates } from "../../core/worker.ts";
 import type { Route } from "./route.ts";
 import { Rfc3339, plainBody, UnixSeconds } from "./shared.ts";
 
-/** A worker as REST answers it: `ShownWorker` of core, which a test holds against it. */
+/** A worker as REST answers it: `WorkerView` of core, which a test holds against it. */
 export const Worker = Type.Object(
   {
     id: Type.String({ examples: ["rabbit-1"] }),

@@ -1,4 +1,4 @@
-import { nearest } from "../../core/did-you-mean.ts";
+import { didYouMean } from "../../core/did-you-mean.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
 
 /** What a compiled TypeBox schema tells of a value that does not fit. */
@@ -75,7 +75,7 @@ function unknownKey(path: string, key: string, words: KeyWords): TypeProblem {
 
 function unknownMessage(path: string, key: string, words: KeyWords): string {
   const known = words.keysAt(bare(path)) ?? [];
-  const close = nearest(key, known);
+  const close = didYouMean(key, known);
   const where = path === "" ? "" : ` of ${path}`;
   if (close !== undefined) return `${key} is not a key${where}: did you mean ${close}?`;
   return `${key} is not a key${where}: remove it, or use one of ${known.join(", ")}.`;

@@ -1,7 +1,7 @@
 import type { Scope } from "./scope.ts";
 
 /** An access token as users see it: never its secret, nor the hash of it. */
-export interface ShownToken {
+export interface TokenView {
   readonly id: string;
   readonly name: string;
   readonly scope: Scope;

@@ -61,6 +61,6 @@ export interface WorkerEvent {
  * An event as users see it, or that some may be missing: whoever needs them lists tasks anew. `at`
  * is RFC 3339: when the node that tells it came to know it.
  */
-export type ShownEvent =
+export type EventView =
   | (ClusterEvent & { readonly at: string })
   | { readonly event: "gap"; readonly at: string };

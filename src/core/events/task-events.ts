@@ -1,6 +1,6 @@
 import type { NodeId } from "../ids.ts";
 import type { TaskRecord } from "../task/record.ts";
-import { isFinal, shownState, type TaskState } from "../task/state.ts";
+import { isFinal, taskState, type TaskState } from "../task/state.ts";
 import type { TaskEvent } from "./event.ts";
 
 /**
@@ -53,5 +53,5 @@ function namesFor(
 
 /** Who answers now and who does not is no event of the task. */
 function stateAt(record: TaskRecord, now: number): TaskState {
-  return shownState(record, { now, time: () => now, votersAnswer: true, ownerAnswers: true });
+  return taskState(record, { now, time: () => now, votersAnswer: true, ownerAnswers: true });
 }

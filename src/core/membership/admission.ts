@@ -6,13 +6,16 @@ import type { SeenMember } from "./view.ts";
  * - `name-taken`: another member that is there has this name
  * - `cluster-full`: the cluster has as many members as it takes
  */
-export type EntryFault = "name-taken" | "cluster-full";
+export type AdmissionFault = "name-taken" | "cluster-full";
 
 /**
  * Why a node that is new, or has a new name, can't stay. Of nodes that join together those with the
  * lower ids come first. A dead process may have had the same name: one that is there is connected.
  */
-export function entryFault(self: NodeId, all: readonly SeenMember[]): EntryFault | undefined {
+export function admissionFault(
+  self: NodeId,
+  all: readonly SeenMember[],
+): AdmissionFault | undefined {
   const own = all.find(({ member }) => member.id === self)?.member;
   const earlier = all.filter(({ member, status }) => {
     const isMember = status !== "left" && status !== "retired";

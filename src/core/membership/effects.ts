@@ -1,6 +1,6 @@
 import { sameData } from "../compare.ts";
 import type { NodeId } from "../ids.ts";
-import { tellAll, withNews } from "./gossip.ts";
+import { broadcastUpdates, enqueueGossip } from "./gossip.ts";
 import type { Known, Membership, MembershipEffect, MembershipStep } from "./state.ts";
 
 /**
@@ -9,7 +9,7 @@ import type { Known, Membership, MembershipEffect, MembershipStep } from "./stat
  * what is new about itself; `isHearsay` is for the rest, which rides on pings, as others have told
  * it already.
  */
-export function drawConsequences(
+export function deriveEffects(
   before: Membership,
   after: Membership,
   isHearsay: boolean,
@@ -20,15 +20,17 @@ export function drawConsequences(
   const ids = [...known].flatMap(([id, one]) => (isNew(before.known.get(id), one) ? [id] : []));
   const told = isHearsay ? ids.filter((id) => id === self) : ids;
   const effects = [
-    ...tellAll(after, told),
+    ...broadcastUpdates(after, told),
     ...ids.flatMap((id) => effectsOf(id, before.known.get(id), after)),
   ];
   if (end !== undefined && end !== "left") effects.push({ kind: "disowned", reason: end });
-  return [ids.length === 0 ? after : withNews(after, ids), effects];
+  return [ids.length === 0 ? after : enqueueGossip(after, ids), effects];
 }
 
 function isNew(before: Known | undefined, after: Known): boolean {
-  return before !== after && (isChanged(before, after) || before?.doubt?.by !== after.doubt?.by);
+  return (
+    before !== after && (isChanged(before, after) || before?.suspicion?.by !== after.suspicion?.by)
+  );
 }
 
 function isChanged(before: Known | undefined, after: Known): boolean {

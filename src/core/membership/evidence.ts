@@ -14,7 +14,7 @@ export const evidences = ["self", "heard", "told", "unanswered", "refused", "goo
 export type Evidence = (typeof evidences)[number];
 
 /** Of another member. A death that nobody had to suspect first was proven by a refusal. */
-export function evidenceOf({ status, doubt }: Known, contact: Contact | undefined): Evidence {
+export function evidenceOf({ status, suspicion }: Known, contact: Contact | undefined): Evidence {
   switch (status) {
     case "alive":
       return contact?.isConnected === true ? "heard" : "told";
@@ -22,7 +22,7 @@ export function evidenceOf({ status, doubt }: Known, contact: Contact | undefine
     case "unheard":
       return "unanswered";
     case "dead":
-      return doubt === undefined ? "refused" : "unanswered";
+      return suspicion === undefined ? "refused" : "unanswered";
     case "left":
     case "retired":
       return "goodbye";

@@ -1,56 +1,56 @@
 import type { NodeId } from "../ids.ts";
 import { isConnected } from "./contact.ts";
 import { gossip } from "./gossip.ts";
-import type { Errand, Membership, MembershipEffect, MembershipStep } from "./state.ts";
+import type { IndirectProbe, Membership, MembershipEffect, MembershipStep } from "./state.ts";
 
 /** The asker waits 500 ms and more; it is to know in time that its helper is well. */
-const errandMs = 400;
+const indirectProbeMs = 400;
 
 /** Pings a member for a node that does not hear it. */
-export function runErrand(
+export function probeIndirectly(
   state: Membership,
   asker: NodeId,
-  { number, target }: Pick<Errand, "number" | "target">,
+  { number, target }: Pick<IndirectProbe, "number" | "target">,
   now: number,
 ): MembershipStep {
-  const errand = { target, number, endsAt: now + errandMs };
-  if (!isConnected(state, target)) return [state, [report(asker, errand, "unheard")]];
-  const errands = new Map(state.errands).set(asker, errand);
+  const probe = { target, number, endsAt: now + indirectProbeMs };
+  if (!isConnected(state, target)) return [state, [report(asker, probe, "unheard")]];
+  const indirectProbes = new Map(state.indirectProbes).set(asker, probe);
   // Its pong says nothing about a ping of this node's own, which are numbered from 1.
-  const [next, rumours] = gossip({ ...state, errands }, target, []);
+  const [next, rumours] = gossip({ ...state, indirectProbes }, target, []);
   return [next, [{ kind: "send", to: target, message: { kind: "ping", number: 0, rumours } }]];
 }
 
 /** Tells those who asked that this member was heard just now. */
 export function reportHeard(state: Membership, target: NodeId): MembershipStep {
-  return endErrands(state, "heard", (errand) => errand.target === target);
+  return endIndirectProbes(state, "heard", (probe) => probe.target === target);
 }
 
 /** Tells them that nothing was heard in time. */
 export function reportUnheard(state: Membership, now: number): MembershipStep {
-  return endErrands(state, "unheard", ({ endsAt }) => endsAt <= now);
+  return endIndirectProbes(state, "unheard", ({ endsAt }) => endsAt <= now);
 }
 
 /** When the next errand is over; infinity where there is none. */
-export function nextEndOfErrand({ errands }: Membership): number {
-  return Math.min(...[...errands.values()].map(({ endsAt }) => endsAt));
+export function nextIndirectProbeEnd({ indirectProbes }: Membership): number {
+  return Math.min(...[...indirectProbes.values()].map(({ endsAt }) => endsAt));
 }
 
-function endErrands(
+function endIndirectProbes(
   state: Membership,
   kind: "heard" | "unheard",
-  isOver: (errand: Errand) => boolean,
+  isOver: (probe: IndirectProbe) => boolean,
 ): MembershipStep {
-  const over = [...state.errands].filter(([, errand]) => isOver(errand));
+  const over = [...state.indirectProbes].filter(([, probe]) => isOver(probe));
   if (over.length === 0) return [state, []];
-  const errands = new Map(state.errands);
-  for (const [asker] of over) errands.delete(asker);
-  return [{ ...state, errands }, over.map(([asker, errand]) => report(asker, errand, kind))];
+  const indirectProbes = new Map(state.indirectProbes);
+  for (const [asker] of over) indirectProbes.delete(asker);
+  return [{ ...state, indirectProbes }, over.map(([asker, probe]) => report(asker, probe, kind))];
 }
 
 function report(
   to: NodeId,
-  { number, target }: Errand,
+  { number, target }: IndirectProbe,
   kind: "heard" | "unheard",
 ): MembershipEffect {
   return { kind: "send", to, message: { kind, number, target } };

@@ -1,9 +1,9 @@
 import { sameData } from "../compare.ts";
 import type { NodeId } from "../ids.ts";
 import { withContact } from "./contact.ts";
-import { drawConsequences } from "./effects.ts";
-import { rumoursOf, tell } from "./gossip.ts";
-import { nextEndOfErrand, reportUnheard } from "./indirect-probe.ts";
+import { deriveEffects } from "./effects.ts";
+import { updatesOf, sendUpdates } from "./gossip.ts";
+import { nextIndirectProbeEnd, reportUnheard } from "./indirect-probe.ts";
 import { strangerOf, type Member } from "./member.ts";
 import { adopt, renewSelf, ownMember } from "./merge-update.ts";
 import { answerMs, askForHelp, nextAsk, periodMs, pingNext, renewStale } from "./ping.ts";
@@ -11,7 +11,7 @@ import { isAlive } from "./precedence.ts";
 import { pingSoon } from "./probe-order.ts";
 import { endSearch, restore } from "./restore.ts";
 import type { Membership, MembershipEffect, MembershipInput, MembershipStep } from "./state.ts";
-import { endSuspicions, nextEndOfDoubt, prolongDoubts } from "./suspicion.ts";
+import { endSuspicions, nextSuspicionEnd, prolongSuspicions } from "./suspicion.ts";
 import { takeMessage } from "./take-message.ts";
 
 /** What a membership starts from. */
@@ -32,10 +32,10 @@ export function startMembership({ member, nonce, seed }: MembershipStart, now: n
     seed,
     known: new Map(),
     contacts: new Map(),
-    news: new Map(),
-    line: [],
+    gossipQueue: new Map(),
+    probeOrder: [],
     period: { number: 0, endsAt: now + periodMs },
-    errands: new Map(),
+    indirectProbes: new Map(),
     searchEndsAt: Number.POSITIVE_INFINITY,
     strain: 0,
   };
@@ -45,7 +45,7 @@ export function startMembership({ member, nonce, seed }: MembershipStart, now: n
 /**
  * Who is there (PROTOCOL section 9): SWIM with Lifeguard over a full mesh of control streams. Each
  * member pings one other a second; who answers neither it nor those it asks for help is suspected,
- * and dead unless it refutes that in time. All claims are ordered (`compareClaims`), so that nodes
+ * and dead unless it refutes that in time. All claims are ordered (`compareAssertions`), so that nodes
  * that hear of each other come to know the same.
  */
 export function stepMembership(
@@ -56,7 +56,7 @@ export function stepMembership(
   if (state.end !== undefined) return [state, []];
   if (input.kind === "restore") return restore(state, input.rumours, now);
   const [next, effects] = take(state, input, now);
-  const [settled, consequences] = drawConsequences(state, next, input.kind === "message");
+  const [settled, consequences] = deriveEffects(state, next, input.kind === "message");
   return [settled, [...effects, ...consequences]];
 }
 
@@ -64,7 +64,7 @@ export function stepMembership(
 export function nextTickAt(state: Membership): number | undefined {
   if (state.end !== undefined) return undefined;
   const { endsAt } = state.period;
-  return Math.min(endsAt, nextAsk(state), nextEndOfErrand(state), nextEndOfDoubt(state));
+  return Math.min(endsAt, nextAsk(state), nextIndirectProbeEnd(state), nextSuspicionEnd(state));
 }
 
 type Taken = Exclude<MembershipInput, { kind: "restore" }>;
@@ -96,11 +96,11 @@ function sayHello(state: Membership, to: NodeId): MembershipStep {
   // What the peer must refute, or may not survive, comes first.
   const others = new Set([to, ...known.keys()]);
   others.delete(self);
-  const [rumours = [], ...more] = rumoursOf(state, others);
+  const [rumours = [], ...more] = updatesOf(state, others);
   const message = { kind: "hello", nonce, member: ownMember(state), rumours } as const;
   return [
     withContact(state, to, { isConnected: true, missed: 0, confirmed: new Map() }),
-    [{ kind: "send", to, message }, ...tell(to, more)],
+    [{ kind: "send", to, message }, ...sendUpdates(to, more)],
   ];
 }
 
@@ -145,5 +145,5 @@ function tick(state: Membership, now: number): MembershipStep {
  */
 function excuse(state: Membership, lateMs: number): Membership {
   const { number, endsAt } = state.period;
-  return prolongDoubts({ ...state, period: { number, endsAt } }, lateMs + answerMs);
+  return prolongSuspicions({ ...state, period: { number, endsAt } }, lateMs + answerMs);
 }

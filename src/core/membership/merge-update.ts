@@ -1,11 +1,11 @@
 import { assert } from "../errors.ts";
 import type { NodeId } from "../ids.ts";
 import type { Member } from "./member.ts";
-import type { Rumour } from "./messages.ts";
-import { compareClaims, isAlive, type Claim } from "./precedence.ts";
-import { joinLine, pingSoon } from "./probe-order.ts";
+import type { MemberUpdate } from "./messages.ts";
+import { compareAssertions, isAlive, type MemberAssertion } from "./precedence.ts";
+import { addToProbeOrder, pingSoon } from "./probe-order.ts";
 import type { DisownedReason, Known, Membership } from "./state.ts";
-import { doubtersMax } from "./suspicion.ts";
+import { suspectersMax } from "./suspicion.ts";
 
 /**
  * The most that a node doubts itself: it then gives four times the time for each ping. Lifeguard
@@ -14,9 +14,9 @@ import { doubtersMax } from "./suspicion.ts";
 const strainMax = 3;
 
 /** Takes in what another node says of a member, or of this one. */
-export function hear(state: Membership, rumour: Rumour, now: number): Membership {
-  const { member, status, by } = rumour;
-  if (member.id === state.self) return defend(state, rumour, now);
+export function mergeUpdate(state: Membership, update: MemberUpdate, now: number): Membership {
+  const { member, status, by } = update;
+  if (member.id === state.self) return defend(state, update, now);
   // Who was cut off comes back with everybody dead: that is one more doubt, and no news of a death.
   const isDoubted = status === "dead" && by !== undefined && isAlive(state.known.get(member.id));
   const next = adopt(state, { member, status: isDoubted ? "suspect" : status }, now, by);
@@ -30,23 +30,23 @@ export function hear(state: Membership, rumour: Rumour, now: number): Membership
  */
 export function adopt(
   state: Membership,
-  claim: Claim,
+  claim: MemberAssertion,
   now: number,
   by: readonly NodeId[] = [],
 ): Membership {
   const { member, status } = claim;
   const known = state.known.get(member.id);
-  const order = known === undefined ? 1 : compareClaims(claim, known);
+  const order = known === undefined ? 1 : compareAssertions(claim, known);
   if (order < 0) return state;
   if (known !== undefined && order === 0) return confirm(state, known, by);
   const isContinued =
     known !== undefined && known.member.boot === member.boot && isAlive(known) === isAlive(claim);
   const isNewcomer = isAlive(claim) && !isAlive(known) && member.id !== state.self;
-  return withKnown(isNewcomer ? joinLine(state, member.id) : state, {
+  return withKnown(isNewcomer ? addToProbeOrder(state, member.id) : state, {
     member,
     status,
     since: isContinued ? known.since : now,
-    ...(by.length === 0 ? {} : { doubt: { since: now, by } }),
+    ...(by.length === 0 ? {} : { suspicion: { since: now, by } }),
     bytes: JSON.stringify(member).length,
   });
 }
@@ -71,20 +71,20 @@ export function renewSelf(state: Membership, facts: Partial<Member>, now: number
 }
 
 /** Gives the node more reason to doubt itself, or less. */
-export function strained(state: Membership, by: 1 | -1): Membership {
+export function adjustLocalHealth(state: Membership, by: 1 | -1): Membership {
   const strain = Math.min(strainMax, Math.max(0, state.strain + by));
   return strain === state.strain ? state : { ...state, strain };
 }
 
 /** Nobody else raises boot and incarnation: a greater one proves another life of this identity. */
-function defend(state: Membership, { member, status }: Rumour, now: number): Membership {
+function defend(state: Membership, { member, status }: MemberUpdate, now: number): Membership {
   const own = ownMember(state);
   const lead = member.boot - own.boot || member.incarnation - own.incarnation;
   if (status === "retired") return disown(state, "retired");
   if (member.boot > own.boot) return disown(state, "rolled-back");
   if (lead > 0) return disown(state, "cloned");
   // That it had to be refuted is a sign that this node is slow.
-  return lead < 0 || status === "alive" ? state : strained(renewSelf(state, {}, now), 1);
+  return lead < 0 || status === "alive" ? state : adjustLocalHealth(renewSelf(state, {}, now), 1);
 }
 
 function disown(state: Membership, reason: DisownedReason): Membership {
@@ -92,9 +92,9 @@ function disown(state: Membership, reason: DisownedReason): Membership {
 }
 
 function confirm(state: Membership, known: Known, by: readonly NodeId[]): Membership {
-  const { doubt } = known;
-  if (doubt === undefined) return state;
-  const all = [...new Set([...doubt.by, ...by])].slice(0, doubtersMax);
-  if (all.length === doubt.by.length) return state;
-  return withKnown(state, { ...known, doubt: { ...doubt, by: all } });
+  const { suspicion } = known;
+  if (suspicion === undefined) return state;
+  const all = [...new Set([...suspicion.by, ...by])].slice(0, suspectersMax);
+  if (all.length === suspicion.by.length) return state;
+  return withKnown(state, { ...known, suspicion: { ...suspicion, by: all } });
 }

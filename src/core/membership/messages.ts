@@ -1,8 +1,8 @@
 import type { NodeId } from "../ids.ts";
 import type { Member, MemberStatus } from "./member.ts";
 
-/** Something heard about a member. Which of two counts is for `compareClaims` to say. */
-export interface Rumour {
+/** Something heard about a member. Which of two counts is for `compareAssertions` to say. */
+export interface MemberUpdate {
   readonly status: MemberStatus;
   readonly member: Member;
   /**
@@ -21,13 +21,13 @@ export type MemberMessage =
       /** Drawn at each start: two lives of one identity are told apart by it. */
       readonly nonce: string;
       readonly member: Member;
-      readonly rumours: readonly Rumour[];
+      readonly rumours: readonly MemberUpdate[];
     }
   | {
       readonly kind: "ping" | "pong";
       /** A pong has the number of its ping. */
       readonly number: number;
-      readonly rumours: readonly Rumour[];
+      readonly rumours: readonly MemberUpdate[];
     }
   /** Asks a third node to ping `target`, and to tell whether it was `heard`. */
   | {
@@ -35,6 +35,6 @@ export type MemberMessage =
       readonly number: number;
       readonly target: NodeId;
     }
-  | { readonly kind: "rumours"; readonly rumours: readonly Rumour[] }
+  | { readonly kind: "rumours"; readonly rumours: readonly MemberUpdate[] }
   /** Another life has the boot number of the one with this nonce: the identity was cloned. */
   | { readonly kind: "disowned"; readonly nonce: string };

@@ -4,7 +4,7 @@ import type { Evidence } from "./evidence.ts";
 export const nodeStates = ["alive", "suspect", "dead", "left"] as const;
 
 /** A member of the cluster as the node that is asked sees it. */
-export interface ShownNode {
+export interface NodeView {
   /** Peer id. */
   readonly id: string;
   readonly name: string;

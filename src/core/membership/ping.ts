@@ -1,9 +1,9 @@
 import type { NodeId } from "../ids.ts";
 import { isConnected, withContact } from "./contact.ts";
 import { gossip } from "./gossip.ts";
-import { adopt, strained } from "./merge-update.ts";
+import { adopt, adjustLocalHealth } from "./merge-update.ts";
 import { isAlive } from "./precedence.ts";
-import { lineUp } from "./probe-order.ts";
+import { shuffleProbeOrder } from "./probe-order.ts";
 import { shuffled } from "./shuffled.ts";
 import type { Contact, Membership, MembershipEffect, MembershipStep, Ping } from "./state.ts";
 
@@ -26,17 +26,17 @@ export function pingNext(state: Membership, now: number): MembershipStep {
   if (now < state.period.endsAt) return [state, []];
   const judged = judge(state, now);
   const number = state.period.number + 1;
-  const [target, ...line] = lineUp(judged);
+  const [target, ...probeOrder] = shuffleProbeOrder(judged);
   const endsAt = now + periodMs * (1 + judged.strain);
-  if (target === undefined) return [{ ...judged, line, period: { number, endsAt } }, []];
+  if (target === undefined) return [{ ...judged, probeOrder, period: { number, endsAt } }, []];
   const hasStream = isConnected(judged, target);
   const askAt = hasStream ? now + answerMs * (1 + judged.strain) : now;
   const ping = { target, sentAt: now, askAt, isHelped: false, isHeard: false, told: [] };
-  if (!hasStream) return [{ ...judged, line, period: { number, endsAt, ping } }, []];
+  if (!hasStream) return [{ ...judged, probeOrder, period: { number, endsAt, ping } }, []];
   const [next, rumours] = gossip(judged, target, inTurn(judged, target, number));
   const told = rumours.flatMap(({ member }) => judged.known.get(member.id) ?? []);
   return [
-    { ...next, line, period: { number, endsAt, ping: { ...ping, told } } },
+    { ...next, probeOrder, period: { number, endsAt, ping: { ...ping, told } } },
     [{ kind: "send", to: target, message: { kind: "ping", number, rumours } }],
   ];
 }
@@ -98,11 +98,11 @@ function inTurn({ known, contacts }: Membership, target: NodeId, number: number)
 function judge(state: Membership, now: number): Membership {
   const { ping } = state.period;
   if (ping === undefined) return state;
-  if (isCutOff(state, ping)) return strained(doubtAll(state, now), 1);
+  if (isCutOff(state, ping)) return adjustLocalHealth(suspectAll(state, now), 1);
   const counted = countMissed(state, ping);
-  if (isAnswered(state, ping)) return strained(counted, -1);
-  const doubted = doubt(counted, ping.target, now);
-  return ping.isHelped ? doubted : strained(doubted, 1);
+  if (isAnswered(state, ping)) return adjustLocalHealth(counted, -1);
+  const suspected = suspect(counted, ping.target, now);
+  return ping.isHelped ? suspected : adjustLocalHealth(suspected, 1);
 }
 
 /** Whether nobody at all was heard since the ping, and little before it. */
@@ -112,16 +112,16 @@ function isCutOff({ contacts, strain }: Membership, { sentAt }: Ping): boolean {
 }
 
 /** Whoever is cut off need not ask one after the other, neither for members nor for streams. */
-function doubtAll(state: Membership, now: number): Membership {
+function suspectAll(state: Membership, now: number): Membership {
   const contacts = new Map(
     [...state.contacts].map(([id, contact]) => [id, { ...contact, missed: missedMax }]),
   );
   let next: Membership = { ...state, contacts };
-  for (const id of state.known.keys()) next = doubt(next, id, now);
+  for (const id of state.known.keys()) next = suspect(next, id, now);
   return next;
 }
 
-function doubt(state: Membership, id: NodeId, now: number): Membership {
+function suspect(state: Membership, id: NodeId, now: number): Membership {
   const known = state.known.get(id);
   if (id === state.self || known === undefined || !isAlive(known)) return state;
   return adopt(state, { member: known.member, status: "suspect" }, now, [state.self]);

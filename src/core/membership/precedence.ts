@@ -2,7 +2,7 @@ import { compareData } from "../compare.ts";
 import type { Member, MemberStatus } from "./member.ts";
 
 /** That a member is so described and has that status. */
-export interface Claim {
+export interface MemberAssertion {
   readonly member: Member;
   /** `unheard`: from the address book, not heard of since this node started; told to nobody. */
   readonly status: MemberStatus | "unheard";
@@ -18,7 +18,7 @@ const ranks = { unheard: 0, alive: 1, suspect: 2, dead: 3, left: 4, retired: 5 }
  * Retired is final; then the later life and incarnation, which nobody but the member raises; then
  * the status. Descriptions differ after that only where an identity was cloned: any order will do.
  */
-export function compareClaims(a: Claim, b: Claim): number {
+export function compareAssertions(a: MemberAssertion, b: MemberAssertion): number {
   return (
     Number(a.status === "retired") - Number(b.status === "retired") ||
     a.member.boot - b.member.boot ||
@@ -29,6 +29,6 @@ export function compareClaims(a: Claim, b: Claim): number {
 }
 
 /** Whether it counts as alive: a suspect does until the suspicion ends. */
-export function isAlive(claim: Pick<Claim, "status"> | undefined): boolean {
+export function isAlive(claim: Pick<MemberAssertion, "status"> | undefined): boolean {
   return claim?.status === "alive" || claim?.status === "suspect";
 }

@@ -1,5 +1,5 @@
 import { isConnected } from "./contact.ts";
-import type { Rumour } from "./messages.ts";
+import type { MemberUpdate } from "./messages.ts";
 import type { Known, Membership, MembershipStep } from "./state.ts";
 
 /** Whoever is back by then is heard of from others, or dials this node itself. */
@@ -12,12 +12,12 @@ const searchMs = 10 * 60_000;
  */
 export function restore(
   state: Membership,
-  rumours: readonly Rumour[],
+  rumours: readonly MemberUpdate[],
   now: number,
 ): MembershipStep {
   const others = rumours.filter(({ member }) => !state.known.has(member.id));
   const known = new Map(state.known);
-  for (const rumour of others) known.set(rumour.member.id, recalled(state, rumour, now));
+  for (const update of others) known.set(update.member.id, recalled(state, update, now));
   const sought = others.filter(({ status }) => status !== "retired");
   return [
     { ...state, known, searchEndsAt: now + searchMs },
@@ -38,10 +38,10 @@ export function endSearch(state: Membership, now: number): MembershipStep {
   ];
 }
 
-function recalled({ self }: Membership, { status, member }: Rumour, now: number): Known {
+function recalled({ self }: Membership, { status, member }: MemberUpdate, now: number): Known {
   const bytes = JSON.stringify(member).length;
   const isFinal = status === "left" || status === "retired";
   return isFinal
     ? { status, member, since: now, bytes }
-    : { status: "unheard", member, since: now, doubt: { since: now, by: [self] }, bytes };
+    : { status: "unheard", member, since: now, suspicion: { since: now, by: [self] }, bytes };
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from "../ids.ts";
 import type { Member, Vitals } from "./member.ts";
-import type { MemberMessage, Rumour } from "./messages.ts";
-import type { Claim } from "./precedence.ts";
+import type { MemberMessage, MemberUpdate } from "./messages.ts";
+import type { MemberAssertion } from "./precedence.ts";
 
 /** What a node may change about itself while it runs. */
 export type MemberFacts = Omit<Member, "id" | "boot" | "incarnation" | "version">;
@@ -26,7 +26,7 @@ export type MembershipInput =
   /** Says goodbye; nothing is done after it. */
   | { readonly kind: "leave" }
   /** The address book, read before the network starts. */
-  | { readonly kind: "restore"; readonly rumours: readonly Rumour[] };
+  | { readonly kind: "restore"; readonly rumours: readonly MemberUpdate[] };
 
 /** Why this identity may not go on: the node must stop, and mint a new one to come back. */
 export type DisownedReason =
@@ -50,11 +50,11 @@ export type MembershipEffect =
   | { readonly kind: "disowned"; readonly reason: DisownedReason };
 
 /** What the cluster says of a member, as far as it has come here. */
-export interface Known extends Claim {
+export interface Known extends MemberAssertion {
   /** Monotonic milliseconds since when it has been alive, suspected or not, or has not been. */
   readonly since: number;
   /** There where `by` left it unanswered: who did, and since when this node knows. */
-  readonly doubt?: { readonly since: number; readonly by: readonly NodeId[] };
+  readonly suspicion?: { readonly since: number; readonly by: readonly NodeId[] };
   /** Of its description as JSON. */
   readonly bytes: number;
 }
@@ -89,7 +89,7 @@ export interface Ping {
 }
 
 /** A ping on behalf of another node. */
-export interface Errand {
+export interface IndirectProbe {
   readonly target: NodeId;
   readonly number: number;
   readonly endsAt: number;
@@ -107,13 +107,13 @@ export interface Membership {
   readonly known: ReadonlyMap<NodeId, Known>;
   readonly contacts: ReadonlyMap<NodeId, Contact>;
   /** How many more pings and pongs carry what is new about a member; the longest untold first. */
-  readonly news: ReadonlyMap<NodeId, number>;
+  readonly gossipQueue: ReadonlyMap<NodeId, number>;
   /** Who is pinged next in this round. */
-  readonly line: readonly NodeId[];
+  readonly probeOrder: readonly NodeId[];
   /** Of one ping; numbered from 1. */
   readonly period: { readonly number: number; readonly endsAt: number; readonly ping?: Ping };
   /** One for each node that asks. */
-  readonly errands: ReadonlyMap<NodeId, Errand>;
+  readonly indirectProbes: ReadonlyMap<NodeId, IndirectProbe>;
   /** When those are given up who had left before this node started; infinity once they are. */
   readonly searchEndsAt: number;
   /**

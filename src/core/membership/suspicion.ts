@@ -4,7 +4,7 @@ import type { Known, Membership, MembershipStep } from "./state.ts";
 /** Confirmations by others after which a suspicion lasts no longer than it must. */
 const confirmationsMax = 2;
 /** Who says it first, and who confirms it. */
-export const doubtersMax = 1 + confirmationsMax;
+export const suspectersMax = 1 + confirmationsMax;
 /** In a small cluster; the time that a rumour takes to reach all grows with log N. */
 const leastMs = 4_000;
 /** How many times that long a suspicion lasts that nobody confirms. */
@@ -15,7 +15,7 @@ const reunionMs = 30_000;
 /** Members that did not refute a suspicion in time are dead. */
 export function endSuspicions(state: Membership, now: number): MembershipStep {
   const size = countAlive(state);
-  const ended = [...state.known.values()].filter((known) => endOfDoubt(known, size) <= now);
+  const ended = [...state.known.values()].filter((known) => suspicionEnd(known, size) <= now);
   if (ended.length === 0) return [state, []];
   const known = new Map(state.known);
   for (const one of ended) {
@@ -25,21 +25,21 @@ export function endSuspicions(state: Membership, now: number): MembershipStep {
 }
 
 /** Gives every suspect that much more time. */
-export function prolongDoubts(state: Membership, byMs: number): Membership {
+export function prolongSuspicions(state: Membership, byMs: number): Membership {
   const known = new Map(state.known);
   for (const [id, one] of known) {
-    if (one.doubt === undefined) continue;
-    const since = one.doubt.since + byMs;
-    known.set(id, { ...one, doubt: { ...one.doubt, since } });
+    if (one.suspicion === undefined) continue;
+    const since = one.suspicion.since + byMs;
+    known.set(id, { ...one, suspicion: { ...one.suspicion, since } });
   }
   return { ...state, known };
 }
 
 /** When the next suspicion ends; infinity where there is none. */
-export function nextEndOfDoubt(state: Membership): number {
+export function nextSuspicionEnd(state: Membership): number {
   const size = countAlive(state);
   let next = Number.POSITIVE_INFINITY;
-  for (const known of state.known.values()) next = Math.min(next, endOfDoubt(known, size));
+  for (const known of state.known.values()) next = Math.min(next, suspicionEnd(known, size));
   return next;
 }
 
@@ -50,10 +50,10 @@ export function countAlive({ known }: Membership): number {
   return count;
 }
 
-function endOfDoubt({ status, doubt }: Known, size: number): number {
-  if (doubt !== undefined && status === "unheard") return doubt.since + reunionMs;
-  if (doubt === undefined || status !== "suspect") return Number.POSITIVE_INFINITY;
-  return doubt.since + suspicionMs(size, doubt.by.length - 1);
+function suspicionEnd({ status, suspicion }: Known, size: number): number {
+  if (suspicion !== undefined && status === "unheard") return suspicion.since + reunionMs;
+  if (suspicion === undefined || status !== "suspect") return Number.POSITIVE_INFINITY;
+  return suspicion.since + suspicionMs(size, suspicion.by.length - 1);
 }
 
 /**

@@ -1,10 +1,10 @@
 import type { NodeId } from "../ids.ts";
 import { withContact } from "./contact.ts";
-import { gossip, outdated, rumoursOf, tell } from "./gossip.ts";
-import { reportHeard, runErrand } from "./indirect-probe.ts";
+import { gossip, outdated, updatesOf, sendUpdates } from "./gossip.ts";
+import { reportHeard, probeIndirectly } from "./indirect-probe.ts";
 import type { Vitals } from "./member.ts";
-import { hear } from "./merge-update.ts";
-import type { MemberMessage, Rumour } from "./messages.ts";
+import { mergeUpdate } from "./merge-update.ts";
+import type { MemberMessage, MemberUpdate } from "./messages.ts";
 import type { Membership, MembershipStep } from "./state.ts";
 
 type Hello = Extract<MemberMessage, { kind: "hello" }>;
@@ -35,16 +35,21 @@ function answer(
     case "ping": {
       const { number } = message;
       const corrected = outdated(state, message.rumours);
-      const heard = hearAll(state, message.rumours, now);
+      const heard = mergeUpdates(state, message.rumours, now);
       const [next, rumours] = gossip(heard, from, corrected);
       return [next, [{ kind: "send", to: from, message: { kind: "pong", number, rumours } }]];
     }
     case "pong":
-      return hearAndCorrect(notePong(state, from, message.number, now), from, message.rumours, now);
+      return mergeAndCorrect(
+        notePong(state, from, message.number, now),
+        from,
+        message.rumours,
+        now,
+      );
     case "rumours":
-      return hearAndCorrect(state, from, message.rumours, now);
+      return mergeAndCorrect(state, from, message.rumours, now);
     case "ping-for":
-      return runErrand(state, from, message, now);
+      return probeIndirectly(state, from, message, now);
     case "heard":
     case "unheard":
       return [noteHelp(state, message), []];
@@ -61,22 +66,26 @@ function greet(state: Membership, from: NodeId, hello: Hello, now: number): Memb
     return [state, [{ kind: "send", to: from, message: { kind: "disowned", nonce } }]];
   }
   const met = withContact(state, from, { life: { boot: member.boot, nonce } });
-  return [hearAll(met, [{ status: "alive", member }, ...rumours], now), []];
+  return [mergeUpdates(met, [{ status: "alive", member }, ...rumours], now), []];
 }
 
 /** Whoever tells old news is told the new ones: both sides end up with the greater claims. */
-function hearAndCorrect(
+function mergeAndCorrect(
   state: Membership,
   from: NodeId,
-  rumours: readonly Rumour[],
+  rumours: readonly MemberUpdate[],
   now: number,
 ): MembershipStep {
-  const corrections = rumoursOf(state, outdated(state, rumours));
-  return [hearAll(state, rumours, now), tell(from, corrections)];
+  const corrections = updatesOf(state, outdated(state, rumours));
+  return [mergeUpdates(state, rumours, now), sendUpdates(from, corrections)];
 }
 
-function hearAll(state: Membership, rumours: readonly Rumour[], now: number): Membership {
-  return rumours.reduce((next, rumour) => hear(next, rumour, now), state);
+function mergeUpdates(
+  state: Membership,
+  rumours: readonly MemberUpdate[],
+  now: number,
+): Membership {
+  return rumours.reduce((next, update) => mergeUpdate(next, update, now), state);
 }
 
 function notePong(state: Membership, from: NodeId, number: number, now: number): Membership {

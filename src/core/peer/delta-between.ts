@@ -1,5 +1,5 @@
 import { sameData } from "../compare.ts";
-import { laterFields } from "../task/extension-fields.ts";
+import { extensionFields } from "../task/extension-fields.ts";
 import type { TaskRecord } from "../task/record.ts";
 import type { Delta } from "./delta.ts";
 
@@ -44,7 +44,7 @@ export function applyDelta(record: TaskRecord, change: Change): TaskRecord | und
 function fitsChange(before: TaskRecord, after: TaskRecord): boolean {
   return (
     before.decided.value.specHash === after.decided.value.specHash &&
-    sameData(laterFields(before), laterFields(after))
+    sameData(extensionFields(before), extensionFields(after))
   );
 }
 

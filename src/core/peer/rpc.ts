@@ -9,7 +9,7 @@ import type { TaskRecord } from "../task/record.ts";
 import type { DirectoryEntry, LogStream } from "../task/results.ts";
 import type { FileReference, TaskSpec } from "../task/spec.ts";
 import type { Submission } from "../task/submission.ts";
-import type { ShownWorker } from "../worker.ts";
+import type { WorkerView } from "../worker.ts";
 
 /** One running attempt that its owner asks a voter to hold a lease of. */
 export interface LeasedRun {
@@ -19,10 +19,10 @@ export interface LeasedRun {
 }
 
 /** What one node asks of another over the control stream; each has one answer. */
-export type Question = TaskQuestion | NodeQuestion;
+export type RpcRequest = TaskRequest | NodeRequest;
 
 /** About what all nodes know, or agree on. */
-export type TaskQuestion =
+export type TaskRequest =
   /** To a voter; `draft` comes with a Create at epoch 0: the record that it is tentative for. */
   | { readonly kind: "register"; readonly request: Request; readonly draft?: TaskRecord }
   /** The drafts of these tasks count from now on. Answered by `stored` once that is on disk. */
@@ -54,7 +54,7 @@ export type TaskQuestion =
   | { readonly kind: "tokens"; readonly after: string };
 
 /** About what only the node that is asked has. Each may be answered by `refused`. */
-export type NodeQuestion =
+export type NodeRequest =
   /** A part of what a task wrote there, and how much there is. Answered by `log`. */
   | {
       readonly kind: "log";
@@ -105,7 +105,7 @@ export type NodeQuestion =
   | { readonly kind: "cordon"; readonly isCordoned: boolean };
 
 /** The answer to a {@link Question}. */
-export type Answer =
+export type RpcResponse =
   | { readonly kind: "register"; readonly reply: Reply }
   /** Of the ids asked for: those that are on disk here, and those that were collected here. */
   | {
@@ -138,7 +138,7 @@ export type Answer =
   /** `isCut` where there are more than a frame holds: "workers" tells the others. */
   | {
       readonly kind: "workers";
-      readonly workers: readonly ShownWorker[];
+      readonly workers: readonly WorkerView[];
       readonly isCut?: true;
     }
   | { readonly kind: "tokens"; readonly tokens: readonly AccessToken[] }

@@ -17,13 +17,13 @@ export interface WaitingTask {
  * Whose turn it is to take a task: this node's before all others, this node's as well by now, or
  * not yet.
  */
-export type Turn = "first" | "due" | "later";
+export type ClaimTurn = "first" | "due" | "later";
 
 /**
  * The claimable tasks, one line for each distinct need, so that a pick looks at the head of each
  * line and never at the thousands behind it.
  */
-export interface WaitingLines {
+export interface ReadyQueues {
   add(task: WaitingTask): void;
   /** Whether it was waiting. */
   remove(task: WaitingTask): boolean;
@@ -33,7 +33,7 @@ export interface WaitingLines {
    */
   first(
     accepts: (needs: Needs) => boolean,
-    turnOf?: (task: WaitingTask) => Turn,
+    turnOf?: (task: WaitingTask) => ClaimTurn,
   ): WaitingTask | undefined;
   size(): number;
   /** How many wait with these needs. */
@@ -56,7 +56,7 @@ export function comparePick(a: WaitingTask, b: WaitingTask): number {
 const lookMax = 64;
 
 /** No tasks waiting. */
-export function createWaitingLines(): WaitingLines {
+export function createReadyQueues(): ReadyQueues {
   const lines = new Map<
     string,
     { readonly needs: Needs; readonly list: SortedList<WaitingTask> }
@@ -118,7 +118,7 @@ function isBetter(a: Candidate, b: Candidate): boolean {
 /** Within one line: the first task whose turn is `first`, unless a higher priority is due. */
 function bestOf(
   tasks: readonly WaitingTask[],
-  turnOf: (task: WaitingTask) => Turn,
+  turnOf: (task: WaitingTask) => ClaimTurn,
 ): Candidate | undefined {
   let due: WaitingTask | undefined;
   for (let index = 0; index < lookMax; index += 1) {

@@ -1,4 +1,4 @@
-import { laterFields } from "../task/extension-fields.ts";
+import { extensionFields } from "../task/extension-fields.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { murmur3 } from "./murmur.ts";
 
@@ -25,7 +25,7 @@ export function recordDigest(record: TaskRecord): Digest {
   const words = [chain.length, decided.epoch, decided.value.seq, flags];
   addText(words, id);
   for (const facts of [started, ended, late]) addAttempts(words, facts);
-  const later = laterFields(record);
+  const later = extensionFields(record);
   if (Object.keys(later).length > 0) addText(words, dataText(later));
   return { high: murmur3(words, 0), low: murmur3(words, 1) };
 }

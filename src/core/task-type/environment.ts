@@ -1,4 +1,4 @@
-import { nearest } from "../did-you-mean.ts";
+import { didYouMean } from "../did-you-mean.ts";
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
 import type { TaskType } from "./task-type.ts";
@@ -95,7 +95,7 @@ function missingRequired(type: TaskType, environment: Environment): EnvironmentP
 }
 
 function givenInstead(name: string, environment: Environment): string {
-  const other = nearest(name, Object.keys(environment));
+  const other = didYouMean(name, Object.keys(environment));
   const hint = other === undefined ? "" : ` (is ${other} a typing error?)`;
   return `give it in the environment${hint}`;
 }

@@ -1,7 +1,7 @@
 import type { TypeProblem } from "./task-type.ts";
 
 /** A task type as REST answers it: what is known of its file, beside what the file says. */
-export interface ShownTaskType {
+export interface TaskTypeView {
   readonly name: string;
   /** Absolute path on the node that answers. */
   readonly configFile: string;

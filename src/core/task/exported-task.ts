@@ -1,8 +1,8 @@
 import type { TaskRecord } from "./record.ts";
-import type { ShownTask } from "./task-view.ts";
+import type { TaskView } from "./task-view.ts";
 
 /** What another cluster needs to take in an ended task: everything but its files. */
-export interface CarriedTask {
+export interface ImportedTaskBody {
   /** With the environment as it was given, secrets included. */
   readonly record: TaskRecord;
   /** Names by id of the nodes that it ran on. */
@@ -10,4 +10,4 @@ export interface CarriedTask {
 }
 
 /** One line of an export: the task as REST shows it, and what an import reads. */
-export type ExportedTask = ShownTask & CarriedTask;
+export type ExportedTask = TaskView & ImportedTaskBody;

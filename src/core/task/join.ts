@@ -2,7 +2,7 @@ import { compareData } from "../compare.ts";
 import { assert } from "../errors.ts";
 import type { Outcome } from "../register/value.ts";
 import { firstKnownAttempt, newestAttempts } from "./attempts.ts";
-import { joinLaterFields, laterFields } from "./extension-fields.ts";
+import { joinExtensionFields, extensionFields } from "./extension-fields.ts";
 import type { Decided, Epoch, Started, TaskRecord } from "./record.ts";
 
 /** What never changes after a task's creation. */
@@ -66,8 +66,8 @@ export function joinRecords(a: TaskRecord, b: TaskRecord): Joined {
   );
   const removed = a.removed || b.removed;
   const forced = a.forced || b.forced;
-  const ours = laterFields(a);
-  const later = joinLaterFields(ours, laterFields(b));
+  const ours = extensionFields(a);
+  const later = joinExtensionFields(ours, extensionFields(b));
   const parts = { id: a.id, chain, decided, started, ended, late, removed, forced };
   const record = { ...later, ...creation, ...parts };
   return { record: later === ours && addsNothing(a, record) ? a : record, alarms };

@@ -7,7 +7,7 @@ import type { TaskRecord } from "./record.ts";
  * replaces what is shown of a task that was closed as lost or skipped, and stands beside the
  * attempts that followed otherwise. The very record where there is nothing to add.
  */
-export function withTrueEnd(record: TaskRecord, n: number, outcome: Outcome): TaskRecord {
+export function withLateOutcome(record: TaskRecord, n: number, outcome: Outcome): TaskRecord {
   const { value } = record.decided;
   if (value.n === n && isUnknown(value)) {
     if (outcome.kind === "lost" || record.late[n] !== undefined) return record;

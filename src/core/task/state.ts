@@ -51,11 +51,11 @@ export interface Surroundings extends Clocks {
  */
 export function ownState(record: TaskRecord): TaskState {
   const late = { now: Infinity, time: () => Infinity };
-  return shownState(record, { ...late, votersAnswer: true, ownerAnswers: true });
+  return taskState(record, { ...late, votersAnswer: true, ownerAnswers: true });
 }
 
 /** The state to show: computed from the decided value, never stored (PROTOCOL section 2). */
-export function shownState(record: TaskRecord, around: Surroundings): TaskState {
+export function taskState(record: TaskRecord, around: Surroundings): TaskState {
   const { value } = record.decided;
   // Given up by an operator, until its voters say how it truly ended.
   if (record.forced && value.phase !== "CLOSED") return "LOST";

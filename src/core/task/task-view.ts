@@ -2,7 +2,7 @@ import type { FileReference, OnLost } from "./spec.ts";
 import type { TaskState } from "./state.ts";
 
 /** One attempt of a task, as users see it. */
-export interface ShownAttempt {
+export interface AttemptView {
   readonly attempt: number;
   readonly node: string;
   readonly workerId: string;
@@ -18,7 +18,7 @@ export interface ShownAttempt {
  * A task as REST answers it. Fields of the original Blanket keep its empty values (0, ""); fields
  * added since are null where there is nothing to say. `…Ts` are unix seconds, `…At` RFC 3339.
  */
-export interface ShownTask {
+export interface TaskView {
   readonly id: string;
   readonly type: string;
   readonly state: TaskState;
@@ -42,7 +42,7 @@ export interface ShownTask {
   readonly key: string | null;
   readonly onLost: OnLost;
   readonly attempt: number;
-  readonly attempts: readonly ShownAttempt[];
+  readonly attempts: readonly AttemptView[];
   readonly exitCode: number | null;
   readonly signal: string | null;
   readonly files: readonly FileReference[];

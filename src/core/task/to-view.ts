@@ -3,7 +3,7 @@ import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import type { Started, TaskRecord } from "./record.ts";
 import { isFinal, type TaskState } from "./state.ts";
-import type { ShownAttempt, ShownTask } from "./task-view.ts";
+import type { AttemptView, TaskView } from "./task-view.ts";
 
 /** Progress as the task last told it; kept in memory only. */
 export interface Progress {
@@ -13,7 +13,7 @@ export interface Progress {
 }
 
 /** What a task's record does not hold itself. */
-export interface ShowContext {
+export interface ViewFacts {
   readonly state: TaskState;
   /** Why it waits or is held; null where there is nothing to say. */
   readonly reason: string | null;
@@ -31,7 +31,7 @@ export interface ShowContext {
 }
 
 /** The task as users see it. */
-export function showTask(record: TaskRecord, context: ShowContext): ShownTask {
+export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
   const { value, spec } = record.decided;
   const started = record.started[value.n];
   const outcome = lastOutcome(value, record);
@@ -61,7 +61,7 @@ export function showTask(record: TaskRecord, context: ShowContext): ShownTask {
   };
 }
 
-function progressFields({ state, progress }: ShowContext) {
+function progressFields({ state, progress }: ViewFacts) {
   return {
     progress: state === "SUCCESS" ? 100 : (progress?.percent ?? 0),
     progressNote: progress?.note ?? null,
@@ -69,7 +69,7 @@ function progressFields({ state, progress }: ShowContext) {
 }
 
 /** What the attempt ran with; before it is started, what it would run with now. */
-function runFields(record: TaskRecord, started: Started | undefined, context: ShowContext) {
+function runFields(record: TaskRecord, started: Started | undefined, context: ViewFacts) {
   const { spec } = record.decided;
   const type = started === undefined ? context.type.environment : started.typeEnvironment;
   const timeoutMs = started?.timeoutMs ?? spec.timeoutMs ?? context.type.timeoutMs;
@@ -122,7 +122,7 @@ function lastOutcome(value: Value, record: TaskRecord): Outcome | undefined {
   return record.late[value.n] ?? value.outcome;
 }
 
-function nodeOf(value: Value, started: Started | undefined, context: ShowContext): string | null {
+function nodeOf(value: Value, started: Started | undefined, context: ViewFacts): string | null {
   if (started !== undefined) return context.nodeName(started.node);
   const owner = value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined;
   return owner === undefined ? null : context.nodeName(owner);
@@ -131,8 +131,8 @@ function nodeOf(value: Value, started: Started | undefined, context: ShowContext
 function attemptsOf(
   record: TaskRecord,
   last: Outcome | undefined,
-  context: ShowContext,
-): readonly ShownAttempt[] {
+  context: ViewFacts,
+): readonly AttemptView[] {
   return Object.entries(record.started).map(([number, started]) => {
     const attempt = Number(number);
     const isNewest = attempt === record.decided.value.n;

@@ -8,7 +8,7 @@ import type { EngineContext } from "../context.ts";
  * Tells all nodes of a token that is new, or revoked. Resolves with the names of those that have
  * not confirmed it: they find out by comparing digests, once they can be reached.
  */
-export async function tellToken(
+export async function broadcastToken(
   { members, options }: EngineContext,
   token: AccessToken,
 ): Promise<readonly string[]> {
@@ -17,7 +17,7 @@ export async function tellToken(
     return status !== "left" && status !== "retired" && member.id !== options.nodeId;
   });
   const untold = others.map(async ({ member: { id, name } }) => {
-    const answer = await members.peers.ask(id, question, limits.answerMsMax);
+    const answer = await members.rpc.call(id, question, limits.answerMsMax);
     return answer?.kind === "done" ? [] : [name];
   });
   return (await Promise.all(untold)).flat();
@@ -35,10 +35,10 @@ export async function learnTokens(
   let after = "";
   for (;;) {
     const question = { kind: "tokens", after } as const;
-    const answer = await members.peers.ask(peer, question, answerMs);
+    const answer = await members.rpc.call(peer, question, answerMs);
     const last = answer?.kind === "tokens" ? answer.tokens.at(-1) : undefined;
     if (answer?.kind !== "tokens" || last === undefined || last.id <= after) return;
-    await tokens.absorb(answer.tokens);
+    await tokens.merge(answer.tokens);
     after = last.id;
   }
 }

@@ -1,7 +1,7 @@
 import { isForgettable, joinTokens, type AccessToken } from "../../core/access/access-token.ts";
 import { canonicalBytes } from "../../core/canonical.ts";
 import { hexOf, type Hash } from "../../core/ids.ts";
-import { createLanes } from "../base/keyed-queue.ts";
+import { createKeyedQueue } from "../base/keyed-queue.ts";
 import type { EnginePorts } from "../base/ports.ts";
 
 /** The access tokens of the cluster, as far as this node knows them: all of them in memory. */
@@ -12,7 +12,7 @@ export interface Tokens {
   /**
    * Joins these with what is known here; resolves once that is on disk. @throws STORE_UNAVAILABLE
    */
-  absorb(tokens: readonly AccessToken[]): Promise<void>;
+  merge(tokens: readonly AccessToken[]): Promise<void>;
   /** Drops those that have long expired. */
   forget(): Promise<void>;
   /** The same at all nodes that know the same; undefined where there are none. */
@@ -24,7 +24,7 @@ export interface Tokens {
 
 export function createTokens({ store, clock, hash }: EnginePorts): Tokens {
   const tokens = new Map<string, AccessToken>();
-  const lanes = createLanes<"absorb">();
+  const queue = createKeyedQueue<"absorb">();
   let digest: string | undefined;
 
   const all = (): readonly AccessToken[] =>
@@ -35,7 +35,7 @@ export function createTokens({ store, clock, hash }: EnginePorts): Tokens {
     digest = undefined;
   }
 
-  async function absorb(told: readonly AccessToken[]): Promise<void> {
+  async function merge(told: readonly AccessToken[]): Promise<void> {
     const wanted = told.filter((token) => !isForgettable(token, clock.now()));
     const joined = wanted.map((token) => joinTokens(tokens.get(token.id) ?? token, token));
     const news = joined.filter((token) => token !== tokens.get(token.id));
@@ -50,7 +50,7 @@ export function createTokens({ store, clock, hash }: EnginePorts): Tokens {
     get: (id) => tokens.get(id),
     all,
     // One after the other: what is joined must be what is on disk, or a revocation could be lost.
-    absorb: (told) => lanes.run("absorb", () => absorb(told)),
+    merge: (told) => queue.run("absorb", () => merge(told)),
     async forget() {
       const old = all().filter((token) => isForgettable(token, clock.now()));
       if (old.length === 0) return;

@@ -2,7 +2,7 @@ import { isGood, type AccessToken } from "../../core/access/access-token.ts";
 import { reservedNames, type Bearer } from "../../core/access/caller.ts";
 import { credentialText, isSameSecret, readCredential } from "../../core/access/credential.ts";
 import type { NewToken } from "../../core/access/new-token.ts";
-import type { ShownToken } from "../../core/access/token-view.ts";
+import type { TokenView } from "../../core/access/token-view.ts";
 import { canonicalBytes } from "../../core/canonical.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf } from "../../core/ids.ts";
@@ -10,8 +10,8 @@ import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { Access } from "../../ports/access.ts";
 import { isOwnCredential } from "../access/task-credential.ts";
-import { tellToken } from "../access/token-sync.ts";
-import { refuseUnlessReady, refuseWhileLoading, type EngineContext } from "../context.ts";
+import { broadcastToken } from "../access/token-sync.ts";
+import { assertReady, assertLoaded, type EngineContext } from "../context.ts";
 import type { Runs } from "../execution/runs.ts";
 
 /** The part of control that says who may ask. */
@@ -20,23 +20,23 @@ export function createAccess(context: EngineContext, runs: Pick<Runs, "has">): A
   return {
     bearerOf: (word) => bearerOf(context, runs, word),
     accessTokens() {
-      refuseWhileLoading(context);
+      assertLoaded(context);
       const shown = tokens.all().filter(({ revoked }) => !revoked);
       return shown.toSorted((a, b) => a.createdAt - b.createdAt).map(show);
     },
-    async createAccessToken(wish, createdBy) {
-      refuseUnlessReady(context);
-      const { token, secret } = newToken(context, wish, createdBy);
-      await tokens.absorb([token]);
-      const untold = await tellToken(context, token);
+    async createAccessToken(wanted, createdBy) {
+      assertReady(context);
+      const { token, secret } = newToken(context, wanted, createdBy);
+      await tokens.merge([token]);
+      const untold = await broadcastToken(context, token);
       const word = credentialText({ kind: "access", id: token.id, secret });
       return { ...show(token), token: word, untold };
     },
     async removeAccessToken(nameOrId) {
-      refuseUnlessReady(context);
+      assertReady(context);
       const token = { ...tokenNamed(context, nameOrId), revoked: true };
-      await tokens.absorb([token]);
-      return { ...show(token), untold: await tellToken(context, token) };
+      await tokens.merge([token]);
+      return { ...show(token), untold: await broadcastToken(context, token) };
     },
   };
 }
@@ -53,7 +53,7 @@ function bearerOf(
     const isRunning = runs.has(id, attempt);
     return isRunning && isOwnCredential(context, credential) ? { kind, id } : undefined;
   }
-  refuseWhileLoading(context);
+  assertLoaded(context);
   const { tokens, ports, session } = context;
   const token = tokens.get(credential.id);
   if (token === undefined) {
@@ -145,7 +145,7 @@ function tokenNamed({ tokens, ports }: EngineContext, nameOrId: string): AccessT
   );
 }
 
-function show({ id, name, scope, createdAt, createdBy, expiresAt }: AccessToken): ShownToken {
+function show({ id, name, scope, createdAt, createdBy, expiresAt }: AccessToken): TokenView {
   return {
     id,
     name,

@@ -4,8 +4,8 @@ import { limits } from "../../core/limits.ts";
 import { shortNodeId } from "../../core/membership/member.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { Control, EventItem } from "../../ports/control.ts";
-import type { StreamPlaces } from "../base/stream-slots.ts";
-import { refuseWhileLoading, type EngineContext } from "../context.ts";
+import type { StreamSlots } from "../base/stream-slots.ts";
+import { assertLoaded, type EngineContext } from "../context.ts";
 import type { Cluster } from "../peer-api/cluster.ts";
 
 /** The part of control that tells what happens. */
@@ -25,18 +25,18 @@ interface Reader {
 
 export function createEventControl(
   context: EngineContext,
-  places: StreamPlaces,
+  slots: StreamSlots,
   heldUpTo: Reader["heldUpTo"],
 ): EventControl {
   return {
     async events(names, behind, signal) {
-      refuseWhileLoading(context);
+      assertLoaded(context);
       const { ring } = context.feed;
       const self = { node: shortNodeId(context.options.nodeId), boot: context.session.boot };
       const next = behind === undefined ? ring.next() : resumeAt(ring, self, behind);
       const others = behind?.filter(({ node }) => node !== self.node) ?? knownOf(context, heldUpTo);
       const reader = { context, heldUpTo, names, signal, self, next, others };
-      return read(reader, places.take(signal));
+      return read(reader, slots.take(signal));
     },
   };
 }

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
-import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { whyNotHere } from "../../core/placement/why-not-here.ts";
 import { tagsToRun, type WorkerGroup } from "../../core/placement/why.ts";
@@ -7,21 +7,21 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineContext } from "../context.ts";
 import { typeFault } from "../execution/attempt-plan.ts";
 import { clusterTypeFault, groupsOf, workerGroups } from "../execution/worker-groups.ts";
-import type { View } from "../query/task-view.ts";
-import type { NodeView } from "./nodes.ts";
+import type { TaskPresenter } from "../query/task-view.ts";
+import type { NodeApi } from "./nodes.ts";
 
 /** Why a task is where it is: for all nodes together, and for each where it waits for one. */
-export async function whyOf(
+export async function explainTask(
   context: EngineContext,
-  view: View,
-  nodeView: NodeView,
+  presenter: TaskPresenter,
+  nodeApi: NodeApi,
   record: TaskRecord,
 ): Promise<Why> {
-  const task = view.show(record);
+  const task = presenter.show(record);
   const summary = task.reason ?? "";
   const isWaiting = task.state === "WAITING";
   if (!isWaiting && task.state !== "HELD") return { task, summary, nodes: [], tagsToRun: null };
-  const nodes = (await nodeView.nodes()).map((node) => nodeWhy(context, record, node));
+  const nodes = (await nodeApi.nodes()).map((node) => nodeWhy(context, record, node));
   return { task, summary, nodes, tagsToRun: isWaiting ? tagsFor(context, record) : null };
 }
 
@@ -31,7 +31,7 @@ function tagsFor(context: EngineContext, { decided }: TaskRecord): readonly stri
   return tagsToRun(spec, fault, workerGroups(context, spec.type)) ?? null;
 }
 
-function nodeWhy(context: EngineContext, record: TaskRecord, node: ShownNode): NodeWhy {
+function nodeWhy(context: EngineContext, record: TaskRecord, node: NodeView): NodeWhy {
   const { name, state, lastSeenAt } = node;
   return {
     node: name,
@@ -47,19 +47,19 @@ function nodeWhy(context: EngineContext, record: TaskRecord, node: ShownNode): N
 function reasonOfOwner(
   { members }: EngineContext,
   { decided: { value, spec } }: TaskRecord,
-  { id, state }: ShownNode,
+  { id, state }: NodeView,
 ): string | undefined {
   if (value.phase !== "CLAIMED") return undefined;
   if (value.owner === id) return isThere(state) ? "has it" : "has it, and may still run it";
   return spec.onLost === "rerun" ? undefined : `leaves it to ${members.nameOf(value.owner)}`;
 }
 
-function isThere(state: ShownNode["state"]): boolean {
+function isThere(state: NodeView["state"]): boolean {
   return state === "alive" || state === "suspect";
 }
 
 /** Why it does not claim a task that anybody may; empty where nothing is in the way. */
-function reasonOf(context: EngineContext, record: TaskRecord, node: ShownNode): string {
+function reasonOf(context: EngineContext, record: TaskRecord, node: NodeView): string {
   const { spec } = record.decided;
   const seen = context.members.find(node.id as NodeId);
   const isOwn = node.id === context.options.nodeId;

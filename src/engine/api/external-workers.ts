@@ -1,41 +1,41 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { ShownWorker } from "../../core/worker.ts";
+import type { WorkerView } from "../../core/worker.ts";
 import type { Assignment, ExternalControl } from "../../ports/external-control.ts";
-import { refuseUnlessReady, type EngineContext } from "../context.ts";
-import type { Desk } from "../dispatch/external-poll.ts";
+import { assertReady, type EngineContext } from "../context.ts";
+import type { ExternalPoll } from "../dispatch/external-poll.ts";
 import { heardOf, notYours, refuseEnding } from "../execution/external-attempt.ts";
 import type { ExternalRun } from "../execution/external-run.ts";
-import type { View } from "../query/task-view.ts";
+import type { TaskPresenter } from "../query/task-view.ts";
 import { findRecord } from "../replication/lookup.ts";
 import { finishTask } from "../tasks/finish-external.ts";
 
 interface State {
   readonly context: EngineContext;
-  readonly view: View;
+  readonly presenter: TaskPresenter;
 }
 
 /** The part of control that external workers use. */
 export function createExternalControl(
   context: EngineContext,
-  desk: Desk,
-  view: View,
-  findWorker: (idOrPrefix: string) => Promise<ShownWorker>,
+  externalPoll: ExternalPoll,
+  presenter: TaskPresenter,
+  findWorker: (idOrPrefix: string) => Promise<WorkerView>,
 ): ExternalControl {
-  const state: State = { context, view };
+  const state: State = { context, presenter };
   const { files } = context.ports;
 
   /** A worker that calls while the store is away lives all the same. */
   async function held(idOrPrefix: string, attempt: number): Promise<ExternalRun> {
     const run = heardOf(context, await findRecord(context, idOrPrefix), attempt);
-    refuseUnlessReady(context);
+    assertReady(context);
     return run;
   }
 
   return {
-    addExternalWorkers: desk.add,
+    addExternalWorkers: externalPoll.add,
     async claimTask(workerId, signal) {
-      refuseUnlessReady(context);
-      const run = await desk.claim(workerId, signal).catch(async (error: unknown) => {
+      assertReady(context);
+      const run = await externalPoll.claim(workerId, signal).catch(async (error: unknown) => {
         const isUnknown = error instanceof BlanketError && error.code === "WORKER_UNKNOWN";
         throw isUnknown ? elsewhere(await findWorker(workerId)) : error;
       });
@@ -49,10 +49,10 @@ export function createExternalControl(
       const record = await findRecord(context, run.id);
       // What is not on disk never began: it is given up when the store is read anew.
       if (record.started[attempt] === undefined) throw notYours(context, record, attempt);
-      return view.show(record);
+      return presenter.show(record);
     },
     finishTask: async (idOrPrefix, attempt, end) =>
-      view.show(await finishTask(context, idOrPrefix, attempt, end)),
+      presenter.show(await finishTask(context, idOrPrefix, attempt, end)),
     async addToLog(idOrPrefix, attempt, stream, bytes) {
       const { id } = await held(idOrPrefix, attempt);
       await files.appendLog(id, stream, bytes, attempt);
@@ -68,7 +68,7 @@ export function createExternalControl(
   };
 }
 
-function elsewhere({ id, node }: ShownWorker): BlanketError {
+function elsewhere({ id, node }: WorkerView): BlanketError {
   return new BlanketError(
     "TRANSITION_ILLEGAL",
     `the worker ${id} gets its tasks from the node ${node}; ask there.`,
@@ -78,7 +78,7 @@ function elsewhere({ id, node }: ShownWorker): BlanketError {
 
 /** The node's own part of the environment means nothing elsewhere, nor does a path of its disk. */
 async function assignmentOf(
-  { context, view }: State,
+  { context, presenter }: State,
   { id, request, terms }: ExternalRun,
 ): Promise<Assignment | undefined> {
   if (request === undefined) return undefined;
@@ -87,7 +87,7 @@ async function assignmentOf(
     ([name, value]) => baseEnvironment[name] !== value && name !== "BLANKET_PROGRESS_FILE",
   );
   return {
-    task: view.show(await findRecord(context, id)),
+    task: presenter.show(await findRecord(context, id)),
     argv: request.argv,
     environment: Object.fromEntries(own),
     lease: terms.silenceMsMax / 1_000,

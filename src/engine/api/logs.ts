@@ -4,13 +4,13 @@ import { logRest, offsetInRest } from "../../core/log/rest.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { Control, LogEvent, LogRequest } from "../../ports/control.ts";
-import type { StreamPlaces } from "../base/stream-slots.ts";
+import type { StreamSlots } from "../base/stream-slots.ts";
 import type { EngineContext } from "../context.ts";
 import { createResultFiles, type ResultFiles } from "../files/result-files.ts";
 import { readLogOrder } from "../logs/order.ts";
 import { readLogEvents } from "../logs/reader.ts";
 import { logTail } from "../logs/tail.ts";
-import type { View } from "../query/task-view.ts";
+import type { TaskPresenter } from "../query/task-view.ts";
 import { findRecord, lookUp } from "../replication/lookup.ts";
 
 /** The part of control that reads what tasks wrote. */
@@ -21,23 +21,23 @@ export type LogControl = Pick<
 
 interface State {
   readonly context: EngineContext;
-  readonly view: View;
+  readonly presenter: TaskPresenter;
   readonly files: ResultFiles;
 }
 
 export function createLogControl(
   context: EngineContext,
-  view: View,
-  places: StreamPlaces,
+  presenter: TaskPresenter,
+  slots: StreamSlots,
 ): LogControl {
   const files = createResultFiles(context);
-  const state: State = { context, view, files };
+  const state: State = { context, presenter, files };
   return {
     async log(idOrPrefix, request, signal) {
       const id = await findAttempt(state, idOrPrefix, request.attempt);
       // Once the answer has begun, it can't be said any more that the node with the log is away.
       await files.logSize(id, "stdout", request.attempt ?? request.from.attempt);
-      return events(state, id, request, signal, places.take(signal));
+      return events(state, id, request, signal, slots.take(signal));
     },
     async rawLog(idOrPrefix, stream, offset, attempt) {
       const id = await findAttempt(state, idOrPrefix, attempt);
@@ -71,7 +71,7 @@ export function createLogControl(
       const bytes = await files.pack(id, attempt);
       if (bytes === undefined) throw noResult(id, "");
       const tarBytes = await files.tarBytes(id, attempt);
-      return { id, tarBytes, bytes: withPlace(bytes, places.take(signal)) };
+      return { id, tarBytes, bytes: withPlace(bytes, slots.take(signal)) };
     },
   };
 }
@@ -81,7 +81,7 @@ export function createLogControl(
  * have it yet, or have it elsewhere.
  */
 async function findAttempt(
-  { context, view }: State,
+  { context, presenter }: State,
   idOrPrefix: string,
   attempt: number | undefined,
 ): Promise<TaskId> {
@@ -89,7 +89,7 @@ async function findAttempt(
   const record = await findRecord(context, idOrPrefix);
   const { id } = record;
   const { n } = record.decided.value;
-  if (attempt <= n || !isFinal(view.stateOf(record))) return id;
+  if (attempt <= n || !isFinal(presenter.stateOf(record))) return id;
   const last = n === 0 ? "it never started" : `its last one was ${n}`;
   throw new BlanketError("FILE_UNKNOWN", `${id} has no attempt ${attempt}: ${last}.`, { id });
 }
@@ -132,7 +132,7 @@ async function* events(
   const last = (): TaskRecord | undefined => told ?? found;
   const isEnded = (): TaskState | undefined => {
     const record = last();
-    const now = record === undefined ? undefined : state.view.stateOf(record);
+    const now = record === undefined ? undefined : state.presenter.stateOf(record);
     return now !== undefined && isFinal(now) ? now : undefined;
   };
   const newestAttempt = (): number => Math.max(1, last()?.decided.value.n ?? 1);

@@ -1,37 +1,37 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
-import type { ShownNode } from "../../core/membership/node-view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { Control } from "../../ports/control.ts";
-import { refuseUnlessReady, type EngineContext } from "../context.ts";
+import { assertReady, type EngineContext } from "../context.ts";
 import { groupsOf } from "../execution/worker-groups.ts";
-import { askNode } from "../membership/call-node.ts";
+import { callNode } from "../membership/call-node.ts";
 import { clockOffsetMs } from "../membership/cluster-time.ts";
-import { strangerNamed } from "../membership/find-former-node.ts";
-import { memberNamed, nodeNamed, unknownNode } from "../membership/find-node.ts";
+import { findFormerNode } from "../membership/find-former-node.ts";
+import { findMember, findNode, unknownNode } from "../membership/find-node.ts";
 import type { Cluster } from "../peer-api/cluster.ts";
 
 /** The part of control that is about nodes. */
-export type NodeView = Pick<Control, "nodes" | "node" | "cordon" | "drain" | "removeNode">;
+export type NodeApi = Pick<Control, "nodes" | "node" | "cordon" | "drain" | "removeNode">;
 
-export function createNodeView(
+export function createNodeApi(
   context: EngineContext,
-  cluster: Pick<Cluster, "agreement" | "retire" | "cordon">,
-): NodeView {
+  cluster: Pick<Cluster, "syncStatus" | "retire" | "cordon">,
+): NodeApi {
   const { members, options } = context;
-  const show = (id: NodeId): ShownNode => {
+  const show = (id: NodeId): NodeView => {
     const seen = members.find(id);
     return id === options.nodeId || seen === undefined
       ? self(context)
       : other(context, cluster, seen);
   };
 
-  async function cordon(nameOrId: string, isCordoned: boolean): Promise<ShownNode> {
-    const id = nodeNamed(context, nameOrId);
+  async function cordon(nameOrId: string, isCordoned: boolean): Promise<NodeView> {
+    const id = findNode(context, nameOrId);
     if (id === options.nodeId) await cluster.cordon(isCordoned);
-    else await askNode(context, id, { kind: "cordon", isCordoned }, "done");
+    else await callNode(context, id, { kind: "cordon", isCordoned }, "done");
     return { ...show(id), cordoned: isCordoned };
   }
 
@@ -43,18 +43,18 @@ export function createNodeView(
           return member.id === options.nodeId || status === "retired" ? [] : [show(member.id)];
         }),
       ]),
-    node: async (nameOrId) => show(nodeNamed(context, nameOrId)),
+    node: async (nameOrId) => show(findNode(context, nameOrId)),
     cordon,
     drain: (nameOrId) => cordon(nameOrId, true),
     async removeNode(nameOrId) {
-      refuseUnlessReady(context);
+      assertReady(context);
       // A machine that lost its disk came back under its name as another member.
       const lost = members.all().find(({ member, status }) => {
         return member.name === nameOrId && status !== "retired" && !members.isAlive(member.id);
       });
-      const known = lost?.member.id ?? memberNamed(context, nameOrId);
+      const known = lost?.member.id ?? findMember(context, nameOrId);
       // Last, since that looks through all open tasks.
-      const id = known ?? strangerNamed(context, nameOrId);
+      const id = known ?? findFormerNode(context, nameOrId);
       if (id === undefined) throw unknownNode(nameOrId);
       if (members.isAlive(id)) throw stillThere(show(id));
       await cluster.retire(id);
@@ -63,7 +63,7 @@ export function createNodeView(
   };
 }
 
-function stillThere({ id, name }: ShownNode): BlanketError {
+function stillThere({ id, name }: NodeView): BlanketError {
   return new BlanketError(
     "TRANSITION_ILLEGAL",
     `${name} is there, and only a node that is gone can be removed; stop it first.`,
@@ -71,7 +71,7 @@ function stillThere({ id, name }: ShownNode): BlanketError {
   );
 }
 
-function self({ ports, options, session, workers }: EngineContext): ShownNode {
+function self({ ports, options, session, workers }: EngineContext): NodeView {
   const { load, disk } = ports.host();
   const valid = ports.types.all().filter(({ type }) => type !== undefined);
   return {
@@ -102,7 +102,7 @@ function self({ ports, options, session, workers }: EngineContext): ShownNode {
 function capacityOf(
   groups: readonly WorkerGroup[],
   free: number,
-): Pick<ShownNode, "tags" | "slots"> {
+): Pick<NodeView, "tags" | "slots"> {
   return {
     tags: [...new Set(groups.flatMap(({ tags }) => [...tags]))],
     slots: { total: groups.reduce((sum, { total }) => sum + total, 0), free },
@@ -111,9 +111,9 @@ function capacityOf(
 
 function other(
   { ports }: EngineContext,
-  { agreement }: Pick<Cluster, "agreement">,
+  { syncStatus: agreement }: Pick<Cluster, "syncStatus">,
   seen: SeenMember,
-): ShownNode {
+): NodeView {
   const { member, status, evidence, statusSince, lastHeardAt, vitals, rttMs } = seen;
   const { clock, network } = ports;
   const now = clock.monotonic();

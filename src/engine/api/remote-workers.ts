@@ -1,18 +1,18 @@
 import type { NodeId } from "../../core/ids.ts";
-import type { ShownWorker } from "../../core/worker.ts";
+import type { WorkerView } from "../../core/worker.ts";
 import type { EngineContext } from "../context.ts";
 import type { WantedWorkers } from "../dispatch/attach-workers.ts";
-import { askNode } from "../membership/call-node.ts";
+import { callNode } from "../membership/call-node.ts";
 
 /** All workers of another node, in as many answers as it takes, in the order of their making. */
 export async function workersAt(
   context: EngineContext,
   node: NodeId,
-): Promise<readonly ShownWorker[]> {
-  const found: ShownWorker[] = [];
+): Promise<readonly WorkerView[]> {
+  const found: WorkerView[] = [];
   for (;;) {
     const question = { kind: "workers", skip: found.length } as const;
-    const { workers, isCut } = await askNode(context, node, question, "workers");
+    const { workers, isCut } = await callNode(context, node, question, "workers");
     found.push(...workers);
     if (isCut !== true) return found;
   }
@@ -23,9 +23,9 @@ export async function addWorkersAt(
   context: EngineContext,
   node: NodeId,
   { tags, count }: WantedWorkers,
-): Promise<readonly ShownWorker[]> {
+): Promise<readonly WorkerView[]> {
   const question = { kind: "add-workers", tags, count, workerKind: "added" } as const;
-  const { workers, isCut } = await askNode(context, node, question, "workers");
+  const { workers, isCut } = await callNode(context, node, question, "workers");
   if (isCut !== true) return workers;
   const listed = await workersAt(context, node);
   const first = listed.findIndex((worker) => worker.id === workers[0]?.id);

@@ -3,14 +3,14 @@ import type { NodeStatus } from "../../ports/control.ts";
 import type { EngineContext } from "../context.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
-import type { View } from "../query/task-view.ts";
+import type { TaskPresenter } from "../query/task-view.ts";
 
 /** What the status of a node is read from. */
 export interface StatusParts {
   readonly context: EngineContext;
   readonly runs: Runs;
   readonly picker: Picker;
-  readonly view: View;
+  readonly presenter: TaskPresenter;
 }
 
 /** How this node is doing now. */
@@ -68,7 +68,11 @@ function quarantineSentence([first, ...others]: readonly string[]): string {
 }
 
 /** Closed tasks are counted by their lists; open ones one by one only where some do not wait. */
-function countsByState({ context, picker, view }: StatusParts): Partial<Record<TaskState, number>> {
+function countsByState({
+  context,
+  picker,
+  presenter,
+}: StatusParts): Partial<Record<TaskState, number>> {
   const { rows } = context.replica;
   const counts: Partial<Record<TaskState, number>> = {};
   for (const state of taskStates) {
@@ -81,7 +85,7 @@ function countsByState({ context, picker, view }: StatusParts): Partial<Record<T
   if (isPlain && open.length > 0) counts.WAITING = open.length;
   for (const { record } of isPlain ? claimed : [...open, ...claimed]) {
     if (record === undefined) continue;
-    const state = view.stateOf(record);
+    const state = presenter.stateOf(record);
     counts[state] = (counts[state] ?? 0) + 1;
   }
   return counts;

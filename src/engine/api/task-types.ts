@@ -1,14 +1,14 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import type { Control, TypeView } from "../../ports/control.ts";
+import type { Control, ClusterType } from "../../ports/control.ts";
 import type { EngineContext } from "../context.ts";
-import { askNode } from "../membership/call-node.ts";
+import { callNode } from "../membership/call-node.ts";
 
 /** The part of control that is about task types: files of each node, shown together. */
-export type TypesView = Pick<Control, "types" | "type">;
+export type TypeApi = Pick<Control, "types" | "type">;
 
-export function createTypesView(context: EngineContext): TypesView {
+export function createTypeApi(context: EngineContext): TypeApi {
   const { ports, members, options } = context;
 
   function digestAt(node: NodeId, name: string): string | undefined {
@@ -24,21 +24,21 @@ export function createTypesView(context: EngineContext): TypesView {
     return nodes;
   }
 
-  function view(entry: TypeEntry, isHere: boolean): TypeView {
+  function view(entry: TypeEntry, isHere: boolean): ClusterType {
     const own = isHere ? { [options.name]: entry.digest } : {};
     return { ...entry, nodes: { ...own, ...nodesWith(entry.name) } };
   }
 
   /** As the first node that has it tells it. @throws NODE_AWAY where it does not answer */
-  async function fromElsewhere(name: string): Promise<TypeView | undefined> {
+  async function fromElsewhere(name: string): Promise<ClusterType | undefined> {
     const holder = members.others().find((id) => digestAt(id, name) !== undefined);
     if (holder === undefined) return undefined;
-    const { entry } = await askNode(context, holder, { kind: "type", name }, "type");
+    const { entry } = await callNode(context, holder, { kind: "type", name }, "type");
     return entry === undefined ? undefined : view(entry, false);
   }
 
   /** Where its node does not answer, what all were told of it: it is there, and loads. */
-  async function summaryOf(name: string): Promise<TypeView | undefined> {
+  async function summaryOf(name: string): Promise<ClusterType | undefined> {
     try {
       return await fromElsewhere(name);
     } catch (error) {

@@ -1,13 +1,13 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, WorkerId } from "../../core/ids.ts";
-import type { ShownWorker } from "../../core/worker.ts";
+import type { WorkerView } from "../../core/worker.ts";
 import type { Control } from "../../ports/control.ts";
-import { refuseWhileLoading, type EngineContext } from "../context.ts";
+import { assertLoaded, type EngineContext } from "../context.ts";
 import { attachWorkers } from "../dispatch/attach-workers.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { findWorker } from "../execution/find-worker.ts";
-import { askNode } from "../membership/call-node.ts";
-import { nodeNamed } from "../membership/find-node.ts";
+import { callNode } from "../membership/call-node.ts";
+import { findNode } from "../membership/find-node.ts";
 import { holdWorkers } from "../peer-api/worker-streams.ts";
 import { addWorkersAt, workersAt } from "./remote-workers.ts";
 
@@ -29,10 +29,10 @@ export function createWorkerControl(context: EngineContext, own: LocalWorkers): 
   const { options, members, ports } = context;
 
   const idOf = (node: string | undefined): NodeId =>
-    node === undefined ? options.nodeId : nodeNamed(context, node);
+    node === undefined ? options.nodeId : findNode(context, node);
 
   /** Of a node that does not answer none are listed: nobody can use them now. */
-  async function workersOf(node: NodeId): Promise<readonly ShownWorker[]> {
+  async function workersOf(node: NodeId): Promise<readonly WorkerView[]> {
     try {
       return await workersAt(context, node);
     } catch (error) {
@@ -41,20 +41,17 @@ export function createWorkerControl(context: EngineContext, own: LocalWorkers): 
     }
   }
 
-  async function all(): Promise<readonly ShownWorker[]> {
-    refuseWhileLoading(context);
+  async function all(): Promise<readonly WorkerView[]> {
+    assertLoaded(context);
     const others = await Promise.all(members.others().map(workersOf));
     return [...own.list(), ...others.flat()];
   }
 
-  async function find(idOrPrefix: string): Promise<ShownWorker> {
+  async function find(idOrPrefix: string): Promise<WorkerView> {
     return findWorker(await all(), idOrPrefix);
   }
 
-  async function change(
-    idOrPrefix: string,
-    how: "stop" | "pause" | "resume",
-  ): Promise<ShownWorker> {
+  async function change(idOrPrefix: string, how: "stop" | "pause" | "resume"): Promise<WorkerView> {
     // Own ones are found without asking anybody, and go on being handled when nobody answers.
     if (own.list().some(({ id }) => id === idOrPrefix) || members.isAlone()) {
       return own[how](idOrPrefix);
@@ -62,7 +59,7 @@ export function createWorkerControl(context: EngineContext, own: LocalWorkers): 
     const { id, node } = await find(idOrPrefix);
     if (node === options.name) return own[how](id);
     const question = { kind: "change-worker", id, change: how } as const;
-    const { workers } = await askNode(context, nodeNamed(context, node), question, "workers");
+    const { workers } = await callNode(context, findNode(context, node), question, "workers");
     return findWorker(workers, id);
   }
 

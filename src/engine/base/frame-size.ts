@@ -40,7 +40,7 @@ export function createFrameMeasure(
  * The task as other nodes are told of it: without its attempts where their variables outgrow a
  * frame. All that is decided by is in the rest.
  */
-export function tellable(record: TaskRecord): TaskRecord {
+export function fitToFrame(record: TaskRecord): TaskRecord {
   const isTooLarge = envelopeBytes + bytesOf(record) > limits.frameBytesMax;
   return isTooLarge ? { ...record, started: {}, ended: {} } : record;
 }

@@ -1,11 +1,11 @@
 import type { Clock } from "../../ports/clock.ts";
 
 /** What is done only where it turns out to be needed. */
-export interface Reserve {
+export interface Hedge {
   /** It is needed: done at once, the first time. */
-  call(): void;
+  fire(): void;
   /** It is not needed any more. */
-  drop(): void;
+  cancel(): void;
 }
 
 /**
@@ -16,7 +16,7 @@ export interface Reserve {
 const patienceMs = 200;
 
 /** Does `act` when it is called, or by itself after a while. */
-export function createReserve(clock: Clock, act: () => void): Reserve {
+export function createHedge(clock: Clock, act: () => void): Hedge {
   const cancel = clock.after(patienceMs, () => call());
   let isOver = false;
   function drop(): void {
@@ -28,5 +28,5 @@ export function createReserve(clock: Clock, act: () => void): Reserve {
     drop();
     act();
   }
-  return { call, drop };
+  return { fire: call, cancel: drop };
 }

@@ -1,5 +1,5 @@
 /** Work that must be done one after the other for each key, and side by side for different ones. */
-export interface Lanes<K> {
+export interface KeyedQueue<K> {
   /** Begins at once where nothing is under way for the key, else when all before it has ended. */
   run<T>(key: K, work: () => Promise<T>): Promise<T>;
   /** Work that concerns all of these keys: it begins once nothing before it is left for any. */
@@ -9,7 +9,7 @@ export interface Lanes<K> {
   clear(): void;
 }
 
-export function createLanes<K>(): Lanes<K> {
+export function createKeyedQueue<K>(): KeyedQueue<K> {
   const last = new Map<K, Promise<unknown>>();
 
   function enter<T>(keys: readonly K[], result: Promise<T>): Promise<T> {

@@ -2,7 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 
 /** Places for those who read logs and events on and on. */
-export interface StreamPlaces {
+export interface StreamSlots {
   /**
    * Takes one; what it gives returns that place, once. A reader that goes away before it has begun
    * never comes to an end, so that its signal returns the place, too. @throws STREAMS_TOO_MANY
@@ -10,7 +10,7 @@ export interface StreamPlaces {
   take(signal: AbortSignal): () => void;
 }
 
-export function createStreamPlaces(): StreamPlaces {
+export function createStreamSlots(): StreamSlots {
   let open = 0;
   return {
     take(signal) {

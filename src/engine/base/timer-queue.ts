@@ -3,7 +3,7 @@ import type { Clock } from "../../ports/clock.ts";
 import { createForwardClock } from "./forward-clock.ts";
 
 /** Tasks to look at again at a certain time; being early, late or called twice does no harm. */
-export interface Agenda {
+export interface TimerQueue {
   /**
    * Unix milliseconds of the wall clock. Where that is set back meanwhile the entry falls due as if
    * it had not been: the time may be that of a clock that was wrong. The same time once more is the
@@ -29,7 +29,7 @@ const ringMax = 250;
 const uselessMax = 1_000;
 
 /** An empty agenda that calls `due` for each entry whose time has come. */
-export function createAgenda(clock: Clock, due: (id: TaskId) => void): Agenda {
+export function createTimerQueue(clock: Clock, due: (id: TaskId) => void): TimerQueue {
   const forward = createForwardClock(clock);
   let heap: Entry[] = [];
   /** The times of each task; an entry of the heap that is not among them is of no use. */

@@ -1,12 +1,12 @@
 import type { Clock } from "../../ports/clock.ts";
 
 /** One call that is due some time; setting it again replaces what was set before. */
-export interface Alarm {
+export interface Timer {
   set(delayMs: number, act: () => void): void;
   clear(): void;
 }
 
-export function createAlarm(clock: Clock): Alarm {
+export function createTimer(clock: Clock): Timer {
   let cancel: (() => void) | undefined;
   return {
     set(delayMs, act) {

@@ -1,6 +1,6 @@
 import type { EngineContext } from "../context.ts";
 import type { LiveTask } from "../replica/replica.ts";
-import type { Verdict, Wish } from "./decisions.ts";
+import type { ChangeResult, ChangeRequest } from "./decisions.ts";
 
 /**
  * Has it decided what follows a claim. One that rode on the Create stands in its owner's record
@@ -11,16 +11,16 @@ import type { Verdict, Wish } from "./decisions.ts";
 export async function decideAfterClaim(
   { decisions, ports }: EngineContext,
   task: LiveTask,
-  wish: Wish,
-): Promise<Verdict> {
-  const verdict = await decisions.decide(task, wish);
-  if (verdict.kind !== "decided" || verdict.applied) return verdict;
-  const { value } = verdict.record.decided;
-  if (value.phase !== "CLAIMED") return verdict;
+  change: ChangeRequest,
+): Promise<ChangeResult> {
+  const result = await decisions.decide(task, change);
+  if (result.kind !== "decided" || result.applied) return result;
+  const { value } = result.record.decided;
+  if (value.phase !== "CLAIMED") return result;
   const { owner, rev, n } = value;
   const claim = await decisions.decide(task, { command: { kind: "claim", by: owner, rev } });
   if (claim.kind !== "decided" || !claim.applied) return claim;
-  const { more = [] } = wish;
+  const { more = [] } = change;
   const at = ports.clock.now();
   return decisions.decide(task, { command: { kind: "release", n, at }, more });
 }

@@ -9,7 +9,7 @@ import type {
 import { startProposal, stepProposal } from "../../core/register/proposer.ts";
 import { quorum } from "../../core/register/value.ts";
 import type { Clock } from "../../ports/clock.ts";
-import { createReserve, type Reserve } from "../base/hedge.ts";
+import { createHedge, type Hedge } from "../base/hedge.ts";
 
 /** How one ballot reaches the voters. */
 export interface BallotDeps {
@@ -33,7 +33,7 @@ const ballotMsMax = 2_000;
 export function runBallot(deps: BallotDeps, input: ProposalInput): Promise<ProposalResult> {
   return new Promise((resolve) => {
     const silent = new Set<NodeId>();
-    let others: Reserve | undefined;
+    let others: Hedge | undefined;
     let [state, first] = startProposal(input);
 
     function step(event: ProposalEvent): void {
@@ -48,8 +48,8 @@ export function runBallot(deps: BallotDeps, input: ProposalInput): Promise<Propo
       const rank = ({ to }: Send): number => (silent.has(to) ? order.length : order.indexOf(to));
       const ranked = sends.toSorted((a, b) => rank(a) - rank(b));
       const few = quorum(ranked.length);
-      others?.drop();
-      others = createReserve(deps.clock, () => ranked.slice(few).forEach(send));
+      others?.cancel();
+      others = createHedge(deps.clock, () => ranked.slice(few).forEach(send));
       ranked.slice(0, few).forEach(send);
     }
 
@@ -61,12 +61,12 @@ export function runBallot(deps: BallotDeps, input: ProposalInput): Promise<Propo
     }
 
     function answered(from: NodeId, reply: Reply): void {
-      if (reply.kind === "nack") others?.call();
+      if (reply.kind === "nack") others?.fire();
       step({ kind: "reply", from, reply });
     }
 
     function missed(voter: NodeId): void {
-      others?.call();
+      others?.fire();
       silent.add(voter);
       const left = input.voters.length - silent.size;
       if (left < quorum(input.voters.length)) step({ kind: "timeout" });
@@ -79,7 +79,7 @@ export function runBallot(deps: BallotDeps, input: ProposalInput): Promise<Propo
       const done = effects.find((effect) => effect.kind === "done");
       if (done === undefined) return;
       cancel();
-      others?.drop();
+      others?.cancel();
       resolve(done.result);
     }
 

@@ -1,20 +1,20 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import type { Question } from "../../core/peer/rpc.ts";
+import type { RpcRequest } from "../../core/peer/rpc.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { isInForce } from "../../core/register/in-force.ts";
 import type { Reply, Request } from "../../core/register/messages.ts";
 import type { ProposalResult, WholeChoice } from "../../core/register/proposal.ts";
 import type { Content, MovedValue, Value } from "../../core/register/value.ts";
-import { pause } from "../../core/sleep.ts";
+import { sleep } from "../../core/sleep.ts";
 import { compareDecided, joinRecords } from "../../core/task/join.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Random } from "../../ports/random.ts";
 import type { StoreOperation } from "../../ports/store.ts";
-import { enough } from "../base/await-quorum.ts";
-import { createLanes, type Lanes } from "../base/keyed-queue.ts";
+import { awaitQuorum } from "../base/await-quorum.ts";
+import { createKeyedQueue, type KeyedQueue } from "../base/keyed-queue.ts";
 import type { Members } from "../membership/members.ts";
 import { storeRecords } from "../membership/record-rpc.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
@@ -25,7 +25,7 @@ import { decideAlone } from "./single-voter.ts";
 import type { Votes } from "./votes.ts";
 
 /** A change of a task that is asked for, with what else goes to disk when it is decided. */
-export interface Wish {
+export interface ChangeRequest {
   readonly command: Command;
   /** What an edit brings. */
   readonly content?: Content;
@@ -37,7 +37,7 @@ export interface Wish {
 }
 
 /** What became of a wish; told once it is on disk here. */
-export type Verdict =
+export type ChangeResult =
   /** `applied` is false where the command came too late: `record` says what stands instead. */
   | { readonly kind: "decided"; readonly applied: boolean; readonly record: TaskRecord }
   /** A gate on time: nothing was changed, and later it may pass. */
@@ -55,7 +55,7 @@ export interface Decisions {
    * Where this node is the only voter the task's working record has changed when this returns, and
    * goes to disk with whatever else is written in this turn. @throws STORE_UNAVAILABLE
    */
-  decide(task: LiveTask, wish: Wish): Promise<Verdict>;
+  decide(task: LiveTask, change: ChangeRequest): Promise<ChangeResult>;
   /** Whether a change of the task is under way. */
   isBusy(id: TaskId): boolean;
   /** One question to a voter, which may be this node. */
@@ -78,11 +78,11 @@ export interface DecisionsDeps {
   readonly members: Members;
 }
 
-type RegisterQuestion = Extract<Question, { readonly kind: "register" }>;
+type RegisterRequest = Extract<RpcRequest, { readonly kind: "register" }>;
 
 interface State {
   readonly deps: DecisionsDeps;
-  readonly lanes: Lanes<TaskId>;
+  readonly queue: KeyedQueue<TaskId>;
   /** The greatest round seen of a register, for as long as its task is in memory. */
   readonly rounds: WeakMap<LiveTask, number>;
   readonly askVoter: Decisions["askVoter"];
@@ -94,31 +94,31 @@ const decideMsMax = 5_000;
 const pauseMs = { first: 25, most: 800 };
 
 export function createDecisions(deps: DecisionsDeps): Decisions {
-  let question: RegisterQuestion | undefined;
+  let question: RegisterRequest | undefined;
   const askVoter: Decisions["askVoter"] = async (voter, request, draft, waitMs) => {
     if (voter === deps.self) return deps.votes.answer(request, draft);
     // The voters are asked in a row, and with one question.
     if (question?.request !== request || question.draft !== draft) {
       question = { kind: "register", request, ...(draft === undefined ? {} : { draft }) };
     }
-    const answer = await deps.members.peers.ask(voter, question, waitMs);
+    const answer = await deps.members.rpc.call(voter, question, waitMs);
     return answer?.kind === "register" ? answer.reply : undefined;
   };
-  const state: State = { deps, lanes: createLanes(), rounds: new WeakMap(), askVoter };
+  const state: State = { deps, queue: createKeyedQueue(), rounds: new WeakMap(), askVoter };
   return {
     askVoter,
-    isBusy: state.lanes.isBusy,
-    decide(task, wish) {
-      const isLone = isOnlyVoter(deps.self, task.working) && !state.lanes.isBusy(task.id);
-      const isMove = wish.command.kind === "move";
-      if (isLone && !isMove) return alone(state, task, wish);
-      return state.lanes.run(task.id, () => together(state, task, wish));
+    isBusy: state.queue.isBusy,
+    decide(task, change) {
+      const isLone = isOnlyVoter(deps.self, task.working) && !state.queue.isBusy(task.id);
+      const isMove = change.command.kind === "move";
+      if (isLone && !isMove) return alone(state, task, change);
+      return state.queue.run(task.id, () => together(state, task, change));
     },
-    clear: state.lanes.clear,
+    clear: state.queue.clear,
   };
 }
 
-function alone(state: State, task: LiveTask, wish: Wish): Promise<Verdict> {
+function alone(state: State, task: LiveTask, change: ChangeRequest): Promise<ChangeResult> {
   const { self, boot, votes } = state.deps;
   const { working } = task;
   const register = votes.get(task.id, working.chain.length - 1);
@@ -129,21 +129,21 @@ function alone(state: State, task: LiveTask, wish: Wish): Promise<Verdict> {
     self,
     boot: boot(),
     register,
-    command: wish.command,
-    contents: contentsFor(working, wish),
-    ...(wish.notBefore === undefined ? {} : { notBefore: wish.notBefore }),
+    command: change.command,
+    contents: contentsFor(working, change),
+    ...(change.notBefore === undefined ? {} : { notBefore: change.notBefore }),
     context: votes.contextFor(task.id),
   });
   if (result.kind === "refused") return Promise.resolve(result);
   if (result.value.phase === "MOVED") {
-    return state.lanes.run(task.id, () => together(state, task, wish));
+    return state.queue.run(task.id, () => together(state, task, change));
   }
   const vote = result.applied ? [votes.cast(result.register)] : [];
   const epoch = working.chain.length - 1;
   return keep(
     state,
     task,
-    { ...wish, more: [...vote, ...(wish.more ?? [])] },
+    { ...change, more: [...vote, ...(change.more ?? [])] },
     { ...result, epoch },
   );
 }
@@ -157,19 +157,23 @@ interface Asked {
 }
 
 /** Once votes were asked for nobody may say any more that nothing was changed. */
-async function together(state: State, task: LiveTask, wish: Wish): Promise<Verdict> {
+async function together(
+  state: State,
+  task: LiveTask,
+  change: ChangeRequest,
+): Promise<ChangeResult> {
   const asked = { forVotes: false };
-  const verdict = await tryBallots(state, task, wish, asked);
-  const saysUnchanged = verdict.kind === "held" || verdict.kind === "refused";
-  return saysUnchanged && asked.forVotes ? { kind: "undecided" } : verdict;
+  const result = await tryBallots(state, task, change, asked);
+  const saysUnchanged = result.kind === "held" || result.kind === "refused";
+  return saysUnchanged && asked.forVotes ? { kind: "undecided" } : result;
 }
 
 async function tryBallots(
   state: State,
   task: LiveTask,
-  wish: Wish,
+  change: ChangeRequest,
   asked: Asked,
-): Promise<Verdict> {
+): Promise<ChangeResult> {
   const { clock, random, members, replica } = state.deps;
   const until = clock.monotonic() + decideMsMax;
   const before = task.working.decided.value;
@@ -177,18 +181,18 @@ async function tryBallots(
     const held = members.whyUndecided(votersOf(task.working));
     if (held !== undefined) return { kind: "held", reason: held };
     const epoch = task.working.chain.length - 1;
-    const result = await ballot(state, task, wish);
+    const result = await ballot(state, task, change);
     noteVotes(asked, result);
-    if (replica.live(task.id) !== task) return superseded(task, wish, before);
+    if (replica.live(task.id) !== task) return superseded(task, change, before);
     state.rounds.set(task, result.roundSeen);
     switch (result.kind) {
       case "decided":
         if (result.value.phase !== "MOVED") {
-          const applied = isApplied(wish, result, before);
-          return keep(state, task, wish, { ...result, applied, epoch });
+          const applied = isApplied(change, result, before);
+          return keep(state, task, change, { ...result, applied, epoch });
         }
         if (await moveOn(state, task, epoch, result.value, result.spec)) {
-          if (wish.command.kind === "move") return moved(task, result.applied);
+          if (change.command.kind === "move") return moved(task, result.applied);
           continue;
         }
         break;
@@ -202,8 +206,8 @@ async function tryBallots(
         break;
     }
     if (clock.monotonic() >= until) return { kind: "undecided" };
-    await pause(clock, delayMs * (0.5 + random.float()));
-    if (replica.live(task.id) !== task) return superseded(task, wish, before);
+    await sleep(clock, delayMs * (0.5 + random.float()));
+    if (replica.live(task.id) !== task) return superseded(task, change, before);
   }
 }
 
@@ -213,7 +217,7 @@ function noteVotes(asked: Asked, result: ProposalResult): void {
 
 /** Also where an earlier ballot of the wish was decided without this node hearing of it. */
 function isApplied(
-  { command }: Wish,
+  { command }: ChangeRequest,
   { applied, value }: { readonly applied: boolean; readonly value: Value },
   before: Value,
 ): boolean {
@@ -223,18 +227,22 @@ function isApplied(
 /**
  * It was closed meanwhile and left memory, or the store was read anew: this is no longer the task.
  */
-async function superseded(task: LiveTask, { command }: Wish, before: Value): Promise<Verdict> {
+async function superseded(
+  task: LiveTask,
+  { command }: ChangeRequest,
+  before: Value,
+): Promise<ChangeResult> {
   const { value } = task.working.decided;
   if (value.phase !== "CLOSED") return { kind: "undecided" };
   await task.committed;
   return { kind: "decided", applied: isInForce(command, value, before), record: task.working };
 }
 
-function moved(task: LiveTask, applied: boolean): Verdict {
+function moved(task: LiveTask, applied: boolean): ChangeResult {
   return { kind: "decided", applied, record: task.working };
 }
 
-function ballot(state: State, task: LiveTask, wish: Wish): Promise<ProposalResult> {
+function ballot(state: State, task: LiveTask, change: ChangeRequest): Promise<ProposalResult> {
   const { self, boot, clock, votes, members } = state.deps;
   const { id, chain, fast, decided } = task.working;
   const epoch = chain.length - 1;
@@ -256,16 +264,16 @@ function ballot(state: State, task: LiveTask, wish: Wish): Promise<ProposalResul
       ...(init === undefined ? {} : { init }),
       self,
       boot: boot(),
-      command: wish.command,
+      command: change.command,
       roundSeen,
-      ...(wish.notBefore === undefined ? {} : { notBefore: wish.notBefore }),
+      ...(change.notBefore === undefined ? {} : { notBefore: change.notBefore }),
       fastAllowed: !state.rounds.has(task) && roundSeen === 0 && decided.value.seq === 0,
-      contents: contentsFor(task.working, wish),
+      contents: contentsFor(task.working, change),
     },
   );
 }
 
-function contentsFor({ decided }: TaskRecord, { content }: Wish): readonly Content[] {
+function contentsFor({ decided }: TaskRecord, { content }: ChangeRequest): readonly Content[] {
   const known = { hash: decided.value.specHash, spec: decided.spec };
   return content === undefined ? [known] : [known, content];
 }
@@ -274,21 +282,21 @@ function contentsFor({ decided }: TaskRecord, { content }: Wish): readonly Conte
 async function keep(
   { deps: { replica } }: State,
   task: LiveTask,
-  wish: Wish,
+  change: ChangeRequest,
   found: WholeChoice & { readonly epoch: number },
-): Promise<Verdict> {
+): Promise<ChangeResult> {
   const { working } = task;
   const { applied, value, spec, epoch } = found;
   const { decided } = working;
   const isNewer = compareDecided({ epoch, value }, decided) > 0;
   const known = isNewer ? { ...working, decided: { epoch, value, spec } } : working;
-  const record = applied ? (wish.amend?.(known) ?? known) : known;
-  const more = applied ? (wish.more ?? []) : [];
+  const record = applied ? (change.amend?.(known) ?? known) : known;
+  const more = applied ? (change.more ?? []) : [];
   if (record === working && more.length === 0) await task.committed;
   else {
     // What a read brings others have decided, and this node acts on it as on news.
-    const isOwn = applied && wish.command.kind !== "read";
-    await replica.commit(task, record, { more, source: isOwn ? "own" : "found" });
+    const isOwn = applied && change.command.kind !== "read";
+    await replica.commit(task, record, { more, source: isOwn ? "local" : "quorum-read" });
   }
   return { kind: "decided", applied, record };
 }
@@ -315,8 +323,8 @@ async function moveOn(
     decided: { epoch: working.chain.length, value: carry, spec },
   };
   const { others, needed } = otherVoters(self, to);
-  const holders = await enough(others, needed, async (voter) => {
-    const { ids, gone } = await storeRecords(members.peers, voter, [next]);
+  const holders = await awaitQuorum(others, needed, async (voter) => {
+    const { ids, gone } = await storeRecords(members.rpc, voter, [next]);
     return ids.length + gone.length > 0;
   });
   if (holders.length < needed && members.whyUndecided(to) === undefined) return false;
@@ -335,7 +343,7 @@ async function moveOn(
 async function isCollected({ deps: { members, self } }: State, task: LiveTask): Promise<boolean> {
   const { others } = otherVoters(self, votersOf(task.working));
   const answers = await Promise.all(
-    others.map((voter) => storeRecords(members.peers, voter, [task.working])),
+    others.map((voter) => storeRecords(members.rpc, voter, [task.working])),
   );
   return answers.filter(({ gone }) => gone.length > 0).length > others.length / 2;
 }

@@ -33,7 +33,7 @@ export interface KeyVoters {
 
 /** Undefined on a node that has joined and not heard of them yet. */
 export function keyVoters({ replica, ports }: EngineContext): KeyVoters | undefined {
-  const record = replica.live(keySpaceId(ports.hash))?.shown;
+  const record = replica.live(keySpaceId(ports.hash))?.published;
   return record && { epoch: record.chain.length - 1, voters: votersOf(record) };
 }
 

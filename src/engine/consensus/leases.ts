@@ -166,7 +166,7 @@ async function askVoter(state: State, voter: NodeId, holdings: readonly Holding[
   const answer =
     voter === self
       ? ({ kind: "lapsed", runs: runs.filter((run) => !grants(state, self, run)) } as const)
-      : await members.peers.ask(voter, { kind: "lease", runs }, limits.answerMsMax);
+      : await members.rpc.call(voter, { kind: "lease", runs }, limits.answerMsMax);
   if (answer?.kind !== "lapsed") return;
   const lapsed = new Set(answer.runs.map(({ id, attempt }) => keyOf(id, attempt)));
   for (const { task, attempt, granted } of holdings) {

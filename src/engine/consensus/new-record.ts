@@ -23,7 +23,7 @@ export interface NewTask {
 }
 
 /** A task as its origin makes it, before any voter but this one knows of it. */
-export interface Founded {
+export interface NewRecord {
   readonly record: TaskRecord;
   /** This node's own vote. */
   readonly register: RegisterState;
@@ -35,12 +35,12 @@ export interface Founded {
  * Makes record, vote and Create of a new task. With `isClaimed` its origin, which is `fast`, claims
  * it in the same breath: the Accept rides on the Create (PROTOCOL section 5, "201").
  */
-export function foundTask(
+export function newRecord(
   deps: { readonly hash: Hash; readonly self: NodeId; readonly boot: number },
   task: NewTask,
   isClaimed: boolean,
   context: AcceptorContext,
-): Founded {
+): NewRecord {
   const { id, seq, createdAt, spec, voters, fast, retryOf } = task;
   const init = initialValue(specHash(deps.hash, spec));
   const claimed = isClaimed ? apply(init, { kind: "claim", by: deps.self, rev: 0 }) : undefined;

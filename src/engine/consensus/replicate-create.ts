@@ -2,15 +2,15 @@ import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
-import { enough } from "../base/await-quorum.ts";
+import { awaitQuorum } from "../base/await-quorum.ts";
 import type { Members } from "../membership/members.ts";
 import type { Commit } from "./commits.ts";
 import type { Decisions } from "./decisions.ts";
-import type { Founded } from "./new-record.ts";
+import type { NewRecord } from "./new-record.ts";
 import { otherVoters } from "./other-voters.ts";
 
 /** What became of a Create at its other voters. */
-export type Spread =
+export type CreateResult =
   /** A majority holds the task, this node's own vote included: it counts once that is on disk. */
   | { readonly kind: "counts" }
   /** Too few hold it, and nobody was told that it counts: it never will. */
@@ -18,7 +18,7 @@ export type Spread =
   /** Some were told that it counts, and too few have said that they know: it may be lost. */
   | { readonly kind: "unsure" };
 
-interface SpreadDeps {
+interface ReplicateCreateDeps {
   readonly self: NodeId;
   readonly clock: Clock;
   readonly members: Pick<Members, "quickestFirst">;
@@ -34,11 +34,11 @@ const commitTries = 5;
  * that it counts. Where a claim rides along, the majority's votes for it are decision and commit at
  * once (PROTOCOL 5). `own` is this node's own batch, before which nothing is told.
  */
-export async function spreadTask(
-  deps: SpreadDeps,
-  { record, request }: Founded,
+export async function replicateCreate(
+  deps: ReplicateCreateDeps,
+  { record, request }: NewRecord,
   own: Promise<void>,
-): Promise<Spread> {
+): Promise<CreateResult> {
   const { others, needed } = otherVoters(deps.self, request.voters);
   const isVote = request.accept !== undefined;
   const asked = new Map<NodeId, Promise<boolean>>();
@@ -52,7 +52,7 @@ export async function spreadTask(
     return held;
   };
   const ranked = inOrder(deps, record, others);
-  const holders = await enough(ranked, needed, hold, patient(deps, record));
+  const holders = await awaitQuorum(ranked, needed, hold, patient(deps, record));
   if (holders.length < needed) {
     await own;
     return { kind: "abandoned", silent: others.filter((voter) => !holders.includes(voter)) };
@@ -65,7 +65,7 @@ export async function spreadTask(
     return deps.commit(voter, record.id);
   };
   for (let tries = 0; tries < commitTries; tries += 1) {
-    const told = await enough(holdersFirst, needed, commit, deps.clock);
+    const told = await awaitQuorum(holdersFirst, needed, commit, deps.clock);
     if (told.length >= needed) return { kind: "counts" };
   }
   return { kind: "unsure" };
@@ -73,7 +73,7 @@ export async function spreadTask(
 
 /** The node that may run it is asked first: it hears of the task that way. */
 function inOrder(
-  { members }: SpreadDeps,
+  { members }: ReplicateCreateDeps,
   { fast }: TaskRecord,
   voters: readonly NodeId[],
 ): readonly NodeId[] {
@@ -83,6 +83,6 @@ function inOrder(
 }
 
 /** Leases are granted by those who know of the claim: then all voters are asked at once. */
-function patient({ clock }: SpreadDeps, { decided }: TaskRecord): Clock | undefined {
+function patient({ clock }: ReplicateCreateDeps, { decided }: TaskRecord): Clock | undefined {
   return decided.spec.onLost === "rerun" ? undefined : clock;
 }

@@ -64,12 +64,12 @@ export interface VotesDeps {
   readonly clock: Clock;
   readonly replica: Replica;
   /** @throws STORE_UNAVAILABLE while nothing can be written */
-  refuseUnlessOpen(): void;
+  assertWritable(): void;
   gone(origin: NodeId): GoneIntervals | undefined;
   /** Whether a submission under the task's key waits here. */
   isPending(id: TaskId): boolean;
   /** Lets go of a key's task whose time is over, before the key makes another one. */
-  dropOutlived(next: TaskRecord): Promise<void>;
+  dropExpiredKey(next: TaskRecord): Promise<void>;
   /** Whether this node makes tasks for new keys, as one of these voters. */
   isKeyVoter(voters: readonly NodeId[]): boolean;
   readonly leases: Pick<Leases, "mayStand" | "tookOver">;
@@ -144,10 +144,10 @@ function cast(state: State, vote: RegisterState): StoreOperation {
 async function answerOne(state: State, request: Request, draft?: TaskRecord): Promise<Reply> {
   const { deps, writing } = state;
   const { id, epoch } = request;
-  if (draft?.decided.spec.key !== undefined) await deps.dropOutlived(draft);
+  if (draft?.decided.spec.key !== undefined) await deps.dropExpiredKey(draft);
   while (!isHeld(state, id, epoch)) await fetchVote(state, id, epoch);
   // A vote that can't be written must not be in memory either.
-  deps.refuseUnlessOpen();
+  deps.assertWritable();
   const keySpace = keySpaceOf(state, draft);
   const context = { ...contextFor(state, id), ...(keySpace && { keySpace }) };
   // Once the key space is sealed also what was promised before binds nobody here.

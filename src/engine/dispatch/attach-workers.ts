@@ -1,4 +1,4 @@
-import type { ShownWorker } from "../../core/worker.ts";
+import type { WorkerView } from "../../core/worker.ts";
 import type { EngineContext } from "../context.ts";
 import type { LocalWorkers } from "./local-workers.ts";
 
@@ -14,7 +14,7 @@ export async function attachWorkers(
   own: LocalWorkers,
   { tags, count }: WantedWorkers,
   signal: AbortSignal,
-): Promise<readonly ShownWorker[]> {
+): Promise<readonly WorkerView[]> {
   const added = await own.add(tags, count, "attached");
   const end = (): void => {
     // Some may have been stopped meanwhile, and their ids begin those of others.

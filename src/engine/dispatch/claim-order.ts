@@ -1,12 +1,12 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { needsKey } from "../../core/placement/eligible.ts";
 import { rankOf } from "../../core/placement/rank.ts";
-import type { Turn, WaitingTask } from "../../core/placement/ready-queue.ts";
+import type { ClaimTurn, WaitingTask } from "../../core/placement/ready-queue.ts";
 import type { EngineContext } from "../context.ts";
 
 /** Whose turn it is to take a waiting task, among the live nodes that could run it. */
-export interface Turns {
-  turnOf(task: WaitingTask): Turn;
+export interface ClaimOrder {
+  turnOf(task: WaitingTask): ClaimTurn;
   /** Milliseconds until the next `later` of the last look becomes `due`; undefined: none was. */
   nextIn(): number | undefined;
   /** Before each look. */
@@ -28,7 +28,7 @@ interface Place {
   readonly seenAt: number;
 }
 
-export function createTurns({ ports, options, members }: EngineContext): Turns {
+export function createClaimOrder({ ports, options, members }: EngineContext): ClaimOrder {
   const { clock, hash } = ports;
   const places = new Map<TaskId, Place>();
   /** Who could run what, by needs, as of one version of the members. */

@@ -1,9 +1,9 @@
 import type { TaskId } from "../../core/ids.ts";
 import { claimableAt } from "../../core/task/claimable-at.ts";
-import type { Verdict } from "../consensus/decisions.ts";
+import type { ChangeResult } from "../consensus/decisions.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
 import type { EngineContext } from "../context.ts";
-import { makeDirectory, planClaim, type Claim } from "../execution/attempt-plan.ts";
+import { makeDirectory, planAttempt, type AttemptPlan } from "../execution/attempt-plan.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Worker } from "../execution/workers.ts";
 import type { LiveTask } from "../replica/replica.ts";
@@ -34,7 +34,7 @@ export function takeTask(deps: ClaimerDeps, task: LiveTask, worker: Worker): boo
   const { context } = deps;
   const { options, workers, decisions } = context;
   const { value } = task.working.decided;
-  const claim = planClaim(context, task, value.n + 1, worker);
+  const claim = planAttempt(context, task, value.n + 1, worker);
   if (claim === undefined) return false;
   workers.occupy(worker, task.id);
   // Where nobody else can have it the directory is made while the claim is on its way to disk.
@@ -46,10 +46,10 @@ export function takeTask(deps: ClaimerDeps, task: LiveTask, worker: Worker): boo
     more: claim.operations,
   });
   decided.then(
-    (verdict) => {
-      if (verdict.kind !== "undecided") deps.undecided.delete(task.id);
-      if (isWon(verdict)) deps.runs.launch(claim, directory ?? makeDirectory(context, claim));
-      else giveUp(deps, claim, verdict);
+    (result) => {
+      if (result.kind !== "undecided") deps.undecided.delete(task.id);
+      if (isWon(result)) deps.runs.launch(claim, directory ?? makeDirectory(context, claim));
+      else giveUp(deps, claim, result);
     },
     // Who runs what is read anew once the store works again, the worker's task included.
     (error: unknown) => context.ports.log.warn("a claim was not stored", { task: task.id, error }),
@@ -57,16 +57,16 @@ export function takeTask(deps: ClaimerDeps, task: LiveTask, worker: Worker): boo
   return true;
 }
 
-function isWon(verdict: Verdict): boolean {
-  return verdict.kind === "decided" && verdict.applied;
+function isWon(result: ChangeResult): boolean {
+  return result.kind === "decided" && result.applied;
 }
 
-function giveUp(deps: ClaimerDeps, { task, worker }: Claim, verdict: Verdict): void {
+function giveUp(deps: ClaimerDeps, { task, worker }: AttemptPlan, result: ChangeResult): void {
   const picker = deps.picker();
   deps.context.workers.release(worker, task.id);
-  if (verdict.kind === "decided") picker.reconsider(task.id);
-  else if (verdict.kind === "undecided") picker.postpone(task.id, nextPauseMs(deps, task.id));
-  else if (verdict.kind !== "collected") picker.postpone(task.id);
+  if (result.kind === "decided") picker.reconsider(task.id);
+  else if (result.kind === "undecided") picker.postpone(task.id, nextPauseMs(deps, task.id));
+  else if (result.kind !== "collected") picker.postpone(task.id);
   picker.pick();
 }
 

@@ -3,20 +3,20 @@ import type { RunEnd } from "../../core/journal.ts";
 import { neverStarted, type Command } from "../../core/register/commands.ts";
 import { isClaimedBy, type Outcome } from "../../core/register/value.ts";
 import { commandAfter, outcomeOf } from "../../core/retry.ts";
-import { pause } from "../../core/sleep.ts";
+import { sleep } from "../../core/sleep.ts";
 import { withAttemptEnd } from "../../core/task/late-outcome.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";
-import type { Verdict } from "../consensus/decisions.ts";
+import type { ChangeResult } from "../consensus/decisions.ts";
 import { canSettle, type EngineContext } from "../context.ts";
-import { storeTrueEnd } from "../execution/late-outcome.ts";
+import { storeLateOutcome } from "../execution/late-outcome.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { LiveTask } from "../replica/replica.ts";
 import type { Picker } from "./picker.ts";
 
 /** Turns ends of attempts into decided outcomes, and stores them before anybody is told. */
-export interface Settler {
+export interface Completer {
   /** The runner says that the attempt has ended. */
   ended(id: TaskId, attempt: number, end: RunEnd): void;
   /** The runner says that it never started and never will. */
@@ -44,7 +44,7 @@ const tellAgainMs = { first: 500, most: 10_000 };
 /** But after no more than this where they are there, and only wait for a lease to be over. */
 const refusedAgainMs = 2_000;
 
-export function createSettler(context: EngineContext, runs: Runs, picker: Picker): Settler {
+export function createCompleter(context: EngineContext, runs: Runs, picker: Picker): Completer {
   const state: State = { context, runs, picker };
   return {
     ended: (id, attempt, end) => ended(state, id, attempt, end),
@@ -68,7 +68,7 @@ function ended(state: State, id: TaskId, attempt: number, end: RunEnd): void {
   if (!canSettle(session)) return;
   const outcome = outcomeOf(end);
   const task = claimedHere(state, id, attempt);
-  if (task === undefined) return tellTrueEnd(state, id, attempt, outcome);
+  if (task === undefined) return reportLateOutcome(state, id, attempt, outcome);
   const { spec, value } = task.working.decided;
   const over = {
     n: attempt,
@@ -104,12 +104,12 @@ function conclude(state: State, task: LiveTask, attempt: number, command: Comman
   state.runs.finish(id, attempt);
   state.picker.pick();
   stored.then(
-    (verdict) => {
-      if (verdict === undefined) return;
-      const isOurs = verdict.kind === "decided" && verdict.applied;
-      if (!isOurs) return tellTrueEnd(state, id, attempt, outcomeIn(command));
+    (result) => {
+      if (result === undefined) return;
+      const isOurs = result.kind === "decided" && result.applied;
+      if (!isOurs) return reportLateOutcome(state, id, attempt, outcomeIn(command));
       runner.acknowledge(id, attempt);
-      countEnd(state.context, verdict.record);
+      countEnd(state.context, result.record);
       state.picker.reconsider(id);
     },
     (error: unknown) => log.warn("an outcome waits for the store", { task: id, error }),
@@ -122,22 +122,22 @@ async function decideEnd(
   task: LiveTask,
   attempt: number,
   command: Command,
-): Promise<Verdict | undefined> {
+): Promise<ChangeResult | undefined> {
   const { ports, session } = state.context;
   const journal = { kind: "delete", table: "journal", key: `${task.id}/${attempt}` } as const;
-  const wish = {
+  const change = {
     command,
     amend: (record: TaskRecord) => withEnded(record, command),
     more: [journal],
   };
   const { boot } = session;
   for (let pauseMs = tellAgainMs.first; ; pauseMs = Math.min(pauseMs * 2, tellAgainMs.most)) {
-    const verdict = await decideAfterClaim(state.context, task, wish);
-    if (verdict.kind === "decided" || verdict.kind === "collected") return verdict;
+    const result = await decideAfterClaim(state.context, task, change);
+    if (result.kind === "decided" || result.kind === "collected") return result;
     ports.log.debug("the end of an attempt waits for its voters", { task: task.id, attempt });
-    const isRefused = verdict.kind === "refused";
+    const isRefused = result.kind === "refused";
     if (isRefused) await tellLoss(state, task, attempt, command);
-    await pause(ports.clock, isRefused ? Math.min(pauseMs, refusedAgainMs) : pauseMs);
+    await sleep(ports.clock, isRefused ? Math.min(pauseMs, refusedAgainMs) : pauseMs);
     if (!canSettle(session) || session.boot !== boot) return undefined;
     const now = claimedHere(state, task.id, attempt);
     if (now === undefined) return { kind: "decided", applied: false, record: task.working };
@@ -161,7 +161,7 @@ async function tellLoss(
 /**
  * The task was given up, followed by another attempt, or dropped: what it ended as is still told.
  */
-function tellTrueEnd(
+function reportLateOutcome(
   { context, runs, picker }: State,
   id: TaskId,
   attempt: number,
@@ -170,7 +170,7 @@ function tellTrueEnd(
   const { ports } = context;
   runs.finish(id, attempt);
   picker.pick();
-  storeTrueEnd(context, id, attempt, outcome).then(
+  storeLateOutcome(context, id, attempt, outcome).then(
     () => ports.runner.acknowledge(id, attempt),
     () => ports.log.warn("an outcome waits for the store", { task: id, attempt }),
   );

@@ -1,6 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { ShownWorker } from "../../core/worker.ts";
-import { createAlarm, type Alarm } from "../base/timer.ts";
+import type { WorkerView } from "../../core/worker.ts";
+import { createTimer, type Timer } from "../base/timer.ts";
 import type { EngineContext } from "../context.ts";
 import type { ExternalRun } from "../execution/external-run.ts";
 import type { Worker } from "../execution/workers.ts";
@@ -8,8 +8,8 @@ import type { LocalWorkers } from "./local-workers.ts";
 import type { Picker } from "./picker.ts";
 
 /** Where external workers ask for tasks. One takes part in picks only while it asks. */
-export interface Desk {
-  add(tags: readonly string[], count: number, leaseMs: number): Promise<readonly ShownWorker[]>;
+export interface ExternalPoll {
+  add(tags: readonly string[], count: number, leaseMs: number): Promise<readonly WorkerView[]>;
   /**
    * What the worker is to run; undefined where nothing came before `signal` aborted, or where it
    * has asked again meanwhile. @throws WORKER_UNKNOWN, ID_AMBIGUOUS, TRANSITION_ILLEGAL
@@ -25,14 +25,18 @@ interface State {
   readonly own: LocalWorkers;
   readonly picker: Picker;
   /** Of workers that are there and don't ask now: when they count as gone. */
-  readonly alarms: Map<string, Alarm>;
+  readonly timers: Map<string, Timer>;
   /** Those that ask, with who waits for the answer. */
   readonly asking: Map<string, (run: ExternalRun | undefined) => void>;
 }
 
-export function createDesk(context: EngineContext, own: LocalWorkers, picker: Picker): Desk {
-  const state: State = { context, own, picker, alarms: new Map(), asking: new Map() };
-  context.external.attend({
+export function createExternalPoll(
+  context: EngineContext,
+  own: LocalWorkers,
+  picker: Picker,
+): ExternalPoll {
+  const state: State = { context, own, picker, timers: new Map(), asking: new Map() };
+  context.external.listenToWorkers({
     offered: (run) => state.asking.get(run.worker)?.(run),
     heard: (workerId) => heard(state, workerId),
   });
@@ -46,13 +50,13 @@ export function createDesk(context: EngineContext, own: LocalWorkers, picker: Pi
   };
 }
 
-function heard({ context, own, alarms, asking }: State, workerId: string): void {
+function heard({ context, own, timers, asking }: State, workerId: string): void {
   const worker = context.workers.byId(workerId);
   if (worker?.external === undefined || asking.has(workerId)) return;
-  const alarm = alarms.get(workerId) ?? createAlarm(context.ports.clock);
-  alarms.set(workerId, alarm);
-  alarm.set(worker.external.silenceMsMax, () => {
-    alarms.delete(workerId);
+  const timer = timers.get(workerId) ?? createTimer(context.ports.clock);
+  timers.set(workerId, timer);
+  timer.set(worker.external.silenceMsMax, () => {
+    timers.delete(workerId);
     if (context.workers.byId(workerId) === undefined) return;
     context.ports.log.info("an external worker is gone", { worker: workerId });
     void own.stop(workerId);
@@ -64,7 +68,7 @@ async function claim(
   idOrPrefix: string,
   signal: AbortSignal,
 ): Promise<ExternalRun | undefined> {
-  const { context, picker, asking, alarms } = state;
+  const { context, picker, asking, timers } = state;
   const worker = context.workers.find(idOrPrefix);
   if (worker.external === undefined) throw notExternal(worker);
   const last = context.external.ofWorker(worker.id);
@@ -72,7 +76,7 @@ async function claim(
   const { promise, resolve } = Promise.withResolvers<ExternalRun | undefined>();
   asking.get(worker.id)?.(undefined);
   asking.set(worker.id, resolve);
-  alarms.get(worker.id)?.clear();
+  timers.get(worker.id)?.clear();
   if (last === undefined) {
     setAsking(context, worker, true);
     picker.pick();
@@ -103,7 +107,7 @@ function afterAbort(
   worker: Worker,
   act: () => void,
 ): () => void {
-  const last = createAlarm(ports.clock);
+  const last = createTimer(ports.clock);
   const aborted = (): void => {
     if (worker.task === undefined) act();
     else last.set(lastWordMs, act);

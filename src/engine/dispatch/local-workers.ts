@@ -2,27 +2,27 @@ import { BlanketError } from "../../core/errors.ts";
 import type { ExternalTerms } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import type { ShownWorker, StoredWorker } from "../../core/worker.ts";
+import type { WorkerView, StoredWorker } from "../../core/worker.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import type { EngineOptions } from "../base/ports.ts";
-import { refuseUnlessReady, type EngineContext } from "../context.ts";
+import { assertReady, type EngineContext } from "../context.ts";
 import { workerState, type Worker } from "../execution/workers.ts";
 import type { Picker } from "./picker.ts";
 
 /** The workers of this node, as users and other nodes handle them. */
 export interface LocalWorkers {
-  list(): readonly ShownWorker[];
+  list(): readonly WorkerView[];
   /** @throws FIELD_INVALID, QUEUE_FULL, STORE_UNAVAILABLE */
   add(
     tags: readonly string[],
     count: number,
     kind: "added" | "attached" | "external",
     external?: ExternalTerms,
-  ): Promise<readonly ShownWorker[]>;
+  ): Promise<readonly WorkerView[]>;
   /** Ids may be a unique prefix. @throws WORKER_UNKNOWN, ID_AMBIGUOUS, TRANSITION_ILLEGAL */
-  stop(idOrPrefix: string): Promise<ShownWorker>;
-  pause(idOrPrefix: string): Promise<ShownWorker>;
-  resume(idOrPrefix: string): Promise<ShownWorker>;
+  stop(idOrPrefix: string): Promise<WorkerView>;
+  pause(idOrPrefix: string): Promise<WorkerView>;
+  resume(idOrPrefix: string): Promise<WorkerView>;
 }
 
 /** `changed` is called when this node can take more, less or other work than before. */
@@ -34,7 +34,7 @@ export function createLocalWorkers(
   const { options, workers } = context;
   const { store, clock } = context.ports;
 
-  const show = (worker: Worker): ShownWorker => shown(options, worker);
+  const show = (worker: Worker): WorkerView => shown(options, worker);
 
   /** Stores new workers and their numbers; those that could not be stored were never there. */
   async function keepNew(added: readonly Worker[]): Promise<void> {
@@ -50,8 +50,8 @@ export function createLocalWorkers(
     }
   }
 
-  async function setPaused(idOrPrefix: string, paused: boolean): Promise<ShownWorker> {
-    refuseUnlessReady(context);
+  async function setPaused(idOrPrefix: string, paused: boolean): Promise<WorkerView> {
+    assertReady(context);
     const worker = workers.find(idOrPrefix);
     refuseImpossible(worker, paused);
     worker.stopping = false;
@@ -67,7 +67,7 @@ export function createLocalWorkers(
   return {
     list: () => workers.list().map(show),
     async add(tags, count, kind, external) {
-      refuseUnlessReady(context);
+      assertReady(context);
       refusePastMost(context, count);
       const added = Array.from({ length: count }, () =>
         workers.add(tags, kind, clock.now(), external),
@@ -80,7 +80,7 @@ export function createLocalWorkers(
     async stop(idOrPrefix) {
       // Nothing of these is stored: they go with their connection or their program, store or not.
       const kind = workers.byId(idOrPrefix)?.kind;
-      if (kind !== "attached" && kind !== "external") refuseUnlessReady(context);
+      if (kind !== "attached" && kind !== "external") assertReady(context);
       const worker = workers.find(idOrPrefix);
       worker.stopping = true;
       workers.refresh(worker);
@@ -97,7 +97,7 @@ export function createLocalWorkers(
   };
 }
 
-function shown({ name, daemonPid }: EngineOptions, worker: Worker): ShownWorker {
+function shown({ name, daemonPid }: EngineOptions, worker: Worker): WorkerView {
   return {
     id: worker.id,
     node: name,

@@ -1,19 +1,19 @@
 import type { TaskId } from "../../core/ids.ts";
 import { hasTags, type Needs } from "../../core/placement/eligible.ts";
 import {
-  createWaitingLines,
-  type WaitingLines,
+  createReadyQueues,
+  type ReadyQueues,
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
 import { claimableInMs } from "../../core/task/claimable-at.ts";
 import { isTask, type TaskRecord } from "../../core/task/record.ts";
-import { createAgenda, type Agenda } from "../base/timer-queue.ts";
+import { createTimerQueue, type TimerQueue } from "../base/timer-queue.ts";
 import { startsFrom, type EngineContext } from "../context.ts";
 import { hasExpired, typeFault } from "../execution/attempt-plan.ts";
 import type { SlotGroup, Worker } from "../execution/workers.ts";
-import { whyHeld } from "../query/held-reason.ts";
+import { heldReason } from "../query/held-reason.ts";
 import type { LiveTask } from "../replica/replica.ts";
-import { createTurns, type Turns } from "./claim-order.ts";
+import { createClaimOrder, type ClaimOrder } from "./claim-order.ts";
 
 /** Brings claimable tasks and free workers together. */
 export interface Picker {
@@ -34,7 +34,7 @@ export interface Picker {
 }
 
 /** What follows from a pick. */
-export interface PickerOutlets {
+export interface PickerCallbacks {
   /** Claims the task for that worker; false where that can't even be tried now. */
   take(task: LiveTask, worker: Worker): boolean;
   /** Closes a task that was not claimed in its time. */
@@ -47,33 +47,33 @@ const typeLookMs = 1_000;
 
 interface State {
   readonly context: EngineContext;
-  readonly outlets: PickerOutlets;
-  readonly lines: WaitingLines;
+  readonly callbacks: PickerCallbacks;
+  readonly queues: ReadyQueues;
   readonly waiting: Map<TaskId, WaitingTask>;
   /** Open tasks about which nothing can be decided while members are as they are. */
   readonly held: Set<TaskId>;
-  readonly agenda: Agenda;
-  readonly turns: Turns;
+  readonly timers: TimerQueue;
+  readonly claimOrder: ClaimOrder;
   cancelLook: (() => void) | undefined;
   cancelTurn: (() => void) | undefined;
 }
 
-export function createPicker(context: EngineContext, outlets: PickerOutlets): Picker {
+export function createPicker(context: EngineContext, callbacks: PickerCallbacks): Picker {
   const state: State = {
     context,
-    outlets,
-    lines: createWaitingLines(),
+    callbacks,
+    queues: createReadyQueues(),
     waiting: new Map(),
     held: new Set(),
-    agenda: createAgenda(context.ports.clock, (id) => reconsider(state, id)),
-    turns: createTurns(context),
+    timers: createTimerQueue(context.ports.clock, (id) => reconsider(state, id)),
+    claimOrder: createClaimOrder(context),
     cancelLook: undefined,
     cancelTurn: undefined,
   };
   return {
     reconsider: (id) => reconsider(state, id),
     postpone: (id, pauseMs = claimAgainMs) =>
-      state.agenda.at(context.ports.clock.now() + pauseMs, id),
+      state.timers.at(context.ports.clock.now() + pauseMs, id),
     reconsiderHeld() {
       const held = [...state.held];
       state.held.clear();
@@ -84,11 +84,11 @@ export function createPicker(context: EngineContext, outlets: PickerOutlets): Pi
     freeWorkerFor: (needs) => freeWorkerFor(state, needs),
     waiting: () => state.waiting.size,
     clear() {
-      state.lines.clear();
+      state.queues.clear();
       state.waiting.clear();
       state.held.clear();
-      state.agenda.clear();
-      state.turns.clear();
+      state.timers.clear();
+      state.claimOrder.clear();
       state.cancelLook?.();
       state.cancelTurn?.();
       state.cancelLook = undefined;
@@ -98,47 +98,47 @@ export function createPicker(context: EngineContext, outlets: PickerOutlets): Pi
 }
 
 function reconsider(state: State, id: TaskId): void {
-  const { context, outlets, agenda, waiting, held, lines } = state;
+  const { context, callbacks, timers, waiting, held, queues } = state;
   const task = context.replica.live(id);
-  if (task?.shown === undefined) return;
+  if (task?.published === undefined) return;
   const { working } = task;
   const { value, spec } = working.decided;
   if (value.phase !== "OPEN" || working.forced || !isTask(working)) return;
-  if (context.unheard.has(id)) return;
-  if (whyHeld(context, working) !== undefined) return void held.add(id);
+  if (context.unrecorded.has(id)) return;
+  if (heldReason(context, working) !== undefined) return void held.add(id);
   const now = context.ports.clock.now();
-  if (hasExpired(spec, now)) return outlets.expire(task);
-  if (spec.expires !== undefined) agenda.at(spec.expires, id);
+  if (hasExpired(spec, now)) return callbacks.expire(task);
+  if (spec.expires !== undefined) timers.at(spec.expires, id);
   if (value.paused) return;
   const waitMs = claimableInMs(working, { now, time: context.members.time });
-  if (waitMs > 0) return agenda.at(now + waitMs, id);
+  if (waitMs > 0) return timers.at(now + waitMs, id);
   if (waiting.has(id)) return;
   const entry = waitingTask(working);
   waiting.set(id, entry);
-  lines.add(entry);
+  queues.add(entry);
   pick(state);
 }
 
-function withdraw({ waiting, held, lines, agenda, turns }: State, id: TaskId): void {
+function withdraw({ waiting, held, queues, timers, claimOrder }: State, id: TaskId): void {
   held.delete(id);
-  agenda.forget(id);
-  turns.forget(id);
+  timers.forget(id);
+  claimOrder.forget(id);
   const entry = waiting.get(id);
   if (entry === undefined) return;
   waiting.delete(id);
-  lines.remove(entry);
+  queues.remove(entry);
 }
 
 function pick(state: State): void {
-  const { context, turns } = state;
+  const { context, claimOrder } = state;
   if (startsFrom(context.session) === undefined || !context.members.mayClaim()) return;
-  turns.reset();
+  claimOrder.reset();
   for (const group of context.workers.groups()) {
     for (const worker of group.free) {
       if (!pickFor(state, group, worker)) break;
     }
   }
-  const nextMs = turns.nextIn();
+  const nextMs = claimOrder.nextIn();
   if (nextMs === undefined) return;
   state.cancelTurn?.();
   state.cancelTurn = context.ports.clock.after(nextMs, () => {
@@ -149,10 +149,10 @@ function pick(state: State): void {
 
 /** Whether there was a task for the worker. Those that can't be claimed now leave their line. */
 function pickFor(state: State, group: SlotGroup, worker: Worker): boolean {
-  const { context, outlets, lines, turns } = state;
+  const { context, callbacks, queues, claimOrder } = state;
   const accepts = (needs: Needs): boolean =>
     hasTags(needs.tags, group.tags) && isHere(state, needs);
-  const next = (): WaitingTask | undefined => lines.first(accepts, turns.turnOf);
+  const next = (): WaitingTask | undefined => queues.first(accepts, claimOrder.turnOf);
   for (let waiting = next(); waiting; waiting = next()) {
     withdraw(state, waiting.id);
     const task = context.replica.live(waiting.id);
@@ -160,9 +160,9 @@ function pickFor(state: State, group: SlotGroup, worker: Worker): boolean {
     const { spec } = task.working.decided;
     // Timers may be late, most of all where the clock was set: the time is looked at once more. So
     // is what it needs, which an edit may have changed a moment ago.
-    if (hasExpired(spec, context.ports.clock.now())) outlets.expire(task);
-    else if (accepts(spec) && outlets.take(task, worker)) return true;
-    else state.agenda.at(context.ports.clock.now() + claimAgainMs, task.id);
+    if (hasExpired(spec, context.ports.clock.now())) callbacks.expire(task);
+    else if (accepts(spec) && callbacks.take(task, worker)) return true;
+    else state.timers.at(context.ports.clock.now() + claimAgainMs, task.id);
   }
   return false;
 }

@@ -8,13 +8,13 @@ import { isTask } from "../../core/task/record.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Members } from "../membership/members.ts";
-import type { Shown } from "../replica/replica.ts";
+import type { RecordChange } from "../replica/replica.ts";
 
 /** What has happened lately, whether anybody listens or not: who comes later may want to go on. */
 export interface Feed {
   readonly ring: EventRing;
   /** A record that users are shown from now on. */
-  shown(change: Pick<Shown, "record" | "before">): void;
+  onPublished(change: Pick<RecordChange, "record" | "before">): void;
   progressed(id: TaskId, progress: Progress): void;
   /** Tasks have changed, or may have, without a word here: readers are told of a gap. */
   interrupt(): void;
@@ -59,7 +59,7 @@ export function createFeed({ self, clock, isSyncing, members }: FeedDeps): Feed 
 
   return {
     ring,
-    shown({ record, before }) {
+    onPublished({ record, before }) {
       if (isSyncing() || !isTask(record)) return;
       add(taskEvents(before, record, clock.now(), members.nameOf));
     },

@@ -1,19 +1,19 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { JournalStarting } from "../../core/journal.ts";
 import type { TypeFault } from "../../core/placement/why.ts";
-import { pause } from "../../core/sleep.ts";
+import { sleep } from "../../core/sleep.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { FileReference, TaskSpec } from "../../core/task/spec.ts";
 import type { StoreOperation } from "../../ports/store.ts";
-import { sentenceOf, startsFrom, type EngineContext } from "../context.ts";
+import { errorMessage, startsFrom, type EngineContext } from "../context.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import type { LiveTask } from "../replica/replica.ts";
 import { planRun, type RunPlan } from "./run-plan.ts";
 import type { Worker } from "./workers.ts";
 
 /** A claim with all that the start of its attempt needs. */
-export interface Claim {
+export interface AttemptPlan {
   readonly task: LiveTask;
   readonly attempt: number;
   readonly worker: Worker;
@@ -35,12 +35,12 @@ export type DirectoryResult =
  * Plans attempt `attempt` of a task on a free worker of this node, by the type as it is now;
  * undefined where tasks can't be started, or the type is not here.
  */
-export function planClaim(
+export function planAttempt(
   context: EngineContext,
   task: LiveTask,
   attempt: number,
   worker: Worker,
-): Claim | undefined {
+): AttemptPlan | undefined {
   const { ports, session } = context;
   const { working } = task;
   const entry = ports.types.lookup(working.decided.spec.type);
@@ -63,7 +63,7 @@ const mayPass: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT", "EMFILE", "EN
  */
 export async function makeDirectory(
   context: EngineContext,
-  { task, plan }: Claim,
+  { task, plan }: AttemptPlan,
 ): Promise<DirectoryResult> {
   if (plan.kind === "impossible") return { kind: "failed", reason: plan.reason };
   const { files, clock, log } = context.ports;
@@ -73,10 +73,10 @@ export async function makeDirectory(
       await files.prepare(plan.directory);
       return { kind: "ready" };
     } catch (error) {
-      const reason = sentenceOf(error);
+      const reason = errorMessage(error);
       if (!isShortage(error)) return { kind: "failed", reason };
       log.warn("a task waits for its directory", { task: task.id, reason });
-      await pause(clock, directoryAgainMs);
+      await sleep(clock, directoryAgainMs);
       if (!isWanted(context, task)) return { kind: "abandoned" };
     }
   }

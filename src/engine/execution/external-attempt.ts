@@ -29,12 +29,12 @@ export function refuseEnding({ id, attempt, stand }: ExternalRun): void {
 
 /** Says who has the task now, if this node knows. */
 export function notYours(
-  { members, unheard }: EngineContext,
+  { members, unrecorded }: EngineContext,
   record: TaskRecord,
   attempt: number,
 ): BlanketError {
   const { id, started } = record;
-  if (unheard.has(id)) {
+  if (unrecorded.has(id)) {
     const sentence = `who has ${id} is not known yet, after a start of this node; go on, and say it again.`;
     return new BlanketError("TASK_UNDECIDED", sentence, { id, attempt });
   }

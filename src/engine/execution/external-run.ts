@@ -3,7 +3,7 @@ import type { ExternalTerms, RunEnd } from "../../core/journal.ts";
 import { neverStarted } from "../../core/register/commands.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { RunnerListener, RunRequest } from "../../ports/runner.ts";
-import { createAlarm, type Alarm } from "../base/timer.ts";
+import { createTimer, type Timer } from "../base/timer.ts";
 
 /** What an external worker was given. */
 export interface GivenAttempt {
@@ -49,9 +49,9 @@ interface State {
   readonly clock: Clock;
   readonly told: RunnerListener;
   readonly given: GivenAttempt;
-  readonly silence: Alarm;
-  readonly timeout: Alarm;
-  readonly lease: Alarm;
+  readonly silence: Timer;
+  readonly timeout: Timer;
+  readonly lease: Timer;
   stand: Stand;
 }
 
@@ -66,9 +66,9 @@ export function createExternalRun(
     clock,
     told,
     given,
-    silence: createAlarm(clock),
-    timeout: createAlarm(clock),
-    lease: createAlarm(clock),
+    silence: createTimer(clock),
+    timeout: createTimer(clock),
+    lease: createTimer(clock),
     stand: { kind: startedAt === undefined ? "offered" : "running" },
   };
   heard(state);
@@ -146,5 +146,5 @@ function close(state: State, end: RunEnd): void {
 }
 
 function drop({ silence, timeout, lease }: State): void {
-  for (const alarm of [silence, timeout, lease]) alarm.clear();
+  for (const timer of [silence, timeout, lease]) timer.clear();
 }

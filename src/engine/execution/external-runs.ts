@@ -5,7 +5,7 @@ import type { Runner, RunnerListener } from "../../ports/runner.ts";
 import { createExternalRun, noPid, type ExternalRun, type GivenAttempt } from "./external-run.ts";
 
 /** Who looks after the workers themselves. */
-export interface Attendant {
+export interface WorkerListener {
   /** There is something for the worker that the attempt names. */
   offered(run: ExternalRun): void;
   /** The worker lives. */
@@ -17,7 +17,7 @@ export interface Attendant {
  * workers were given, and tells it to the same listener.
  */
 export interface ExternalRuns extends Pick<Runner, "listen" | "stop" | "extend" | "acknowledge"> {
-  attend(attendant: Attendant): void;
+  listenToWorkers(workerListener: WorkerListener): void;
   /** Keeps the attempt for its worker, which has not begun it until it says so. */
   offer(given: GivenAttempt): void;
   /**
@@ -48,7 +48,7 @@ interface State {
 export function createExternalRuns(clock: Clock): ExternalRuns {
   const runs = new Map<string, ExternalRun>();
   let listener: RunnerListener | undefined;
-  let attendant: Attendant | undefined;
+  let workerListener: WorkerListener | undefined;
   const told: RunnerListener = {
     started: (...given) => listener?.started(...given),
     ended: (...given) => listener?.ended(...given),
@@ -64,12 +64,12 @@ export function createExternalRuns(clock: Clock): ExternalRuns {
     listen(next) {
       listener = next;
     },
-    attend(next) {
-      attendant = next;
+    listenToWorkers(next) {
+      workerListener = next;
     },
     offer(given) {
       const run = enter(state, given);
-      attendant?.offered(run);
+      workerListener?.offered(run);
     },
     inquire: (id, attempt, journal, startedAt) => inquire(state, id, attempt, journal, startedAt),
     has: (id, attempt) => get(id, attempt) !== undefined,
@@ -77,7 +77,7 @@ export function createExternalRuns(clock: Clock): ExternalRuns {
     ofWorker: (workerId) =>
       [...runs.values()].find((run) => run.worker === workerId && openOnly(run) !== undefined),
     heard(run) {
-      attendant?.heard(run.worker);
+      workerListener?.heard(run.worker);
       run.heard();
     },
     stop: (id, attempt, graceMs) => get(id, attempt)?.stop("stopped", graceMs),

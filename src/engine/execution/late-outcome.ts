@@ -1,13 +1,13 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { Outcome } from "../../core/register/value.ts";
-import { withTrueEnd } from "../../core/task/late-outcome.ts";
+import { withLateOutcome } from "../../core/task/late-outcome.ts";
 import type { EngineContext } from "../context.ts";
 
 /**
  * Stores how an attempt of this node truly ended, where others had stopped waiting for it, and that
  * it is over. Undefined is an end of which nothing can be told.
  */
-export async function storeTrueEnd(
+export async function storeLateOutcome(
   { replica, ports }: EngineContext,
   id: TaskId,
   attempt: number,
@@ -19,7 +19,7 @@ export async function storeTrueEnd(
   const next =
     working === undefined || outcome === undefined
       ? working
-      : withTrueEnd(working, attempt, outcome);
+      : withLateOutcome(working, attempt, outcome);
   if (task === undefined || next === undefined || next === working) {
     await task?.committed;
     if (task !== undefined) replica.rest(task);

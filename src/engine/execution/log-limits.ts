@@ -1,10 +1,10 @@
 import type { TaskId } from "../../core/ids.ts";
-import { sideBySide } from "../../core/map-concurrent.ts";
+import { mapConcurrent } from "../../core/map-concurrent.ts";
 import type { EngineContext } from "../context.ts";
 import type { Runs } from "./runs.ts";
 
 /** Keeps the logs of tasks within their bound: while they run, and once more after their end. */
-export interface LogBounds {
+export interface LogLimits {
   start(): void;
   /** Takes a last look: the next daemon does not know what has ended just now. */
   stop(): Promise<void>;
@@ -15,10 +15,10 @@ const lookEveryMs = 5_000;
 /** Thousands may have ended since the last look. */
 const trimsAtOnce = 32;
 
-export function createLogBounds(
+export function createLogLimits(
   { ports, options }: EngineContext,
   runs: Pick<Runs, "all" | "takeFinished">,
-): LogBounds {
+): LogLimits {
   const { clock, files, log } = ports;
   let looked = Promise.resolve();
   /** Their logs could not be shortened at the last look, which is told once. */
@@ -28,7 +28,7 @@ export function createLogBounds(
   async function look(): Promise<void> {
     const attempts = [...runs.takeFinished(), ...runs.all()];
     const failed = new Set<TaskId>();
-    await sideBySide(attempts, trimsAtOnce, async ({ id, attempt }) => {
+    await mapConcurrent(attempts, trimsAtOnce, async ({ id, attempt }) => {
       try {
         await files.trimLogs(id, options.logBytesMax, attempt);
       } catch (error) {

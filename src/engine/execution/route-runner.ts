@@ -2,7 +2,7 @@ import type { Runner } from "../../ports/runner.ts";
 import type { ExternalRuns } from "./external-runs.ts";
 
 /** The runner of a node whose tasks run in part elsewhere: each attempt is asked where it is. */
-export function withExternal(runner: Runner, external: ExternalRuns): Runner {
+export function routeRunner(runner: Runner, external: ExternalRuns): Runner {
   const of = (...name: Parameters<ExternalRuns["has"]>): Runner | ExternalRuns =>
     external.has(...name) ? external : runner;
   return {

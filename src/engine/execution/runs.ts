@@ -8,7 +8,7 @@ import type { RunRequest } from "../../ports/runner.ts";
 import { noLease } from "../consensus/leases.ts";
 import type { EngineContext } from "../context.ts";
 import type { LiveTask } from "../replica/replica.ts";
-import type { Claim, DirectoryResult } from "./attempt-plan.ts";
+import type { AttemptPlan, DirectoryResult } from "./attempt-plan.ts";
 import { createProgressBoard, type ProgressBoard } from "./progress.ts";
 import type { Worker } from "./workers.ts";
 
@@ -29,7 +29,7 @@ export interface Run {
 export interface Runs {
   readonly progress: ProgressBoard;
   /** The claim is decided and on disk: starts the command once its directory is made. */
-  launch(claim: Claim, directory: Promise<DirectoryResult>): void;
+  launch(claim: AttemptPlan, directory: Promise<DirectoryResult>): void;
   /** Takes in an attempt that an earlier daemon started. */
   adopt(run: Run, pid: number, startedAt: number): void;
   started(id: TaskId, attempt: number, pid: number, at: number): void;
@@ -50,7 +50,7 @@ export interface Runs {
 }
 
 /** Who is told of attempts that are over without the keeper's word: they never started. */
-export interface RunOutlets {
+export interface RunCallbacks {
   over(id: TaskId, attempt: number, end: RunEnd): void;
   /** Too few voters grant its lease, or this node stops: another node may run it. */
   unstarted(id: TaskId, attempt: number): void;
@@ -60,18 +60,18 @@ export interface RunOutlets {
   progressed(id: TaskId, progress: Progress): void;
 }
 
-interface State extends RunOutlets {
+interface State extends RunCallbacks {
   readonly context: EngineContext;
   readonly runs: Map<string, Run>;
   readonly progress: ProgressBoard;
 }
 
-export function createRuns(context: EngineContext, outlets: RunOutlets): Runs {
+export function createRuns(context: EngineContext, callbacks: RunCallbacks): Runs {
   const runs = new Map<string, Run>();
   const finished: Pick<Run, "id" | "attempt">[] = [];
   const launched = (): TaskId[] => [...runs.values()].filter(isWithKeeper).map((run) => run.id);
-  const progress = createProgressBoard(context.ports, launched, outlets.progressed);
-  const state: State = { ...outlets, context, runs, progress };
+  const progress = createProgressBoard(context.ports, launched, callbacks.progressed);
+  const state: State = { ...callbacks, context, runs, progress };
   return {
     progress,
     launch: (claim, directory) => void launch(state, claim, directory),
@@ -83,7 +83,7 @@ export function createRuns(context: EngineContext, outlets: RunOutlets): Runs {
     storeStarts() {
       for (const { id } of runs.values()) {
         const task = context.replica.live(id);
-        if (task?.shown !== undefined) storeStart(state, task, task.working);
+        if (task?.published !== undefined) storeStart(state, task, task.working);
       }
     },
     stop(id, attempt) {
@@ -129,7 +129,7 @@ function add({ runs, progress }: State, run: Run): void {
 
 async function launch(
   state: State,
-  claim: Claim,
+  claim: AttemptPlan,
   directory: Promise<DirectoryResult>,
 ): Promise<void> {
   const { task, attempt, worker, journal, plan } = claim;
@@ -195,10 +195,10 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
   const next = { ...task.working, started: starts };
   if (members.isAlone() && run.journal.external === undefined) {
     task.working = next;
-    const { shown: before } = task;
+    const { published: before } = task;
     const record = { ...(before ?? next), started: next.started };
-    replica.show(task, record);
-    feed.shown({ record, before });
+    replica.publish(task, record);
+    feed.onPublished({ record, before });
   } else storeStart(state, task, next);
 }
 

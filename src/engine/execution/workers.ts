@@ -3,13 +3,13 @@ import type { TaskId, WorkerId } from "../../core/ids.ts";
 import type { ExternalTerms } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
-import type { ShownWorker, StoredWorker, WorkerState } from "../../core/worker.ts";
+import type { WorkerView, StoredWorker, WorkerState } from "../../core/worker.ts";
 import { findWorker } from "./find-worker.ts";
 
 /** A slot with tags on this node. */
 export interface Worker {
   readonly id: WorkerId;
-  readonly kind: ShownWorker["kind"];
+  readonly kind: WorkerView["kind"];
   readonly tags: readonly string[];
   readonly createdAt: number;
   readonly group: SlotGroup;

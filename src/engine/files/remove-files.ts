@@ -1,5 +1,5 @@
 import type { TaskId } from "../../core/ids.ts";
-import { sentenceOf, type EngineContext } from "../context.ts";
+import { errorMessage, type EngineContext } from "../context.ts";
 
 /** Removes what a task has left here. What can't be deleted is told, and holds up nothing. */
 export async function removeFiles(
@@ -10,7 +10,7 @@ export async function removeFiles(
     await files.remove(id);
     return "removed";
   } catch (error) {
-    log.warn("files of a task could not be deleted", { task: id, reason: sentenceOf(error) });
+    log.warn("files of a task could not be deleted", { task: id, reason: errorMessage(error) });
     return "left";
   }
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { FileReference } from "../../core/task/spec.ts";
-import { enough } from "../base/await-quorum.ts";
+import { awaitQuorum } from "../base/await-quorum.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
 import type { EngineContext } from "../context.ts";
 import type { LiveTask } from "../replica/replica.ts";
@@ -17,14 +17,14 @@ export function holdFiles(
   needed: number,
   files: readonly FileReference[],
 ): Promise<readonly NodeId[]> {
-  return enough(nodes, needed, async (node) => {
-    const answer = await members.peers.ask(node, { kind: "hold", files }, uploadMsMax);
+  return awaitQuorum(nodes, needed, async (node) => {
+    const answer = await members.rpc.call(node, { kind: "hold", files }, uploadMsMax);
     return answer?.kind === "done";
   });
 }
 
 /** Whether a majority of the voters has the uploads that are here, once it was asked to. */
-export async function spreadFiles(
+export async function replicateBlobs(
   context: EngineContext,
   voters: readonly NodeId[],
   files: readonly FileReference[],
@@ -50,6 +50,6 @@ export async function moveFiles(
   for (const file of spec.files) {
     if (await context.ports.files.hasBlob(file.sha256)) here.push(file);
   }
-  const isSpread = await spreadFiles(context, to, here);
+  const isSpread = await replicateBlobs(context, to, here);
   return isSpread && task.working.decided.value.specHash === value.specHash;
 }

@@ -1,12 +1,12 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { BulkAnswer, BulkRequest } from "../../core/peer/bulk.ts";
-import type { Answer } from "../../core/peer/rpc.ts";
+import type { RpcResponse } from "../../core/peer/rpc.ts";
 import { holderOf } from "../../core/task/holder.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { Files, ResultNode } from "../../ports/files.ts";
 import type { EngineContext } from "../context.ts";
-import { askNode } from "../membership/call-node.ts";
+import { callNode } from "../membership/call-node.ts";
 import { requestBulk } from "../membership/request-bulk.ts";
 
 /** What tasks wrote, wherever they ran. */
@@ -28,11 +28,11 @@ export function createResultFiles(context: EngineContext): ResultFiles {
     stream: LogStream,
     attempt: number | undefined,
     part = { offset: 0, bytesMax: 0 },
-  ): Promise<Extract<Answer, { kind: "log" }> | undefined> {
+  ): Promise<Extract<RpcResponse, { kind: "log" }> | undefined> {
     const node = await nodeOf(context, id, attempt);
     if (node === undefined) return undefined;
     const question = { kind: "log", id, stream, ...given(attempt), ...part } as const;
-    return askNode(context, node, question, "log");
+    return callNode(context, node, question, "log");
   }
 
   return {
@@ -52,7 +52,7 @@ export function createResultFiles(context: EngineContext): ResultFiles {
       const node = await nodeOf(context, id, attempt);
       if (node === undefined) return files.open(id, path, attempt);
       const question = { kind: "results", id, path, ...given(attempt) } as const;
-      const { found } = await askNode(context, node, question, "results");
+      const { found } = await callNode(context, node, question, "results");
       if (found?.kind !== "file") return found;
       const read = (start = 0) =>
         readRemote(context, node, { kind: "result", id, path, ...given(attempt), start });
@@ -62,7 +62,7 @@ export function createResultFiles(context: EngineContext): ResultFiles {
       const node = await nodeOf(context, id, attempt);
       if (node === undefined) return files.pack(id, attempt);
       const question = { kind: "results", id, path: "", ...given(attempt) } as const;
-      const { found } = await askNode(context, node, question, "results");
+      const { found } = await callNode(context, node, question, "results");
       if (found?.kind !== "directory") return undefined;
       return readRemote(context, node, { kind: "archive", id, ...given(attempt) });
     },
@@ -72,7 +72,7 @@ export function createResultFiles(context: EngineContext): ResultFiles {
       const place = { id, path: "", ...given(attempt) } as const;
       const question = { kind: "results", ...place, isMeasured: true } as const;
       // The archive can be had without.
-      const answer = await askNode(context, node, question, "results").catch(() => undefined);
+      const answer = await callNode(context, node, question, "results").catch(() => undefined);
       return answer?.tarBytes;
     },
   };
@@ -112,7 +112,7 @@ async function nodeOf(
   id: TaskId,
   attempt: number | undefined,
 ): Promise<NodeId | undefined> {
-  const record = replica.live(id)?.shown ?? (await replica.fetch(id));
+  const record = replica.live(id)?.published ?? (await replica.fetch(id));
   const node = record === undefined ? undefined : holderOf(record, attempt);
   if (record === undefined || node === undefined || node === options.nodeId) return undefined;
   if (members.isAlive(node)) return node;

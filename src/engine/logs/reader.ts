@@ -39,7 +39,7 @@ export async function* readLogEvents(
   reading: LogReading,
 ): AsyncGenerator<LogEvent> {
   const { follow, from, isEnded, signal, newestAttempt } = reading;
-  const alarm = createAlarm(clock, reading);
+  const waker = createWaker(clock, reading);
   let log = openLog(reading, reading.attempt ?? from.attempt ?? newestAttempt(), from);
   let spokeAt = clock.monotonic();
 
@@ -66,7 +66,7 @@ export async function* readLogEvents(
       yield { kind: "idle" };
       spokeAt = clock.monotonic();
     }
-    await alarm.wait(lookEveryMs);
+    await waker.wait(lookEveryMs);
   }
 }
 
@@ -120,12 +120,12 @@ function* lastLines(log: OpenLog): Generator<LogEvent> {
   }
 }
 
-interface Alarm {
+interface Waker {
   /** Resolves after `ms`, or at once when the task ends or the reader goes. */
   wait(ms: number): Promise<void>;
 }
 
-function createAlarm(clock: Clock, { signal, onEnd }: LogReading): Alarm {
+function createWaker(clock: Clock, { signal, onEnd }: LogReading): Waker {
   let ring: (() => void) | undefined;
   let hasRung = signal.aborted;
   const wake = (): void => {

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
-import type { Rumour } from "../../core/membership/messages.ts";
+import type { MemberUpdate } from "../../core/membership/messages.ts";
 import type { Membership } from "../../core/membership/state.ts";
 import { seenMembers } from "../../core/membership/view.ts";
 import type { Store } from "../../ports/store.ts";
@@ -34,8 +34,8 @@ export function createAddressBook(store: Store): AddressBook {
 }
 
 /** All that is in it; what is damaged others tell again. */
-export async function readAddressBook(store: Store): Promise<readonly Rumour[]> {
-  const rumours: Rumour[] = [];
+export async function readAddressBook(store: Store): Promise<readonly MemberUpdate[]> {
+  const rumours: MemberUpdate[] = [];
   for await (const { value } of store.scan("member")) {
     if (value !== undefined) rumours.push(value);
   }

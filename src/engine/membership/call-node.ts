@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
-import type { Answer, NodeQuestion } from "../../core/peer/rpc.ts";
+import type { RpcResponse, NodeRequest } from "../../core/peer/rpc.ts";
 import type { EngineContext } from "../context.ts";
 
 /** What only one node can answer may take it a while, and there is nobody else to ask. */
@@ -11,15 +11,15 @@ const waitMsMax = 5_000;
  * Asks the one node that can tell. What it refuses is thrown here as it would be there.
  * @throws NODE_AWAY where it does not answer
  */
-export async function askNode<K extends Answer["kind"]>(
+export async function callNode<K extends RpcResponse["kind"]>(
   context: EngineContext,
   node: NodeId,
-  question: NodeQuestion,
+  question: NodeRequest,
   kind: K,
-): Promise<Extract<Answer, { kind: K }>> {
+): Promise<Extract<RpcResponse, { kind: K }>> {
   const { members } = context;
   const isThere = members.isAlive(node);
-  const answer = isThere ? await members.peers.ask(node, question, waitMsMax) : undefined;
+  const answer = isThere ? await members.rpc.call(node, question, waitMsMax) : undefined;
   if (answer?.kind === "refused") {
     throw new BlanketError(answer.code, answer.message, answer.details);
   }
@@ -36,13 +36,13 @@ export function nodeAway({ members }: EngineContext, node: NodeId, isToAct: bool
   return new BlanketError("NODE_AWAY", `${what}; try again when it is back.`, { node: name });
 }
 
-function isChange({ kind }: NodeQuestion): boolean {
+function isChange({ kind }: NodeRequest): boolean {
   return ["cordon", "add-workers", "change-worker", "checkpoint"].includes(kind);
 }
 
-function isOfKind<K extends Answer["kind"]>(
-  answer: Answer,
+function isOfKind<K extends RpcResponse["kind"]>(
+  answer: RpcResponse,
   kind: K,
-): answer is Extract<Answer, { kind: K }> {
+): answer is Extract<RpcResponse, { kind: K }> {
   return answer.kind === kind;
 }

@@ -7,7 +7,7 @@ import type { EngineContext } from "../context.ts";
  * The node of that id, or of the end of it that is shown, which is no member and which tasks wait
  * for all the same: everybody who knew it is gone as well.
  */
-export function strangerNamed(
+export function findFormerNode(
   { members, replica }: EngineContext,
   idOrEnd: string,
 ): NodeId | undefined {

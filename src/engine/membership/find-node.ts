@@ -3,14 +3,14 @@ import type { NodeId } from "../../core/ids.ts";
 import type { EngineContext } from "../context.ts";
 
 /** The node of that name or id, or the only one whose id begins so. @throws NODE_UNKNOWN */
-export function nodeNamed(context: EngineContext, nameOrId: string): NodeId {
-  const id = memberNamed(context, nameOrId);
+export function findNode(context: EngineContext, nameOrId: string): NodeId {
+  const id = findMember(context, nameOrId);
   if (id === undefined) throw unknownNode(nameOrId);
   return id;
 }
 
 /** The same, undefined where there is none. */
-export function memberNamed({ members }: EngineContext, nameOrId: string): NodeId | undefined {
+export function findMember({ members }: EngineContext, nameOrId: string): NodeId | undefined {
   const exact = members.idOf(nameOrId);
   if (exact !== undefined || nameOrId === "") return exact;
   const found = members.all().filter(({ member }) => member.id.startsWith(nameOrId));

@@ -1,4 +1,4 @@
-import { entryFault, type EntryFault } from "../../core/membership/admission.ts";
+import { admissionFault, type AdmissionFault } from "../../core/membership/admission.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { EngineContext } from "../context.ts";
 
@@ -10,9 +10,9 @@ const settledAfterMs = 10_000;
  * Watches a node that has not settled under its name yet, since it is new or was renamed, and tells
  * why it can't stay. Members of long standing are left alone, whatever their names.
  */
-export async function watchEntry(
+export async function checkJoin(
   { session, members, options, ports: { clock, store, log } }: EngineContext,
-  refuse: (fault: EntryFault) => void,
+  refuse: (fault: AdmissionFault) => void,
 ): Promise<void> {
   const { name, nodeId } = options;
   const isNew = session.isSyncing;
@@ -26,7 +26,7 @@ export async function watchEntry(
   function look(): void {
     if (session.phase === "stopping") return;
     const older = members.all().filter((seen) => seen.member.id === nodeId || isOlder(seen));
-    const fault = entryFault(nodeId, older);
+    const fault = admissionFault(nodeId, older);
     if (fault !== undefined) return refuse(fault);
     if (!session.isSyncing) learntAt ??= clock.monotonic();
     const isSettled = learntAt !== undefined && clock.monotonic() - learntAt > settledAfterMs;

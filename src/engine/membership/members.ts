@@ -8,16 +8,16 @@ import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { quorum } from "../../core/register/value.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
-import { enough } from "../base/await-quorum.ts";
+import { awaitQuorum } from "../base/await-quorum.ts";
 import { clockOffsetMs, clusterTime } from "./cluster-time.ts";
 import { storeRecords } from "./record-rpc.ts";
-import type { Peers } from "./rpc.ts";
+import type { Rpc } from "./rpc.ts";
 
 /**
  * Who is there, what they can do, and how to ask them: what the other loops know of the cluster.
  */
 export interface Members {
-  readonly peers: Peers;
+  readonly rpc: Rpc;
   /** All that are known, this node and those that are gone included. */
   all(): readonly SeenMember[];
   find(id: NodeId): SeenMember | undefined;
@@ -70,7 +70,7 @@ export interface Members {
 const fitAfterMs = 3_000;
 const clockOffMsMax = 2_000;
 
-export interface MembersDeps extends Pick<Members, "peers" | "version" | "onChange"> {
+export interface MembersDeps extends Pick<Members, "rpc" | "version" | "onChange"> {
   readonly self: NodeId;
   readonly clock: Clock;
   readonly hash: Hash;
@@ -87,7 +87,7 @@ interface State {
 }
 
 export function createMembers(deps: MembersDeps): Members {
-  const { self, clock, peers, version, onChange } = deps;
+  const { self, clock, rpc, version, onChange } = deps;
   const state: State = {
     deps,
     startedAt: clock.monotonic(),
@@ -95,7 +95,7 @@ export function createMembers(deps: MembersDeps): Members {
     seenIn: undefined,
   };
   return {
-    peers,
+    rpc,
     all: () => all(state),
     find: (id) => known(state).get(id),
     version,
@@ -205,12 +205,12 @@ function votersFor(state: State, id: TaskId, without: ReadonlySet<NodeId>): read
 const nearMs = 5;
 
 function quickestFirst(state: State, nodes: readonly NodeId[]): readonly NodeId[] {
-  const { self, peers } = state.deps;
+  const { self, rpc } = state.deps;
   const waitOf = (node: NodeId): number => {
     if (node === self) return 0;
     const seen = known(state).get(node);
     if (!isAlive(seen)) return Number.MAX_VALUE;
-    return (peers.openCalls(node) + 1) * Math.max(nearMs, seen?.rttMs ?? nearMs);
+    return (rpc.openCalls(node) + 1) * Math.max(nearMs, seen?.rttMs ?? nearMs);
   };
   return nodes
     .map((node) => ({ node, waitMs: waitOf(node) }))
@@ -258,14 +258,14 @@ const copyTries = 5;
  */
 async function copy(state: State, record: TaskRecord): Promise<void> {
   const store = async (node: NodeId): Promise<boolean> => {
-    const { ids, gone } = await storeRecords(state.deps.peers, node, [record]);
+    const { ids, gone } = await storeRecords(state.deps.rpc, node, [record]);
     return ids.length + gone.length > 0;
   };
   const [first, ...rest] = others(state);
   if (first === undefined || (await store(first))) return;
   let asked: readonly NodeId[] = rest;
   for (let tries = 1; tries < copyTries; tries += 1) {
-    if ((await enough(asked, 1, store)).length > 0) return;
+    if ((await awaitQuorum(asked, 1, store)).length > 0) return;
     asked = others(state).filter((node) => known(state).get(node)?.status === "alive");
   }
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { Vitals } from "../../core/membership/member.ts";
 import { nextTickAt, startMembership, stepMembership } from "../../core/membership/membership.ts";
-import type { Rumour } from "../../core/membership/messages.ts";
+import type { MemberUpdate } from "../../core/membership/messages.ts";
 import type {
   DisownedReason,
   MemberFacts,
@@ -31,7 +31,7 @@ export interface MembershipLoopStart {
   readonly seed: number;
   readonly facts: MemberFacts;
   /** The address book. */
-  readonly rumours: readonly Rumour[];
+  readonly rumours: readonly MemberUpdate[];
 }
 
 export interface MembershipLoopDeps {
@@ -113,7 +113,7 @@ function perform(deps: MembershipLoopDeps, effect: MembershipEffect): void {
       return;
     }
     case "seek":
-      return network.seek(effect.id, effect.addresses);
+      return network.keepConnected(effect.id, effect.addresses);
     case "abandon":
       return network.abandon(effect.id);
     case "disowned":

@@ -1,9 +1,9 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { sideBySide } from "../../core/map-concurrent.ts";
+import { mapConcurrent } from "../../core/map-concurrent.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { frameSize, tellable } from "../base/frame-size.ts";
-import type { Peers } from "./rpc.ts";
+import { frameSize, fitToFrame } from "../base/frame-size.ts";
+import type { Rpc } from "./rpc.ts";
 
 /** Ids in one question: about as many ordinary records fill a frame. */
 const idsMax = 24;
@@ -18,7 +18,7 @@ export interface Fetched {
 
 /** What `from` has of these tasks, in as many answers as it takes; each may take `answerMs`. */
 export async function fetchRecords(
-  peers: Peers,
+  rpc: Rpc,
   from: NodeId,
   ids: readonly TaskId[],
   answerMs: number = limits.answerMsMax,
@@ -29,9 +29,9 @@ export async function fetchRecords(
   // On a thin line each answer waits for those before it.
   const waitMs = answerMs + (atOnce - 1) * limits.answerMsMax;
   let isWhole = true;
-  const found = await sideBySide(parts, atOnce, async (part) => {
+  const found = await mapConcurrent(parts, atOnce, async (part) => {
     if (!isWhole) return [];
-    const fetched = await fetchPart(peers, from, part, waitMs);
+    const fetched = await fetchPart(rpc, from, part, waitMs);
     isWhole &&= fetched.isWhole;
     return fetched.records;
   });
@@ -39,7 +39,7 @@ export async function fetchRecords(
 }
 
 async function fetchPart(
-  peers: Peers,
+  rpc: Rpc,
   from: NodeId,
   ids: readonly TaskId[],
   waitMs: number,
@@ -47,7 +47,7 @@ async function fetchPart(
   const found: TaskRecord[] = [];
   let left = ids;
   while (left.length > 0) {
-    const answer = await peers.ask(from, { kind: "fetch", ids: left }, waitMs);
+    const answer = await rpc.call(from, { kind: "fetch", ids: left }, waitMs);
     if (answer?.kind !== "records") return { records: found, isWhole: false };
     found.push(...answer.records);
     // An answer is cut to the size of a frame; an empty one says that it has none of them.
@@ -59,17 +59,17 @@ async function fetchPart(
 
 /** Has `to` store these records; gives the ids of those that it then has or has collected. */
 export async function storeRecords(
-  peers: Peers,
+  rpc: Rpc,
   to: NodeId,
   records: readonly TaskRecord[],
   answerMs: number = limits.answerMsMax,
 ): Promise<{ readonly ids: readonly TaskId[]; readonly gone: readonly TaskId[] }> {
   const ids: TaskId[] = [];
   const gone: TaskId[] = [];
-  const left = records.map(tellable);
+  const left = records.map(fitToFrame);
   while (left.length > 0) {
     const some = left.splice(0, frameSize(left));
-    const answer = await peers.ask(to, { kind: "store", records: some }, answerMs);
+    const answer = await rpc.call(to, { kind: "store", records: some }, answerMs);
     if (answer?.kind !== "stored") break;
     ids.push(...answer.ids);
     gone.push(...answer.gone);

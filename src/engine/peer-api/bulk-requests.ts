@@ -1,10 +1,10 @@
 import { readBulkRequest, type BulkAnswer } from "../../core/peer/bulk.ts";
 import type { BulkHandler, BulkReply } from "../../ports/network.ts";
-import type { NodeHands } from "./node-requests.ts";
+import type { NodeRequestDeps } from "./node-requests.ts";
 import { createWorkerGiver } from "./worker-streams.ts";
 
 /** Gives other nodes the bytes of results and uploads that are here, and workers to hold. */
-export function createBulkHandler(hands: NodeHands): BulkHandler {
+export function createBulkHandler(hands: NodeRequestDeps): BulkHandler {
   const { files } = hands.context.ports;
   const giveWorkers = createWorkerGiver(hands);
   return async (from, head, signal) => {

@@ -1,26 +1,26 @@
 import { hexOf, type NodeId, type TaskId } from "../../core/ids.ts";
 import type { PeerMessage } from "../../core/peer/message.ts";
-import type { Answer } from "../../core/peer/rpc.ts";
+import type { RpcResponse } from "../../core/peer/rpc.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { NetworkListener } from "../../ports/network.ts";
-import { sentenceOf, type EngineContext } from "../context.ts";
+import { errorMessage, type EngineContext } from "../context.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
 import { readAddressBook } from "../membership/address-book.ts";
 import type { MembershipLoop } from "../membership/membership-loop.ts";
-import { createCaretaker, type Caretaker } from "../recovery/failover.ts";
-import { createReconciler, type Reconciler } from "../replication/anti-entropy.ts";
-import { createNews, type News } from "../replication/broadcast.ts";
-import { createKeyKeeper } from "../submission/key-space-repair.ts";
+import { createFailover, type Failover } from "../recovery/failover.ts";
+import { createAntiEntropy, type AntiEntropy } from "../replication/anti-entropy.ts";
+import { createBroadcast, type Broadcast } from "../replication/broadcast.ts";
+import { createKeySpaceRepair } from "../submission/key-space-repair.ts";
 import { createBulkHandler } from "./bulk-requests.ts";
-import type { SelfFacts } from "./local-member.ts";
-import type { NodeHands } from "./node-requests.ts";
-import { createReaction, endCancelled } from "./on-remote-change.ts";
+import type { LocalMember } from "./local-member.ts";
+import type { NodeRequestDeps } from "./node-requests.ts";
+import { onRemoteChange, endCancelled } from "./on-remote-change.ts";
 import { respond } from "./task-requests.ts";
 
 /** What is known of another node's copy of the tasks; times are monotonic milliseconds. */
-export interface Agreement {
+export interface PeerSyncStatus {
   /** Undefined while both have the same. */
   readonly differsSince: number | undefined;
   /** When both had the same last; undefined where they never did. */
@@ -38,8 +38,8 @@ export interface Cluster {
   /** A task that runs here has said how far it is. */
   progressed(id: TaskId, progress: Progress): void;
   /** How well another node's records agree with those here. */
-  agreement(peer: NodeId): Agreement;
-  readonly heldUpTo: Reconciler["heldUpTo"];
+  syncStatus(peer: NodeId): PeerSyncStatus;
+  readonly heldUpTo: AntiEntropy["heldUpTo"];
   /** Takes no new work here from now on, or takes it again; that outlives a restart. */
   cordon(isCordoned: boolean): Promise<void>;
   readonly retire: MembershipLoop["retire"];
@@ -50,7 +50,7 @@ export interface Cluster {
 export interface ClusterDeps {
   readonly context: EngineContext;
   readonly loop: MembershipLoop;
-  readonly self: SelfFacts;
+  readonly self: LocalMember;
   readonly picker: Picker;
   readonly runs: Runs;
   readonly workers: LocalWorkers;
@@ -60,10 +60,10 @@ export interface ClusterDeps {
 const describeEveryMs = 5_000;
 
 interface State extends ClusterDeps {
-  readonly hands: NodeHands;
-  readonly caretaker: Caretaker;
-  readonly news: News;
-  readonly reconciler: Reconciler;
+  readonly hands: NodeRequestDeps;
+  readonly failover: Failover;
+  readonly broadcast: Broadcast;
+  readonly antiEntropy: AntiEntropy;
   /** How many there were to each peer. */
   readonly connections: Map<NodeId, number>;
   cancel: (() => void) | undefined;
@@ -73,7 +73,7 @@ export function createCluster(deps: ClusterDeps): Cluster {
   const { context, loop, picker, runs } = deps;
   const { ports, replica } = context;
   const describe = (): void => loop.step({ kind: "describe", facts: deps.self.facts() });
-  const reconciler = createReconciler(context, runs, () => {
+  const antiEntropy = createAntiEntropy(context, runs, () => {
     if (!context.session.isSyncing) return;
     context.session.isSyncing = false;
     context.feed.interrupt();
@@ -88,8 +88,8 @@ export function createCluster(deps: ClusterDeps): Cluster {
     describe();
     picker.pick();
   }
-  const news = createNews(context, {
-    missed: reconciler.soon,
+  const broadcast = createBroadcast(context, {
+    missed: antiEntropy.soon,
     unstored: () => endCancelled(context, runs),
     progress({ id, percent, note }) {
       // What comes after the end of its task would be kept for ever.
@@ -99,38 +99,39 @@ export function createCluster(deps: ClusterDeps): Cluster {
       context.feed.progressed(id, { percent, note });
     },
   });
-  const hands: NodeHands = { context, workers: deps.workers, cordon };
-  const keys = createKeyKeeper(context, reconciler.compareWith);
-  const caretaker = createCaretaker({ context, runs, picker, keys });
+  const hands: NodeRequestDeps = { context, workers: deps.workers, cordon };
+  const keys = createKeySpaceRepair(context, antiEntropy.syncWith);
+  const failover = createFailover({ context, runs, picker, keys });
   const state: State = {
     ...deps,
     hands,
-    caretaker,
-    news,
-    reconciler,
+    failover,
+    broadcast,
+    antiEntropy,
     connections: new Map(),
     cancel: undefined,
   };
-  const react = createReaction(context, picker, runs);
-  replica.onShown((shown) => {
-    news.shown(shown);
-    const { id, decided, removed } = shown.record;
+  const react = onRemoteChange(context, picker, runs);
+  replica.onPublished((change) => {
+    broadcast.onPublished(change);
+    const { id, decided, removed } = change.record;
     if (decided.value.phase !== "CLAIMED" || removed) runs.progress.forget(id);
     // What this node has decided itself it also acts on itself.
-    if (shown.source !== "own") react(shown.record);
+    if (change.source !== "local") react(change.record);
   });
   followMembers(state);
   return {
     start: () => start(state),
     describe,
     cordon,
-    progressed: (id, { percent, note }) => news.progress({ kind: "progress", id, percent, note }),
-    agreement: (peer) => ({
-      differsSince: reconciler.differsSince(peer),
-      equalAt: reconciler.equalAt(peer),
-      gaps: news.gaps(peer),
+    progressed: (id, { percent, note }) =>
+      broadcast.progress({ kind: "progress", id, percent, note }),
+    syncStatus: (peer) => ({
+      differsSince: antiEntropy.differsSince(peer),
+      equalAt: antiEntropy.equalAt(peer),
+      gaps: broadcast.gaps(peer),
     }),
-    heldUpTo: reconciler.heldUpTo,
+    heldUpTo: antiEntropy.heldUpTo,
     retire: loop.retire,
     stop: () => stop(state),
   };
@@ -140,8 +141,8 @@ export function createCluster(deps: ClusterDeps): Cluster {
 function startRounds(state: State): void {
   if (state.cancel !== undefined || state.context.members.all().length < 2) return;
   planDescription(state);
-  state.caretaker.start();
-  state.reconciler.start();
+  state.failover.start();
+  state.antiEntropy.start();
 }
 
 function followMembers(state: State): void {
@@ -172,14 +173,21 @@ async function start(state: State): Promise<void> {
     rumours,
   });
   startRounds(state);
-  for (const seed of options.seeds) ports.network.seek(undefined, [seed]);
+  for (const seed of options.seeds) ports.network.keepConnected(undefined, [seed]);
 }
 
-async function stop({ cancel, caretaker, reconciler, news, loop, context }: State): Promise<void> {
+async function stop({
+  cancel,
+  failover,
+  antiEntropy,
+  broadcast,
+  loop,
+  context,
+}: State): Promise<void> {
   cancel?.();
-  caretaker.stop();
-  reconciler.stop();
-  news.stop();
+  failover.stop();
+  antiEntropy.stop();
+  broadcast.stop();
   loop.step({ kind: "leave" });
   loop.stop();
   await context.ports.network.stop();
@@ -193,17 +201,17 @@ function planDescription(state: State): void {
 }
 
 function listenerFor(state: State): NetworkListener {
-  const { context, loop, news, reconciler, connections } = state;
-  const { peers } = context.members;
+  const { context, loop, broadcast, antiEntropy, connections } = state;
+  const { rpc } = context.members;
   return {
     connected(peer) {
       connections.set(peer, (connections.get(peer) ?? 0) + 1);
-      news.forget(peer);
+      broadcast.forget(peer);
       loop.step({ kind: "connected", peer });
-      reconciler.soon(peer);
+      antiEntropy.soon(peer);
     },
     disconnected(peer, isRefused) {
-      peers.lost(peer);
+      rpc.onDisconnect(peer);
       loop.step({ kind: "disconnected", peer, isRefused });
     },
     message: (from, message) => take(state, from, message),
@@ -211,7 +219,7 @@ function listenerFor(state: State): NetworkListener {
 }
 
 /** Where the connection still stands, its size is why an answer can't be sent. */
-const tooLarge: Answer = {
+const tooLarge: RpcResponse = {
   kind: "refused",
   code: "PEER_UNREACHABLE",
   message: "the other node's answer is too large to come here; ask that node itself.",
@@ -219,15 +227,15 @@ const tooLarge: Answer = {
 };
 
 function take(state: State, from: NodeId, message: PeerMessage): void {
-  const { context, loop, news, reconciler } = state;
+  const { context, loop, broadcast, antiEntropy } = state;
   switch (message.kind) {
     case "member":
       loop.step({ ...message, kind: "message", from });
-      return reconciler.seen(from, message.vitals);
+      return antiEntropy.seen(from, message.vitals);
     case "news":
-      return news.heard(from, message.number, message.deltas);
+      return broadcast.receive(from, message.number, message.deltas);
     case "answer":
-      return context.members.peers.answered(from, message.call, message.answer);
+      return context.members.rpc.onResponse(from, message.call, message.answer);
     case "question": {
       const { call, question } = message;
       const { network, log } = context.ports;
@@ -240,7 +248,7 @@ function take(state: State, from: NodeId, message: PeerMessage): void {
           if (!isSent) network.send(from, { kind: "answer", call, answer: tooLarge });
         })
         .catch((error: unknown) =>
-          log.error("an answer could not be sent", { from, reason: sentenceOf(error) }),
+          log.error("an answer could not be sent", { from, reason: errorMessage(error) }),
         );
     }
   }

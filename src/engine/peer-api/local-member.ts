@@ -5,7 +5,7 @@ import { firstThatFit } from "../base/frame-size.ts";
 import type { EngineContext } from "../context.ts";
 
 /** What this node tells of itself: to all when it changes, and to whoever it talks to. */
-export interface SelfFacts {
+export interface LocalMember {
   facts(): MemberFacts;
   vitals(): Vitals;
 }
@@ -13,7 +13,7 @@ export interface SelfFacts {
 type Parts = Pick<EngineContext, "options" | "ports" | "session" | "workers" | "trie" | "tokens">;
 
 /** `lastEvent` is the number of the last event that was told. */
-export function createSelfFacts(parts: Parts, lastEvent: () => number): SelfFacts {
+export function createLocalMember(parts: Parts, lastEvent: () => number): LocalMember {
   const { options, ports, session, workers, trie } = parts;
   return {
     facts() {

@@ -1,28 +1,28 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
-import type { Answer, NodeQuestion, RemoteResult } from "../../core/peer/rpc.ts";
-import type { ShownWorker } from "../../core/worker.ts";
+import type { RpcResponse, NodeRequest, RemoteResult } from "../../core/peer/rpc.ts";
+import type { WorkerView } from "../../core/worker.ts";
 import type { Files } from "../../ports/files.ts";
-import { firstThatFit, tellable } from "../base/frame-size.ts";
-import { refuseUnlessReady, type EngineContext } from "../context.ts";
+import { firstThatFit, fitToFrame } from "../base/frame-size.ts";
+import { assertReady, type EngineContext } from "../context.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import { specOf } from "../submission/submission-spec.ts";
 import { storeCheckpoint } from "../tasks/checkpoint.ts";
 
 /** What another node may have done here. */
-export interface NodeHands {
+export interface NodeRequestDeps {
   readonly context: EngineContext;
   readonly workers: LocalWorkers;
   cordon(isCordoned: boolean): Promise<void>;
 }
 
 /** Answers what only this node can tell; its refusals are for the user of the node that asks. */
-export async function answerNode(
-  hands: NodeHands,
+export async function handleNodeRequest(
+  hands: NodeRequestDeps,
   from: NodeId,
-  question: NodeQuestion,
-): Promise<Answer> {
+  question: NodeRequest,
+): Promise<RpcResponse> {
   try {
     return await answer(hands, from, question);
   } catch (error) {
@@ -31,13 +31,17 @@ export async function answerNode(
 }
 
 /** An error that is for the user of the node that asks; others are thrown again. */
-export function refusalOf(error: unknown): Extract<Answer, { kind: "refused" }> {
+export function refusalOf(error: unknown): Extract<RpcResponse, { kind: "refused" }> {
   if (!(error instanceof BlanketError)) throw error;
   const { code, message, details } = error;
   return { kind: "refused", code, message, details };
 }
 
-async function answer(hands: NodeHands, from: NodeId, question: NodeQuestion): Promise<Answer> {
+async function answer(
+  hands: NodeRequestDeps,
+  from: NodeId,
+  question: NodeRequest,
+): Promise<RpcResponse> {
   const { context, workers } = hands;
   const { files, types } = context.ports;
   switch (question.kind) {
@@ -69,13 +73,13 @@ async function answer(hands: NodeHands, from: NodeId, question: NodeQuestion): P
     case "workers":
       return workersOf(workers.list().slice(question.skip));
     case "add-workers":
-      refuseUnlessReady(context);
+      assertReady(context);
       return workersOf(await workers.add(question.tags, question.count, question.workerKind));
     case "change-worker":
-      refuseUnlessReady(context);
+      assertReady(context);
       return { kind: "workers", workers: [await workers[question.change](question.id)] };
     case "checkpoint":
-      return { kind: "records", records: [tellable(await storeCheckpoint(context, question))] };
+      return { kind: "records", records: [fitToFrame(await storeCheckpoint(context, question))] };
     case "cordon":
       await hands.cordon(question.isCordoned);
       return { kind: "done" };
@@ -84,8 +88,8 @@ async function answer(hands: NodeHands, from: NodeId, question: NodeQuestion): P
 
 async function results(
   files: Files,
-  { id, path, attempt, isMeasured }: Extract<NodeQuestion, { kind: "results" }>,
-): Promise<Answer> {
+  { id, path, attempt, isMeasured }: Extract<NodeRequest, { kind: "results" }>,
+): Promise<RpcResponse> {
   if (isMeasured === true) {
     const tarBytes = await files.tarBytes(id, attempt);
     return { kind: "results", ...(tarBytes === undefined ? {} : { tarBytes }) };
@@ -104,7 +108,7 @@ function listingOf(found: Listing): Listing {
   return entries === found.entries ? found : { ...found, entries, isCut: true };
 }
 
-function workersOf(all: readonly ShownWorker[]): Answer {
+function workersOf(all: readonly WorkerView[]): RpcResponse {
   const workers = firstThatFit(all);
   return { kind: "workers", workers, ...(workers === all ? {} : { isCut: true }) };
 }
@@ -112,8 +116,8 @@ function workersOf(all: readonly ShownWorker[]): Answer {
 async function hold(
   context: EngineContext,
   from: NodeId,
-  { files }: Extract<NodeQuestion, { kind: "hold" }>,
-): Promise<Answer> {
+  { files }: Extract<NodeRequest, { kind: "hold" }>,
+): Promise<RpcResponse> {
   await fetchBlobs(context, files, [from]);
   for (const { sha256 } of files) {
     if (!(await context.ports.files.hasBlob(sha256))) return { kind: "busy" };

@@ -9,7 +9,7 @@ import { removeFiles } from "../files/remove-files.ts";
  * Does here what another node's word about a task asks for: it may be claimed now, or no longer;
  * and what runs here may have been stopped, removed, or followed by another attempt elsewhere.
  */
-export function createReaction(
+export function onRemoteChange(
   context: EngineContext,
   picker: Picker,
   runs: Runs,

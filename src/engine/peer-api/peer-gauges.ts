@@ -7,7 +7,7 @@ import type { Cluster } from "./cluster.ts";
 /** Lets metrics show how this node sees each of the others that are there. */
 export function declarePeerGauges(
   { ports, members }: EngineContext,
-  { agreement }: Pick<Cluster, "agreement">,
+  { syncStatus: agreement }: Pick<Cluster, "syncStatus">,
 ): void {
   const { metrics, clock } = ports;
 

@@ -1,37 +1,41 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import type { Answer, NodeQuestion, Question, TaskQuestion } from "../../core/peer/rpc.ts";
+import type { RpcResponse, NodeRequest, RpcRequest, TaskRequest } from "../../core/peer/rpc.ts";
 import { answerComparison } from "../../core/reconcile/comparison.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { tokensAfter } from "../access/token-sync.ts";
-import { createFrameMeasure, tellable } from "../base/frame-size.ts";
-import { canSettle, sentenceOf, type EngineContext } from "../context.ts";
+import { createFrameMeasure, fitToFrame } from "../base/frame-size.ts";
+import { canSettle, errorMessage, type EngineContext } from "../context.ts";
 import { readRecords } from "../replica/read-records.ts";
 import { dropDraft } from "../replication/drafts.ts";
-import { absorbAtOnce, absorbRecords } from "../replication/merge-records.ts";
-import { isUnkept } from "../retention/collect.ts";
-import { dropOutlived } from "../retention/expired-keys.ts";
+import { mergeWithoutWaiting, mergeRecords } from "../replication/merge-records.ts";
+import { isArchiveRetryPending } from "../retention/collect.ts";
+import { dropExpiredKey } from "../retention/expired-keys.ts";
 import { answerSeal } from "../submission/move-key-space.ts";
-import { answerNode, type NodeHands } from "./node-requests.ts";
+import { handleNodeRequest, type NodeRequestDeps } from "./node-requests.ts";
 
 /**
  * Answers what other nodes ask: as a voter, and as one that holds the same tasks. `busy` while
  * nothing can be stored or read: the asker turns to others, or asks again.
  */
-export async function respond(hands: NodeHands, from: NodeId, question: Question): Promise<Answer> {
+export async function respond(
+  hands: NodeRequestDeps,
+  from: NodeId,
+  question: RpcRequest,
+): Promise<RpcResponse> {
   const { context } = hands;
   if (!canSettle(context.session)) return { kind: "busy" };
   try {
     return isForNode(question)
-      ? await answerNode(hands, from, question)
-      : await answerTask(context, from, question);
+      ? await handleNodeRequest(hands, from, question)
+      : await handleTaskRequest(context, from, question);
   } catch (error) {
     const { log } = context.ports;
-    log.warn("a question could not be answered", { from, reason: sentenceOf(error) });
+    log.warn("a question could not be answered", { from, reason: errorMessage(error) });
     return { kind: "busy" };
   }
 }
 
-const nodeQuestions: Readonly<Record<NodeQuestion["kind"], true>> = {
+const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   log: true,
   results: true,
   hold: true,
@@ -44,15 +48,15 @@ const nodeQuestions: Readonly<Record<NodeQuestion["kind"], true>> = {
   cordon: true,
 };
 
-function isForNode(question: Question): question is NodeQuestion {
-  return Object.hasOwn(nodeQuestions, question.kind);
+function isForNode(question: RpcRequest): question is NodeRequest {
+  return Object.hasOwn(nodeRequestKinds, question.kind);
 }
 
-async function answerTask(
+async function handleTaskRequest(
   context: EngineContext,
   from: NodeId,
-  question: TaskQuestion,
-): Promise<Answer> {
+  question: TaskRequest,
+): Promise<RpcResponse> {
   const { votes, leases, trie, replica } = context;
   switch (question.kind) {
     case "register": {
@@ -63,7 +67,7 @@ async function answerTask(
     }
     case "commit": {
       const drafts = question.ids.map((id) => votes.drafts.get(id));
-      await absorbRecords(
+      await mergeRecords(
         context,
         drafts.filter((draft) => draft !== undefined),
       );
@@ -73,10 +77,10 @@ async function answerTask(
       await dropDraft(context, from, question);
       return { kind: "done" };
     case "store":
-      return { kind: "stored", ...(await absorbAtOnce(context, question.records)) };
+      return { kind: "stored", ...(await mergeWithoutWaiting(context, question.records)) };
     case "fetch": {
       // What is over for all others is nothing to them, and could be very many.
-      const ids = question.ids.filter((id) => !isUnkept(context, id));
+      const ids = question.ids.filter((id) => !isArchiveRetryPending(context, id));
       return { kind: "records", records: await readFrame(context, ids) };
     }
     case "draft": {
@@ -94,7 +98,7 @@ async function answerTask(
     case "lease":
       return { kind: "lapsed", runs: leases.grant(from, question.runs) };
     case "learn-tokens":
-      await context.tokens.absorb(question.tokens);
+      await context.tokens.merge(question.tokens);
       return { kind: "done" };
     case "tokens":
       return { kind: "tokens", tokens: tokensAfter(context, question.after) };
@@ -114,9 +118,9 @@ async function keyedTask(
   draft: TaskRecord | undefined,
 ): Promise<TaskRecord | undefined> {
   if (draft?.decided.spec.key === undefined) return undefined;
-  await dropOutlived(context, draft);
+  await dropExpiredKey(context, draft);
   // A submission that waits for the key here, perhaps since a moment ago, is not its task.
-  return context.pendingKeys.has(draft.id) ? undefined : context.replica.fetch(draft.id);
+  return context.pendingSubmissions.has(draft.id) ? undefined : context.replica.fetch(draft.id);
 }
 
 /** Few: of what is read and does not fit, all is read again. */
@@ -131,7 +135,7 @@ async function readFrame(
   const records: TaskRecord[] = [];
   for (let next = 0; next < ids.length; next += readAtOnce) {
     const read = await readRecords(context, ids.slice(next, next + readAtOnce));
-    for (const record of read.map(tellable)) {
+    for (const record of read.map(fitToFrame)) {
       if (!fits(record)) return records;
       records.push(record);
     }

@@ -1,17 +1,17 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { BulkAnswer, BulkRequest } from "../../core/peer/bulk.ts";
-import type { Answer } from "../../core/peer/rpc.ts";
-import { pause } from "../../core/sleep.ts";
-import type { ShownWorker } from "../../core/worker.ts";
+import type { RpcResponse } from "../../core/peer/rpc.ts";
+import { sleep } from "../../core/sleep.ts";
+import type { WorkerView } from "../../core/worker.ts";
 import type { WorkerHold } from "../../ports/control.ts";
 import type { EngineContext } from "../context.ts";
 import { attachWorkers, type WantedWorkers } from "../dispatch/attach-workers.ts";
 import { nodeAway } from "../membership/call-node.ts";
-import { type NodeHands, refusalOf } from "./node-requests.ts";
+import { type NodeRequestDeps, refusalOf } from "./node-requests.ts";
 
 /** The first line of the stream; the others are empty, and say that it lives. */
-type FirstLine = Extract<Answer, { kind: "workers" | "refused" }>;
+type FirstLine = Extract<RpcResponse, { kind: "workers" | "refused" }>;
 
 /** A stream by which nothing comes for two minutes may be taken for dead. */
 const heartbeatMs = 5_000;
@@ -29,7 +29,7 @@ export async function holdWorkers(
   node: NodeId,
   wanted: WantedWorkers,
   hold: WorkerHold,
-): Promise<readonly ShownWorker[]> {
+): Promise<readonly WorkerView[]> {
   const { ports, members } = context;
   const letGo = (): void => hold.abort();
   try {
@@ -58,14 +58,14 @@ export type GiveWorkers = (
   signal: AbortSignal,
 ) => AsyncIterable<Uint8Array>;
 
-export function createWorkerGiver({ context, workers }: NodeHands): GiveWorkers {
+export function createWorkerGiver({ context, workers }: NodeRequestDeps): GiveWorkers {
   const holders = new Map<AbortSignal, NodeId>();
 
   async function attach(
     to: NodeId,
     wanted: WantedWorkers,
     signal: AbortSignal,
-  ): Promise<readonly ShownWorker[]> {
+  ): Promise<readonly WorkerView[]> {
     const holds = [...holders.values()].filter((holder) => holder === to);
     if (holds.length >= holdsMax) throw tooMany(context, to);
     if (!signal.aborted) holders.set(signal, to);
@@ -80,7 +80,7 @@ export function createWorkerGiver({ context, workers }: NodeHands): GiveWorkers 
     );
     yield encoder.encode(`${JSON.stringify(answer)}\n`);
     while (answer.kind === "workers" && !signal.aborted) {
-      await pause(context.ports.clock, heartbeatMs);
+      await sleep(context.ports.clock, heartbeatMs);
       yield encoder.encode("\n");
     }
   };

@@ -1,6 +1,6 @@
 import type { ExportedTask } from "../../core/task/exported-task.ts";
 import type { TaskFilter } from "../../core/task/filter.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import type { Files } from "../../ports/files.ts";
 
 type ArchiveFilter = Pick<TaskFilter, "states" | "types">;
@@ -14,8 +14,8 @@ export async function archivedTasks(
   filter: ArchiveFilter,
   limit: number,
   signal?: AbortSignal,
-): Promise<readonly ShownTask[]> {
-  let found: readonly ShownTask[] = [];
+): Promise<readonly TaskView[]> {
+  let found: readonly TaskView[] = [];
   for await (const list of files.kept()) {
     const known = new Set(found.map(nameOf));
     const older = await newestOf(list, filter, limit, signal);
@@ -30,8 +30,8 @@ async function newestOf(
   { states, types }: ArchiveFilter,
   limit: number,
   signal: AbortSignal | undefined,
-): Promise<readonly ShownTask[]> {
-  const found = new Map<string, ShownTask>();
+): Promise<readonly TaskView[]> {
+  const found = new Map<string, TaskView>();
   for await (const { record: _record, nodes: _nodes, ...task } of list) {
     if (signal?.aborted === true) break;
     const isAsked = types?.includes(task.type) ?? true;
@@ -45,6 +45,6 @@ async function newestOf(
 }
 
 /** A key gives one id to all that it makes. */
-function nameOf({ id, createdAt }: ShownTask): string {
+function nameOf({ id, createdAt }: TaskView): string {
   return `${id}/${createdAt}`;
 }

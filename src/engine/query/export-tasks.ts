@@ -4,7 +4,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import type { EngineContext } from "../context.ts";
 import type { Row } from "../replica/task-index.ts";
-import type { View } from "./task-view.ts";
+import type { TaskPresenter } from "./task-view.ts";
 
 /** Records that are read from disk at once. */
 const chunkTasks = 100;
@@ -12,7 +12,7 @@ const chunkTasks = 100;
 /** Tasks that have ended, oldest first, as they are when their turn comes. */
 export async function* exportTasks(
   context: EngineContext,
-  view: View,
+  presenter: TaskPresenter,
   filter: ExportFilter,
 ): AsyncGenerator<ExportedTask> {
   const { replica, ports } = context;
@@ -23,7 +23,7 @@ export async function* exportTasks(
   for (let next = 0; next < rows.length; next += chunkTasks) {
     const ids = rows.slice(next, next + chunkTasks).map(({ id }) => id);
     for (const record of await ports.store.getMany("task", ids)) {
-      if (record !== undefined && !record.removed) yield exportedTask(context, view, record);
+      if (record !== undefined && !record.removed) yield exportedTask(context, presenter, record);
     }
   }
 }
@@ -31,13 +31,13 @@ export async function* exportTasks(
 /** An ended task with all that another cluster needs of it, but its files. */
 export function exportedTask(
   { members }: EngineContext,
-  view: View,
+  presenter: TaskPresenter,
   record: TaskRecord,
 ): ExportedTask {
   const names = ownersOf(record).map((id) => {
     return [id, record.imported?.names[id] ?? members.nameOf(id)] as const;
   });
-  return { ...view.show(record), record, nodes: Object.fromEntries(names) };
+  return { ...presenter.show(record), record, nodes: Object.fromEntries(names) };
 }
 
 function isAsked({ type, finishedAt }: Row, { finishedAfter = 0, types }: ExportFilter): boolean {

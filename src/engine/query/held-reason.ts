@@ -6,9 +6,9 @@ import { isOnlyVoter } from "../consensus/only-voter.ts";
 import type { EngineContext } from "../context.ts";
 
 /** Why nothing can be decided about a task now, its end included; undefined where all is well. */
-export function whyHeld(context: EngineContext, record: TaskRecord): string | undefined {
-  const { members, votes, options, pendingKeys } = context;
-  const pending = pendingKeys.reasonFor(record.id);
+export function heldReason(context: EngineContext, record: TaskRecord): string | undefined {
+  const { members, votes, options, pendingSubmissions } = context;
+  const pending = pendingSubmissions.reasonFor(record.id);
   if (pending !== undefined) return pending;
   if (
     isOnlyVoter(options.nodeId, record) &&

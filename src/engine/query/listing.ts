@@ -4,7 +4,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { Store } from "../../ports/store.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { Bucket, Row, Rows } from "../replica/task-index.ts";
+import type { Bucket, Row, TaskIndex } from "../replica/task-index.ts";
 import { mergeRows, type MergedRows } from "./merged-rows.ts";
 
 /** Finds tasks without looking at more rows than the answer needs. */
@@ -143,7 +143,7 @@ function rowsFor(
   return mergeRows(lists, newestFirst);
 }
 
-function bucketsFor(rows: Rows, states: TaskFilter["states"]): readonly Bucket[] {
+function bucketsFor(rows: TaskIndex, states: TaskFilter["states"]): readonly Bucket[] {
   if (states === undefined) return rows.buckets();
   const buckets = new Set<Bucket>();
   for (const state of states) {

@@ -5,20 +5,20 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { holderOf } from "../../core/task/holder.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import { shownState, type TaskState } from "../../core/task/state.ts";
-import type { ShownTask } from "../../core/task/task-view.ts";
-import { showTask } from "../../core/task/to-view.ts";
+import { taskState, type TaskState } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { toTaskView } from "../../core/task/to-view.ts";
 import type { EngineContext } from "../context.ts";
 import type { Runs } from "../execution/runs.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
-import { whyHeld } from "./held-reason.ts";
+import { heldReason } from "./held-reason.ts";
 
 /** Tasks as users see them: records with what is known around them. */
-export interface View {
+export interface TaskPresenter {
   stateOf(record: TaskRecord): TaskState;
-  show(record: TaskRecord): ShownTask;
+  show(record: TaskRecord): TaskView;
   /** For many at once: each type file is looked at once. */
-  showAll(records: readonly TaskRecord[]): readonly ShownTask[];
+  showAll(records: readonly TaskRecord[]): readonly TaskView[];
 }
 
 interface State {
@@ -28,7 +28,7 @@ interface State {
 
 type Lookup = (name: string) => TypeEntry | undefined;
 
-export function createView(context: EngineContext, runs: State["runs"]): View {
+export function createTaskPresenter(context: EngineContext, runs: State["runs"]): TaskPresenter {
   const state: State = { context, runs };
   const { ports } = context;
   return {
@@ -45,11 +45,11 @@ export function createView(context: EngineContext, runs: State["runs"]): View {
   };
 }
 
-function show({ context, runs }: State, record: TaskRecord, lookup: Lookup): ShownTask {
+function show({ context, runs }: State, record: TaskRecord, lookup: Lookup): TaskView {
   const { spec } = record.decided;
   const state = stateOf(context, record);
   const entry = lookup(spec.type);
-  return showTask(record, {
+  return toTaskView(record, {
     state,
     reason: reasonFor(context, record, state),
     progress: runs.progress.get(record.id),
@@ -83,8 +83,8 @@ function directoryOf({ members, options }: EngineContext, record: TaskRecord): s
 
 function stateOf(context: EngineContext, record: TaskRecord): TaskState {
   const { phase } = record.decided.value;
-  const isHeld = phase !== "CLOSED" && whyHeld(context, record) !== undefined;
-  return shownState(record, {
+  const isHeld = phase !== "CLOSED" && heldReason(context, record) !== undefined;
+  return taskState(record, {
     now: context.ports.clock.now(),
     time: context.members.time,
     votersAnswer: !isHeld,
@@ -93,7 +93,7 @@ function stateOf(context: EngineContext, record: TaskRecord): TaskState {
 }
 
 function reasonFor(context: EngineContext, record: TaskRecord, state: TaskState): string | null {
-  if (state === "HELD") return whyHeld(context, record) ?? null;
+  if (state === "HELD") return heldReason(context, record) ?? null;
   const { spec, value } = record.decided;
   if (state === "LOST" && value.phase !== "CLOSED") return givenUpReason;
   if (state === "SCHEDULED") return value.n > 0 ? whyBetween(context, record) : null;

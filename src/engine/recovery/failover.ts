@@ -4,20 +4,20 @@ import { isClaimedBy } from "../../core/register/value.ts";
 import { givenUpReason, ownerAwayMs } from "../../core/task/lost-owner.ts";
 import { isTask, votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";
-import { sentenceOf, type EngineContext } from "../context.ts";
+import { errorMessage, type EngineContext } from "../context.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { LiveTask } from "../replica/replica.ts";
-import { createDraftKeeper, type DraftKeeper } from "../replication/drafts.ts";
-import { teachVoters } from "../replication/seed-voters.ts";
-import type { KeyKeeper } from "../submission/key-space-repair.ts";
+import { createDraftResolver, type DraftResolver } from "../replication/drafts.ts";
+import { seedVoters } from "../replication/seed-voters.ts";
+import type { KeySpaceRepair } from "../submission/key-space-repair.ts";
 import { releaseOrphan } from "./orphans.ts";
 
 /**
  * Looks after tasks whose owner or voters are gone: what may run again runs again, what may be
  * skipped is skipped, and voters that stay away are replaced (PROTOCOL sections 7 and 9).
  */
-export interface Caretaker {
+export interface Failover {
   start(): void;
   stop(): void;
 }
@@ -35,15 +35,15 @@ const movesMax = 50;
 /** Tasks looked at in one look: the next one goes on from there. */
 const tasksMax = 5_000;
 
-export interface CaretakerDeps {
+export interface FailoverDeps {
   readonly context: EngineContext;
   readonly runs: Runs;
   readonly picker: Picker;
-  readonly keys: KeyKeeper;
+  readonly keys: KeySpaceRepair;
 }
 
-interface State extends CaretakerDeps {
-  readonly drafts: DraftKeeper;
+interface State extends FailoverDeps {
+  readonly drafts: DraftResolver;
   /** Those that a change is under way for. */
   readonly busy: Set<TaskId>;
   moves: number;
@@ -51,15 +51,15 @@ interface State extends CaretakerDeps {
   rest: Iterator<LiveTask>;
 }
 
-export function createCaretaker(deps: CaretakerDeps): Caretaker {
+export function createFailover(deps: FailoverDeps): Failover {
   const { context } = deps;
-  const drafts = createDraftKeeper(context);
+  const drafts = createDraftResolver(context);
   const state: State = { ...deps, drafts, busy: new Set(), moves: 0, rest: [].values() };
   let cancel: (() => void) | undefined;
 
   function plan(): void {
     cancel = context.ports.clock.after(lookEveryMs, () => {
-      look(state);
+      tick(state);
       plan();
     });
   }
@@ -75,21 +75,21 @@ export function createCaretaker(deps: CaretakerDeps): Caretaker {
 
 type Move = Extract<Command, { kind: "move" }>;
 
-function look(state: State): void {
+function tick(state: State): void {
   const { context, drafts, keys, busy, picker } = state;
   const { session, replica, ports } = context;
   if (session.phase !== "ready" || !session.isRecovered) return;
   const warn = (error: unknown): void =>
-    ports.log.warn("a task could not be looked after", { reason: sentenceOf(error) });
-  drafts.look().catch(warn);
-  keys.look();
+    ports.log.warn("a task could not be looked after", { reason: errorMessage(error) });
+  drafts.tick().catch(warn);
+  keys.tick();
   for (let count = 0; count < tasksMax && busy.size < changesMax; count += 1) {
     const { value: task, done } = state.rest.next();
     if (done === true) {
       state.rest = replica.liveTasks()[Symbol.iterator]();
       return;
     }
-    if (task.shown === undefined || busy.has(task.id) || !isTask(task.working)) continue;
+    if (task.published === undefined || busy.has(task.id) || !isTask(task.working)) continue;
     const care = careFor(state, task);
     if (care === undefined) continue;
     busy.add(task.id);
@@ -122,7 +122,7 @@ function moveInTurn(state: State, task: LiveTask, command: Move): Promise<void> 
 }
 
 async function moveTo(context: EngineContext, task: LiveTask, command: Move): Promise<void> {
-  if (!(await teachVoters(context, task, command.to))) return;
+  if (!(await seedVoters(context, task, command.to))) return;
   // Meanwhile it may have been claimed, and run without the lease that three voters want.
   if (context.decisions.isBusy(task.id) || commandFor(context, task)?.kind !== "move") return;
   await context.decisions.decide(task, { command });

@@ -1,10 +1,10 @@
-import { pause } from "../../core/sleep.ts";
+import { sleep } from "../../core/sleep.ts";
 import { isTask } from "../../core/task/record.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
-import { sentenceOf, type EngineContext } from "../context.ts";
+import { errorMessage, type EngineContext } from "../context.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { LiveTask } from "../replica/replica.ts";
-import { teachVoters } from "../replication/seed-voters.ts";
+import { seedVoters } from "../replication/seed-voters.ts";
 
 /** A node that stops keeps nobody waiting longer: what is left then waits until it is back. */
 const handOverMsMax = 2_000;
@@ -16,28 +16,31 @@ const atOnce = 50;
  * Before this node says goodbye: what it has claimed and not started is given back, and waiting
  * tasks that it alone decides about are left to another node, which can then run them.
  */
-export async function handOver(context: EngineContext, runs: Runs): Promise<void> {
+export async function handOff(context: EngineContext, runs: Runs): Promise<void> {
   const { members, ports, session, replica } = context;
   if (members.others().length === 0 || session.storeProblem !== undefined) return;
   const { clock } = ports;
   const until = clock.monotonic() + handOverMsMax;
   const isTimeLeft = (): boolean => clock.monotonic() < until;
   while (runs.all().some(({ launched }) => !launched) && isTimeLeft()) {
-    await pause(clock, lookEveryMs);
+    await sleep(clock, lookEveryMs);
   }
   const own = [...replica.liveTasks()].filter((task) => isOwnToGive(context, task));
   // Files may take long: no task without any waits for them.
   const waiting = own.toSorted((a, b) => fileCount(a) - fileCount(b)).values();
-  const timeIsUp = pause(clock, Math.max(0, until - clock.monotonic()));
+  const timeIsUp = sleep(clock, Math.max(0, until - clock.monotonic()));
   const work = async (): Promise<void> => {
     for (const task of waiting) if (isTimeLeft()) await give(context, task, isTimeLeft);
   };
   await Promise.race([Promise.all(Array.from({ length: atOnce }, work)), timeIsUp]);
 }
 
-function isOwnToGive({ options, pendingKeys }: EngineContext, { id, working }: LiveTask): boolean {
+function isOwnToGive(
+  { options, pendingSubmissions }: EngineContext,
+  { id, working }: LiveTask,
+): boolean {
   if (working.decided.value.phase !== "OPEN" || !isTask(working)) return false;
-  return isOnlyVoter(options.nodeId, working) && !pendingKeys.has(id) && !working.removed;
+  return isOnlyVoter(options.nodeId, working) && !pendingSubmissions.has(id) && !working.removed;
 }
 
 function fileCount({ working }: LiveTask): number {
@@ -54,9 +57,12 @@ async function give(
   const heir = members.heirOf(task.id);
   if (heir === undefined) return;
   try {
-    if (!(await teachVoters(context, task, [heir])) || !isTimeLeft()) return;
+    if (!(await seedVoters(context, task, [heir])) || !isTimeLeft()) return;
     await decisions.decide(task, { command: { kind: "move", to: [heir] } });
   } catch (error) {
-    ports.log.warn("a task could not be handed over", { task: task.id, reason: sentenceOf(error) });
+    ports.log.warn("a task could not be handed over", {
+      task: task.id,
+      reason: errorMessage(error),
+    });
   }
 }

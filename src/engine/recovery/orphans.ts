@@ -16,7 +16,7 @@ export async function releaseOrphan(
 ): Promise<void> {
   const { options, ports, decisions } = context;
   const isOrphan = (): boolean => {
-    const value = task.shown?.decided.value;
+    const value = task.published?.decided.value;
     const isOwn = isClaimedBy(value, options.nodeId);
     const isIdle = task.pending === 0 && !decisions.isBusy(task.id);
     return isOwn && isIdle && !runs.has(task.id, value.n);

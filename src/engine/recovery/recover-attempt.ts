@@ -4,7 +4,7 @@ import { decideRecovery, type Recovery, type RunSeen } from "../../core/recovery
 import { isClaimedBy } from "../../core/register/value.ts";
 import { noLease } from "../consensus/leases.ts";
 import type { EngineContext } from "../context.ts";
-import type { Settler } from "../dispatch/complete.ts";
+import type { Completer } from "../dispatch/complete.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { LiveTask } from "../replica/replica.ts";
@@ -13,7 +13,7 @@ import type { LiveTask } from "../replica/replica.ts";
 export interface AttemptDeps {
   readonly context: EngineContext;
   readonly runs: Runs;
-  readonly settler: Settler;
+  readonly completer: Completer;
 }
 
 /** What was found at a start is handed to. */
@@ -68,7 +68,7 @@ export async function recoverStray(
   attempt: number,
   entry: JournalEntry,
 ): Promise<void> {
-  const { context, runs, settler } = deps;
+  const { context, runs, completer } = deps;
   const { store, log } = context.ports;
   const known = await context.replica.fetch(id);
   const facts = await factsOf(context, id, attempt, entry);
@@ -80,13 +80,13 @@ export async function recoverStray(
     const isGivenUp = value?.phase === "CLOSED" && value.n === attempt && value.why !== "done";
     adopt(deps, id, attempt, entry, facts);
     if (!isGivenUp) runs.stop(id, attempt);
-  } else if (facts?.kind === "ended") settler.ended(id, attempt, facts.end);
+  } else if (facts?.kind === "ended") completer.ended(id, attempt, facts.end);
   else await store.write([{ kind: "delete", table: "journal", key: `${id}/${attempt}` }]);
 }
 
 /** What the keeper knows of it; of one that a worker elsewhere was given, what is on disk. */
 async function factsOf(
-  { ports, external, replica, unheard }: EngineContext,
+  { ports, external, replica, unrecorded }: EngineContext,
   id: TaskId,
   attempt: number,
   entry: JournalEntry | undefined,
@@ -95,7 +95,7 @@ async function factsOf(
   if (entry.external === undefined) return ports.runner.inquire(id, attempt);
   const record = await replica.fetch(id);
   // Where the record may be older than the start it counts as begun.
-  const begunAt = unheard.has(id) ? entry.startedAt : undefined;
+  const begunAt = unrecorded.has(id) ? entry.startedAt : undefined;
   return external.inquire(id, attempt, entry, record?.started[attempt]?.at ?? begunAt);
 }
 
@@ -147,7 +147,7 @@ function follow(
       return;
     case "change":
       if (recovery.run !== undefined) adopt(deps, task.id, attempt, entry, recovery.run);
-      deps.settler.conclude(task, attempt, recovery.command);
+      deps.completer.conclude(task, attempt, recovery.command);
       return;
     // Its record names the attempt as claimed here, so that none of these comes up: see below.
     case "ask":

@@ -1,8 +1,8 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { JournalEntry } from "../../core/journal.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { pause } from "../../core/sleep.ts";
-import { sentenceOf, type EngineContext, type UnheardStarts } from "../context.ts";
+import { sleep } from "../../core/sleep.ts";
+import { errorMessage, type EngineContext, type UnrecordedAttempts } from "../context.ts";
 import {
   recoverAttempt,
   recoverStray,
@@ -17,16 +17,16 @@ const askAgainMs = { first: 500, most: 10_000 };
  * Notes what this node has started of tasks of which its disk has no good record, or one from
  * before: others may have filled in what was damaged, and not have heard of the claim.
  */
-export function noteUnheard(
-  { replica, unheard }: EngineContext,
+export function noteUnrecorded(
+  { replica, unrecorded }: EngineContext,
   journal: readonly (readonly [TaskId, number, JournalEntry])[],
 ): void {
   for (const [id, attempt, entry] of journal) {
     const value = replica.live(id)?.working.decided.value;
     const isOlder = value !== undefined && value.n < attempt;
     if (!isOlder && !replica.damaged.has(id)) continue;
-    const others = unheard.get(id)?.entries ?? [];
-    unheard.set(id, { entries: new Map([...others, [attempt, entry]]), isAsked: false });
+    const others = unrecorded.get(id)?.entries ?? [];
+    unrecorded.set(id, { entries: new Map([...others, [attempt, entry]]), isAsked: false });
   }
 }
 
@@ -34,20 +34,20 @@ export function noteUnheard(
  * Has the voters of such a task say what stands, and finds out what became of its attempts. Nothing
  * is claimed of it before. To be called whenever there is a record of the task.
  */
-export async function recoverUnheard(deps: RecoverDeps, id: TaskId): Promise<void> {
-  const { unheard, ports } = deps.context;
-  const starts = unheard.get(id);
+export async function recoverUnrecorded(deps: RecoverDeps, id: TaskId): Promise<void> {
+  const { unrecorded, ports } = deps.context;
+  const starts = unrecorded.get(id);
   if (starts === undefined || starts.isAsked) return;
   starts.isAsked = true;
   let pauseMs = askAgainMs.first;
   while (!(await hasRecovered(deps, id, starts))) {
-    await pause(ports.clock, pauseMs);
+    await sleep(ports.clock, pauseMs);
     // Where the store was read anew this is told elsewhere.
-    if (unheard.get(id) !== starts) return;
+    if (unrecorded.get(id) !== starts) return;
     pauseMs = Math.min(pauseMs * 2, askAgainMs.most);
   }
-  if (unheard.get(id) !== starts) return;
-  unheard.delete(id);
+  if (unrecorded.get(id) !== starts) return;
+  unrecorded.delete(id);
   deps.picker.reconsider(id);
 }
 
@@ -55,15 +55,15 @@ export async function recoverUnheard(deps: RecoverDeps, id: TaskId): Promise<voi
  * Whether an end that the keeper tells is of such an attempt. It is not taken yet: the keeper
  * remembers it until it is asked.
  */
-export function isUnheard({ context, runs }: AttemptDeps, id: TaskId, attempt: number): boolean {
-  return context.unheard.get(id)?.entries.has(attempt) === true && !runs.has(id, attempt);
+export function isUnrecorded({ context, runs }: AttemptDeps, id: TaskId, attempt: number): boolean {
+  return context.unrecorded.get(id)?.entries.has(attempt) === true && !runs.has(id, attempt);
 }
 
 /** False where voters, keeper or store don't answer now. */
 async function hasRecovered(
   deps: RecoverDeps,
   id: TaskId,
-  { entries }: UnheardStarts,
+  { entries }: UnrecordedAttempts,
 ): Promise<boolean> {
   const { replica, options, ports } = deps.context;
   try {
@@ -78,7 +78,7 @@ async function hasRecovered(
     }
     return true;
   } catch (error) {
-    const reason = sentenceOf(error);
+    const reason = errorMessage(error);
     ports.log.warn("what became of an attempt is not known yet", { task: id, reason });
     return false;
   }

@@ -10,7 +10,7 @@ import {
   unreadableEntry,
   type RecoverDeps,
 } from "./recover-attempt.ts";
-import { noteUnheard, recoverUnheard } from "./recover-unrecorded.ts";
+import { noteUnrecorded, recoverUnrecorded } from "./recover-unrecorded.ts";
 
 /** What was found on disk, for the greeting and the log. */
 export interface Recovered {
@@ -26,7 +26,7 @@ const chunk = 1_000;
  * may have been running: at start, and again after the store was away.
  */
 export async function recover(deps: RecoverDeps): Promise<Recovered> {
-  const { ports, workers, gone, tokens, session, replica, feed, unheard } = deps.context;
+  const { ports, workers, gone, tokens, session, replica, feed, unrecorded } = deps.context;
   const { store } = ports;
   for await (const { value } of store.scan("worker")) {
     if (value !== undefined) workers.restore(value);
@@ -40,25 +40,25 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
   const journal = await readJournal(deps.context);
   const starts = startsIn(journal);
   await readTasks(deps.context);
-  noteUnheard(deps.context, starts);
+  noteUnrecorded(deps.context, starts);
   // Ends are settled from here on: those of runs that were just asked after come at once.
   if (session.phase === "loading") session.phase = "ready";
-  const tasks = [...replica.liveTasks()].filter(({ id }) => !unheard.has(id));
+  const tasks = [...replica.liveTasks()].filter(({ id }) => !unrecorded.has(id));
   const strays = starts.filter((start) => isStray(deps.context, start));
   await Promise.all(tasks.map((task) => recoverAttempt(deps, task, journal)));
   await Promise.all(strays.map(([id, attempt, entry]) => recoverStray(deps, id, attempt, entry)));
   // Nothing starts before all of them stand in line: they come in the order of their ids.
   for (const task of tasks) deps.picker.reconsider(task.id);
-  for (const id of unheard.keys())
-    if (replica.live(id) !== undefined) void recoverUnheard(deps, id);
+  for (const id of unrecorded.keys())
+    if (replica.live(id) !== undefined) void recoverUnrecorded(deps, id);
   // What came to disk just before the store was lost may never have been shown.
   feed.interrupt();
   session.isRecovered = session.phase === "ready";
   // Where records are missing or damaged, an end that nobody asks for may still be a task's.
-  const isWhole = replica.damaged.size + unheard.size === 0 && !store.status().corrupted;
+  const isWhole = replica.damaged.size + unrecorded.size === 0 && !store.status().corrupted;
   if (session.isRecovered && isWhole) ports.runner.recovered();
   deps.picker.pick();
-  await replica.tellAgain();
+  await replica.renotify();
   return { running: deps.runs.count(), waiting: deps.picker.waiting() };
 }
 
@@ -80,10 +80,10 @@ function startsIn(journal: ReadonlyMap<string, JournalEntry>): readonly Started[
 }
 
 /** Whether no task claims the attempt any more. */
-function isStray({ replica, options, unheard }: EngineContext, [id, attempt]: Started): boolean {
+function isStray({ replica, options, unrecorded }: EngineContext, [id, attempt]: Started): boolean {
   const value = replica.live(id)?.working.decided.value;
   const isClaimed = isClaimedBy(value, options.nodeId) && value.n === attempt;
-  return !isClaimed && !unheard.has(id);
+  return !isClaimed && !unrecorded.has(id);
 }
 
 async function readTasks(context: EngineContext): Promise<void> {
@@ -103,13 +103,13 @@ async function readTasks(context: EngineContext): Promise<void> {
     if (value.decided.value.phase !== "CLOSED") live.push(value);
   }
   replica.rows.loaded();
-  for (const record of live) replica.begin(record).shown = record;
+  for (const record of live) replica.begin(record).published = record;
   await readVotes(context, live);
 }
 
 /** Votes that are damaged or missing are looked up again when they are asked for. */
 async function readVotes(
-  { ports, votes, pendingKeys }: EngineContext,
+  { ports, votes, pendingSubmissions }: EngineContext,
   live: readonly TaskRecord[],
 ): Promise<void> {
   for (let start = 0; start < live.length; start += chunk) {
@@ -120,7 +120,7 @@ async function readVotes(
     }
   }
   for await (const { value } of ports.store.scan("pending")) {
-    if (value !== undefined) pendingKeys.load(value);
+    if (value !== undefined) pendingSubmissions.load(value);
   }
   for await (const { key, value } of ports.store.scan("draft")) {
     if (value !== undefined) votes.drafts.set(key as TaskId, value);

@@ -1,6 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { Store } from "../../ports/store.ts";
-import { sentenceOf, type EngineContext } from "../context.ts";
+import { errorMessage, type EngineContext } from "../context.ts";
 
 /** Keeps an engine alive through the loss of its store: a full disk, an I/O error. */
 export interface StoreGuard {
@@ -55,7 +55,7 @@ export function createStoreGuard(
   let regaining: Promise<void> | undefined;
 
   function lose(cause: unknown): void {
-    session.storeProblem = sentenceOf(cause);
+    session.storeProblem = errorMessage(cause);
     ports.metrics.count("store_failures_total");
     ports.log.error("the store failed; nothing is taken until it works again", { cause });
     if (session.phase === "stopping") return;
@@ -95,7 +95,7 @@ async function regain(state: State): Promise<void> {
         return;
       }
     } catch (error) {
-      session.storeProblem = sentenceOf(error);
+      session.storeProblem = errorMessage(error);
       ports.log.warn("the store does not work yet", { error });
       if (!state.isStopped) session.phase = "storeless";
     }

@@ -7,7 +7,7 @@ import type { Replica } from "./replica.ts";
  * Submissions under keys that nobody can decide about now: they are kept here, on disk and in the
  * lists of this node alone, until it is known which task the key makes.
  */
-export interface PendingKeys {
+export interface PendingSubmissions {
   has(id: TaskId): boolean;
   reasonFor(id: TaskId): string | undefined;
   all(): readonly TaskRecord[];
@@ -20,7 +20,7 @@ export interface PendingKeys {
   clear(): void;
 }
 
-export function createPendingKeys(store: Store, replica: Replica): PendingKeys {
+export function createPendingSubmissions(store: Store, replica: Replica): PendingSubmissions {
   const pending = new Map<TaskId, { readonly draft: TaskRecord; readonly reason: string }>();
 
   function hold(draft: TaskRecord, reason: string): void {

@@ -2,7 +2,7 @@ import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { recordDigest } from "../../core/reconcile/digest.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { tellable } from "../base/frame-size.ts";
+import { fitToFrame } from "../base/frame-size.ts";
 import type { EnginePorts } from "../base/ports.ts";
 
 /**
@@ -49,5 +49,5 @@ export function createQuarantine({ log, metrics }: EnginePorts): Quarantine {
 /** What is done with all of a record, also with the fields that no schema here has looked at. */
 function rehearse(record: TaskRecord): void {
   recordDigest(record);
-  tellable(record);
+  fitToFrame(record);
 }

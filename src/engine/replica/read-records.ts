@@ -7,7 +7,7 @@ export async function readRecords(
   { replica, ports }: EngineContext,
   ids: readonly TaskId[],
 ): Promise<readonly TaskRecord[]> {
-  const live = ids.map((id) => replica.live(id)?.shown);
+  const live = ids.map((id) => replica.live(id)?.published);
   const missing = ids.filter((_, index) => live[index] === undefined);
   const read = missing.length === 0 ? [] : await ports.store.getMany("task", missing);
   return [...live, ...read].filter((record) => record !== undefined);

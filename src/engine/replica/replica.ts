@@ -4,7 +4,7 @@ import { newestAttempts } from "../../core/task/attempts.ts";
 import { isTask, type TaskRecord } from "../../core/task/record.ts";
 import type { Store, StoreOperation } from "../../ports/store.ts";
 import { resolveId } from "./resolve-id.ts";
-import { createRows, type Row, type Rows } from "./task-index.ts";
+import { createTaskIndex, type Row, type TaskIndex } from "./task-index.ts";
 import { createWatchers, type Watchers } from "./watchers.ts";
 
 /** A task that is changing or may change: what the next change starts from, and what is on disk. */
@@ -13,7 +13,7 @@ export interface LiveTask {
   /** As it will stand once everything that was asked of the store is on disk. */
   working: TaskRecord;
   /** As it is on disk, which is all that anybody is told; undefined before its first write. */
-  shown: TaskRecord | undefined;
+  published: TaskRecord | undefined;
   /** Resolves when the last write asked for is on disk. */
   committed: Promise<void>;
   /** Writes on their way: until they are there it stays in memory, closed or not. */
@@ -21,30 +21,30 @@ export interface LiveTask {
 }
 
 /** A record that is on disk now. */
-export interface Shown {
+export interface RecordChange {
   readonly record: TaskRecord;
   /** What was there before; undefined where the task is new here. */
   readonly before: TaskRecord | undefined;
-  readonly source: Source;
+  readonly source: ChangeSource;
 }
 
 /**
- * Where a change comes from: `own` is what this node had decided, `found` what it learnt from the
- * voters, and `heard` what another node told, which is no news to the others.
+ * Where a change comes from: `local` is what this node had decided, `quorum-read` what it learnt from the
+ * voters, and `peer` what another node told, which is no news to the others.
  */
-export type Source = "own" | "found" | "heard";
+export type ChangeSource = "local" | "quorum-read" | "peer";
 
 /** How a record is written. */
 export interface CommitOptions {
   /** Go to disk in the same batch. */
   readonly more?: readonly StoreOperation[];
-  /** `own` unless it is named. */
-  readonly source?: Source;
+  /** `local` unless it is named. */
+  readonly source?: ChangeSource;
 }
 
 /** The tasks that this node knows: live ones whole, closed ones as rows, the rest on disk. */
 export interface Replica {
-  readonly rows: Rows;
+  readonly rows: TaskIndex;
   /** Removed tasks that wait for their retention, with when they ended (unix milliseconds). */
   readonly removed: Map<TaskId, number>;
   /** Tasks of which the disk holds what can't be believed. */
@@ -74,10 +74,10 @@ export interface Replica {
     task: LiveTask,
     record: TaskRecord,
     written: Promise<unknown>,
-    source?: Source,
+    source?: ChangeSource,
   ): Promise<void>;
   /** Shows facts that came without a write: they are repeated by whoever told them. */
-  show(task: LiveTask, record: TaskRecord): void;
+  publish(task: LiveTask, record: TaskRecord): void;
   /** The record as it is on disk, also of closed and removed tasks. @throws RECORD_DAMAGED */
   fetch(id: TaskId): Promise<TaskRecord | undefined>;
   /**
@@ -94,15 +94,15 @@ export interface Replica {
   /** Tells of each new record of the task that is shown. */
   readonly watch: Watchers["watch"];
   /** Tells of each record that has come to disk, of whatever task. */
-  onShown(listener: (shown: Shown) => void): void;
+  onPublished(listener: (change: RecordChange) => void): void;
   /** Tells what is known now of each task that is watched: what it became may have been missed. */
-  tellAgain(): Promise<void>;
+  renotify(): Promise<void>;
   clear(): void;
 }
 
 interface State {
   readonly store: Store;
-  readonly rows: Rows;
+  readonly rows: TaskIndex;
   readonly removed: Map<TaskId, number>;
   readonly damaged: Set<TaskId>;
   readonly tasks: Map<TaskId, LiveTask>;
@@ -111,13 +111,13 @@ interface State {
   /** How many works need the task in memory. */
   readonly holds: Map<TaskId, number>;
   readonly watchers: Watchers;
-  readonly listeners: ((shown: Shown) => void)[];
+  readonly listeners: ((change: RecordChange) => void)[];
 }
 
 export function createReplica(store: Store): Replica {
   const state: State = {
     store,
-    rows: createRows(),
+    rows: createTaskIndex(),
     removed: new Map(),
     damaged: new Set(),
     tasks: new Map(),
@@ -139,13 +139,14 @@ export function createReplica(store: Store): Replica {
     rest: (task) => rest(state, task),
     hold: (id, work) => hold(state, id, work),
     forget: (id) => tasks.delete(id),
-    commit(task, record, { more = [], source = "own" } = {}) {
+    commit(task, record, { more = [], source = "local" } = {}) {
       const put: StoreOperation = { kind: "put", table: "task", key: record.id, value: record };
       task.working = record;
       return settle(state, task, record, store.write([put, ...more]), source);
     },
-    settle: (task, record, written, source = "own") => settle(state, task, record, written, source),
-    show: (task, record) => show(state, task, record),
+    settle: (task, record, written, source = "local") =>
+      settle(state, task, record, written, source),
+    publish: (task, record) => publish(state, task, record),
     fetch: (id) => fetch(state, id),
     resolve: (idOrPrefix) => resolveId(rows, damaged, idOrPrefix),
     isOver(id, now) {
@@ -160,10 +161,10 @@ export function createReplica(store: Store): Replica {
       removed.delete(id);
     },
     watch: watchers.watch,
-    onShown: (listener) => void state.listeners.push(listener),
+    onPublished: (listener) => void state.listeners.push(listener),
     // What can't be believed is told to nobody; those who wait for it wait on.
-    tellAgain: () =>
-      watchers.tellAgain(async (id) => (damaged.has(id) ? undefined : fetch(state, id))),
+    renotify: () =>
+      watchers.renotify(async (id) => (damaged.has(id) ? undefined : fetch(state, id))),
     clear() {
       for (const each of [rows, removed, damaged, tasks]) each.clear();
       state.recent.length = 0;
@@ -174,7 +175,7 @@ export function createReplica(store: Store): Replica {
 function begin({ tasks }: State, record: TaskRecord): LiveTask {
   const { id } = record;
   const committed = Promise.resolve();
-  const task = { id, working: record, shown: undefined, committed, pending: 0 };
+  const task = { id, working: record, published: undefined, committed, pending: 0 };
   tasks.set(id, task);
   return task;
 }
@@ -185,13 +186,13 @@ async function revive(state: State, id: TaskId): Promise<LiveTask | undefined> {
   const there = tasks.get(id);
   if (there !== undefined || record === undefined) return there;
   const task = begin(state, record);
-  task.shown = record;
+  task.published = record;
   return task;
 }
 
 async function fetch({ store, rows, tasks }: State, id: TaskId): Promise<TaskRecord | undefined> {
   const row = rows.get(id);
-  return row?.record ?? tasks.get(id)?.shown ?? (await store.get("task", id));
+  return row?.record ?? tasks.get(id)?.published ?? (await store.get("task", id));
 }
 
 function hold<T>(state: State, id: TaskId, work: () => Promise<T>): Promise<T> {
@@ -226,16 +227,16 @@ function settle(
   task: LiveTask,
   record: TaskRecord,
   written: Promise<unknown>,
-  source: Source,
+  source: ChangeSource,
 ): Promise<void> {
   task.pending += 1;
   task.committed = written.then(
     () => {
       task.pending -= 1;
-      const before = task.shown;
+      const before = task.published;
       const whole = withStarts(record, before);
       if (whole.removed) hide(state, whole);
-      else show(state, task, whole);
+      else publish(state, task, whole);
       for (const listener of state.listeners) listener({ record: whole, before, source });
     },
     (error: unknown) => {
@@ -247,25 +248,25 @@ function settle(
 }
 
 /** Starts are shown before they are stored: a version that was on its way may not know of one. */
-function withStarts(record: TaskRecord, shown: TaskRecord | undefined): TaskRecord {
-  if (shown === undefined || shown.started === record.started) return record;
-  return { ...record, started: newestAttempts({ ...shown.started, ...record.started }) };
+function withStarts(record: TaskRecord, published: TaskRecord | undefined): TaskRecord {
+  if (published === undefined || published.started === record.started) return record;
+  return { ...record, started: newestAttempts({ ...published.started, ...record.started }) };
 }
 
-function show(state: State, task: LiveTask, record: TaskRecord): void {
+function publish(state: State, task: LiveTask, record: TaskRecord): void {
   const { rows, watchers } = state;
-  task.shown = record;
-  if (!isTask(record)) return watchers.tell(record);
+  task.published = record;
+  if (!isTask(record)) return watchers.notify(record);
   rows.put(record);
   if (record.decided.value.phase === "CLOSED") rest(state, task);
-  watchers.tell(record);
+  watchers.notify(record);
 }
 
 function hide({ tasks, holds, rows, removed, watchers }: State, record: TaskRecord): void {
   if (!holds.has(record.id)) tasks.delete(record.id);
   rows.remove(record.id);
   removed.set(record.id, endOf(record));
-  watchers.tell(record);
+  watchers.notify(record);
 }
 
 function endOf({ decided: { value }, createdAt }: TaskRecord): number {

@@ -1,9 +1,13 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskId, isTaskIdPrefix, type TaskId } from "../../core/ids.ts";
-import type { Rows } from "./task-index.ts";
+import type { TaskIndex } from "./task-index.ts";
 
 /** The task that a whole id or its beginning means; see `Replica.resolve`. */
-export function resolveId(rows: Rows, damaged: ReadonlySet<TaskId>, idOrPrefix: string): TaskId {
+export function resolveId(
+  rows: TaskIndex,
+  damaged: ReadonlySet<TaskId>,
+  idOrPrefix: string,
+): TaskId {
   const text = idOrPrefix.toLowerCase();
   if (isTaskId(text) && rows.get(text) !== undefined) return text;
   const found = isTaskIdPrefix(text) ? rows.byPrefix(text, 3) : [];

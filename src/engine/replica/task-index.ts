@@ -27,7 +27,7 @@ export interface Row {
 }
 
 /** All tasks of the replica, findable by id, by prefix and, oldest first, by bucket. */
-export interface Rows {
+export interface TaskIndex {
   get(id: TaskId): Row | undefined;
   put(record: TaskRecord): Row;
   /** Takes in a record read at start, out of order until `loaded`; closed ones stay on disk. */
@@ -59,7 +59,7 @@ interface State {
   readonly texts: Map<string, readonly string[]>;
 }
 
-export function createRows(): Rows {
+export function createTaskIndex(): TaskIndex {
   const rows = new Map<TaskId, Row>();
   const lists = new Map<Bucket, SortedList<Row>>();
   const prefixes = createPrefixIndex();

@@ -5,9 +5,9 @@ import type { TaskRecord } from "../../core/task/record.ts";
 export interface Watchers {
   /** Calls back at each new record until the returned function is called. */
   watch(id: TaskId, seen: (record: TaskRecord) => void): () => void;
-  tell(record: TaskRecord): void;
+  notify(record: TaskRecord): void;
   /** Tells what `fetch` gives of each task that is watched. */
-  tellAgain(fetch: (id: TaskId) => Promise<TaskRecord | undefined>): Promise<void>;
+  renotify(fetch: (id: TaskId) => Promise<TaskRecord | undefined>): Promise<void>;
 }
 
 export function createWatchers(): Watchers {
@@ -26,8 +26,8 @@ export function createWatchers(): Watchers {
         if (set.size === 0) watchers.delete(id);
       };
     },
-    tell,
-    async tellAgain(fetch) {
+    notify: tell,
+    async renotify(fetch) {
       for (const id of watchers.keys()) {
         const record = await fetch(id);
         if (record !== undefined) tell(record);

@@ -9,19 +9,19 @@ import {
 import type { TaskRecord } from "../../core/task/record.ts";
 import { learnTokens } from "../access/token-sync.ts";
 import { hasKeySpace } from "../consensus/key-space.ts";
-import { sentenceOf, type EngineContext } from "../context.ts";
+import { errorMessage, type EngineContext } from "../context.ts";
 import type { Runs } from "../execution/runs.ts";
 import { fetchRecords, storeRecords } from "../membership/record-rpc.ts";
 import { readRecords } from "../replica/read-records.ts";
-import { collectTasks, isUnkept, type IsMeant } from "../retention/collect.ts";
+import { collectTasks, isArchiveRetryPending, type IsMeant } from "../retention/collect.ts";
 import { numberOf } from "../retention/expired-keys.ts";
-import { absorbAtOnce, type Absorbed } from "./merge-records.ts";
+import { mergeWithoutWaiting, type MergeResult } from "./merge-records.ts";
 
 /**
  * Makes complete what news may have missed: compares digests with other nodes and exchanges the
  * records that differ (PROTOCOL section 9, "Reconciliation").
  */
-export interface Reconciler {
+export interface AntiEntropy {
   start(): void;
   /** This peer may know something else: compare with it in a moment. */
   soon(peer: NodeId): void;
@@ -31,7 +31,7 @@ export interface Reconciler {
    * Whether all that the peer knew at the beginning is here at the end, and the other way round.
    * Records in quarantine are excused, unless a key has made them.
    */
-  compareWith(peer: NodeId): Promise<boolean>;
+  syncWith(peer: NodeId): Promise<boolean>;
   /** Since when, in monotonic milliseconds, a peer's digest has differed from this node's. */
   differsSince(peer: NodeId): number | undefined;
   /** When it was last the same; undefined where it never was. */
@@ -68,11 +68,11 @@ interface State {
   isStopped: boolean;
 }
 
-export function createReconciler(
+export function createAntiEntropy(
   context: EngineContext,
   runs: Pick<Runs, "ofTask">,
   caughtUp: () => void,
-): Reconciler {
+): AntiEntropy {
   const state: State = {
     context,
     runs,
@@ -103,7 +103,7 @@ export function createReconciler(
       state.differing.set(peer, since);
       if (clock.monotonic() - since > differsMsMax) soon(state, peer);
     },
-    compareWith: async (peer) => (await compareWith(state, peer)) && !context.quarantine.hasKeyed(),
+    syncWith: async (peer) => (await syncWith(state, peer)) && !context.quarantine.hasKeyed(),
     differsSince: (peer) => state.differing.get(peer),
     equalAt: (peer) => state.equal.get(peer),
     heldUpTo: (peer) => state.held.get(peer),
@@ -148,13 +148,13 @@ async function run(state: State, peer: NodeId): Promise<void> {
   const roots = rootsWith(state.context, root);
   try {
     if (!state.isStopped) await learnTokens(state.context, peer, answerMs(state));
-    const isWhole = !state.isStopped && (await compareWith(state, peer));
+    const isWhole = !state.isStopped && (await syncWith(state, peer));
     if (isWhole) learnt(state, peer, begunAt, told);
     if (isWhole) state.compared.set(peer, roots);
     if (isWhole && canTeach(state.context, peer)) state.caughtUp();
     if (!isWhole && state.context.session.isSyncing) backOff(state, peer);
   } catch (error) {
-    log.warn("could not compare with another node", { peer, reason: sentenceOf(error) });
+    log.warn("could not compare with another node", { peer, reason: errorMessage(error) });
   }
   const isAgain = state.busy.get(peer) === "again";
   state.busy.delete(peer);
@@ -218,13 +218,13 @@ function isNobodyWiser(context: EngineContext): boolean {
 }
 
 /** Whether it came to its end: everything that the peer had at its beginning is here then. */
-async function compareWith(state: State, peer: NodeId): Promise<boolean> {
+async function syncWith(state: State, peer: NodeId): Promise<boolean> {
   const { trie, members } = state.context;
   let comparison = startComparison();
   let isWhole = true;
   while (comparison.ask.length > 0) {
     const question = { kind: "compare", prefixes: comparison.ask } as const;
-    const answer = await members.peers.ask(peer, question, answerMs(state));
+    const answer = await members.rpc.call(peer, question, answerMs(state));
     if (answer?.kind !== "branches") return false;
     const [next, differences] = stepComparison(comparison, trie, answer.branches);
     comparison = next;
@@ -243,21 +243,21 @@ async function exchange(
   { missingHere, missingThere, different }: Differences,
 ): Promise<boolean> {
   const { context } = state;
-  const { peers } = context.members;
-  const fetched = await fetchRecords(peers, peer, [...missingHere, ...different], answerMs(state));
-  const taken = await absorbAtOnce(context, fetched.records);
+  const { rpc } = context.members;
+  const fetched = await fetchRecords(rpc, peer, [...missingHere, ...different], answerMs(state));
+  const taken = await mergeWithoutWaiting(context, fetched.records);
   // A newcomer fetches what it lacks, from one node: it would get all of it from each.
   const isLearning = context.members.find(peer)?.member.syncing === true;
   const owing = isLearning ? [] : [...missingThere, ...different];
-  const ids = owing.filter((id) => !isUnkept(context, id));
+  const ids = owing.filter((id) => !isArchiveRetryPending(context, id));
   const owed = await readRecords(context, ids);
-  const stored = await storeRecords(peers, peer, owed, answerMs(state));
+  const stored = await storeRecords(rpc, peer, owed, answerMs(state));
   collectOver(state, owed, stored.gone);
   const sound = fetched.records.filter(({ id }) => !context.quarantine.has(id));
   return fetched.isWhole && isAll(sound, taken) && isAll(owed, stored);
 }
 
-function isAll(records: readonly TaskRecord[], { ids, gone }: Absorbed): boolean {
+function isAll(records: readonly TaskRecord[], { ids, gone }: MergeResult): boolean {
   return ids.length + gone.length === records.length;
 }
 
@@ -270,11 +270,11 @@ function collectOver(
   told: readonly TaskRecord[],
   gone: readonly TaskId[],
 ): void {
-  const { leaving, ports } = context;
-  const over = gone.filter((id) => runs.ofTask(id).length === 0 && !leaving.isBusy(id));
+  const { deletionLocks, ports } = context;
+  const over = gone.filter((id) => runs.ofTask(id).length === 0 && !deletionLocks.isBusy(id));
   const numbers = new Set(told.map(numberOf));
   const isMeant: IsMeant = (_, there) => there !== undefined && numbers.has(numberOf(there));
   collectTasks(context, over, isMeant).catch((error: unknown) =>
-    ports.log.warn("old tasks could not be collected", { reason: sentenceOf(error) }),
+    ports.log.warn("old tasks could not be collected", { reason: errorMessage(error) }),
   );
 }

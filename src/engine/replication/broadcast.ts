@@ -3,22 +3,22 @@ import { applyDelta, deltaBetween } from "../../core/peer/delta-between.ts";
 import type { Delta } from "../../core/peer/delta.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { frameSize } from "../base/frame-size.ts";
-import { sentenceOf, type EngineContext } from "../context.ts";
+import { errorMessage, type EngineContext } from "../context.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
-import type { Shown } from "../replica/replica.ts";
-import { absorbAtOnce } from "./merge-records.ts";
+import type { RecordChange } from "../replica/replica.ts";
+import { mergeWithoutWaiting } from "./merge-records.ts";
 
 /**
  * Tells all other nodes what is new here, and takes in what is new there. News may be lost: a gap
  * in a publisher's numbers, and equal digests that fail to come, are mended by reconciliation.
  */
-export interface News {
+export interface Broadcast {
   /** A record has come to disk; what others told is no news. */
-  shown(shown: Shown): void;
+  onPublished(change: RecordChange): void;
   /** How far a running attempt says it is: kept in memory only. */
   progress(delta: ProgressDelta): void;
   /** A frame of another node. */
-  heard(from: NodeId, number: number, deltas: readonly Delta[]): void;
+  receive(from: NodeId, number: number, deltas: readonly Delta[]): void;
   /** It starts to count anew. */
   forget(peer: NodeId): void;
   /** How many frames of it did not come, since this node's start. */
@@ -26,7 +26,7 @@ export interface News {
   stop(): void;
 }
 
-export interface NewsOutlets {
+export interface BroadcastCallbacks {
   /** Something of `from` was missed. */
   missed(from: NodeId): void;
   /** What was told is in memory, and could not be stored. */
@@ -44,7 +44,7 @@ interface Change {
 
 interface State {
   readonly context: EngineContext;
-  readonly outlets: NewsOutlets;
+  readonly callbacks: BroadcastCallbacks;
   readonly changes: Map<TaskId, Change>;
   readonly progress: Map<TaskId, ProgressDelta>;
   /** The last number heard of each publisher. */
@@ -59,10 +59,10 @@ interface State {
 /** The first news goes out at once, what follows within this time together. */
 const tickMs = 10;
 
-export function createNews(context: EngineContext, outlets: NewsOutlets): News {
+export function createBroadcast(context: EngineContext, callbacks: BroadcastCallbacks): Broadcast {
   const state: State = {
     context,
-    outlets,
+    callbacks,
     changes: new Map(),
     progress: new Map(),
     numbers: new Map(),
@@ -72,8 +72,8 @@ export function createNews(context: EngineContext, outlets: NewsOutlets): News {
     lastAt: Number.NEGATIVE_INFINITY,
   };
   return {
-    shown({ record, before, source }) {
-      if (source === "heard" || context.members.isAlone()) return;
+    onPublished({ record, before, source }) {
+      if (source === "peer" || context.members.isAlone()) return;
       const waiting = state.changes.get(record.id);
       state.changes.set(record.id, {
         before: waiting === undefined ? before : waiting.before,
@@ -86,7 +86,7 @@ export function createNews(context: EngineContext, outlets: NewsOutlets): News {
       state.progress.set(delta.id, delta);
       plan(state);
     },
-    heard: (from, number, deltas) => heard(state, from, number, deltas),
+    receive: (from, number, deltas) => receive(state, from, number, deltas),
     forget: (peer) => void state.numbers.delete(peer),
     gaps: (peer) => state.gaps.get(peer) ?? 0,
     stop() {
@@ -130,7 +130,7 @@ function deltasOf(changes: Iterable<Change>): readonly Delta[] {
   return deltas;
 }
 
-function heard(state: State, from: NodeId, number: number, deltas: readonly Delta[]): void {
+function receive(state: State, from: NodeId, number: number, deltas: readonly Delta[]): void {
   const last = state.numbers.get(from);
   if (last !== undefined && number <= last) return;
   state.numbers.set(from, number);
@@ -138,22 +138,25 @@ function heard(state: State, from: NodeId, number: number, deltas: readonly Delt
     const count = number - last - 1;
     state.gaps.set(from, (state.gaps.get(from) ?? 0) + count);
     state.context.ports.metrics.count("news_missed_total", [], count);
-    state.outlets.missed(from);
+    state.callbacks.missed(from);
   }
   take(state, from, deltas).catch((error: unknown) => {
-    state.context.ports.log.warn("news could not be taken in", { from, reason: sentenceOf(error) });
-    state.outlets.unstored();
-    state.outlets.missed(from);
+    state.context.ports.log.warn("news could not be taken in", {
+      from,
+      reason: errorMessage(error),
+    });
+    state.callbacks.unstored();
+    state.callbacks.missed(from);
   });
 }
 
 /** Several deltas of one task are joined before they are stored, each on top of the one before. */
 async function take(state: State, from: NodeId, deltas: readonly Delta[]): Promise<void> {
-  const { context, outlets } = state;
+  const { context, callbacks } = state;
   const records = new Map<TaskId, TaskRecord>();
   const unknown: TaskId[] = [];
   for (const delta of deltas) {
-    if (delta.kind === "progress") outlets.progress(delta);
+    if (delta.kind === "progress") callbacks.progress(delta);
     else if (delta.kind === "task") records.set(delta.record.id, delta.record);
     else {
       const known = records.get(delta.id) ?? (await recordFor(context, delta.id));
@@ -162,18 +165,18 @@ async function take(state: State, from: NodeId, deltas: readonly Delta[]): Promi
       else records.set(delta.id, applied);
     }
   }
-  const fetched = await fetchRecords(context.members.peers, from, unknown);
-  await absorbAtOnce(context, [...records.values(), ...fetched.records]);
-  if (!fetched.isWhole) outlets.missed(from);
+  const fetched = await fetchRecords(context.members.rpc, from, unknown);
+  await mergeWithoutWaiting(context, [...records.values(), ...fetched.records]);
+  if (!fetched.isWhole) callbacks.missed(from);
 }
 
 /** What a delta adds to: also what is on its way to disk. */
 async function recordFor(
-  { replica, pendingKeys }: EngineContext,
+  { replica, pendingSubmissions }: EngineContext,
   id: TaskId,
 ): Promise<TaskRecord | undefined> {
   // What waits for its key is not the key's task.
-  if (pendingKeys.has(id)) return undefined;
+  if (pendingSubmissions.has(id)) return undefined;
   const live = replica.live(id)?.working;
   if (live !== undefined || replica.damaged.has(id)) return live;
   return replica.fetch(id);

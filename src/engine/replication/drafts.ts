@@ -4,14 +4,14 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineContext } from "../context.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 import { numberGone } from "../retention/collect.ts";
-import { absorbRecords } from "./merge-records.ts";
+import { mergeRecords } from "./merge-records.ts";
 
 /** After so long an origin that lives has said whether a task counts; see `limits.createMsMax`. */
 const draftMsMax = 15_000;
 
-export interface DraftKeeper {
+export interface DraftResolver {
   /** To be called from time to time. */
-  look(): Promise<void>;
+  tick(): Promise<void>;
 }
 
 /**
@@ -19,19 +19,19 @@ export interface DraftKeeper {
  * "201"): a claim that rode on the Create may have been decided, and accepted, by an origin that
  * died before it could tell anybody.
  */
-export function createDraftKeeper(context: EngineContext): DraftKeeper {
+export function createDraftResolver(context: EngineContext): DraftResolver {
   const { votes, ports, members } = context;
   const seenAt = new Map<TaskId, number>();
 
   async function settle(draft: TaskRecord): Promise<void> {
     const { id, origin } = draft;
     if (members.isAlive(origin)) {
-      const { records, isWhole } = await fetchRecords(members.peers, origin, [id]);
+      const { records, isWhole } = await fetchRecords(members.rpc, origin, [id]);
       // An origin that does not answer has not said that it never counted.
       if (!isWhole) return;
-      if (records.length > 0) await absorbRecords(context, records);
+      if (records.length > 0) await mergeRecords(context, records);
     } else if (wasClaimed(context, id)) {
-      await absorbRecords(context, [draft]);
+      await mergeRecords(context, [draft]);
       const task = context.replica.live(id);
       if (task !== undefined) await context.decisions.decide(task, { command: { kind: "read" } });
       return;
@@ -42,7 +42,7 @@ export function createDraftKeeper(context: EngineContext): DraftKeeper {
   }
 
   return {
-    async look() {
+    async tick() {
       const now = ports.clock.monotonic();
       for (const id of seenAt.keys()) if (!votes.drafts.has(id)) seenAt.delete(id);
       for (const [id, draft] of Array.from(votes.drafts)) {

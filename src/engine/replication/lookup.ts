@@ -1,8 +1,8 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskIdPrefix, type TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { refuseWhileLoading, storeUnavailable, type EngineContext } from "../context.ts";
-import { absorbRecords } from "./merge-records.ts";
+import { assertLoaded, storeUnavailable, type EngineContext } from "../context.ts";
+import { mergeRecords } from "./merge-records.ts";
 
 /** How long the others are asked about a task that is unknown here. */
 const askMsMax = 300;
@@ -13,11 +13,11 @@ const askMsMax = 300;
  * @throws TASK_UNKNOWN, ID_AMBIGUOUS, NODE_SYNCING, STORE_UNAVAILABLE
  */
 export async function lookUp(context: EngineContext, idOrPrefix: string): Promise<TaskId> {
-  refuseWhileLoading(context);
+  assertLoaded(context);
   const { replica, session, options, members } = context;
   // A submission that waited for its key is in no list while the key's task comes to disk.
   const task = replica.live(idOrPrefix as TaskId);
-  if (task !== undefined && task.shown === undefined) await task.committed;
+  if (task !== undefined && task.published === undefined) await task.committed;
   try {
     return replica.resolve(idOrPrefix);
   } catch (error) {
@@ -26,7 +26,7 @@ export async function lookUp(context: EngineContext, idOrPrefix: string): Promis
     if (!isUnknown || !isTaskIdPrefix(idOrPrefix.toLowerCase()) || isAllThereIs) throw error;
     // What was on its way to disk when the store failed is known again once that is read.
     if (session.phase === "storeless") throw storeUnavailable(options, session);
-    await absorbRecords(context, await askOthers(context, idOrPrefix.toLowerCase()));
+    await mergeRecords(context, await askOthers(context, idOrPrefix.toLowerCase()));
     if (!session.isSyncing || replica.rows.byPrefix(idOrPrefix, 1).length > 0) {
       return replica.resolve(idOrPrefix);
     }
@@ -53,7 +53,7 @@ async function askOthers(
   prefix: string,
 ): Promise<readonly TaskRecord[]> {
   const answers = await Promise.all(
-    members.others().map((node) => members.peers.ask(node, { kind: "find", prefix }, askMsMax)),
+    members.others().map((node) => members.rpc.call(node, { kind: "find", prefix }, askMsMax)),
   );
   return answers.flatMap((answer) => (answer?.kind === "records" ? answer.records : []));
 }

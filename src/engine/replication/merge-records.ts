@@ -7,11 +7,11 @@ import { joinRecords } from "../../core/task/join.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import { canSettle, type EngineContext } from "../context.ts";
-import type { Source } from "../replica/replica.ts";
-import { dropOutlived, hasPlace, isOutlived } from "../retention/expired-keys.ts";
+import type { ChangeSource } from "../replica/replica.ts";
+import { dropExpiredKey, hasPlace, isExpiredKey } from "../retention/expired-keys.ts";
 
 /** Which of the records that were told are on disk here now, and which were collected here. */
-export interface Absorbed {
+export interface MergeResult {
   readonly ids: readonly TaskId[];
   readonly gone: readonly TaskId[];
 }
@@ -21,30 +21,30 @@ export interface Absorbed {
  * disk. Where this node should vote on one of them and its Create never came, it makes up for it.
  * @throws STORE_UNAVAILABLE
  */
-export async function absorbRecords(
+export async function mergeRecords(
   context: EngineContext,
   told: readonly TaskRecord[],
-  source: Source = "heard",
-): Promise<Absorbed> {
+  source: ChangeSource = "peer",
+): Promise<MergeResult> {
   const records = told.filter(context.quarantine.admits);
   const newer = records.filter(isNewer).length;
   if (newer > 0) context.ports.metrics.count("records_newer_total", [], newer);
-  const outlived = await outlivedAmong(context, records);
-  const gone = new Set(records.filter((one) => outlived.has(one) || isGone(context, one)));
+  const expiredKeys = await expiredKeysAmong(context, records);
+  const gone = new Set(records.filter((one) => expiredKeys.has(one) || isGone(context, one)));
   const known = records.filter((record) => !gone.has(record));
   for (const record of records) if (isRevived(context, record)) await rescind(context, record);
-  await Promise.all(known.map((record) => absorb(context, record, source)));
+  await Promise.all(known.map((record) => merge(context, record, source)));
   return { ids: known.map(({ id }) => id), gone: [...gone].map(({ id }) => id) };
 }
 
 /** Leaves out those that would have to wait, which are in neither list then. */
-export async function absorbAtOnce(
+export async function mergeWithoutWaiting(
   context: EngineContext,
   records: readonly TaskRecord[],
-): Promise<Absorbed> {
+): Promise<MergeResult> {
   const ready: TaskRecord[] = [];
   for (const record of records) if (await hasPlace(context, record)) ready.push(record);
-  return absorbRecords(context, ready);
+  return mergeRecords(context, ready);
 }
 
 /** Has the task in memory, unless it is damaged on disk or new here: then nothing is read. */
@@ -59,17 +59,17 @@ async function reviveIfThere({ replica, trie, session }: EngineContext, id: Task
   }
 }
 
-async function outlivedAmong(
+async function expiredKeysAmong(
   context: EngineContext,
   records: readonly TaskRecord[],
 ): Promise<ReadonlySet<TaskRecord>> {
-  const outlived = new Set<TaskRecord>();
+  const expiredKeys = new Set<TaskRecord>();
   for (const record of records) {
     if (record.decided.spec.key === undefined) continue;
-    await dropOutlived(context, record);
-    if (await isOutlived(context, record)) outlived.add(record);
+    await dropExpiredKey(context, record);
+    if (await isExpiredKey(context, record)) expiredKeys.add(record);
   }
-  return outlived;
+  return expiredKeys;
 }
 
 /** What was collected here never comes back: it was closed, and older than the retention. */
@@ -96,18 +96,22 @@ async function rescind({ replica, decisions }: EngineContext, record: TaskRecord
     reason: "its voters answered too late, and another task was made in its place",
   } as const;
   const task = replica.begin(record);
-  const verdict = await decisions.decide(task, {
+  const result = await decisions.decide(task, {
     command: { kind: "finish", n: 1, outcome },
     amend: (decided) => ({ ...decided, removed: true }),
   });
-  if (verdict.kind !== "decided") replica.forget(record.id);
+  if (result.kind !== "decided") replica.forget(record.id);
 }
 
-async function absorb(context: EngineContext, heard: TaskRecord, source: Source): Promise<void> {
-  const { replica, pendingKeys, votes } = context;
+async function merge(
+  context: EngineContext,
+  heard: TaskRecord,
+  source: ChangeSource,
+): Promise<void> {
+  const { replica, pendingSubmissions, votes } = context;
   await replica.hold(heard.id, async () => {
     // A submission that waits for its key is in the lists, and is not the key's task.
-    if (!pendingKeys.has(heard.id)) await reviveIfThere(context, heard.id);
+    if (!pendingSubmissions.has(heard.id)) await reviveIfThere(context, heard.id);
     if (heard.decided.value.phase === "CLOSED") return join(context, heard, source, []);
     return votes.withOwed(heard, (owed) => join(context, heard, source, owed));
   });
@@ -119,13 +123,13 @@ async function absorb(context: EngineContext, heard: TaskRecord, source: Source)
 async function join(
   context: EngineContext,
   heard: TaskRecord,
-  source: Source,
+  source: ChangeSource,
   owed: readonly StoreOperation[],
 ): Promise<void> {
-  const { replica, ports, pendingKeys } = context;
+  const { replica, ports, pendingSubmissions } = context;
   replica.damaged.delete(heard.id);
   // What was kept for its key stands back for what the key has made.
-  const settled = pendingKeys.drop(heard.id);
+  const settled = pendingSubmissions.drop(heard.id);
   const task = replica.live(heard.id) ?? replica.begin({ ...heard, id: detachedId(heard.id) });
   const { record, alarms } = joinRecords(task.working, heard);
   for (const alarm of alarms) {
@@ -133,7 +137,7 @@ async function join(
     ports.metrics.count("records_conflicting_total");
   }
   const more = [...owed, ...draftDeletion(context, heard.id), ...settled];
-  const isNew = task.shown === undefined && task.pending === 0;
+  const isNew = task.published === undefined && task.pending === 0;
   if (record !== task.working || isNew || more.length > 0) {
     return replica.commit(task, record, { more, source });
   }

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { enough } from "../base/await-quorum.ts";
+import { awaitQuorum } from "../base/await-quorum.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
 import type { EngineContext } from "../context.ts";
 import { moveFiles } from "../files/replicate-blobs.ts";
@@ -12,25 +12,25 @@ import type { LiveTask } from "../replica/replica.ts";
  * it was told. A node takes others for fit until it notices that it was cut off, or they died: as
  * the only voter it could give the task to them all alone, and not take it back.
  */
-export async function teachVoters(
+export async function seedVoters(
   context: EngineContext,
   task: LiveTask,
   to: readonly NodeId[],
 ): Promise<boolean> {
-  const { shown } = task;
-  if (shown === undefined) return false;
-  return (await tellVoters(context, shown, to)) && moveFiles(context, task, to);
+  const { published } = task;
+  if (published === undefined) return false;
+  return (await storeOnVoters(context, published, to)) && moveFiles(context, task, to);
 }
 
 /** The same for a record that is on disk here, without its files. */
-export async function tellVoters(
+export async function storeOnVoters(
   { options, members }: EngineContext,
   record: TaskRecord,
   voters: readonly NodeId[],
 ): Promise<boolean> {
   const { others, needed } = otherVoters(options.nodeId, voters);
-  const holders = await enough(others, needed, async (voter) => {
-    const { ids } = await storeRecords(members.peers, voter, [record]);
+  const holders = await awaitQuorum(others, needed, async (voter) => {
+    const { ids } = await storeRecords(members.rpc, voter, [record]);
     return ids.length > 0;
   });
   return holders.length >= needed;

@@ -2,7 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineContext } from "../context.ts";
 import { exportedTask } from "../query/export-tasks.ts";
-import { createView } from "../query/task-view.ts";
+import { createTaskPresenter } from "../query/task-view.ts";
 
 /** Its progress is over. */
 const noRuns = { progress: { get: () => undefined } };
@@ -11,7 +11,7 @@ const noRuns = { progress: { get: () => undefined } };
  * Saves a task that is about to leave. Its archive may take half of what is free: all else that the
  * node does needs room, too. @throws STORE_UNAVAILABLE
  */
-export async function keepTask(context: EngineContext, record: TaskRecord): Promise<void> {
+export async function archiveTask(context: EngineContext, record: TaskRecord): Promise<void> {
   const { files, host } = context.ports;
   const { freeBytes, totalBytes } = host().disk;
   const bytes = await files.usedBytes(record.id);
@@ -22,14 +22,14 @@ export async function keepTask(context: EngineContext, record: TaskRecord): Prom
       { bytes, freeBytes },
     );
   }
-  await files.keep(exportedTask(context, createView(context, noRuns), record));
+  await files.keep(exportedTask(context, createTaskPresenter(context, noRuns), record));
 }
 
 /**
  * Whether its type wants it kept, on the one node that has its files. What a user has removed is
  * not kept.
  */
-export function isKeptHere({ options }: EngineContext, record: TaskRecord): boolean {
+export function isArchivedHere({ options }: EngineContext, record: TaskRecord): boolean {
   const { decided, removed, imported, origin } = record;
   if (decided.spec.retention?.keep !== "archive" || removed) return false;
   const owner = decided.value.phase === "CLOSED" ? decided.value.owner : undefined;

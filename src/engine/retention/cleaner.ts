@@ -4,12 +4,12 @@ import { taskStates } from "../../core/task/state.ts";
 import type { EngineContext } from "../context.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Replica } from "../replica/replica.ts";
-import { boundArchive } from "./archive-quota.ts";
-import { collectTasks, isUnkept } from "./collect.ts";
-import { createBoundResults } from "./results-quota.ts";
+import { enforceArchiveQuota } from "./archive-quota.ts";
+import { collectTasks, isArchiveRetryPending } from "./collect.ts";
+import { createResultsQuota } from "./results-quota.ts";
 
 /** Collects what is past its time: closed tasks with registers and results, unneeded uploads. */
-export interface Janitor {
+export interface Cleaner {
   start(): void;
   stop(): void;
 }
@@ -19,14 +19,14 @@ const roundEveryMs = 60_000;
 /** Tasks collected in one batch, so that a long history leaves in many short steps. */
 const batchTasks = 200;
 
-export function createJanitor(context: EngineContext, runs: Pick<Runs, "all">): Janitor {
+export function createCleaner(context: EngineContext, runs: Pick<Runs, "all">): Cleaner {
   const { clock, log } = context.ports;
   /** None waits for another one to succeed. */
   const steps: readonly (readonly [failure: string, act: () => Promise<void>])[] = [
     ["old tasks could not be collected", () => collectOld(context, runs)],
     ["old uploads could not be removed", () => pruneUploads(context)],
-    ["files of ended tasks could not be bounded", createBoundResults(context, runs)],
-    ["kept tasks could not be bounded", () => boundArchive(context)],
+    ["files of ended tasks could not be bounded", createResultsQuota(context, runs)],
+    ["kept tasks could not be bounded", () => enforceArchiveQuota(context)],
   ];
   let cancel: (() => void) | undefined;
 
@@ -62,7 +62,7 @@ async function collectOld(context: EngineContext, runs: Pick<Runs, "all">): Prom
   while (session.phase === "ready" && session.isRecovered) {
     // One that was given up may still run here, and needs its files.
     const running = new Set(runs.all().map(({ id }) => id));
-    const mayGo = (id: TaskId): boolean => !running.has(id) && !isUnkept(context, id);
+    const mayGo = (id: TaskId): boolean => !running.has(id) && !isArchiveRetryPending(context, id);
     const ids = pastRetention(replica, now, (id) => isOver(id) && mayGo(id));
     if (ids.length === 0) break;
     await collectTasks(context, ids, isOver);

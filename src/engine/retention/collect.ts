@@ -2,9 +2,9 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import { addGone } from "../../core/register/gone.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { StoreOperation } from "../../ports/store.ts";
-import { sentenceOf, type EngineContext } from "../context.ts";
+import { errorMessage, type EngineContext } from "../context.ts";
 import { removeFiles } from "../files/remove-files.ts";
-import { isKeptHere, keepTask } from "./archive-task.ts";
+import { isArchivedHere, archiveTask } from "./archive-task.ts";
 
 /** Until a task that could not be kept is tried again. */
 const keepAgainMs = 10 * 60_000;
@@ -22,41 +22,45 @@ export async function collectTasks(
   isMeant: IsMeant,
   isInTheWay: (record: TaskRecord) => boolean = () => false,
 ): Promise<void> {
-  const { leaving, ports } = context;
+  const { deletionLocks, ports } = context;
   const kept = new Set<TaskId>();
   for (const record of await ports.store.getMany("task", ids)) {
-    if (record === undefined || !isKeptHere(context, record)) continue;
+    if (record === undefined || !isArchivedHere(context, record)) continue;
     const { id } = record;
     kept.add(id);
     // At one go: whoever waits for its place finds it gone, and does not keep it once more.
-    await leaving.run(id, async () => {
+    await deletionLocks.run(id, async () => {
       const isKept = await keep(context, id, isMeant);
       if (isKept || isInTheWay(record)) await removeAll(context, [id], isMeant);
     });
   }
   const others = ids.filter((id) => !kept.has(id));
-  if (others.length > 0) await leaving.runAll(others, () => removeAll(context, others, isMeant));
+  if (others.length > 0)
+    await deletionLocks.runAll(others, () => removeAll(context, others, isMeant));
 }
 
 /** False where that failed. */
 async function keep(context: EngineContext, id: TaskId, isMeant: IsMeant): Promise<boolean> {
-  const { unkept, ports } = context;
+  const { archiveRetryAt, ports } = context;
   const [record] = await ports.store.getMany("task", [id]);
   try {
-    if (record !== undefined && isMeant(id, record)) await keepTask(context, record);
+    if (record !== undefined && isMeant(id, record)) await archiveTask(context, record);
     return true;
   } catch (error) {
-    if (!unkept.has(id)) {
-      ports.log.warn("an ended task could not be kept", { task: id, reason: sentenceOf(error) });
+    if (!archiveRetryAt.has(id)) {
+      ports.log.warn("an ended task could not be kept", { task: id, reason: errorMessage(error) });
     }
-    unkept.set(id, ports.clock.monotonic() + keepAgainMs);
+    archiveRetryAt.set(id, ports.clock.monotonic() + keepAgainMs);
     return false;
   }
 }
 
 /** Whether it could not be kept a short while ago: to pack its files in vain takes long. */
-export function isUnkept({ unkept, ports }: EngineContext, id: TaskId): boolean {
-  return (unkept.get(id) ?? 0) > ports.clock.monotonic();
+export function isArchiveRetryPending(
+  { archiveRetryAt, ports }: EngineContext,
+  id: TaskId,
+): boolean {
+  return (archiveRetryAt.get(id) ?? 0) > ports.clock.monotonic();
 }
 
 /**
@@ -68,7 +72,7 @@ async function removeAll(
   chosen: readonly TaskId[],
   isMeant: IsMeant,
 ): Promise<void> {
-  const { ports, replica, trie, votes, unkept } = context;
+  const { ports, replica, trie, votes, archiveRetryAt } = context;
   const found = await ports.store.getMany("task", chosen);
   const going = chosen
     .map((id, index) => ({ id, record: found[index] }))
@@ -85,7 +89,7 @@ async function removeAll(
     replica.drop(id);
     trie.remove(id);
     votes.forget(id);
-    unkept.delete(id);
+    archiveRetryAt.delete(id);
   }
 }
 

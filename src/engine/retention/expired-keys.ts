@@ -1,15 +1,15 @@
 import type { TaskId } from "../../core/ids.ts";
 import { leavesAt } from "../../core/task/leaves-at.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { sentenceOf, type EngineContext } from "../context.ts";
-import { isKeptHere } from "./archive-task.ts";
+import { errorMessage, type EngineContext } from "../context.ts";
+import { isArchivedHere } from "./archive-task.ts";
 import { collectTasks } from "./collect.ts";
 
 /**
  * Once a key's task has left, the key makes another one under the same id. A node that still has
  * the one before drops it before it votes on the next, or hears of it.
  */
-export function dropOutlived(context: EngineContext, next: TaskRecord): Promise<void> {
+export function dropExpiredKey(context: EngineContext, next: TaskRecord): Promise<void> {
   return dropOver(context, next.id, (there) => numberOf(there) !== numberOf(next));
 }
 
@@ -19,11 +19,11 @@ export async function dropOver(
   id: TaskId,
   isInTheWay: (there: TaskRecord) => boolean,
 ): Promise<void> {
-  const { replica, members, leaving } = context;
+  const { replica, members, deletionLocks } = context;
   const now = members.time();
   const isOver = (): boolean => replica.isOver(id, now);
   // Whoever collects it now would take a vote on the next one along.
-  if (!isOver() && !leaving.isBusy(id)) return;
+  if (!isOver() && !deletionLocks.isBusy(id)) return;
   await collectTasks(context, [id], isOver, isInTheWay);
 }
 
@@ -32,23 +32,26 @@ export async function dropOver(
  * leaving, and be packed for hours: nobody waits for that, and a comparison brings the new one.
  */
 export async function hasPlace(context: EngineContext, heard: TaskRecord): Promise<boolean> {
-  const { replica, members, leaving, ports } = context;
+  const { replica, members, deletionLocks, ports } = context;
   const { id, decided } = heard;
   if (decided.spec.key === undefined) return true;
-  if (leaving.isBusy(id)) return false;
+  if (deletionLocks.isBusy(id)) return false;
   if (!replica.isOver(id, members.time())) return true;
   const there = await replica.fetch(id);
-  if (there === undefined || !isKeptHere(context, there)) return true;
+  if (there === undefined || !isArchivedHere(context, there)) return true;
   if (numberOf(there) !== numberOf(heard)) {
-    dropOutlived(context, heard).catch((error: unknown) =>
-      ports.log.warn("an old task could not be collected", { task: id, reason: sentenceOf(error) }),
+    dropExpiredKey(context, heard).catch((error: unknown) =>
+      ports.log.warn("an old task could not be collected", {
+        task: id,
+        reason: errorMessage(error),
+      }),
     );
   }
   return false;
 }
 
 /** Whether another node still tells of a key's task that has left, and the key has another here. */
-export async function isOutlived(
+export async function isExpiredKey(
   { replica, members }: EngineContext,
   heard: TaskRecord,
 ): Promise<boolean> {

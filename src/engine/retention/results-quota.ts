@@ -6,15 +6,15 @@ import type { Row } from "../replica/task-index.ts";
 import { diskShare } from "./disk-share.ts";
 
 /** Keeps the files of ended tasks on this node within their bounds. */
-export type BoundResults = () => Promise<void>;
+export type ResultsQuota = () => Promise<void>;
 
 /**
  * Removes files of ended tasks, the oldest first, where those of their type, or of all types, take
  * more than they may. Their records stay. What an ended task has left does not change any more, so
  * that it is measured once; and not at all while the whole disk holds less than the bound.
  */
-export function createBoundResults(context: EngineContext, runs: Pick<Runs, "all">): BoundResults {
-  const { ports, options, replica, session, leaving } = context;
+export function createResultsQuota(context: EngineContext, runs: Pick<Runs, "all">): ResultsQuota {
+  const { ports, options, replica, session, deletionLocks } = context;
   const { files, types, host, log } = ports;
   let measured = new Map<TaskId, number>();
 
@@ -33,7 +33,7 @@ export function createBoundResults(context: EngineContext, runs: Pick<Runs, "all
 
   /** Measuring takes a while: its key may have made another task since. */
   function removeEnded(id: TaskId): Promise<"removed" | "left"> {
-    return leaving.run(id, async () => {
+    return deletionLocks.run(id, async () => {
       const hasEnded = (replica.rows.get(id)?.finishedAt ?? 0) > 0;
       return hasEnded ? removeFiles(context, id) : "left";
     });

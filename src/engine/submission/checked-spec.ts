@@ -2,7 +2,7 @@ import type { NodeId } from "../../core/ids.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
 import type { EngineContext } from "../context.ts";
-import { askNode } from "../membership/call-node.ts";
+import { callNode } from "../membership/call-node.ts";
 import { specOf } from "./submission-spec.ts";
 
 /**
@@ -17,7 +17,7 @@ export async function checkedSpec(
   const checker = checkerFor(context, submission.type);
   if (checker === undefined) return specOf(context, submission, submittedBy);
   const question = { kind: "check", submission, submittedBy } as const;
-  return (await askNode(context, checker, question, "spec")).spec;
+  return (await callNode(context, checker, question, "spec")).spec;
 }
 
 /** A node that could check a submission whose type is not here. */

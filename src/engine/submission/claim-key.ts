@@ -2,15 +2,15 @@ import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { Request } from "../../core/register/messages.ts";
 import type { ProposalResult } from "../../core/register/proposal.ts";
-import { pause } from "../../core/sleep.ts";
+import { sleep } from "../../core/sleep.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { enough } from "../base/await-quorum.ts";
+import { awaitQuorum } from "../base/await-quorum.ts";
 import { runBallot } from "../consensus/ballot.ts";
 import type { KeyVoters } from "../consensus/key-space.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
 import type { EngineContext } from "../context.ts";
-import { spreadFiles } from "../files/replicate-blobs.ts";
-import { absorbRecords } from "../replication/merge-records.ts";
+import { replicateBlobs } from "../files/replicate-blobs.ts";
+import { mergeRecords } from "../replication/merge-records.ts";
 
 /** What became of a submission under a key. */
 export type KeyClaim =
@@ -38,13 +38,13 @@ export async function claimKey(
   const { members, ports } = context;
   const held = members.whyUndecided(voters);
   if (held !== undefined) return { kind: "held", reason: held };
-  if (!(await spreadFiles(context, voters, draft.decided.spec.files))) {
+  if (!(await replicateBlobs(context, voters, draft.decided.spec.files))) {
     return { kind: "held", reason: "too few voters of its key could take its files" };
   }
   let roundSeen = 0;
   for (let tries = 1; tries <= triesMax; tries += 1) {
     const known = await context.replica.fetch(draft.id);
-    if (known !== undefined && !context.pendingKeys.has(draft.id))
+    if (known !== undefined && !context.pendingSubmissions.has(draft.id))
       return settleKnown(context, known);
     const found: TaskRecord[] = [];
     const result = await ballot(context, voters, draft, roundSeen, found);
@@ -59,7 +59,7 @@ export async function claimKey(
     }
     ({ roundSeen } = result);
     const waitMs = pauseMs * tries * (0.5 + ports.random.float());
-    await pause(ports.clock, waitMs);
+    await sleep(ports.clock, waitMs);
   }
   return { kind: "held", reason: "the voters of its key did not agree in time" };
 }
@@ -97,7 +97,7 @@ function ballot(
           return decisions.askVoter(voter, request, carried, limits.answerMsMax);
         }
         const question = { kind: "register", request, draft: carried } as const;
-        const answer = await members.peers.ask(voter, question, limits.answerMsMax);
+        const answer = await members.rpc.call(voter, question, limits.answerMsMax);
         if (answer?.kind === "records") found.push(...answer.records);
         return answer?.kind === "register" ? answer.reply : undefined;
       },
@@ -129,7 +129,7 @@ async function draftOf(
   const own = votes.drafts.get(id);
   const { others } = otherVoters(options.nodeId, voters);
   const answers = await Promise.all(
-    others.map((voter) => members.peers.ask(voter, { kind: "draft", id }, limits.answerMsMax)),
+    others.map((voter) => members.rpc.call(voter, { kind: "draft", id }, limits.answerMsMax)),
   );
   const drafts = answers.flatMap((answer) => (answer?.kind === "records" ? answer.records : []));
   const won = [own, ...drafts].find((draft) => draft?.decided.value.specHash === specHash);
@@ -138,7 +138,7 @@ async function draftOf(
 
 /** The key had made its task before: others have it. */
 async function settleKnown(context: EngineContext, record: TaskRecord): Promise<KeyClaim> {
-  await absorbRecords(context, [record]);
+  await mergeRecords(context, [record]);
   return settled(context, record);
 }
 
@@ -153,11 +153,11 @@ async function settleNew(
   voters: readonly NodeId[],
 ): Promise<KeyClaim> {
   const { members, options } = context;
-  await absorbRecords(context, [record], "found");
+  await mergeRecords(context, [record], "quorum-read");
   const { others, needed } = otherVoters(options.nodeId, voters);
-  const told = await enough(others, needed, async (voter) => {
+  const told = await awaitQuorum(others, needed, async (voter) => {
     const question = { kind: "store", records: [record] } as const;
-    const answer = await members.peers.ask(voter, question, limits.answerMsMax);
+    const answer = await members.rpc.call(voter, question, limits.answerMsMax);
     return answer?.kind === "stored" && answer.ids.length + answer.gone.length > 0;
   });
   if (told.length < needed) return { kind: "held", reason: "its voters do not confirm it yet" };

@@ -4,12 +4,17 @@ import { limits } from "../../core/limits.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { createCommit, type Commit } from "../consensus/commits.ts";
-import { foundTask, type Founded, type NewTask } from "../consensus/new-record.ts";
+import { newRecord, type NewRecord, type NewTask } from "../consensus/new-record.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
-import { spreadTask, type Spread } from "../consensus/replicate-create.ts";
-import { refuseUnlessReady, type EngineContext } from "../context.ts";
+import { replicateCreate, type CreateResult } from "../consensus/replicate-create.ts";
+import { assertReady, type EngineContext } from "../context.ts";
 import type { Picker } from "../dispatch/picker.ts";
-import { hasExpired, makeDirectory, planClaim, type Claim } from "../execution/attempt-plan.ts";
+import {
+  hasExpired,
+  makeDirectory,
+  planAttempt,
+  type AttemptPlan,
+} from "../execution/attempt-plan.ts";
 import type { Runs } from "../execution/runs.ts";
 import { holdFiles } from "../files/replicate-blobs.ts";
 import type { LiveTask } from "../replica/replica.ts";
@@ -31,12 +36,12 @@ interface State {
 /** One try to make a task; with a claim where a worker of this node is free for it. */
 interface Try {
   readonly task: LiveTask;
-  readonly founded: Founded;
-  readonly claim: Claim | undefined;
+  readonly created: NewRecord;
+  readonly claim: AttemptPlan | undefined;
 }
 
 export function createCreator(context: EngineContext, picker: Picker, runs: Runs): Creator {
-  const commit = createCommit(context.members.peers);
+  const commit = createCommit(context.members.rpc);
   const state: State = { context, picker, runs, commit };
   return { create: (spec, retryOf) => create(state, spec, retryOf) };
 }
@@ -60,7 +65,7 @@ async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<T
         : await votersWithFiles(state.context, id, spec, silent);
     const one = begin(state, { id, seq, spec, voters, ...(retryOf && { retryOf }) });
     const spread = await follow(state, one);
-    if (spread.kind === "counts") return one.task.shown ?? one.task.working;
+    if (spread.kind === "counts") return one.task.published ?? one.task.working;
     if (spread.kind === "unsure") throw unsure(one.task.id);
     await abandon(state, one);
     for (const node of spread.silent) silent.add(node);
@@ -91,24 +96,24 @@ function begin(state: State, wanted: Omit<NewTask, "createdAt" | "fast">): Try {
   const { context, picker } = state;
   const { ports, options, session, members, votes, replica, workers } = context;
   const { id, spec } = wanted;
-  refuseUnlessReady(context);
+  assertReady(context);
   const createdAt = ports.clock.now();
   const isOpen = spec.notBefore === undefined && !hasExpired(spec, createdAt);
   const free = isOpen ? picker.freeWorkerFor(spec) : undefined;
   const runner = free === undefined ? members.runnerFor(id, spec) : options.nodeId;
   const worker = mayClaimAtOnce(wanted) ? free : undefined;
-  const founded = foundTask(
+  const created = newRecord(
     { hash: ports.hash, self: options.nodeId, boot: session.boot },
     { ...wanted, createdAt, fast: isOpen ? runner : undefined },
     worker !== undefined,
     votes.contextFor(id),
   );
-  const task = replica.begin(founded.record);
-  if (worker === undefined) return { task, founded, claim: undefined };
-  const claim = planClaim(context, task, 1, worker);
+  const task = replica.begin(created.record);
+  if (worker === undefined) return { task, created, claim: undefined };
+  const claim = planAttempt(context, task, 1, worker);
   assert(claim !== undefined, `the type of ${id} went within a turn of the loop`);
   workers.occupy(worker, id);
-  return { task, founded, claim };
+  return { task, created, claim };
 }
 
 /**
@@ -122,10 +127,10 @@ function mayClaimAtOnce({ spec, voters }: Pick<NewTask, "spec" | "voters">): boo
 /** Writes it here and at the other voters, shows it once it counts, and starts what was claimed. */
 async function follow(
   { context, picker, runs, commit }: State,
-  { task, founded, claim }: Try,
-): Promise<Spread> {
+  { task, created, claim }: Try,
+): Promise<CreateResult> {
   const { replica, votes, ports, members, decisions, options } = context;
-  const { record, register } = founded;
+  const { record, register } = created;
   const self = options.nodeId;
   const directory = claim === undefined ? undefined : makeDirectory(context, claim);
   const own = ports.store.write([
@@ -134,10 +139,10 @@ async function follow(
     ...(claim?.operations ?? []),
   ]);
   const voting = { self, clock: ports.clock, members, decisions, commit };
-  const spreading = spreadTask(voting, founded, own);
+  const spreading = replicateCreate(voting, created, own);
   const both = Promise.all([spreading, own]);
   task.committed = both.then(() => undefined);
-  let spread: Spread;
+  let spread: CreateResult;
   try {
     await task.committed;
     [spread] = await both;
@@ -174,7 +179,7 @@ async function abandon({ context }: State, { task, claim }: Try): Promise<void> 
   // not hear of it asks later.
   const { others } = otherVoters(self, votersOf(task.working));
   for (const voter of others) {
-    void members.peers.ask(voter, { kind: "abandon", id, boot, seq }, limits.answerMsMax);
+    void members.rpc.call(voter, { kind: "abandon", id, boot, seq }, limits.answerMsMax);
   }
 }
 

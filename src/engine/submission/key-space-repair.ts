@@ -1,7 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { quorum } from "../../core/register/value.ts";
 import { keySpaceId, keyVoters, takeKeySpace, type KeyVoters } from "../consensus/key-space.ts";
-import { sentenceOf, type EngineContext } from "../context.ts";
+import { errorMessage, type EngineContext } from "../context.ts";
 import { moveKeySpace, type Compare } from "./move-key-space.ts";
 import { createPendingQueue } from "./pending-queue.ts";
 
@@ -9,9 +9,9 @@ import { createPendingQueue } from "./pending-queue.ts";
  * Replaces voters of the key space that stay away, makes them three once three are fit, and settles
  * the submissions that wait for their keys.
  */
-export interface KeyKeeper {
+export interface KeySpaceRepair {
   /** To be called from time to time; at most one move is under way. */
-  look(): void;
+  tick(): void;
 }
 
 const voterAwayMs = 60_000;
@@ -22,7 +22,7 @@ const learnMsMax = 40_000;
 
 interface State {
   readonly context: EngineContext;
-  readonly compareWith: Compare;
+  readonly syncWith: Compare;
   isMoving: boolean;
   /** Since when the key space has been sealed, as far as this node has looked. */
   sealedSince: number | undefined;
@@ -30,17 +30,17 @@ interface State {
   leftSince: number | undefined;
 }
 
-export function createKeyKeeper(context: EngineContext, compareWith: Compare): KeyKeeper {
+export function createKeySpaceRepair(context: EngineContext, syncWith: Compare): KeySpaceRepair {
   const state: State = {
     context,
-    compareWith,
+    syncWith,
     isMoving: false,
     sealedSince: undefined,
     leftSince: undefined,
   };
   const pending = createPendingQueue(context);
   return {
-    look() {
+    tick() {
       pending.tryAll();
       if (!state.isMoving) moveIfWanted(state);
     },
@@ -56,7 +56,7 @@ function moveIfWanted(state: State): void {
   state.isMoving = true;
   work
     .catch((error: unknown) =>
-      log.warn("the key space could not move", { reason: sentenceOf(error) }),
+      log.warn("the key space could not move", { reason: errorMessage(error) }),
     )
     .finally(() => {
       state.isMoving = false;
@@ -87,12 +87,12 @@ function wantedVoters(state: State): readonly NodeId[] | undefined {
   return isStuck ? now.voters : undefined;
 }
 
-async function move({ context, compareWith }: State, to: readonly NodeId[]): Promise<void> {
+async function move({ context, syncWith }: State, to: readonly NodeId[]): Promise<void> {
   const { members, ports, replica } = context;
   const task = replica.live(keySpaceId(ports.hash));
   const now = keyVoters(context);
   if (task === undefined || now === undefined) return;
-  const isMoved = await moveKeySpace(context, compareWith, task, now, to);
+  const isMoved = await moveKeySpace(context, syncWith, task, now, to);
   ports.log.info(isMoved ? "the key space has new voters" : "the key space could not move yet", {
     voters: to.map(members.nameOf),
   });
@@ -103,12 +103,12 @@ async function move({ context, compareWith }: State, to: readonly NodeId[]): Pro
  * key would get a second task. One that is there and can't say all of it holds up keys for a while.
  */
 async function take(state: State): Promise<void> {
-  const { context, compareWith } = state;
+  const { context, syncWith } = state;
   const { clock } = context.ports;
   state.leftSince ??= clock.monotonic();
   const isPatient = clock.monotonic() - state.leftSince < learnMsMax;
   for (const peer of context.members.others()) {
-    if (!(await compareWith(peer)) && isPatient) return;
+    if (!(await syncWith(peer)) && isPatient) return;
   }
   if (!isForThisNode(context)) return;
   context.ports.log.info("this node decides about keys from now on");

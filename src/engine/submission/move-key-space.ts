@@ -1,13 +1,13 @@
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import type { AcceptedDraft, Answer, TaskQuestion } from "../../core/peer/rpc.ts";
+import type { AcceptedDraft, RpcResponse, TaskRequest } from "../../core/peer/rpc.ts";
 import { compareBallots, quorum } from "../../core/register/value.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { firstThatFit } from "../base/frame-size.ts";
 import type { KeyVoters } from "../consensus/key-space.ts";
 import type { EngineContext } from "../context.ts";
 import type { LiveTask } from "../replica/replica.ts";
-import { absorbRecords } from "../replication/merge-records.ts";
+import { mergeRecords } from "../replication/merge-records.ts";
 
 /**
  * Brings another node and this one to the same knowledge; false where that did not come to its end.
@@ -23,7 +23,7 @@ export type Compare = (peer: NodeId) => Promise<boolean>;
  */
 export async function moveKeySpace(
   context: EngineContext,
-  compareWith: Compare,
+  syncWith: Compare,
   task: LiveTask,
   { epoch, voters }: KeyVoters,
   to: readonly NodeId[],
@@ -33,17 +33,13 @@ export async function moveKeySpace(
   const sealed = await Promise.all(voters.map((voter) => seal(context, voter, epoch)));
   const answers = sealed.filter((drafts) => drafts !== undefined);
   if (answers.length < quorum(voters.length)) return false;
-  const agreed = await gather(
-    voters,
-    sealed,
-    async (voter) => voter === self || compareWith(voter),
-  );
+  const agreed = await gather(voters, sealed, async (voter) => voter === self || syncWith(voter));
   if (agreed < quorum(voters.length)) return false;
-  await absorbRecords(context, await unsettled(context, newest(answers.flat())));
-  const taught = await gather(to, to, async (voter) => voter === self || compareWith(voter));
+  await mergeRecords(context, await unsettled(context, newest(answers.flat())));
+  const taught = await gather(to, to, async (voter) => voter === self || syncWith(voter));
   if (taught < quorum(to.length)) return false;
-  const verdict = await decisions.decide(task, { command: { kind: "move", to } });
-  return verdict.kind === "decided";
+  const result = await decisions.decide(task, { command: { kind: "move", to } });
+  return result.kind === "decided";
 }
 
 async function seal(
@@ -56,7 +52,7 @@ async function seal(
   for (;;) {
     const after = drafts.at(-1)?.record.id ?? "";
     const question = { kind: "seal", epoch, after } as const;
-    const answer = await context.members.peers.ask(voter, question, limits.answerMsMax);
+    const answer = await context.members.rpc.call(voter, question, limits.answerMsMax);
     if (answer?.kind !== "sealed") return undefined;
     drafts.push(...answer.drafts);
     if (answer.isCut !== true) return drafts;
@@ -66,8 +62,8 @@ async function seal(
 /** The drafts behind `after`, as many as one frame holds; without it all, as older nodes ask. */
 export async function answerSeal(
   context: EngineContext,
-  { epoch, after }: Extract<TaskQuestion, { kind: "seal" }>,
-): Promise<Answer> {
+  { epoch, after }: Extract<TaskRequest, { kind: "seal" }>,
+): Promise<RpcResponse> {
   const accepted = await sealKeys(context, epoch);
   if (after === undefined) return { kind: "sealed", drafts: accepted };
   const left = accepted
@@ -108,11 +104,13 @@ function newest(drafts: readonly AcceptedDraft[]): readonly TaskRecord[] {
 
 /** Those whose key has no task yet, as far as a majority of its voters knows. */
 async function unsettled(
-  { replica, pendingKeys }: EngineContext,
+  { replica, pendingSubmissions }: EngineContext,
   drafts: readonly TaskRecord[],
 ): Promise<readonly TaskRecord[]> {
   const isKnown = await Promise.all(
-    drafts.map(async ({ id }) => !pendingKeys.has(id) && (await replica.fetch(id)) !== undefined),
+    drafts.map(
+      async ({ id }) => !pendingSubmissions.has(id) && (await replica.fetch(id)) !== undefined,
+    ),
   );
   return drafts.filter((_, index) => isKnown[index] === false);
 }

@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { keyVoters } from "../consensus/key-space.ts";
-import { sentenceOf, type EngineContext } from "../context.ts";
+import { errorMessage, type EngineContext } from "../context.ts";
 import { settlePending } from "./submit-keyed.ts";
 
 /**
@@ -16,7 +16,7 @@ export interface PendingQueue {
 const settledAtOnce = 8;
 
 export function createPendingQueue(context: EngineContext): PendingQueue {
-  const { members, pendingKeys, ports, session } = context;
+  const { members, pendingSubmissions, ports, session } = context;
   const due = new Map<TaskId, TaskRecord>();
   const underWay = new Set<TaskId>();
 
@@ -38,7 +38,7 @@ export function createPendingQueue(context: EngineContext): PendingQueue {
     due.delete(draft.id);
     underWay.add(draft.id);
     await settlePending(context, draft).catch((error: unknown) =>
-      ports.log.warn("a key could not be decided about", { reason: sentenceOf(error) }),
+      ports.log.warn("a key could not be decided about", { reason: errorMessage(error) }),
     );
     underWay.delete(draft.id);
     goOn();
@@ -46,7 +46,8 @@ export function createPendingQueue(context: EngineContext): PendingQueue {
 
   return {
     tryAll() {
-      for (const draft of pendingKeys.all()) if (!underWay.has(draft.id)) due.set(draft.id, draft);
+      for (const draft of pendingSubmissions.all())
+        if (!underWay.has(draft.id)) due.set(draft.id, draft);
       if (due.size > 0) goOn();
     },
   };

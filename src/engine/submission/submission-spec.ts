@@ -1,5 +1,5 @@
 import { canonicalBytes } from "../../core/canonical.ts";
-import { nearest } from "../../core/did-you-mean.ts";
+import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
@@ -43,7 +43,7 @@ function retentionOf(node: RetentionRule, type: RetentionRule): Pick<TaskSpec, "
 function checkedType({ types }: EnginePorts, submission: Submission): TaskType {
   const entry = types.lookup(submission.type);
   if (entry === undefined) {
-    const close = nearest(submission.type, types.names());
+    const close = didYouMean(submission.type, types.names());
     const advice = close === undefined ? "" : `; did you mean ${close}?`;
     throw new BlanketError(
       "TYPE_UNKNOWN",

@@ -4,8 +4,8 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
 import { keyVoters, type KeyVoters } from "../consensus/key-space.ts";
-import { foundTask } from "../consensus/new-record.ts";
-import { refuseUnlessReady, type EngineContext } from "../context.ts";
+import { newRecord } from "../consensus/new-record.ts";
+import { assertReady, type EngineContext } from "../context.ts";
 import { dropOver } from "../retention/expired-keys.ts";
 import { claimKey } from "./claim-key.ts";
 import { asksForSame } from "./submission-spec.ts";
@@ -32,7 +32,7 @@ export function submitKeyed(
   id: TaskId,
   given: KeyedSubmission,
 ): Promise<KeyedTask> {
-  return context.keyLanes.run(id, () => decideKey(context, id, given));
+  return context.keyLocks.run(id, () => decideKey(context, id, given));
 }
 
 async function decideKey(
@@ -40,16 +40,16 @@ async function decideKey(
   id: TaskId,
   given: KeyedSubmission,
 ): Promise<KeyedTask> {
-  const { replica, ports, pendingKeys } = context;
+  const { replica, ports, pendingSubmissions } = context;
   await replica.live(id)?.committed;
   await dropOver(context, id, () => true);
   const there = await replica.fetch(id);
-  const pending = pendingKeys.reasonFor(id);
+  const pending = pendingSubmissions.reasonFor(id);
   if (there !== undefined && pending !== undefined)
     return stillHeld(context, there, given, pending);
   if (there !== undefined) return { record: same(context, there, given), created: false };
   // The store may have failed while it was asked.
-  refuseUnlessReady(context);
+  assertReady(context);
   const spec = { ...given.spec, nonce: hexOf(ports.random.bytes(8)) };
   const now = keyVoters(context);
   if (now === undefined) throw unverified(given.spec, notHeard);
@@ -62,9 +62,9 @@ async function decideKey(
   // It may have come from another node meanwhile.
   const late = await replica.fetch(id);
   if (late !== undefined) return { record: same(context, late, given), created: false };
-  await pendingKeys.keep(draft, `its key can't be decided now: ${claim.reason}`);
+  await pendingSubmissions.keep(draft, `its key can't be decided now: ${claim.reason}`);
   // While that was written another node may have told what the key had made.
-  if (!pendingKeys.has(id)) return decideKey(context, id, given);
+  if (!pendingSubmissions.has(id)) return decideKey(context, id, given);
   return { record: draft, created: true };
 }
 
@@ -80,7 +80,7 @@ function draftFor(
   session.seq += 1;
   const { seq } = session;
   const createdAt = ports.clock.now();
-  return foundTask(
+  return newRecord(
     { hash: ports.hash, self: options.nodeId, boot: session.boot },
     { id, seq, createdAt, spec, voters, fast: undefined },
     false,
@@ -124,12 +124,12 @@ function unverified({ key }: TaskSpec, reason: string): BlanketError {
 
 /** Decides about a submission that was kept, with the voters of now; it may have to wait on. */
 export function settlePending(context: EngineContext, kept: TaskRecord): Promise<void> {
-  return context.keyLanes.run(kept.id, () => settle(context, kept));
+  return context.keyLocks.run(kept.id, () => settle(context, kept));
 }
 
 async function settle(context: EngineContext, kept: TaskRecord): Promise<void> {
   // It may have been removed while others were settled.
-  if (!context.pendingKeys.has(kept.id)) return;
+  if (!context.pendingSubmissions.has(kept.id)) return;
   const { spec } = kept.decided;
   const now = keyVoters(context);
   if (now === undefined) return;

@@ -3,7 +3,7 @@ import type { TaskId } from "../../core/ids.ts";
 import type { Command } from "../../core/register/commands.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
-import type { Verdict, Wish } from "../consensus/decisions.ts";
+import type { ChangeResult, ChangeRequest } from "../consensus/decisions.ts";
 import type { EngineContext } from "../context.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { LiveTask } from "../replica/replica.ts";
@@ -40,8 +40,12 @@ export async function liveTask(
  * One that waits for its key may run all the same: its voters may have accepted it, and their
  * answers were lost. @throws TRANSITION_ILLEGAL
  */
-export function refusePending({ pendingKeys }: EngineContext, id: TaskId, action: Action): void {
-  const reason = pendingKeys.reasonFor(id);
+export function refusePending(
+  { pendingSubmissions }: EngineContext,
+  id: TaskId,
+  action: Action,
+): void {
+  const reason = pendingSubmissions.reasonFor(id);
   if (reason !== undefined) throw held(id, reason, action);
 }
 
@@ -73,15 +77,15 @@ function gateOf(task: LiveTask, command: Command): number | undefined {
 export async function decide(
   { decisions }: EngineContext,
   task: LiveTask,
-  wish: Wish,
+  change: ChangeRequest,
   action: Action,
-): Promise<Extract<Verdict, { kind: "decided" }>> {
-  const verdict = await decisions.decide(task, wish);
-  switch (verdict.kind) {
+): Promise<Extract<ChangeResult, { kind: "decided" }>> {
+  const result = await decisions.decide(task, change);
+  switch (result.kind) {
     case "decided":
-      return verdict;
+      return result;
     case "held":
-      throw held(task.id, verdict.reason, action);
+      throw held(task.id, result.reason, action);
     case "undecided":
       throw undecided(task.id);
     case "refused":

@@ -1,12 +1,12 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { NodeQuestion } from "../../core/peer/rpc.ts";
+import type { NodeRequest } from "../../core/peer/rpc.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import { refuseUnlessReady, type EngineContext } from "../context.ts";
+import { assertReady, type EngineContext } from "../context.ts";
 import { notYours } from "../execution/external-attempt.ts";
-import { askNode } from "../membership/call-node.ts";
-import { absorbRecords } from "../replication/merge-records.ts";
-import { tellVoters } from "../replication/seed-voters.ts";
+import { callNode } from "../membership/call-node.ts";
+import { mergeRecords } from "../replication/merge-records.ts";
+import { storeOnVoters } from "../replication/seed-voters.ts";
 import { illegal, recordOf } from "./change-task.ts";
 
 /**
@@ -23,18 +23,18 @@ export async function saveCheckpoint(
   if (value.phase !== "CLAIMED") throw illegal(record, "given a checkpoint");
   const question = { kind: "checkpoint", id: record.id, attempt, text } as const;
   if (value.owner === context.options.nodeId) return storeCheckpoint(context, question);
-  const { records } = await askNode(context, value.owner, question, "records");
-  await absorbRecords(context, records);
+  const { records } = await callNode(context, value.owner, question, "records");
+  await mergeRecords(context, records);
   return recordOf(context, record.id);
 }
 
 /** As the owner of the attempt. Its voters keep it, too: it is for when this node is lost. */
 export async function storeCheckpoint(
   context: EngineContext,
-  { id, attempt, text }: Extract<NodeQuestion, { kind: "checkpoint" }>,
+  { id, attempt, text }: Extract<NodeRequest, { kind: "checkpoint" }>,
 ): Promise<TaskRecord> {
   const { replica, options } = context;
-  refuseUnlessReady(context);
+  assertReady(context);
   const task = replica.live(id);
   const value = task?.working.decided.value;
   if (task === undefined || !isClaimedBy(value, options.nodeId) || value.n !== attempt) {
@@ -43,7 +43,7 @@ export async function storeCheckpoint(
   const number = (task.working.checkpoint?.number ?? 0) + 1;
   const record = { ...task.working, checkpoint: { attempt, number, text } };
   await replica.commit(task, record);
-  if (await tellVoters(context, record, votersOf(record))) return record;
+  if (await storeOnVoters(context, record, votersOf(record))) return record;
   throw new BlanketError(
     "TASK_UNDECIDED",
     `too few voters of ${id} have confirmed its checkpoint, and it may be lost with ${options.name}; send it again.`,

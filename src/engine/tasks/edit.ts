@@ -9,7 +9,7 @@ import { ownState } from "../../core/task/state.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
 import type { EngineContext } from "../context.ts";
 import type { Picker } from "../dispatch/picker.ts";
-import { spreadFiles } from "../files/replicate-blobs.ts";
+import { replicateBlobs } from "../files/replicate-blobs.ts";
 import type { LiveTask } from "../replica/replica.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
 import { refuseTooLarge } from "../submission/submission-spec.ts";
@@ -145,7 +145,7 @@ async function prepare(
   }
   refuseTooLarge(spec);
   const { files = [] } = edit;
-  if (await spreadFiles(context, votersOf(record), files)) return;
+  if (await replicateBlobs(context, votersOf(record), files)) return;
   const { id } = record;
   throw new BlanketError(
     "TASK_UNDECIDED",

@@ -4,10 +4,10 @@ import { outcomeOf } from "../../core/retry.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { ToldEnd } from "../../ports/external-control.ts";
-import { refuseUnlessReady, type EngineContext } from "../context.ts";
+import { assertReady, type EngineContext } from "../context.ts";
 import { notYours } from "../execution/external-attempt.ts";
 import { noPid, type ExternalRun } from "../execution/external-run.ts";
-import { storeTrueEnd } from "../execution/late-outcome.ts";
+import { storeLateOutcome } from "../execution/late-outcome.ts";
 import { findRecord } from "../replication/lookup.ts";
 
 /** How long the end of an attempt may wait for its voters before its worker is to say it again. */
@@ -31,13 +31,13 @@ export async function finishTask(
   const { id } = record;
   const run = external.find(id, attempt);
   if (run !== undefined) external.heard(run);
-  refuseUnlessReady(context);
+  assertReady(context);
   const end = endOf(context, told);
   if (run !== undefined) {
     if (run.stand().kind === "offered") throw notBegun(run);
     run.end(end);
   } else if (isLostHere(context, record, attempt)) {
-    await storeTrueEnd(context, id, attempt, outcomeOf(end));
+    await storeLateOutcome(context, id, attempt, outcomeOf(end));
   } else if (!external.has(id, attempt) && !hasFinished(record, attempt)) {
     throw notYours(context, record, attempt);
   }

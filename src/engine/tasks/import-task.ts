@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { hasGone } from "../../core/register/gone.ts";
-import type { CarriedTask } from "../../core/task/exported-task.ts";
+import type { ImportedTaskBody } from "../../core/task/exported-task.ts";
 import { holderOf } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { PackedAttempt } from "../../ports/control.ts";
@@ -22,12 +22,12 @@ export interface TakenTask {
  */
 export function importTask(
   context: EngineContext,
-  { record, nodes }: CarriedTask,
+  { record, nodes }: ImportedTaskBody,
   archives: AsyncIterable<PackedAttempt>,
 ): Promise<TakenTask> {
-  const { ports, replica, options, keyLanes } = context;
+  const { ports, replica, options, keyLocks } = context;
   const { id } = record;
-  return keyLanes.run(id, async () => {
+  return keyLocks.run(id, async () => {
     const known =
       (await knownRecord(context, record)) ?? (await unpackResults(context, record, archives));
     if (known !== undefined) return { record: known, created: false };

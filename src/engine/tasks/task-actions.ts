@@ -6,7 +6,7 @@ import type { EngineContext } from "../context.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Members } from "../membership/members.ts";
-import { whyHeld } from "../query/held-reason.ts";
+import { heldReason } from "../query/held-reason.ts";
 import type { LiveTask } from "../replica/replica.ts";
 import {
   decideChange,
@@ -19,7 +19,7 @@ import {
 } from "./change-task.ts";
 
 /** What users do to a task that is there already. Each resolves once it is decided and stored. */
-export interface Intervention {
+export interface TaskActions {
   /**
    * For a running task: after its processes are gone; where its node is away it stays as it is, or
    * is given up with `isForced`. @throws TRANSITION_ILLEGAL, TASK_UNDECIDED
@@ -48,11 +48,7 @@ interface State extends ChangeState {
 /** Between TERM and KILL for what is dropped: its type may be gone, or not be here. */
 const givenUpGraceMs = 10_000;
 
-export function createIntervention(
-  context: EngineContext,
-  picker: Picker,
-  runs: Runs,
-): Intervention {
+export function createTaskActions(context: EngineContext, picker: Picker, runs: Runs): TaskActions {
   const state: State = { context, picker, runs };
   return {
     cancel: async (id, isForced = false) =>
@@ -106,9 +102,9 @@ async function closedUnlessAway(state: State, task: LiveTask, owner: NodeId): Pr
 }
 
 function isHeld(context: EngineContext, id: TaskId): boolean {
-  if (context.pendingKeys.has(id)) return true;
+  if (context.pendingSubmissions.has(id)) return true;
   const task = context.replica.live(id);
-  return task !== undefined && whyHeld(context, task.working) !== undefined;
+  return task !== undefined && heldReason(context, task.working) !== undefined;
 }
 
 async function replace<T extends object>(
@@ -138,14 +134,14 @@ async function giveUp(state: State, id: TaskId): Promise<TaskRecord> {
   endWhatRuns(state, task);
   const { value } = task.working.decided;
   const outcome = { kind: "lost", at: ports.clock.now(), reason: givenUpReason } as const;
-  const verdict =
+  const result =
     value.phase === "CLAIMED"
       ? await decisions.decide(task, {
           command: { kind: "giveup", n: value.n, why: "lost", outcome },
           amend: (record) => ({ ...record, forced: true }),
         })
       : undefined;
-  if (verdict?.kind === "decided" && verdict.applied) return verdict.record;
+  if (result?.kind === "decided" && result.applied) return result.record;
   state.picker.withdraw(id);
   const record = { ...task.working, forced: true };
   await replica.commit(task, record);
@@ -159,7 +155,7 @@ async function remove(state: State, id: TaskId, isForced: boolean): Promise<Task
   const pending = await withPending(context, id, (draft) => dropPending(context, draft));
   if (pending !== undefined) return pending;
   const task = replica.live(id);
-  const reason = task === undefined ? undefined : whyHeld(context, task.working);
+  const reason = task === undefined ? undefined : heldReason(context, task.working);
   if (task !== undefined && isForced && reason !== undefined) endWhatRuns(state, task);
   else if (task !== undefined) await cancelUnlessClosed(state, id);
   const found = await replica.revive(id);
@@ -188,18 +184,18 @@ async function withPending<T>(
   id: TaskId,
   work: (draft: TaskRecord) => Promise<T>,
 ): Promise<T | undefined> {
-  const { keyLanes, pendingKeys } = context;
-  if (!pendingKeys.has(id)) return undefined;
-  return keyLanes.run(id, async () =>
-    pendingKeys.has(id) ? work(await recordOf(context, id)) : undefined,
+  const { keyLocks, pendingSubmissions } = context;
+  if (!pendingSubmissions.has(id)) return undefined;
+  return keyLocks.run(id, async () =>
+    pendingSubmissions.has(id) ? work(await recordOf(context, id)) : undefined,
   );
 }
 
 async function dropPending(
-  { pendingKeys, ports }: EngineContext,
+  { pendingSubmissions, ports }: EngineContext,
   draft: TaskRecord,
 ): Promise<TaskRecord> {
-  await ports.store.write(pendingKeys.drop(draft.id));
+  await ports.store.write(pendingSubmissions.drop(draft.id));
   return { ...draft, forced: true };
 }
 
@@ -232,8 +228,8 @@ function closed(state: State, id: TaskId, signal?: AbortSignal): Promise<TaskRec
       if (isOver(record)) end(Promise.resolve(record));
     });
     // One that has ended may still be in memory, where another node tells of it just now.
-    const shown = replica.live(id)?.shown;
-    if (shown === undefined || isOver(shown) || signal?.aborted === true) stopWaiting();
+    const published = replica.live(id)?.published;
+    if (published === undefined || isOver(published) || signal?.aborted === true) stopWaiting();
     else signal?.addEventListener("abort", stopWaiting);
   });
 }

@@ -4,7 +4,7 @@ import { isLive, type ProcessStat } from "./proc-stat.ts";
 import { createChildrenReader, listProcesses, nonceOf, readProcess } from "./processes.ts";
 
 /** Finds the processes of a run, wherever they went. */
-export interface Survey {
+export interface ProcessScan {
   /**
    * Whether anything of a run may have outlived its command, at the price of a few system calls:
    * by then whatever it left is a child of the keeper, or below one.
@@ -23,11 +23,11 @@ export interface Survivors {
 }
 
 /** `adoptsOrphans`: whether orphans come to the keeper, so that its children are all there is. */
-export function createSurvey(
+export function createProcessScan(
   { byPid, liveByNonce }: RunTable,
   keeperPid: number,
   adoptsOrphans: boolean,
-): Survey {
+): ProcessScan {
   const readChildren = adoptsOrphans ? createChildrenReader(keeperPid) : undefined;
 
   /** Undefined: it ended before it could be told. */

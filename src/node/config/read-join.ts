@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 
 import { readText } from "../../config/read-text.ts";
 import { parseSecret } from "../../contract/config/cluster.ts";
-import type { JoinWish } from "../../contract/config/config.ts";
+import type { JoinOptions } from "../../contract/config/config.ts";
 import {
   looksLikeJoinToken,
   parseJoinToken,
@@ -17,7 +17,7 @@ import { parsePeerAddress } from "./read-peer-address.ts";
  * What was given for `--join`: join tokens, addresses, and `@FILE` with any of these, relative to
  * `directory`. Sentences never repeat it, since tokens are secret. @throws CONFIG_INVALID
  */
-export function readJoin(given: readonly string[], named: string, directory: string): JoinWish {
+export function readJoin(given: readonly string[], named: string, directory: string): JoinOptions {
   const words = given.flatMap((word) =>
     word.startsWith("@") ? wordsOf(readNamed(resolve(directory, word.slice(1)), named)) : [word],
   );
@@ -53,7 +53,7 @@ export function readSecret(text: string, named: string): Uint8Array {
   );
 }
 
-function readWord(word: string, named: string): JoinWish | JoinToken {
+function readWord(word: string, named: string): JoinOptions | JoinToken {
   if (looksLikeJoinToken(word)) {
     const token = parseJoinToken(sha256, word);
     if (token !== undefined) return token;

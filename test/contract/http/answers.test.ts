@@ -11,10 +11,10 @@ import type { Node } from "../../../src/contract/routes/nodes.ts";
 import type { Task } from "../../../src/contract/routes/task.ts";
 import type { WhyAnswer } from "../../../src/contract/routes/tasks.ts";
 import type { Worker } from "../../../src/contract/routes/workers.ts";
-import type { ShownNode } from "../../../src/core/membership/node-view.ts";
+import type { NodeView } from "../../../src/core/membership/node-view.ts";
 import type { Why } from "../../../src/core/placement/explanation.ts";
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
-import type { ShownWorker } from "../../../src/core/worker.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
+import type { WorkerView } from "../../../src/core/worker.ts";
 import type { Assignment } from "../../../src/ports/external-control.ts";
 import { startRest, type Rest } from "../../support/rest.ts";
 
@@ -87,9 +87,9 @@ type Plain<T> = T extends readonly (infer E)[]
     : T;
 
 it("the types of core are those of the schemas", () => {
-  expectTypeOf<Static<typeof Task>>().toEqualTypeOf<Plain<ShownTask>>();
-  expectTypeOf<Static<typeof Worker>>().toEqualTypeOf<Plain<ShownWorker>>();
-  expectTypeOf<Static<typeof Node>>().toEqualTypeOf<Plain<ShownNode>>();
+  expectTypeOf<Static<typeof Task>>().toEqualTypeOf<Plain<TaskView>>();
+  expectTypeOf<Static<typeof Worker>>().toEqualTypeOf<Plain<WorkerView>>();
+  expectTypeOf<Static<typeof Node>>().toEqualTypeOf<Plain<NodeView>>();
   expectTypeOf<Static<typeof WhyAnswer>>().toEqualTypeOf<Plain<Why>>();
   expectTypeOf<Static<typeof AssignmentAnswer>>().toEqualTypeOf<Plain<Assignment>>();
   expect(true).toBe(true);

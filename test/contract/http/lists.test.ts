@@ -7,7 +7,7 @@ import { gunzipSync } from "node:zlib";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { startLiveRest, type LiveRest } from "../../support/live-rest.ts";
 import { startRest, type Rest } from "../../support/rest.ts";
 import { shownTask } from "../../support/shown.ts";
@@ -25,7 +25,7 @@ describe("pages of tasks", () => {
     let path: string | undefined = first;
     while (path !== undefined) {
       const answer = await live.ask("GET", path);
-      pages.push((answer.json() as ShownTask[]).map(({ id }) => id));
+      pages.push((answer.json() as TaskView[]).map(({ id }) => id));
       path = /^<([^>]+)>; rel="next"$/.exec(String(answer.headers["link"] ?? ""))?.[1];
     }
     return pages;

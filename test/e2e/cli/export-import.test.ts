@@ -17,7 +17,7 @@ import { gzipSync } from "node:zlib";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { createCli, launcher, type Cli } from "../../support/cli.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
@@ -51,7 +51,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all(nodes.map((node) => node.dispose())));
 
 const shown = async (cli: Cli, id: string) =>
-  JSON.parse(await cli.output("show", id, "--json")) as ShownTask;
+  JSON.parse(await cli.output("show", id, "--json")) as TaskView;
 
 test("ended tasks come to another cluster as they were, once", async () => {
   const running = await old.sleeping();
@@ -110,7 +110,7 @@ test("an export is narrowed by time and type, and goes to stdout without files",
   const id = await old.submitted("echo_task");
   await old.blanket("wait", id);
   const lines = (await old.output("export", "-", "--types", "echo_task")).trim().split("\n");
-  expect(lines.map((line) => (JSON.parse(line) as ShownTask).id)).toEqual([id]);
+  expect(lines.map((line) => (JSON.parse(line) as TaskView).id)).toEqual([id]);
   expect(await old.output("export", "-", "--since", "2100-01-01T00:00:00Z")).toBe("");
   expect(await old.blanket("export", "-", "--since", "tuesday")).toMatchObject({
     code: 2,

@@ -8,7 +8,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { createCli, launcher, short, type Cli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
@@ -58,7 +58,7 @@ describe("submit --from", () => {
     );
     expect(out.trim()).toBe("2500");
     const newest = await node.request("GET", "/task/?types=echo_task&reverseSort=1&limit=1");
-    expect(((await newest.json()) as readonly ShownTask[])[0]?.priority).toBeGreaterThan(2_000);
+    expect(((await newest.json()) as readonly TaskView[])[0]?.priority).toBeGreaterThan(2_000);
   });
 
   test("and all of them are cancelled with a word", async () => {

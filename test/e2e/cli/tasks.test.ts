@@ -8,7 +8,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { createCli, short, type Cli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
@@ -65,11 +65,11 @@ describe("submit", () => {
   });
 
   test("--json prints the task", async () => {
-    const task = JSON.parse(await cli.output("submit", "echo_task", "--json")) as ShownTask;
+    const task = JSON.parse(await cli.output("submit", "echo_task", "--json")) as TaskView;
     expect(task).toMatchObject({ type: "echo_task" });
     const ended = JSON.parse(
       await cli.output("submit", "echo_task", "--json", "--wait"),
-    ) as ShownTask;
+    ) as TaskView;
     expect(ended.state).toBe("SUCCESS");
   });
 

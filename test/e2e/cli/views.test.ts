@@ -9,7 +9,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 
-import type { ShownWorker } from "../../../src/core/worker.ts";
+import type { WorkerView } from "../../../src/core/worker.ts";
 import { createCli, launcher, short, type Cli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
@@ -104,7 +104,7 @@ describe("logs", () => {
 
 describe("worker", () => {
   const attached = async () =>
-    (JSON.parse(await cli.output("ls", "workers", "--json")) as readonly ShownWorker[]).filter(
+    (JSON.parse(await cli.output("ls", "workers", "--json")) as readonly WorkerView[]).filter(
       ({ kind }) => kind !== "node",
     );
 

@@ -1,7 +1,7 @@
 import type { Value } from "../../../src/core/register/value.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { isFinal, type TaskState } from "../../../src/core/task/state.ts";
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { hasCome, type Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { isGivenUp, runsNow } from "./start-rules.ts";
@@ -10,7 +10,7 @@ import type { TaskFacts } from "./task-facts.ts";
 /** A task as a node shows it, beside all that was seen of it. */
 export interface Answer {
   readonly facts: TaskFacts;
-  readonly task: ShownTask;
+  readonly task: TaskView;
   readonly machine: Machine;
   /** Virtual time. */
   readonly askedAt: number;
@@ -94,7 +94,7 @@ const reasons: Partial<Record<TaskState, (answer: Answer) => boolean>> = {
 };
 
 /** A node whose name is not known is shown by its id, which has the name of its machine in it. */
-function showsAttempt(task: ShownTask, attempt: number, node: string): boolean {
+function showsAttempt(task: TaskView, attempt: number, node: string): boolean {
   const [shown, real] = [task.node, node].map((text) => text?.match(/n\d+/)?.[0]);
   return task.attempt === attempt && shown === real;
 }

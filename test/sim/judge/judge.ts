@@ -2,7 +2,7 @@ import { BlanketError } from "../../../src/core/errors.ts";
 import type { NodeId, TaskId } from "../../../src/core/ids.ts";
 import type { RunEnd } from "../../../src/core/journal.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import type { Cluster } from "../cluster.ts";
@@ -35,14 +35,14 @@ export interface Judge {
   /** A task was submitted once more on purpose: its submission may start another time. */
   retried(order: string): void;
   /** 201, or 200 where its key had made the task before, for the submission with this mark. */
-  accepted(asked: Asked, task: ShownTask, order: string): void;
+  accepted(asked: Asked, task: TaskView, order: string): void;
   /** 200 for an edit that leaves this mark in the task's environment. */
-  edited(machine: Machine, task: ShownTask, mark: string): void;
+  edited(machine: Machine, task: TaskView, mark: string): void;
   /** The edit with this mark was refused. */
   editRefused(machine: Machine, id: string, mark: string, error: unknown): void;
   /** 200 for a pause, and nobody has resumed it since that was asked for. */
-  paused(machine: Machine, task: ShownTask): void;
-  told(asked: Asked, task: ShownTask): void;
+  paused(machine: Machine, task: TaskView): void;
+  told(asked: Asked, task: TaskView): void;
   /** Whatever a question about a task was refused with. */
   refused(machine: Machine, id: string, error: unknown): void;
 }
@@ -173,7 +173,7 @@ export function createJudge(cluster: Cluster): Judge {
     return isOwn ? value.owner : machine.nodeId();
   }
 
-  function told({ machine, askedAt }: Asked, task: ShownTask): void {
+  function told({ machine, askedAt }: Asked, task: TaskView): void {
     const facts = tasks.of(task.id);
     const { id } = facts;
     if (votes.isForgotten(id)) return;

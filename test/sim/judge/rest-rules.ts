@@ -1,7 +1,7 @@
 import { hasTags } from "../../../src/core/placement/eligible.ts";
 import { quorum } from "../../../src/core/register/value.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { holderOf, votersOf, type Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { runsNow } from "./start-rules.ts";
@@ -12,7 +12,7 @@ export interface Rest {
   readonly cluster: Cluster;
   readonly tasks: TaskBook;
   /** All machines, with all tasks that they list. */
-  readonly lists: ReadonlyMap<Machine, readonly ShownTask[]>;
+  readonly lists: ReadonlyMap<Machine, readonly TaskView[]>;
 }
 
 /** What has not come to its end (I10); undefined where everything has. */
@@ -43,7 +43,7 @@ function unequalLists({ lists, cluster }: Rest): string | undefined {
 }
 
 /** What every node must say alike of a task, by its id. */
-function factsOf(tasks: readonly ShownTask[]): ReadonlyMap<string, string> {
+function factsOf(tasks: readonly TaskView[]): ReadonlyMap<string, string> {
   return new Map(
     tasks.map(({ id, state, attempt, exitCode, signal }) => [
       id,
@@ -67,7 +67,7 @@ export function unfinishedTask({ cluster, lists }: Rest): string | undefined {
 
 /** Whether a task waits for something that will not come, or not now. */
 function mayStay(
-  { id, state, type, tags, notBefore }: ShownTask,
+  { id, state, type, tags, notBefore }: TaskView,
   machine: Machine,
   cluster: Cluster,
   lists: Rest["lists"],

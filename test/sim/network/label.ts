@@ -1,6 +1,6 @@
 import type { Delta } from "../../../src/core/peer/delta.ts";
 import type { PeerMessage } from "../../../src/core/peer/message.ts";
-import type { Answer, Question } from "../../../src/core/peer/rpc.ts";
+import type { RpcResponse, RpcRequest } from "../../../src/core/peer/rpc.ts";
 
 /** A message in a few words, for who reads a trace. */
 export function labelOf(message: PeerMessage): string {
@@ -23,7 +23,7 @@ function deltaLabel(delta: Delta): string {
   return decided === undefined ? id : `${id} is ${decided.value.phase}`;
 }
 
-function questionLabel(question: Question): string {
+function questionLabel(question: RpcRequest): string {
   if (question.kind !== "register") return question.kind;
   const { request } = question;
   const round = request.kind === "create" ? "" : ` ${request.ballot.round}`;
@@ -31,7 +31,7 @@ function questionLabel(question: Question): string {
   return `${request.kind}${round}${value} ${request.id}/${request.epoch}`;
 }
 
-function answerLabel(answer: Answer): string {
+function answerLabel(answer: RpcResponse): string {
   if (answer.kind !== "register") return answer.kind;
   const { reply } = answer;
   return reply.kind === "nack" ? `nack ${reply.why}` : reply.kind;

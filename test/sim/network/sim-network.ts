@@ -127,7 +127,7 @@ function portOf(state: State, station: Station, address: () => string): Network 
       close(state, station);
     },
     addresses: () => [address()],
-    seek: (peer, addresses) => seekFrom(state, station, peer, addresses),
+    keepConnected: (peer, addresses) => seekFrom(state, station, peer, addresses),
     abandon(peer) {
       for (const sought of station.seeks) {
         if (sought.peer !== peer) continue;

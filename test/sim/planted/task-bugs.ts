@@ -38,7 +38,7 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/submission/move-key-space.ts",
-        text: "await gather(to, to, async (voter) => voter === self || compareWith(voter));",
+        text: "await gather(to, to, async (voter) => voter === self || syncWith(voter));",
         fault: "to.length;",
       },
     ],
@@ -137,8 +137,8 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/dispatch/claimer.ts",
-        text: "if (isWon(verdict)) deps.runs.launch(",
-        fault: "if (isWon(verdict) || true) deps.runs.launch(",
+        text: "if (isWon(result)) deps.runs.launch(",
+        fault: "if (isWon(result) || true) deps.runs.launch(",
       },
     ],
   },
@@ -160,7 +160,7 @@ export const taskBugs: Bugs = {
       {
         file: "src/engine/replica/replica.ts",
         text: "  task.committed = written.then(",
-        fault: "  show(state, task, record);\n  task.committed = written.then(",
+        fault: "  publish(state, task, record);\n  task.committed = written.then(",
       },
     ],
   },
@@ -183,7 +183,7 @@ export const taskBugs: Bugs = {
         text: "const both = Promise.all([spreading, own]);",
         fault: `const both = Promise.all([spreading, own]);
   void own.then(() => members.others().forEach((node) =>
-    void members.peers.ask(node, { kind: "store", records: [record] }, 1_000)));`,
+    void members.rpc.call(node, { kind: "store", records: [record] }, 1_000)));`,
       },
     ],
   },

@@ -24,7 +24,7 @@ const refusals: ReadonlySet<string> = new Set([
 ]);
 
 /** A question that a daemon was asked. */
-export interface Question {
+export interface RpcRequest {
   readonly verb: string;
   /** Id of the task that it is about, or what else there is to say of it. */
   readonly about: string;
@@ -40,17 +40,17 @@ export interface Client {
     machine: Machine,
     what: readonly [verb: string, about: string],
     act: (control: Control) => Promise<T>,
-    answered: (answer: T, question: Question) => void,
+    answered: (answer: T, question: RpcRequest) => void,
   ): void;
   /** Questions that living daemons have not answered. */
-  unanswered(): readonly Question[];
+  unanswered(): readonly RpcRequest[];
 }
 
 export function createClient({ trace, judge, timeline }: World): Client {
   /** With the number of the daemon that was asked. */
-  const open = new Map<Question, number>();
+  const open = new Map<RpcRequest, number>();
 
-  function refused(question: Question, error: unknown): void {
+  function refused(question: RpcRequest, error: unknown): void {
     const { machine, about } = question;
     const code = error instanceof BlanketError ? error.code : undefined;
     judge.refused(machine, about, error);

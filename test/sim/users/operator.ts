@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../src/core/ids.ts";
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { Control } from "../../../src/ports/control.ts";
 import type { Machine } from "../host/machine.ts";
 import type { World } from "../world.ts";
@@ -71,7 +71,7 @@ function isCordoned({ disk }: Machine): boolean {
   return disk().get("meta", "cordoned") === 1;
 }
 
-function settle(world: World, client: Client, machine: Machine, task: ShownTask): void {
+function settle(world: World, client: Client, machine: Machine, task: TaskView): void {
   const { chance, judge, trace } = world;
   const verb = chance.pick(["cancel", "rm", "retry"] as const);
   const facts = judge.tasks.of(task.id);

@@ -1,5 +1,5 @@
 import type { TaskId } from "../../../src/core/ids.ts";
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { Control } from "../../../src/ports/control.ts";
 import type { Machine } from "../host/machine.ts";
 import type { World } from "../world.ts";
@@ -107,8 +107,8 @@ function submitMany(state: State): void {
 function askAbout(
   { world, client, known }: State,
   verb: string,
-  act: (control: Control, id: string, node: Machine) => Promise<ShownTask>,
-  answered: (task: ShownTask, node: Machine) => void = () => undefined,
+  act: (control: Control, id: string, node: Machine) => Promise<TaskView>,
+  answered: (task: TaskView, node: Machine) => void = () => undefined,
 ): KnownTask | undefined {
   const { chance } = world;
   const among = chance.holds(0.7) ? known.slice(-8) : known;

@@ -1,5 +1,5 @@
 import { BlanketError } from "../../../src/core/errors.ts";
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { EnginePorts } from "../../../src/engine/base/ports.ts";
 import type { Control } from "../../../src/ports/control.ts";
 import { endFaults } from "../../doubles/faulty-level.ts";
@@ -150,6 +150,6 @@ export async function createChaosWorld(seed: number): Promise<ChaosWorld> {
 }
 
 /** An answer about a task, for the oracle. */
-export function tell({ oracle }: ChaosWorld): (task: ShownTask) => void {
+export function tell({ oracle }: ChaosWorld): (task: TaskView) => void {
   return (task) => oracle.told(task);
 }

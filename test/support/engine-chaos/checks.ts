@@ -1,7 +1,7 @@
 import { BlanketError } from "../../../src/core/errors.ts";
 import { isFinal, taskStates } from "../../../src/core/task/state.ts";
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
-import type { ShownWorker } from "../../../src/core/worker.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
+import type { WorkerView } from "../../../src/core/worker.ts";
 import type { ChaosWorld } from "./chaos-world.ts";
 import { Violation } from "./oracle.ts";
 
@@ -46,7 +46,7 @@ async function checkWorkers(chaos: ChaosWorld): Promise<void> {
 }
 
 /** Each run is in the worker that it was started in, unless that is gone. */
-async function checkRuns(chaos: ChaosWorld, workers: readonly ShownWorker[]): Promise<void> {
+async function checkRuns(chaos: ChaosWorld, workers: readonly WorkerView[]): Promise<void> {
   for (const { id } of chaos.world().runner.running()) {
     const workerId = (await unlessAway(chaos.control().find(id)))?.workerId ?? "";
     const worker = workers.find((each) => each.id === workerId);
@@ -103,7 +103,7 @@ export async function checkAtRest(chaos: ChaosWorld): Promise<void> {
 }
 
 /** Ended, or waiting with a reason that is true of it. */
-function checkRest({ id, state, reason, notBefore }: ShownTask): void {
+function checkRest({ id, state, reason, notBefore }: TaskView): void {
   const isHonest =
     isFinal(state) ||
     state === "PAUSED" ||
@@ -113,7 +113,7 @@ function checkRest({ id, state, reason, notBefore }: ShownTask): void {
 }
 
 function checkCounts(
-  all: readonly ShownTask[],
+  all: readonly TaskView[],
   { tasks, queues }: ReturnType<ReturnType<ChaosWorld["control"]>["status"]>,
 ): void {
   for (const state of taskStates) {

@@ -1,6 +1,6 @@
 import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { isFinal, ownState, type TaskState } from "../../../src/core/task/state.ts";
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 
 /** Something happened that must never happen. */
@@ -18,7 +18,7 @@ export interface Oracle {
   /** A command ended by itself. */
   ended(request: RunRequest, exitCode: number): void;
   /** A task as it was shown or answered. */
-  told(task: ShownTask): void;
+  told(task: TaskView): void;
   /** It was asked that it be stopped. */
   stopping(id: string): void;
   /** Its removal was asked for: whether it is there depends on what became of that. */
@@ -29,7 +29,7 @@ export interface Oracle {
   /** All that runs is gone, and what the keeper had not told is not known any more. */
   powerCut(at: number): void;
   /** The record of a task as it is on disk, beside what was shown before it was read. */
-  compared(shown: ShownTask, stored: TaskRecord | undefined): void;
+  compared(shown: TaskView, stored: TaskRecord | undefined): void;
   isRemoved(id: string): boolean;
   /** Must be shown: it was answered, and nobody ever wanted it removed. */
   isKept(id: string): boolean;
@@ -83,7 +83,7 @@ export function createOracle(runner: RunnerSeen): Oracle {
   }
 
   /** Whether a final state is what truly happened. */
-  function isTrue({ id, state, createdAt }: ShownTask): boolean {
+  function isTrue({ id, state, createdAt }: TaskView): boolean {
     const last = startsOf(id).at(-1);
     if (state === "SUCCESS") return last?.exitCode === 0;
     if (state === "ERROR") return last?.exitCode === 1;

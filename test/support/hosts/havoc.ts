@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { Chance } from "../chance.ts";
 import { keeperPid, killKeeper, type TestNode } from "../node.ts";
 import type { HostCluster } from "./host-cluster.ts";
@@ -78,9 +78,9 @@ async function losePower({ parts, restart, wait }: Stricken): Promise<void> {
   await restart();
 }
 
-async function runningOn(node: TestNode, { name }: Host): Promise<ShownTask | undefined> {
+async function runningOn(node: TestNode, { name }: Host): Promise<TaskView | undefined> {
   const answer = await node.request("GET", `/task/?states=RUNNING&node=${name}`);
-  const [task] = (await answer.json()) as readonly ShownTask[];
+  const [task] = (await answer.json()) as readonly TaskView[];
   return task;
 }
 

@@ -1,13 +1,13 @@
 import { setTimeout as pause } from "node:timers/promises";
 
-import type { ShownNode } from "../../../src/core/membership/node-view.ts";
+import type { NodeView } from "../../../src/core/membership/node-view.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { eventually } from "../eventually.ts";
 import type { TestNode } from "../node.ts";
 
 /** What one node says of all tasks. */
-export type View = ReadonlyMap<string, ShownTask>;
+export type View = ReadonlyMap<string, TaskView>;
 
 /** Longer than news take from node to node. */
 const betweenLooksMs = 1_000;
@@ -20,7 +20,7 @@ export function viewOf(node: TestNode): Promise<View> {
 export async function viewSince(node: TestNode, since: number): Promise<View> {
   const createdAfter = new Date(since).toISOString();
   const answer = await node.request("GET", `/task/?limit=10000&createdAfter=${createdAfter}`);
-  const tasks = (await answer.json()) as readonly ShownTask[];
+  const tasks = (await answer.json()) as readonly TaskView[];
   return new Map(tasks.map((task) => [task.id, task]));
 }
 
@@ -30,7 +30,7 @@ export async function untilWhole(
   withinMs: number,
 ): Promise<readonly string[]> {
   const seenBy = async (node: TestNode) => {
-    const seen = (await (await node.request("GET", "/node/")).json()) as readonly ShownNode[];
+    const seen = (await (await node.request("GET", "/node/")).json()) as readonly NodeView[];
     const isWhole = seen.length === nodes.length && seen.every(({ state }) => state === "alive");
     return isWhole && seen.map(({ name }) => name);
   };
@@ -77,7 +77,7 @@ export async function untilAllEnded(nodes: readonly TestNode[], withinMs: number
       const first = await viewOf(one);
       const open = [...first.values()].filter(({ state }) => !isFinal(state));
       if (open.length > 0) {
-        const [{ id, state, reason }] = open as [ShownTask];
+        const [{ id, state, reason }] = open as [TaskView];
         throw new Error(`${open.length} have not, such as ${id}: ${state}, ${reason}`);
       }
       const isAlike = (view: View) =>

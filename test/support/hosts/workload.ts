@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 
 import { expect } from "vitest";
 
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { TestNode } from "../node.ts";
 import type { View } from "./views.ts";
 import { kinds, type Sighting, type Witness } from "./witness.ts";
@@ -40,7 +40,7 @@ export async function submitMany(
       }
       // 503: too few nodes have answered in time. It may run all the same, and is looked at, too.
       expect([201, 503]).toContain(answer.status);
-      if (answer.status === 201) accepted.push(((await answer.json()) as ShownTask).id);
+      if (answer.status === 201) accepted.push(((await answer.json()) as TaskView).id);
       if (everyMs > 0) await pause(everyMs);
     }
   };
@@ -49,7 +49,7 @@ export async function submitMany(
 }
 
 /** Whether it is one of the long ones of `submitMany`. */
-export function isLong({ defaultEnv }: ShownTask): boolean {
+export function isLong({ defaultEnv }: TaskView): boolean {
   return Number(defaultEnv["RUNS_FOR"]) === longSeconds;
 }
 
@@ -101,7 +101,7 @@ export function expectPromisesKept(
 }
 
 function faultOf(
-  task: ShownTask,
+  task: TaskView,
   sightings: readonly Sighting[],
   excuses: Excuses,
 ): string | undefined {
@@ -116,7 +116,7 @@ function faultOf(
 
 /** Of a task that did not succeed. */
 function endFault(
-  { id, state, onLost }: ShownTask,
+  { id, state, onLost }: TaskView,
   isInterrupted: boolean,
   { areKeepersLost = false, killed }: Excuses,
 ): string | undefined {

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../src/core/ids.ts";
-import type { Rumour } from "../../../src/core/membership/messages.ts";
+import type { MemberUpdate } from "../../../src/core/membership/messages.ts";
 import type { DisownedReason, Membership } from "../../../src/core/membership/state.ts";
 
 /** One machine of the simulation with the process on it. */
@@ -16,7 +16,7 @@ export interface SimNode {
   /** When its timer goes off. */
   wakesAt: number;
   /** On disk. */
-  book: Map<NodeId, Rumour>;
+  book: Map<NodeId, MemberUpdate>;
   /** Peers that are dialled while there is no stream. */
   sought: Set<NodeId>;
   /** This end of streams: number of the connection. */

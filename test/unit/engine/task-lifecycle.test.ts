@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../src/core/ids.ts";
-import type { ShownTask } from "../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { createEngineWorld, type EngineWorld } from "../../support/engine-world.ts";
 
 let world: EngineWorld;
@@ -21,12 +21,12 @@ beforeEach(async () => {
 
 afterEach(() => world.dispose());
 
-async function stateOf({ id }: { readonly id: string }): Promise<ShownTask["state"]> {
+async function stateOf({ id }: { readonly id: string }): Promise<TaskView["state"]> {
   return (await world.find(id)).state;
 }
 
 /** Submits as many tasks as there are slots, so that what follows must wait. */
-async function fillSlots(): Promise<readonly ShownTask[]> {
+async function fillSlots(): Promise<readonly TaskView[]> {
   return [await world.submit({}), await world.submit({})];
 }
 

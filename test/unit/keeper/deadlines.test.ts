@@ -7,7 +7,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 
 import { createDeadlines } from "../../../src/keeper/deadlines.ts";
-import { later } from "../../../src/keeper/timer.ts";
+import { setLongTimeout } from "../../../src/keeper/timer.ts";
 
 beforeEach(() => vi.useFakeTimers());
 afterEach(() => vi.useRealTimers());
@@ -66,7 +66,7 @@ describe("a long delay", () => {
 
   it("is kept", () => {
     const act = vi.fn<() => void>();
-    later(2 * yearMs, act);
+    setLongTimeout(2 * yearMs, act);
     vi.advanceTimersByTime(2 * yearMs - 10);
     expect(act).not.toHaveBeenCalled();
     vi.advanceTimersByTime(20);
@@ -75,7 +75,7 @@ describe("a long delay", () => {
 
   it("can be called off at any time", () => {
     const act = vi.fn<() => void>();
-    const cancel = later(2 * yearMs, act);
+    const cancel = setLongTimeout(2 * yearMs, act);
     vi.advanceTimersByTime(yearMs);
     cancel();
     vi.advanceTimersByTime(2 * yearMs);

@@ -10,7 +10,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 
 import { openLevelStore } from "../../../src/adapters/store-level/store-level.ts";
 import { clusterOf } from "../../../src/contract/config/cluster.ts";
-import type { JoinWish } from "../../../src/contract/config/config.ts";
+import type { JoinOptions } from "../../../src/contract/config/config.ts";
 import { parseJoinToken } from "../../../src/contract/config/join-token.ts";
 import type { TableName } from "../../../src/core/stored-tables.ts";
 import { claimCluster, joinToken } from "../../../src/node/cluster.ts";
@@ -35,7 +35,7 @@ beforeEach(async () => {
 });
 
 /** A start, with what was given for `--join` and for the secret. */
-function start(wish: Partial<JoinWish> = {}, given?: Uint8Array) {
+function start(wish: Partial<JoinOptions> = {}, given?: Uint8Array) {
   const config = { dataDirectory, join: { secret: undefined, addresses: [], ...wish } };
   return claimCluster({ log }, { ...config, secret: given }, store);
 }

@@ -6,7 +6,7 @@ import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
 import { BulkBody, changeTasks } from "../../../contract/routes/bulk.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
-import { sideBySide } from "../../../core/map-concurrent.ts";
+import { mapConcurrent } from "../../../core/map-concurrent.ts";
 import { actionStates, type BulkAction } from "../../../core/task/bulk-action.ts";
 import type { TaskFilter, TaskPage } from "../../../core/task/filter.ts";
 import type { Control } from "../../../ports/control.ts";
@@ -32,7 +32,7 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps): void {
     const ids = await idsOf(control, filter, page);
     const failures: Failure[] = [];
     // Several at a time, so that what waits for its processes does not hold up the others.
-    await sideBySide(ids, limits.bulkAtOnceMax, async (id) => {
+    await mapConcurrent(ids, limits.bulkAtOnceMax, async (id) => {
       try {
         await changes[action](control, id, submitterOf(request));
       } catch (error) {

@@ -13,7 +13,7 @@ import {
 } from "../../../contract/routes/edit.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
-import type { ShownTask } from "../../../core/task/task-view.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
 import { readJsonBody } from "../body.ts";
 import { sendFile } from "../file-answer.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
@@ -32,7 +32,7 @@ export async function serveEdits(app: FastifyInstance, deps: RouteDeps): Promise
     reply: FastifyReply,
     id: string,
     wanted: TaskEdit,
-  ): Promise<ShownTask> {
+  ): Promise<TaskView> {
     return withRevision(
       reply,
       await control.edit(id, wanted, parseIfMatch(request.headers["if-match"])),
@@ -70,7 +70,7 @@ export async function serveEdits(app: FastifyInstance, deps: RouteDeps): Promise
 }
 
 /** Lets a client say with `If-Match` which revision it has seen. */
-export function withRevision(reply: FastifyReply, task: ShownTask): ShownTask {
+export function withRevision(reply: FastifyReply, task: TaskView): TaskView {
   reply.header("etag", `"${task.revision}"`);
   return task;
 }

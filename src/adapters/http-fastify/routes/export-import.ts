@@ -2,10 +2,10 @@ import { Readable } from "node:stream";
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
-import { attemptOfArchive, parseCarriedTask } from "../../../contract/rest/exported-task.ts";
+import { attemptOfArchive, parseImportedTaskBody } from "../../../contract/rest/exported-task.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
 import { exportTasks, importTask, listArchived } from "../../../contract/routes/export-import.ts";
-import type { CarriedTask, ExportedTask } from "../../../core/task/exported-task.ts";
+import type { ImportedTaskBody, ExportedTask } from "../../../core/task/exported-task.ts";
 import type { PackedAttempt } from "../../../ports/control.ts";
 import { readJsonBody } from "../body.ts";
 import { refuseAnybody } from "../callers.ts";
@@ -16,7 +16,10 @@ import { dataFirst, type UploadPart } from "../upload.ts";
 const example = "a line of GET /task/export";
 
 /** Ended tasks on their way to another cluster, and from one. */
-export function serveCarry(app: FastifyInstance, { control, holds, stopping }: RouteDeps): void {
+export function serveExportImport(
+  app: FastifyInstance,
+  { control, holds, stopping }: RouteDeps,
+): void {
   serve(app, exportTasks, (request, reply) => {
     refuseAnybody(request);
     const { since, types } = request.query;
@@ -54,19 +57,19 @@ async function* lines(tasks: AsyncIterable<ExportedTask>): AsyncGenerator<string
 }
 
 async function readTask(request: FastifyRequest): Promise<{
-  readonly task: CarriedTask;
+  readonly task: ImportedTaskBody;
   readonly archives: AsyncIterable<PackedAttempt>;
 }> {
   if (!request.isMultipart()) {
-    return { task: parseCarriedTask(readJsonBody(request, example)), archives: none() };
+    return { task: parseImportedTaskBody(readJsonBody(request, example)), archives: none() };
   }
   const { data, files } = await dataFirst(request);
-  const task = parseCarriedTask(data);
+  const task = parseImportedTaskBody(data);
   return { task, archives: attempts(task, files) };
 }
 
 async function* attempts(
-  task: CarriedTask,
+  task: ImportedTaskBody,
   files: AsyncIterable<UploadPart>,
 ): AsyncGenerator<PackedAttempt> {
   for await (const { name, bytes } of files) yield { attempt: attemptOfArchive(task, name), bytes };

@@ -4,8 +4,8 @@ import { parseSubmission } from "../../../contract/rest/submission.ts";
 import type { submitTask } from "../../../contract/routes/submit.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
-import { sideBySide } from "../../../core/map-concurrent.ts";
-import type { ShownTask } from "../../../core/task/task-view.ts";
+import { mapConcurrent } from "../../../core/map-concurrent.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
 import { submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
 import { type RequestOf, type RouteDeps } from "../serve.ts";
@@ -23,7 +23,7 @@ export async function submitList(
 ): Promise<readonly object[]> {
   refuseForList(request, bodies.length);
   const submittedBy = submitterOf(request);
-  const outcomes = await sideBySide(bodies, limits.submittedAtOnceMax, async (body) => {
+  const outcomes = await mapConcurrent(bodies, limits.submittedAtOnceMax, async (body) => {
     try {
       const submission = { ...parseSubmission(body), files: [] };
       const { task, created, warnings } = await deps.control.submit(submission, submittedBy);
@@ -41,7 +41,7 @@ export async function submitList(
  * A task with a key that is HELD from its beginning has one that can't be decided now. Any other is
  * accepted, though its voters may have gone since.
  */
-export function submittedStatus({ state, key }: ShownTask, created: boolean): number {
+export function submittedStatus({ state, key }: TaskView, created: boolean): number {
   if (!created) return 200;
   return state === "HELD" && key !== null ? 202 : 201;
 }

@@ -8,7 +8,7 @@ import type { TaskId } from "../../../core/ids.ts";
 import { limits } from "../../../core/limits.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { Submission } from "../../../core/task/submission.ts";
-import type { ShownTask } from "../../../core/task/task-view.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
 import { audit } from "../audit.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
@@ -59,7 +59,7 @@ async function readSubmission(
 function createWait({ control, clock, holds, stopping }: RouteDeps) {
   let waits = 0;
 
-  return async (task: ShownTask, waitMs: number, reply: FastifyReply): Promise<ShownTask> => {
+  return async (task: TaskView, waitMs: number, reply: FastifyReply): Promise<TaskView> => {
     if (isFinal(task.state)) return task;
     if (waits >= limits.waitsMax) throw tooManyWaits(task);
     const hold = holds.hold(reply);
@@ -77,7 +77,7 @@ function createWait({ control, clock, holds, stopping }: RouteDeps) {
   };
 }
 
-function tooManyWaits({ id }: ShownTask): BlanketError {
+function tooManyWaits({ id }: TaskView): BlanketError {
   return new BlanketError(
     "STREAMS_TOO_MANY",
     `the task ${id} is submitted, but ${limits.waitsMax} requests wait here already; ask GET /task/${id} for its end.`,
@@ -85,7 +85,7 @@ function tooManyWaits({ id }: ShownTask): BlanketError {
   );
 }
 
-function nodeStops({ id }: ShownTask): BlanketError {
+function nodeStops({ id }: TaskView): BlanketError {
   return new BlanketError(
     "NODE_STOPPING",
     `the node stops; the task ${id} is submitted and stays so: ask GET /task/${id} later.`,
@@ -93,7 +93,7 @@ function nodeStops({ id }: ShownTask): BlanketError {
   );
 }
 
-function timeIsUp({ id }: ShownTask, waitMs: number): BlanketError {
+function timeIsUp({ id }: TaskView, waitMs: number): BlanketError {
   return new BlanketError(
     "WAIT_TIMEOUT",
     `the task ${id} is submitted and has not ended within ${waitMs / 1_000} s; ask GET /task/${id} later.`,

@@ -1,7 +1,7 @@
 import type { FastifyInstance } from "fastify";
 
 import { findTaskType, listTaskTypes } from "../../../contract/routes/task-types.ts";
-import type { TypeView } from "../../../ports/control.ts";
+import type { ClusterType } from "../../../ports/control.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 /** Task types. */
@@ -11,7 +11,7 @@ export function serveTaskTypes(app: FastifyInstance, { control }: RouteDeps): vo
 }
 
 /** What the file says comes first, so that no key of it can pass for what is known of the file. */
-function answerOf({ document, name, configFile, digest, loadedAt, ...view }: TypeView) {
+function answerOf({ document, name, configFile, digest, loadedAt, ...view }: ClusterType) {
   return {
     ...document,
     name,

@@ -17,7 +17,7 @@ import {
   tellProgress,
 } from "../../../contract/routes/tasks.ts";
 import { checkCheckpoint } from "../../../contract/schema/text-checks.ts";
-import type { ShownTask } from "../../../core/task/task-view.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
 import { checkNote } from "../note.ts";
@@ -75,7 +75,7 @@ export function serveTasks(app: FastifyInstance, { control }: RouteDeps): void {
 }
 
 /** The same question about what comes behind this task. */
-function nextPage(url: string, last: ShownTask): string {
+function nextPage(url: string, last: TaskView): string {
   const query = new URLSearchParams(url.split("?", 2)[1]);
   query.delete("offset");
   query.set("cursor", formatTaskCursor(last));

@@ -16,7 +16,7 @@ import { parseTags } from "../../../contract/schema/text-checks.ts";
 import { formatDuration, parseDuration } from "../../../core/duration.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
-import type { ShownWorker } from "../../../core/worker.ts";
+import type { WorkerView } from "../../../core/worker.ts";
 import type { Clock } from "../../../ports/clock.ts";
 import { readJsonBody } from "../body.ts";
 import { formatEvent, heartbeat, sendEvents } from "../event-stream.ts";
@@ -97,7 +97,7 @@ async function holdWorkers(
 
 async function* workerEvents(
   clock: Clock,
-  workers: readonly ShownWorker[],
+  workers: readonly WorkerView[],
   signal: AbortSignal,
 ): AsyncGenerator<string> {
   yield formatEvent({ name: "workers", data: JSON.stringify(workers) });

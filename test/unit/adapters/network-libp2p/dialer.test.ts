@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { createSeeker } from "../../../../src/adapters/network-libp2p/dialer.ts";
+import { createDialer } from "../../../../src/adapters/network-libp2p/dialer.ts";
 import type { NodeId } from "../../../../src/core/ids.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";
 import { createSeededRandom } from "../../../doubles/seeded-random.ts";
@@ -19,7 +19,7 @@ function open(self: NodeId = ben) {
   const there = new Map<string, NodeId | "silent">();
   const linked = new Set<NodeId>();
   const dials: { readonly address: string; readonly at: number }[] = [];
-  const seeker = createSeeker({
+  const dialer = createDialer({
     clock,
     random: createSeededRandom(1),
     self,
@@ -35,22 +35,22 @@ function open(self: NodeId = ben) {
     clock,
     there,
     dials,
-    seeker,
+    dialer,
     link(peer: NodeId) {
       linked.add(peer);
-      seeker.found(peer);
+      dialer.found(peer);
     },
     lose(peer: NodeId, isThere: boolean) {
       linked.delete(peer);
-      seeker.lost(peer, isThere);
+      dialer.lost(peer, isThere);
     },
   };
 }
 
 describe("who is sought", () => {
   it("is dialled at once, then less and less often, and never given up", async () => {
-    const { clock, dials, seeker } = open();
-    seeker.seek(ada, ["a"]);
+    const { clock, dials, dialer } = open();
+    dialer.keepConnected(ada, ["a"]);
     expect(dials).toEqual([{ address: "a", at: 0 }]);
     await clock.run(60 * minute);
     const gaps = dials.slice(1).map(({ at }, index) => at - (dials[index]?.at ?? 0));
@@ -63,31 +63,31 @@ describe("who is sought", () => {
   });
 
   it("is dialled no more once there is a link, and at other addresses when it has moved", async () => {
-    const { clock, there, dials, seeker, link } = open();
+    const { clock, there, dials, dialer, link } = open();
     there.set("a", ada);
-    seeker.seek(ada, ["a"]);
+    dialer.keepConnected(ada, ["a"]);
     await clock.run(second);
     link(ada);
     await clock.run(60 * minute);
     expect(dials).toHaveLength(1);
-    seeker.seek(ada, ["b"]);
+    dialer.keepConnected(ada, ["b"]);
     expect(dials).toHaveLength(1);
-    expect(seeker.addressesOf(ada)).toEqual(["b"]);
+    expect(dialer.addressesOf(ada)).toEqual(["b"]);
   });
 
   it("is dialled again where a connection brought no link", async () => {
-    const { clock, there, dials, seeker } = open();
+    const { clock, there, dials, dialer } = open();
     there.set("a", ada);
-    seeker.seek(ada, ["a"]);
+    dialer.keepConnected(ada, ["a"]);
     await clock.run(25 * second);
     expect(dials.map(({ at }) => at)).toEqual([0, 10 * second, 20 * second]);
   });
 
   it("is tried at the next address while the first one is silent", async () => {
-    const { clock, there, dials, seeker } = open();
+    const { clock, there, dials, dialer } = open();
     there.set("a", "silent");
     there.set("b", ada);
-    seeker.seek(ada, ["a", "b", "c"]);
+    dialer.keepConnected(ada, ["a", "b", "c"]);
     await clock.run(second);
     expect(dials).toEqual([
       { address: "a", at: 0 },
@@ -96,21 +96,21 @@ describe("who is sought", () => {
   });
 
   it("is not taken for another node that answers in its place", async () => {
-    const { clock, there, dials, seeker } = open();
+    const { clock, there, dials, dialer } = open();
     there.set("a", cyd);
-    seeker.seek(ada, ["a"]);
+    dialer.keepConnected(ada, ["a"]);
     await clock.run(2 * second);
     expect(dials).toHaveLength(2);
   });
 
   it("is dialled no more once abandoned, not as a seed either", async () => {
-    const { clock, there, dials, seeker, link, lose } = open();
+    const { clock, there, dials, dialer, link, lose } = open();
     there.set("seed", ada);
-    seeker.seek(undefined, ["seed"]);
+    dialer.keepConnected(undefined, ["seed"]);
     await clock.run(0);
     link(ada);
-    seeker.seek(ada, ["a"]);
-    seeker.abandon(ada);
+    dialer.keepConnected(ada, ["a"]);
+    dialer.abandon(ada);
     lose(ada, true);
     await clock.run(60 * minute);
     expect(dials).toHaveLength(1);
@@ -119,24 +119,24 @@ describe("who is sought", () => {
 
 describe("a seed", () => {
   it("is whoever answers, and is sought again when that node is lost", async () => {
-    const { clock, there, dials, seeker, link, lose } = open();
+    const { clock, there, dials, dialer, link, lose } = open();
     there.set("a", cyd);
-    seeker.seek(undefined, ["a"]);
+    dialer.keepConnected(undefined, ["a"]);
     await clock.run(0);
     link(cyd);
-    expect(seeker.addressesOf(cyd)).toEqual(["a"]);
+    expect(dialer.addressesOf(cyd)).toEqual(["a"]);
     lose(cyd, true);
     await clock.run(0);
     expect(dials).toHaveLength(2);
   });
 
   it("is left to its node's own addresses where that is sought as well", async () => {
-    const { clock, there, dials, seeker, link, lose } = open();
+    const { clock, there, dials, dialer, link, lose } = open();
     there.set("a", cyd);
-    seeker.seek(undefined, ["a"]);
+    dialer.keepConnected(undefined, ["a"]);
     await clock.run(0);
     link(cyd);
-    seeker.seek(cyd, ["c"]);
+    dialer.keepConnected(cyd, ["c"]);
     there.clear();
     lose(cyd, true);
     await clock.run(2 * second);
@@ -144,10 +144,10 @@ describe("a seed", () => {
   });
 
   it("is forgotten where it is the node itself", async () => {
-    const { clock, there, dials, seeker } = open();
+    const { clock, there, dials, dialer } = open();
     there.set("a", ben);
     there.set("b", ben);
-    seeker.seek(undefined, ["a", "b"]);
+    dialer.keepConnected(undefined, ["a", "b"]);
     await clock.run(60 * minute);
     expect(dials).toHaveLength(2);
   });
@@ -159,9 +159,9 @@ describe("who was lost", () => {
       [cyd, 0],
       [ada, 10 * second],
     ] as const) {
-      const { clock, dials, seeker, link, lose } = open();
+      const { clock, dials, dialer, link, lose } = open();
       link(peer);
-      seeker.seek(peer, ["a"]);
+      dialer.keepConnected(peer, ["a"]);
       lose(peer, true);
       await clock.run(11 * second);
       expect(dials[0]).toEqual({ address: "a", at: dueMs });
@@ -169,11 +169,11 @@ describe("who was lost", () => {
   });
 
   it("is one of many dialled slowly, and quickly once one of them is back", async () => {
-    const { clock, dials, seeker, link, lose } = open();
+    const { clock, dials, dialer, link, lose } = open();
     const many = Array.from({ length: 100 }, (_, number) => `node-${number}` as NodeId);
     for (const peer of many) {
       link(peer);
-      seeker.seek(peer, [peer]);
+      dialer.keepConnected(peer, [peer]);
     }
     for (const peer of many) lose(peer, false);
     await clock.run(60 * minute);

@@ -21,7 +21,7 @@ import {
   readVariables,
   shellLine,
 } from "../../../../src/cli/flags/task-flags.ts";
-import { readPsWish } from "../../../../src/cli/ps/ps.ts";
+import { readPsOptions } from "../../../../src/cli/ps/ps.ts";
 
 describe("where a node is", () => {
   test("flags beat the environment, which beats the default", () => {
@@ -70,8 +70,8 @@ describe("which tasks", () => {
   });
 
   test("one form of output at a time", () => {
-    expect(() => readPsWish({ json: true, quiet: true })).toThrow("exclude each other");
-    expect(() => readPsWish({ json: true, output: "wide" })).toThrow("exclude each other");
+    expect(() => readPsOptions({ json: true, quiet: true })).toThrow("exclude each other");
+    expect(() => readPsOptions({ json: true, output: "wide" })).toThrow("exclude each other");
   });
 });
 

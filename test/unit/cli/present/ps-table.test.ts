@@ -5,7 +5,7 @@
 import { describe, expect, test } from "vitest";
 
 import { renderPsTable } from "../../../../src/cli/ps/ps-table.ts";
-import type { ShownNode } from "../../../../src/core/membership/node-view.ts";
+import type { NodeView } from "../../../../src/core/membership/node-view.ts";
 import { shownNode, shownTask } from "../../../support/shown.ts";
 
 const now = Date.parse("2026-11-24T10:10:00.000Z");
@@ -62,7 +62,7 @@ const tasks = [
   }),
 ];
 
-function node(name: string, total: number, free: number): ShownNode {
+function node(name: string, total: number, free: number): NodeView {
   return shownNode({ id: name, name, slots: { total, free } });
 }
 

@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
-import { readPsWish } from "../../../../src/cli/ps/ps.ts";
+import { readPsOptions } from "../../../../src/cli/ps/ps.ts";
 import { watchPs } from "../../../../src/cli/ps/watch-ps.ts";
 import type { Terminal } from "../../../../src/cli/watch/terminal-page.ts";
 import { createClient } from "../../../../src/client/client.ts";
@@ -28,7 +28,7 @@ function watch(rows = 24) {
   };
   const client = createClient({ url: rest.url });
   const controller = new AbortController();
-  const ended = watchPs(client, readPsWish({ all: true }), terminal, controller.signal);
+  const ended = watchPs(client, readPsOptions({ all: true }), terminal, controller.signal);
   onTestFinished(() => {
     controller.abort();
     client.close();
@@ -73,7 +73,7 @@ test("a node that is away leaves the last page, with a line that says so", async
     size: () => ({ columns: 200, colour: false, rows: 24 }),
     write: (text: string) => void (page = text),
   };
-  const ended = watchPs(client, readPsWish({}), terminal, controller.signal);
+  const ended = watchPs(client, readPsOptions({}), terminal, controller.signal);
   await eventually("a page is drawn", () => page.includes("slots free"));
   await own.stop();
   await eventually("the page says it", () => page.includes("blanket: nothing answers"));
@@ -89,7 +89,7 @@ test("only a table can be watched", async () => {
     size: () => ({ columns: 80, colour: false, rows: 9 }),
     write: () => undefined,
   };
-  const wish = readPsWish({ quiet: true });
+  const wish = readPsOptions({ quiet: true });
   const watching = watchPs(client, wish, terminal, new AbortController().signal);
   await expect(watching).rejects.toMatchObject({ code: "COMMAND_INVALID" });
 });

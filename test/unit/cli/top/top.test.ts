@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { renderTop } from "../../../../src/cli/top/render-top.ts";
-import { lookAtCluster, type Cluster } from "../../../../src/cli/top/snapshot.ts";
+import { takeSnapshot, type Cluster } from "../../../../src/cli/top/snapshot.ts";
 import { createClient } from "../../../../src/client/client.ts";
 import { startRest, type Rest } from "../../../support/rest.ts";
 import { shownTask } from "../../../support/shown.ts";
@@ -21,7 +21,7 @@ beforeAll(async () => {
   const more = { createdAt, startedAt, node: "rabbit", state: "RUNNING" } as const;
   rest.control.put(shownTask({ id: "bbbbbbbb-0000-8000-8000-000000000001", ...more }));
   const client = createClient({ url: rest.url });
-  cluster = await lookAtCluster(client);
+  cluster = await takeSnapshot(client);
   client.close();
 });
 afterAll(() => rest.stop());

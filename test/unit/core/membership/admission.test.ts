@@ -5,7 +5,7 @@
 import { expect, it } from "vitest";
 
 import type { NodeId } from "../../../../src/core/ids.ts";
-import { entryFault } from "../../../../src/core/membership/admission.ts";
+import { admissionFault } from "../../../../src/core/membership/admission.ts";
 import type { Member } from "../../../../src/core/membership/member.ts";
 import type { SeenMember } from "../../../../src/core/membership/view.ts";
 import { memberOf } from "../../../support/lone-member.ts";
@@ -32,7 +32,7 @@ function seen(id: string, fields: Partial<Member> = {}, more: Partial<SeenMember
 const own = seen("m", { name: "rabbit", syncing: true });
 const namesake = { name: "rabbit" };
 
-it.each<[string, SeenMember, ReturnType<typeof entryFault>]>([
+it.each<[string, SeenMember, ReturnType<typeof admissionFault>]>([
   ["another name", seen("z"), undefined],
   ["its name", seen("z", namesake), "name-taken"],
   ["its name, and joins later", seen("z", { ...namesake, syncing: true }), undefined],
@@ -40,20 +40,20 @@ it.each<[string, SeenMember, ReturnType<typeof entryFault>]>([
   ["its name, and is dead", seen("z", namesake, { status: "dead" }), undefined],
   ["its name, and is not reached", seen("z", namesake, { isConnected: false }), undefined],
 ])("with one that has %s", (_what, other, fault) => {
-  expect(entryFault(self, [own, other])).toBe(fault);
+  expect(admissionFault(self, [own, other])).toBe(fault);
 });
 
 it("is not refused for one that joins after it, when it has learnt what there is", () => {
   const learnt = seen("m", { name: "rabbit" });
   const joiner = seen("a", { ...namesake, syncing: true });
-  expect(entryFault(self, [learnt, joiner])).toBeUndefined();
-  expect(entryFault(self, [learnt, seen("a", namesake)])).toBe("name-taken");
+  expect(admissionFault(self, [learnt, joiner])).toBeUndefined();
+  expect(admissionFault(self, [learnt, seen("a", namesake)])).toBe("name-taken");
 });
 
 it("is refused as the 129th member, not counting those that have left", () => {
   const others = Array.from({ length: 128 }, (_, index) => seen(`n${index}`));
-  expect(entryFault(self, [own, ...others])).toBe("cluster-full");
+  expect(admissionFault(self, [own, ...others])).toBe("cluster-full");
   const [first = own, ...rest] = others;
   const left = { ...first, status: "left" } as const;
-  expect(entryFault(self, [own, left, ...rest])).toBeUndefined();
+  expect(admissionFault(self, [own, left, ...rest])).toBeUndefined();
 });

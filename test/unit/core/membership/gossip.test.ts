@@ -6,14 +6,14 @@ import { describe, expect, it } from "vitest";
 
 import type { NodeId } from "../../../../src/core/ids.ts";
 import { limits } from "../../../../src/core/limits.ts";
-import type { Rumour } from "../../../../src/core/membership/messages.ts";
+import type { MemberUpdate } from "../../../../src/core/membership/messages.ts";
 import { createLoneMember, memberOf, type LoneMember } from "../../../support/lone-member.ts";
 
 const ben = memberOf("ben");
 const cyd = memberOf("cyd");
 
 /** What a pong to ben carries. */
-function pong(ada: LoneMember, rumours: readonly Rumour[] = []): readonly Rumour[] {
+function pong(ada: LoneMember, rumours: readonly MemberUpdate[] = []): readonly MemberUpdate[] {
   ada.clear();
   ada.hear("ben", { kind: "ping", number: 1, rumours });
   return ada.sent("pong")[0]?.message.rumours ?? [];
@@ -78,7 +78,7 @@ describe("a message", () => {
     );
     expect(lists.length).toBeGreaterThan(2);
     for (const rumours of lists) {
-      expect(JSON.stringify(rumours).length).toBeLessThan(limits.rumoursBytesMax * 1.1);
+      expect(JSON.stringify(rumours).length).toBeLessThan(limits.memberUpdatesBytesMax * 1.1);
     }
     expect(lists.flat().map(({ member }) => member.id)).toEqual(["ben", ...names]);
     // What the receiver must refute comes first.

@@ -59,9 +59,9 @@ describe("an identity", () => {
       "another speaks for it",
       { status: "alive", member: memberOf("ada", { incarnation: 1 }) },
     ],
-  ] as const)("is %s where %s", (reason, _why, rumour) => {
+  ] as const)("is %s where %s", (reason, _why, update) => {
     const ada = createLoneMember();
-    ada.meet(ben, [rumour]);
+    ada.meet(ben, [update]);
     expect(ada.effects.at(-1)).toEqual({ kind: "disowned", reason });
     expect(nextTickAt(ada.state())).toBeUndefined();
     ada.clear();

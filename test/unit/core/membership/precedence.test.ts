@@ -4,11 +4,14 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { compareClaims, type Claim } from "../../../../src/core/membership/precedence.ts";
+import {
+  compareAssertions,
+  type MemberAssertion,
+} from "../../../../src/core/membership/precedence.ts";
 import { memberOf } from "../../../support/lone-member.ts";
 
 const statuses = ["unheard", "alive", "suspect", "dead", "left", "retired"] as const;
-const claims: readonly Claim[] = statuses.flatMap((status) =>
+const claims: readonly MemberAssertion[] = statuses.flatMap((status) =>
   [1, 2].flatMap((boot) =>
     [0, 1].flatMap((incarnation) =>
       ["ada", "eve"].map((name) => ({
@@ -19,29 +22,33 @@ const claims: readonly Claim[] = statuses.flatMap((status) =>
   ),
 );
 
-const claim = (status: Claim["status"], boot: number, incarnation: number): Claim => ({
+const claim = (
+  status: MemberAssertion["status"],
+  boot: number,
+  incarnation: number,
+): MemberAssertion => ({
   status,
   member: memberOf("ada", { boot, incarnation }),
 });
 
 describe("claims about one member", () => {
   it("are in one order: equal only to themselves, and never in a circle", () => {
-    const sorted = claims.toSorted(compareClaims);
+    const sorted = claims.toSorted(compareAssertions);
     for (const [index, lower] of sorted.entries()) {
       for (const [other, upper] of sorted.entries()) {
-        expect(Math.sign(compareClaims(lower, upper))).toBe(Math.sign(index - other));
+        expect(Math.sign(compareAssertions(lower, upper))).toBe(Math.sign(index - other));
       }
     }
   });
 
   it("count by life, then incarnation, then status", () => {
-    expect(compareClaims(claim("alive", 2, 0), claim("dead", 1, 9))).toBeGreaterThan(0);
-    expect(compareClaims(claim("alive", 1, 1), claim("dead", 1, 0))).toBeGreaterThan(0);
-    expect(compareClaims(claim("alive", 1, 0), claim("suspect", 1, 0))).toBeLessThan(0);
-    expect(compareClaims(claim("dead", 1, 0), claim("left", 1, 0))).toBeLessThan(0);
+    expect(compareAssertions(claim("alive", 2, 0), claim("dead", 1, 9))).toBeGreaterThan(0);
+    expect(compareAssertions(claim("alive", 1, 1), claim("dead", 1, 0))).toBeGreaterThan(0);
+    expect(compareAssertions(claim("alive", 1, 0), claim("suspect", 1, 0))).toBeLessThan(0);
+    expect(compareAssertions(claim("dead", 1, 0), claim("left", 1, 0))).toBeLessThan(0);
   });
 
   it("end with its retirement, whatever later life is spoken of", () => {
-    expect(compareClaims(claim("retired", 1, 0), claim("alive", 9, 9))).toBeGreaterThan(0);
+    expect(compareAssertions(claim("retired", 1, 0), claim("alive", 9, 9))).toBeGreaterThan(0);
   });
 });

@@ -101,8 +101,8 @@ describe("a suspicion", () => {
   it("is refuted by the node that it is about, before all others", () => {
     const ada = amongOthers(4);
     const member = memberOf("ada");
-    const rumour = { status: "suspect", member, by: ["n3" as NodeId] } as const;
-    ada.hear("n2", { kind: "rumours", rumours: [rumour] });
+    const update = { status: "suspect", member, by: ["n3" as NodeId] } as const;
+    ada.hear("n2", { kind: "rumours", rumours: [update] });
     const refuted = { status: "alive", member: { ...member, incarnation: 1 } };
     expect(ada.sent("rumours")).toEqual(
       ["ben", "n2", "n3"].map((to) => ({ to, message: { kind: "rumours", rumours: [refuted] } })),

@@ -9,7 +9,7 @@ import type { TaskId } from "../../../../src/core/ids.ts";
 import { hasTags, missingTags, needsKey } from "../../../../src/core/placement/eligible.ts";
 import {
   comparePick,
-  createWaitingLines,
+  createReadyQueues,
   type WaitingTask,
 } from "../../../../src/core/placement/ready-queue.ts";
 
@@ -28,7 +28,7 @@ describe("waiting lines", () => {
   it("give the first task by priority and age that the worker may run", () => {
     fc.assert(
       fc.property(tasksArbitrary, fc.subarray(["gpu", "linux", "python"]), (tasks, tags) => {
-        const lines = createWaitingLines();
+        const lines = createReadyQueues();
         for (const task of tasks) lines.add(task);
         const has = new Set(tags);
         const fitting = tasks.filter((task) => hasTags(task.needs.tags, has));
@@ -41,7 +41,7 @@ describe("waiting lines", () => {
   it("empty out in pick order, whatever was added and removed", () => {
     fc.assert(
       fc.property(tasksArbitrary, fc.nat(), (tasks, salt) => {
-        const lines = createWaitingLines();
+        const lines = createReadyQueues();
         for (const task of tasks) lines.add(task);
         const kept = tasks.filter((_, index) => (index + salt) % 3 !== 0);
         for (const task of tasks) {
@@ -59,7 +59,7 @@ describe("waiting lines", () => {
   });
 
   it("say whether a removed task was there, and forget everything when cleared", () => {
-    const lines = createWaitingLines();
+    const lines = createReadyQueues();
     const needs = { type: "a", tags: [] };
     const task = { id: "1" as TaskId, priority: 0, createdAt: 1, needs };
     expect(lines.remove(task)).toBe(false);

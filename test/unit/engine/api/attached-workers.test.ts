@@ -8,7 +8,7 @@ import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { NodeId } from "../../../../src/core/ids.ts";
-import type { ShownWorker } from "../../../../src/core/worker.ts";
+import type { WorkerView } from "../../../../src/core/worker.ts";
 import type { BulkHandler, Network } from "../../../../src/ports/network.ts";
 import { createManualClock, type ManualClock } from "../../../doubles/manual-clock.ts";
 import { createMemoryNetworks, type MemoryNetworks } from "../../../doubles/memory-network.ts";
@@ -50,14 +50,14 @@ function start(id: NodeId, seeds: readonly string[] = []): Promise<EngineWorld> 
   }));
 }
 
-async function attach(node: string, count = 1): Promise<readonly ShownWorker[]> {
+async function attach(node: string, count = 1): Promise<readonly WorkerView[]> {
   const adding = asked.engine.control.attachWorkers(["gpu"], count, hold, node);
   const [workers] = await Promise.all([adding, clock.run(100)]);
   return workers;
 }
 
 /** The workers that this node itself has. */
-async function workersOf({ engine }: EngineWorld): Promise<readonly ShownWorker[]> {
+async function workersOf({ engine }: EngineWorld): Promise<readonly WorkerView[]> {
   const [workers] = await Promise.all([engine.control.workers(), clock.run(5_000)]);
   return workers.filter(({ node }) => node === engine.control.status().node);
 }

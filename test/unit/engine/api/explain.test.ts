@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 
 /** The reason for the task as a whole, then those that stand behind each node. */
-async function whyOf(id: string) {
+async function explainTask(id: string) {
   const { summary, nodes } = await cluster.ask("rabbit", (control) => control.why(id));
   return { summary, ...Object.fromEntries(nodes.map(({ node, reason }) => [node, reason])) };
 }
@@ -29,7 +29,7 @@ async function loseBadgerWith(type: string): Promise<string> {
 it("names the node that has a task and is away, and that the others leave it alone", async () => {
   const id = await loseBadgerWith("plain");
   await cluster.pass(240_000);
-  expect(await whyOf(id)).toEqual({
+  expect(await explainTask(id)).toEqual({
     summary: expect.stringMatching(/^badger is away since 4m\S*; a second start is not safe$/),
     rabbit: "leaves it to badger",
     otter: "leaves it to badger",
@@ -39,7 +39,7 @@ it("names the node that has a task and is away, and that the others leave it alo
 
 it("says when a task runs again that may", async () => {
   const id = await loseBadgerWith("again");
-  expect(await whyOf(id)).toEqual({
+  expect(await explainTask(id)).toEqual({
     summary: expect.stringMatching(
       /^badger is away since \S+; unless it comes back, the task runs again after 30s$/,
     ),
@@ -48,7 +48,7 @@ it("says when a task runs again that may", async () => {
     badger: "has it, and may still run it",
   });
   await cluster.reaches("rabbit", id, "WAITING");
-  expect(await whyOf(id)).toMatchObject({
+  expect(await explainTask(id)).toMatchObject({
     summary: "no live node has tag gpu",
     badger: "could run it: it does when it is back",
   });
@@ -58,14 +58,14 @@ it("says who has to be back before a task may run again", async () => {
   const id = await loseBadgerWith("again");
   cluster.machines.otter.killDaemon();
   await cluster.sees("rabbit", "otter", "dead");
-  const { summary } = await whyOf(id);
+  const { summary } = await explainTask(id);
   expect(summary).toMatch(/^2 of its 3 voters are away \((badger, otter|otter, badger)\)$/);
 });
 
 it("names the node that alone could run a task and is cordoned", async () => {
   await cluster.ask("otter", (control) => control.cordon("badger", true));
   const { id } = await cluster.submit("rabbit", 0, { tags: ["gpu"] });
-  expect(await whyOf(id)).toMatchObject({
+  expect(await explainTask(id)).toMatchObject({
     summary: "only badger can run it, and it is cordoned",
     badger: "is cordoned",
   });

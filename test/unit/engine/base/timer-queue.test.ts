@@ -7,11 +7,11 @@ import { assert, array, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
-import { createAgenda, type Agenda } from "../../../../src/engine/base/timer-queue.ts";
+import { createTimerQueue, type TimerQueue } from "../../../../src/engine/base/timer-queue.ts";
 import { createManualClock, type ManualClock } from "../../../doubles/manual-clock.ts";
 
 interface World {
-  readonly agenda: Agenda;
+  readonly timers: TimerQueue;
   readonly clock: ManualClock;
   /** What fell due, with how long after the beginning. */
   readonly seen: (readonly [id: string, afterMs: number])[];
@@ -22,8 +22,8 @@ function createWorld(): World {
   const clock = createManualClock();
   const start = clock.now();
   const seen: World["seen"] = [];
-  const agenda = createAgenda(clock, (id) => seen.push([id, clock.now() - start]));
-  return { agenda, clock, seen, at: (afterMs, id) => agenda.at(start + afterMs, id as TaskId) };
+  const timers = createTimerQueue(clock, (id) => seen.push([id, clock.now() - start]));
+  return { timers, clock, seen, at: (afterMs, id) => timers.at(start + afterMs, id as TaskId) };
 }
 
 describe("an agenda", () => {
@@ -54,8 +54,8 @@ describe("an agenda", () => {
           most = Math.max(most, seen.length - before);
         }),
     };
-    const agenda = createAgenda(counted, (id) => seen.push(id));
-    for (let index = 0; index < 2_000; index += 1) agenda.at(clock.now() + 5, `${index}` as TaskId);
+    const timers = createTimerQueue(counted, (id) => seen.push(id));
+    for (let index = 0; index < 2_000; index += 1) timers.at(clock.now() + 5, `${index}` as TaskId);
     clock.advance(5);
     expect(seen).toHaveLength(2_000);
     expect(most).toBeLessThanOrEqual(250);
@@ -111,11 +111,11 @@ describe("an agenda", () => {
   it("takes what is put in while it calls", () => {
     const clock = createManualClock();
     const calls: string[] = [];
-    const agenda = createAgenda(clock, (id) => {
+    const timers = createTimerQueue(clock, (id) => {
       calls.push(id);
-      if (calls.length < 3) agenda.at(clock.now() + 10, id);
+      if (calls.length < 3) timers.at(clock.now() + 10, id);
     });
-    agenda.at(clock.now() + 10, "again" as TaskId);
+    timers.at(clock.now() + 10, "again" as TaskId);
     clock.advance(100);
     expect(calls).toEqual(["again", "again", "again"]);
     expect(clock.pending()).toBe(0);
@@ -140,18 +140,18 @@ describe("an agenda", () => {
   });
 
   it("forgets a task that nobody waits for any more", () => {
-    const { agenda, clock, seen, at } = createWorld();
+    const { timers, clock, seen, at } = createWorld();
     at(10, "gone");
     at(20, "stays");
-    agenda.forget("gone" as TaskId);
+    timers.forget("gone" as TaskId);
     clock.advance(100);
     expect(seen).toEqual([["stays", 20]]);
   });
 
   it("is empty after it was cleared, and takes new entries", () => {
-    const { agenda, clock, seen, at } = createWorld();
+    const { timers, clock, seen, at } = createWorld();
     at(10, "old");
-    agenda.clear();
+    timers.clear();
     expect(clock.pending()).toBe(0);
     at(20, "new");
     clock.advance(100);

@@ -5,7 +5,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { NodeId } from "../../../../src/core/ids.ts";
-import type { ShownTask } from "../../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../../src/core/task/task-view.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 
 let world: EngineWorld;
@@ -19,7 +19,7 @@ afterEach(() => world.dispose());
 const hourMs = 3_600_000;
 
 /** States of tasks once everything that has begun is over. */
-async function states(...tasks: readonly ShownTask[]): Promise<readonly ShownTask["state"][]> {
+async function states(...tasks: readonly TaskView[]): Promise<readonly TaskView["state"][]> {
   for (let turn = 0; turn < 10; turn += 1) await world.clock.run(0);
   return Promise.all(tasks.map(async ({ id }) => (await world.find(id)).state));
 }

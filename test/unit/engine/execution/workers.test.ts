@@ -6,7 +6,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { limits } from "../../../../src/core/limits.ts";
-import type { ShownWorker } from "../../../../src/core/worker.ts";
+import type { WorkerView } from "../../../../src/core/worker.ts";
 import type { Control } from "../../../../src/ports/control.ts";
 import { diskFull, endFaults, failAfterBatch, setFault } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
@@ -51,7 +51,7 @@ function add(
   kind: "added" | "attached",
   tags: readonly string[],
   count: number,
-): Promise<readonly ShownWorker[]> {
+): Promise<readonly WorkerView[]> {
   return kind === "added"
     ? control.addWorkers(tags, count)
     : control.attachWorkers(tags, count, new AbortController());

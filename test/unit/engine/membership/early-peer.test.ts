@@ -27,7 +27,7 @@ it("a peer that dials while the address book is read is met", async () => {
       () => Promise.reject(new Error("it has nothing")),
     );
     void peer.start();
-    peer.seek("node-1" as NodeId, ["/memory/node-1"]);
+    peer.keepConnected("node-1" as NodeId, ["/memory/node-1"]);
     async function* scan(...[table, range]: Parameters<Store["scan"]>) {
       // Time for the peer to come.
       if (table === "member") await (ports.clock as ManualClock).run(2_000);

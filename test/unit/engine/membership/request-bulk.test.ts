@@ -17,7 +17,7 @@ it("is given up after a minute of silence, and not for pauses of whoever reads",
   const networks = createMemoryNetworks({ clock });
   const [asker, other] = [peerOn(ada, networks.join(ada)), peerOn(ben, networks.join(ben))];
   await Promise.all([asker.network.start(), other.network.start()]);
-  asker.network.seek(ben, other.network.addresses());
+  asker.network.keepConnected(ben, other.network.addresses());
   other.answer(endlessly);
   await clock.run(100);
 

@@ -106,7 +106,7 @@ describe("what is shown", () => {
     const stop = task(1, claimed({ stop: true }));
     const second = replica.commit(live, stop);
     const started = { 2: { at: noon } } as unknown as TaskRecord["started"];
-    replica.show(live, { ...(live.shown as TaskRecord), started });
+    replica.publish(live, { ...(live.published as TaskRecord), started });
     batches[1]?.land();
     await second;
     expect((await replica.fetch(live.id))?.started).toEqual(started);

@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 
 import type { Value } from "../../../../src/core/register/value.ts";
 import type { TaskRecord } from "../../../../src/core/task/record.ts";
-import { createRows, type Rows } from "../../../../src/engine/replica/task-index.ts";
+import { createTaskIndex, type TaskIndex } from "../../../../src/engine/replica/task-index.ts";
 import { storedTask, taskIdAt } from "../../../support/stored.ts";
 import { ada, claimed, closed, noon, open, spec } from "../../../support/values.ts";
 
@@ -17,14 +17,14 @@ function task(number: number, value: Value, parts: Partial<TaskRecord> = {}): Ta
 
 const success = closed({ owner: ada, outcome: { kind: "success", at: noon + 9 } });
 
-function numbersIn(rows: Rows, bucket: Parameters<Rows["bucket"]>[0]): readonly number[] {
+function numbersIn(rows: TaskIndex, bucket: Parameters<TaskIndex["bucket"]>[0]): readonly number[] {
   return rows.bucket(bucket).map(({ id }) => Number(id.slice(-12)));
 }
 
 describe("a row", () => {
   it("moves through its buckets as its task lives", () => {
-    const rows = createRows();
-    const lives: readonly (readonly [Value, Parameters<Rows["bucket"]>[0]])[] = [
+    const rows = createTaskIndex();
+    const lives: readonly (readonly [Value, Parameters<TaskIndex["bucket"]>[0]])[] = [
       [open(), "open"],
       [claimed(), "claimed"],
       [open({ paused: true }), "open"],
@@ -44,14 +44,14 @@ describe("a row", () => {
   });
 
   it("of a moved register is filed by the value that moves", () => {
-    const rows = createRows();
+    const rows = createTaskIndex();
     rows.put(task(1, { ...claimed(), phase: "MOVED", to: [ada], carry: claimed() }));
     rows.put(task(2, { ...open(), phase: "MOVED", to: [ada], carry: open() }));
     expect([numbersIn(rows, "claimed"), numbersIn(rows, "open")]).toEqual([[1], [2]]);
   });
 
   it("knows when its task ended, and by whom", () => {
-    const rows = createRows();
+    const rows = createTaskIndex();
     expect(rows.put(task(1, success))).toMatchObject({ finishedAt: noon + 9, owner: ada });
     expect(rows.put(task(2, closed())).finishedAt).toBe(noon + 2);
     expect(rows.put(task(3, claimed()))).toMatchObject({ finishedAt: 0, owner: ada });
@@ -61,7 +61,7 @@ describe("a row", () => {
 
 describe("rows that are loaded", () => {
   it("come in any order, keep the records of open tasks alone, and then take changes", () => {
-    const rows = createRows();
+    const rows = createTaskIndex();
     const records = [5, 3, 9, 1, 7].map((number) =>
       task(number, number % 3 === 0 ? open() : success),
     );
@@ -81,7 +81,7 @@ describe("rows that are loaded", () => {
   });
 
   it("leave nothing behind when they are cleared in the middle", () => {
-    const rows = createRows();
+    const rows = createTaskIndex();
     rows.load(taskIdAt(1), task(1, open()));
     rows.clear();
     rows.load(taskIdAt(2), task(2, open()));
@@ -92,7 +92,7 @@ describe("rows that are loaded", () => {
 
 describe("the first row since a time", () => {
   it("is found among equal ages, before all and after all", () => {
-    const rows = createRows();
+    const rows = createTaskIndex();
     const ages = [10, 20, 20, 20, 30];
     for (const [number, age] of ages.entries()) {
       rows.put(task(number, open(), { createdAt: noon + age }));
@@ -105,7 +105,7 @@ describe("the first row since a time", () => {
 
 describe("uploads", () => {
   it("are those of all tasks that are known, closed ones too", () => {
-    const rows = createRows();
+    const rows = createTaskIndex();
     const withFile = (number: number, value: Value, sha256: string): TaskRecord => {
       const files = [{ path: "a", sha256, sizeBytes: 1 }];
       return task(number, value, { decided: { epoch: 0, value, spec: { ...spec, files } } });

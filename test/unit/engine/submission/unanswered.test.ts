@@ -5,7 +5,7 @@
  */
 import { expect, it } from "vitest";
 
-import type { ShownTask } from "../../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../../src/core/task/task-view.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
@@ -57,7 +57,7 @@ it("what a voter has accepted is not called removed, and runs once its key is de
   const { machines, weather, ...cluster } = await start();
   const submission = { type: "plain", environment: {}, tags: [], files: [], key: "weekly" };
   for (const other of others) weather.slow(other, "rabbit", 400);
-  let task: ShownTask | undefined;
+  let task: TaskView | undefined;
   void machines.rabbit
     .ask((control) => control.submit(submission, "test"))
     .then((answer) => ({ task } = answer));

@@ -5,14 +5,14 @@
  */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
-import type { ShownTask } from "../../../../src/core/task/task-view.ts";
+import type { TaskView } from "../../../../src/core/task/task-view.ts";
 import type { Control } from "../../../../src/ports/control.ts";
 import { endFaults } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 
 let world: EngineWorld;
 let control: Control;
-let running: ShownTask;
+let running: TaskView;
 
 beforeEach(async () => {
   world = await createEngineWorld({ slots: 1 });
