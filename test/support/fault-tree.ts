@@ -31,6 +31,7 @@ const configFiles = [
   ".oxlintrc.json",
   "src/core/tsconfig.json",
   "src/tsconfig.json",
+  "test/tsconfig.json",
   "tsconfig.json",
 ];
 

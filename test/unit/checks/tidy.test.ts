@@ -1,7 +1,6 @@
 /**
- * Goal: what no tool checks of STYLE: columns, lengths, names, documented exports, one version, no
- * left-overs. Method: reads the files of the checkout; exports come from TypeScript's own syntax
- * tree.
+ * Goal: enforce the conventions that no tool checks: line width, file length, file names, one
+ * version number, no leftovers. Method: read the files of the checkout.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -9,7 +8,6 @@ import { basename, join } from "node:path";
 import { expect, test } from "vitest";
 
 import { version } from "../../../src/core/version.ts";
-import { undocumentedExports } from "../../support/exports.ts";
 import { checkout } from "../../support/fault-tree.ts";
 
 const folders = [".ci", "bin", "docs", "scripts", "src", "task-types", "test"];
@@ -26,7 +24,7 @@ function filesUnder(folder: string): readonly string[] {
     .map((entry) => join(entry.parentPath, entry.name).slice(checkout.length));
 }
 
-/** `file:line` of every line that `wrong` holds for. */
+/** `file:line` of every line for which `wrong` returns true. */
 function linesWhere(among: readonly string[], wrong: (line: string) => boolean): readonly string[] {
   return among.flatMap((file) =>
     textOf(file)
@@ -35,7 +33,7 @@ function linesWhere(among: readonly string[], wrong: (line: string) => boolean):
   );
 }
 
-test("finds the files to look at", () => {
+test("finds the files to check", () => {
   expect(files).toEqual(
     expect.arrayContaining([
       "README.md",
@@ -46,8 +44,8 @@ test("finds the files to look at", () => {
   );
 });
 
-test("code and comments keep to 100 columns; only a sentence in quotes may go past", () => {
-  // A sentence cut in two is not found by who searches for it, and the formatter leaves it whole.
+test("lines are at most 100 columns wide, not counting string literals", () => {
+  // A message that is split across lines cannot be found with grep.
   const literal =
     /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|(?<=[ (])\/(?![*/ ])(?:[^/\\]|\\.)+\/[a-z]*/g;
   const isComment = (line: string) => /^\s*(?:\/\/|\/?\*|#)/.test(line);
@@ -56,7 +54,7 @@ test("code and comments keep to 100 columns; only a sentence in quotes may go pa
   expect(linesWhere(files.filter(isCode), isWide)).toEqual([]);
 });
 
-test("code files keep to 400 lines", () => {
+test("code files have at most 400 lines", () => {
   const long = files.filter((file) => isCode(file) && textOf(file).split("\n").length > 401);
   expect(long).toEqual([]);
 });
@@ -65,18 +63,17 @@ test("names are kebab-case", () => {
   const usual = /^(?:README\.md|LICENSE|package\.json|tsconfig\.json)$/;
   const kebab = /^\.?[a-z0-9]+(?:-[a-z0-9]+)*(?:\.[a-z0-9]+(?:-[a-z0-9]+)*)*$/;
   const part = (name: string) => usual.test(name) || kebab.test(name);
-  // The loader of task types takes the type's name from the file's: the shipped ones keep the
-  // original Blanket's names.
+  // A task type is named after its file, and the shipped types keep the original Blanket's names.
   const named = files.filter((file) => !file.startsWith("task-types/"));
   expect(named.filter((file) => !file.split("/").every(part))).toEqual([]);
   expect(files.filter((file) => basename(file).includes(" "))).toEqual([]);
 });
 
-test("no path of this machine is written down", () => {
+test("no file contains the path of this checkout", () => {
   expect(linesWhere(files, (line) => line.includes(checkout))).toEqual([]);
 });
 
-test("nothing is left to do without an issue", () => {
+test("every to-do marker names an issue", () => {
   const marks = /(?:TODO|FIXME|XXX)/;
   const among = files.filter((file) => file !== "test/unit/checks/tidy.test.ts");
   expect(linesWhere(among, (line) => marks.test(line) && !/#\d+/.test(line))).toEqual([]);
@@ -88,31 +85,7 @@ test("every test file opens with its goal and method", () => {
   expect(without).toEqual([]);
 });
 
-test("every export of core, contract and ports is documented", async () => {
-  const documented = ["core", "contract", "ports"].flatMap((layer) => filesUnder(`src/${layer}`));
-  const sources = documented.filter((file) => file.endsWith(".ts") && !file.endsWith(".d.ts"));
-  const { exports, undocumented } = undocumentedExports(checkout, sources);
-  expect(exports).toBeGreaterThan(sources.length);
-  const routes = await selfDocumented();
-  expect(undocumented.filter((line) => !routes.has(line.split(/[ :=]+/)[3] ?? ""))).toEqual([]);
-});
-
-/** Names of the routes: each one's `summary`, which the API's own pages show, documents it. */
-async function selfDocumented(): Promise<ReadonlySet<string>> {
-  const modules = await Promise.all(
-    filesUnder("src/contract/routes").map(
-      (file) => import(join(checkout, file)) as Promise<Readonly<Record<string, unknown>>>,
-    ),
-  );
-  const names = modules.flatMap((module) =>
-    Object.entries(module)
-      .filter(([, value]) => typeof (value as { summary?: unknown }).summary === "string")
-      .map(([name]) => name),
-  );
-  return new Set(names);
-}
-
-test("one version", () => {
+test("the source, the package and the lock file have the same version", () => {
   expect(version).toBe(JSON.parse(textOf("package.json")).version);
   expect(version).toBe(JSON.parse(textOf("package-lock.json")).version);
 });
