@@ -1,18 +1,16 @@
-/** The counters and histograms of a node, by name; gauges are functions read at each scrape. */
+/** A node's metrics. Gauges are callbacks that run at each scrape. */
 export interface Metrics {
-  /** Adds to a counter, with label values in the order in which it was declared. */
+  /** `labels` holds the label values in the order of the counter's declaration. */
   count(name: CounterName, labels?: readonly string[], by?: number): void;
-  /** Records a duration in seconds. */
   observe(name: HistogramName, seconds: number): void;
-  /** Registers what a gauge reads; a second registration of a name replaces the first. */
+  /** Registering a name again replaces its callback. */
   gauge(name: GaugeName, read: () => number): void;
-  /** The same with a value for each other node, by its name. */
+  /** A gauge with one value per peer, keyed by node name. Register each name only once. */
   peerGauge(name: PeerGaugeName, read: () => ReadonlyMap<string, number>): void;
   /** Prometheus text format 0.0.4. */
   text(): Promise<string>;
 }
 
-/** What only grows: counts of what has happened. */
 export type CounterName =
   | "tasks_submitted_total"
   | "tasks_ended_total"
@@ -27,13 +25,11 @@ export type CounterName =
   | "handshakes_refused_total"
   | "frames_refused_total"
   | "frames_newer_total"
-  | "news_missed_total";
-/** Durations in seconds. */
+  | "broadcast_frames_missed_total";
 export type HistogramName =
   | "store_batch_seconds"
   | "submit_to_end_seconds"
   | "http_request_seconds";
-/** What goes up and down, read when it is asked for. */
 export type GaugeName =
   | "tasks_open"
   | "tasks_running"
@@ -43,10 +39,9 @@ export type GaugeName =
   | "slots_free"
   | "streams_open"
   | "loop_delay_seconds";
-/** Of another node, as this one sees it. */
 export type PeerGaugeName =
   | "peer_rtt_seconds"
   | "peer_lag_seconds"
-  | "peer_equal_seconds"
-  | "peer_gaps"
+  | "peer_last_in_sync_seconds"
+  | "peer_missed_frames"
   | "peer_clock_offset_seconds";

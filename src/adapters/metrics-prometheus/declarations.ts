@@ -1,44 +1,44 @@
 import type { CounterName, GaugeName, HistogramName, PeerGaugeName } from "../../ports/metrics.ts";
 
-/** Every counter with what it counts, and the names of its labels in the order of their values. */
+/** `Metrics.count` takes label values in the order of `labelNames`. */
 export const counters: Readonly<
   Record<CounterName, { readonly help: string; readonly labelNames: readonly string[] }>
 > = {
   tasks_submitted_total: { help: "Tasks accepted by this node.", labelNames: [] },
   tasks_started_total: { help: "Commands started on this node.", labelNames: [] },
-  tasks_ended_total: { help: "Tasks that came to their end, by how.", labelNames: ["state"] },
+  tasks_ended_total: { help: "Tasks that ended, by final state.", labelNames: ["state"] },
   store_batches_total: { help: "Synced batches written to the store.", labelNames: [] },
   store_failures_total: { help: "Times the store failed and was closed.", labelNames: [] },
   records_conflicting_total: {
-    help: "Facts about a task that exclude each other.",
+    help: "Conflicts found while merging two copies of a task record.",
     labelNames: [],
   },
   records_damaged_total: { help: "Stored records that failed their checksum.", labelNames: [] },
   records_newer_total: {
-    help: "Task records that came with fields of a newer version, which are kept.",
+    help: "Task records received with fields from a newer version. The fields are preserved.",
     labelNames: [],
   },
   records_quarantined_total: {
-    help: "Task records from other nodes that this version fails at, and keeps out.",
+    help: "Task records from peers that were quarantined because they could not be processed.",
     labelNames: [],
   },
-  requests_refused_total: { help: "Requests refused, by error code.", labelNames: ["code"] },
+  requests_refused_total: { help: "HTTP requests rejected, by error code.", labelNames: ["code"] },
   handshakes_refused_total: {
-    help: "Handshakes that failed, mostly for want of the cluster's secret.",
+    help: "Failed peer handshakes, usually caused by a wrong cluster secret.",
     labelNames: [],
   },
-  frames_refused_total: { help: "Messages between nodes that were refused.", labelNames: [] },
+  frames_refused_total: { help: "Peer messages that were rejected.", labelNames: [] },
   frames_newer_total: {
-    help: "Messages, or parts of them, of a kind that only a newer version knows.",
+    help: "Peer messages or message parts ignored because they need a newer version.",
     labelNames: [],
   },
-  news_missed_total: {
-    help: "News of other nodes that did not come, and were made up for.",
+  broadcast_frames_missed_total: {
+    help: "Broadcast frames from peers that never arrived. Anti-entropy recovers the changes.",
     labelNames: [],
   },
 };
 
-/** Every histogram with what it measures, and the upper bounds of its buckets in seconds. */
+/** `buckets` holds upper bounds in seconds. */
 export const histograms: Readonly<
   Record<HistogramName, { readonly help: string; readonly buckets: readonly number[] }>
 > = {
@@ -51,26 +51,33 @@ export const histograms: Readonly<
     buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.5, 1, 5, 30, 60, 300, 1_800, 3_600, 21_600, 86_400],
   },
   http_request_seconds: {
-    help: "Time to answer a request, without those that wait or stream.",
+    help: "HTTP request duration, excluding long polls and streams.",
     buckets: [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 5],
   },
 };
 
 export const gauges: Readonly<Record<GaugeName, string>> = {
   tasks_open: "Tasks that are not closed.",
-  tasks_running: "Tasks that run on this node.",
+  tasks_running: "Tasks running on this node.",
   tasks_known: "Tasks in this node's replica.",
-  tasks_voted_on: "Tasks whose votes this node has in memory.",
-  slots_total: "Slots of this node.",
-  slots_free: "Slots of this node without a task.",
-  streams_open: "Logs and events being followed.",
-  loop_delay_seconds: "How late the event loop is, 99th percentile.",
+  tasks_voted_on: "Tasks for which this node holds voter state in memory.",
+  slots_total: "Task slots on this node.",
+  slots_free: "Free task slots on this node.",
+  streams_open: "Open log and event streams.",
+  loop_delay_seconds: "Event loop delay, 99th percentile.",
 };
 
 export const peerGauges: Readonly<Record<PeerGaugeName, string>> = {
-  peer_rtt_seconds: "How long a node's last answer to a ping took.",
-  peer_lag_seconds: "For how long a node's tasks have differed from those here.",
-  peer_equal_seconds: "How long ago a node's tasks were last the same as those here.",
-  peer_gaps: "News of a node that did not come here, and were made up for.",
-  peer_clock_offset_seconds: "How far a node's clock is ahead of this one's.",
+  peer_rtt_seconds: "Round-trip time of the last ping to the peer.",
+  peer_lag_seconds: "How long the peer's task records have been out of sync with this node's.",
+  peer_last_in_sync_seconds: "Time since the peer's task records last matched this node's.",
+  peer_missed_frames: "Broadcast frames from the peer that never arrived.",
+  peer_clock_offset_seconds: "How far the peer's clock is ahead of this node's.",
+};
+
+/** Names from version 0.1.0, still exported with the same values because dashboards use them. */
+export const deprecatedAliases: Readonly<Partial<Record<CounterName | PeerGaugeName, string>>> = {
+  broadcast_frames_missed_total: "news_missed_total",
+  peer_last_in_sync_seconds: "peer_equal_seconds",
+  peer_missed_frames: "peer_gaps",
 };

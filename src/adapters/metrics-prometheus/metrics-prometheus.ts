@@ -1,15 +1,17 @@
 import { Counter, Gauge, Histogram, Registry } from "@prometheus-io/client";
 
-import type { GaugeName, Metrics, PeerGaugeName } from "../../ports/metrics.ts";
-import { counters, gauges, histograms, peerGauges } from "./declarations.ts";
+import type { CounterName, GaugeName, Metrics, PeerGaugeName } from "../../ports/metrics.ts";
+import { counters, deprecatedAliases, gauges, histograms, peerGauges } from "./declarations.ts";
 import { registerProcessMetrics } from "./process-metrics.ts";
 
-/** Metrics in a registry of their own, each name with `blanket_` before it. */
+/** Each instance has its own registry, so several nodes can share one process. */
 export function createPrometheusMetrics(): Metrics {
   const register = new Registry();
   const registers = [register];
   const counterOf = mapped(counters, (name, { help, labelNames }) => {
-    return new Counter({ name: prefixed(name), help, labelNames: [...labelNames], registers });
+    return exportedNames(name, help).map(
+      (names) => new Counter({ ...names, labelNames: [...labelNames], registers }),
+    );
   });
   const histogramOf = mapped(histograms, (name, { help, buckets }) => {
     return new Histogram({ name: prefixed(name), help, buckets: [...buckets], registers });
@@ -31,22 +33,32 @@ export function createPrometheusMetrics(): Metrics {
     });
   }
 
-  /** Nodes that are gone leave no value behind. */
   function peerGauge(name: PeerGaugeName, read: () => ReadonlyMap<string, number>): void {
-    const made: Gauge<"node"> = new Gauge({
-      name: prefixed(name),
-      help: peerGauges[name],
-      labelNames: ["node"],
-      registers,
-      collect() {
-        made.reset();
-        for (const [node, value] of read()) made.set({ node }, value);
-      },
+    // Collectors run in registration order, so the first one fills the alias too. A second read
+    // would give a time-based gauge a slightly different value under its old name.
+    const series: Gauge<"node">[] = exportedNames(name, peerGauges[name]).map((names, index) => {
+      return new Gauge({
+        ...names,
+        labelNames: ["node"],
+        registers,
+        ...(index === 0 && { collect }),
+      });
     });
+
+    function collect(): void {
+      const values = read();
+      for (const made of series) {
+        // Drops the values of peers that have left.
+        made.reset();
+        for (const [node, value] of values) made.set({ node }, value);
+      }
+    }
   }
 
   return {
-    count: (name, labels = [], by = 1) => counterOf[name].labels(...labels).inc(by),
+    count: (name, labels = [], by = 1) => {
+      for (const counter of counterOf[name]) counter.labels(...labels).inc(by);
+    },
     observe: (name, seconds) => histogramOf[name].observe(seconds),
     gauge,
     peerGauge,
@@ -54,15 +66,28 @@ export function createPrometheusMetrics(): Metrics {
   };
 }
 
+/** The metric's name and help text, followed by those of its deprecated alias if it has one. */
+function exportedNames(
+  name: CounterName | PeerGaugeName,
+  help: string,
+): readonly { name: string; help: string }[] {
+  const current = { name: prefixed(name), help };
+  const alias = deprecatedAliases[name];
+  if (alias === undefined) return [current];
+  return [current, { name: prefixed(alias), help: `Deprecated: use ${current.name}.` }];
+}
+
 function prefixed(name: string): string {
   return `blanket_${name}`;
 }
 
-/** One made thing for each entry of a total map. */
 function mapped<Name extends string, From, To>(
   from: Readonly<Record<Name, From>>,
-  make: (name: string, entry: From) => To,
+  make: (name: Name, entry: From) => To,
 ): Readonly<Record<Name, To>> {
-  const entries = Object.entries<From>(from).map(([name, entry]) => [name, make(name, entry)]);
+  const entries = Object.entries<From>(from).map(([name, entry]) => [
+    name,
+    make(name as Name, entry),
+  ]);
   return Object.fromEntries(entries) as Record<Name, To>;
 }

@@ -1,22 +1,22 @@
 import { Gauge, type Registry } from "@prometheus-io/client";
 
 /**
- * Facts of the process under the names that every dashboard knows. The library's own collection is
- * not used: it keeps a timer of 10 ms and a watch on garbage collection going between scrapes.
+ * Process metrics under their standard Prometheus names. The library's default collector is not
+ * used because it runs a 10 ms timer and a garbage collection observer between scrapes.
  */
 export function registerProcessMetrics(register: Registry): void {
-  add(register, "process_cpu_seconds_total", "CPU time of the node.", () => {
+  add(register, "process_cpu_seconds_total", "CPU time used by the node process.", () => {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1e6;
   });
-  add(register, "process_resident_memory_bytes", "Memory of the node.", () =>
+  add(register, "process_resident_memory_bytes", "Resident memory of the node process.", () =>
     process.memoryUsage.rss(),
   );
   add(register, "nodejs_heap_size_used_bytes", "JavaScript heap in use.", () => {
     return process.memoryUsage().heapUsed;
   });
   const startedAt = Date.now() / 1_000 - process.uptime();
-  add(register, "process_start_time_seconds", "Unix time of the start.", () => startedAt);
+  add(register, "process_start_time_seconds", "Process start time (Unix time).", () => startedAt);
 }
 
 function add(register: Registry, name: string, help: string, read: () => number): void {

@@ -27,10 +27,10 @@ export function declarePeerGauges(
     at === undefined ? undefined : clock.monotonic() - at;
   declare("peer_rtt_seconds", ({ rttMs }) => rttMs);
   declare("peer_lag_seconds", ({ member }) => sinceMs(agreement(member.id).differsSince) ?? 0);
-  declare("peer_equal_seconds", ({ member }) => sinceMs(agreement(member.id).equalAt));
+  declare("peer_last_in_sync_seconds", ({ member }) => sinceMs(agreement(member.id).equalAt));
   declare("peer_clock_offset_seconds", (seen) => clockOffsetMs(clock, seen));
   metrics.peerGauge(
-    "peer_gaps",
+    "peer_missed_frames",
     () => new Map(members.others().map((id) => [members.nameOf(id), agreement(id).gaps])),
   );
 }

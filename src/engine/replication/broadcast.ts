@@ -137,7 +137,7 @@ function receive(state: State, from: NodeId, number: number, deltas: readonly De
   if (last !== undefined && number > last + 1) {
     const count = number - last - 1;
     state.gaps.set(from, (state.gaps.get(from) ?? 0) + count);
-    state.context.ports.metrics.count("news_missed_total", [], count);
+    state.context.ports.metrics.count("broadcast_frames_missed_total", [], count);
     state.callbacks.missed(from);
   }
   take(state, from, deltas).catch((error: unknown) => {

@@ -26,7 +26,7 @@ it("shows round-trip time, clock, and when the tasks were last the same", async 
   for (const name of [
     "peer_rtt_seconds",
     "peer_lag_seconds",
-    "peer_equal_seconds",
+    "peer_last_in_sync_seconds",
     "peer_clock_offset_seconds",
   ] as const) {
     expect([name, ...metrics().peerValues(name).keys()]).toEqual([name, "otter"]);
@@ -42,8 +42,10 @@ it("counts news that did not come, and makes up for them", async () => {
   const nodes = await cluster.ask("rabbit", (control) => control.nodes());
   const gaps = nodes.find(({ name }) => name === "otter")?.gaps ?? 0;
   expect(gaps).toBeGreaterThan(0);
-  expect(cluster.machines.rabbit.metrics().counted("news_missed_total")).toBe(gaps);
-  expect(cluster.machines.rabbit.metrics().peerValues("peer_gaps").get("otter")).toBe(gaps);
+  expect(cluster.machines.rabbit.metrics().counted("broadcast_frames_missed_total")).toBe(gaps);
+  expect(cluster.machines.rabbit.metrics().peerValues("peer_missed_frames").get("otter")).toBe(
+    gaps,
+  );
 });
 
 it("keeps, passes on and counts a field that only a newer version knows", async () => {
