@@ -3,28 +3,28 @@ import type { TaskView } from "../core/task/task-view.ts";
 import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
 
-/** What is to change of a task: `EditBody` of the contract. null takes back what was set. */
+/** The request body of an edit (`EditBody` in the contract). null clears a field. */
 export interface TaskChanges {
   readonly environment?: Readonly<Record<string, unknown>>;
   readonly tags?: readonly string[];
   readonly priority?: number;
-  /** RFC 3339, or unix seconds. */
+  /** RFC 3339, or Unix seconds. */
   readonly notBefore?: string | number | null;
   readonly expires?: string | number | null;
-  /** Seconds, or a text such as `1h30m`. */
+  /** Seconds, or a duration such as `1h30m`. */
   readonly timeout?: string | number | null;
   readonly onLost?: OnLost;
-  /** Uploads to remove, each with null. */
+  /** Uploads to remove, by destination. */
   readonly files?: Readonly<Record<string, null>>;
 }
 
-/** Which edit: with new files, or of one revision alone. */
 export interface EditOptions {
   readonly files?: readonly UploadFile[];
+  /** Apply the edit only if the task still has this revision. */
   readonly revision?: number;
 }
 
-/** @throws what the node answers as an error, UPLOAD_INVALID for a file that can't be read */
+/** @throws the node's error, or UPLOAD_INVALID for an unreadable file */
 export function editTask(
   http: Http,
   path: string,

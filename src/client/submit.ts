@@ -6,38 +6,34 @@ import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
 
-/** A task as it is submitted: `SubmitBody` of the contract. */
+/** The request body of a submission (`SubmitBody` in the contract). */
 export interface NewTask {
   readonly type: string;
-  /** Scalars; what else stands there is refused by the node with the variable's name. */
+  /** Values must be scalars. The node rejects any other value and names the variable. */
   readonly environment?: Readonly<Record<string, unknown>>;
   readonly tags?: readonly string[];
-  /** Makes a submission safe to repeat. */
+  /** Idempotency key: makes the submission safe to retry. */
   readonly key?: string;
   readonly priority?: number;
-  /** RFC 3339, or unix seconds. */
+  /** RFC 3339, or Unix seconds. */
   readonly notBefore?: string | number;
   readonly expires?: string | number;
-  /** Seconds, or a text such as `1h30m`. */
+  /** Seconds, or a duration such as `1h30m`. */
   readonly timeout?: string | number;
   readonly onLost?: OnLost;
 }
 
-/** What became of a submission. */
 export interface SubmittedTask {
   readonly task: TaskView;
-  /** False where the key had made this task before. */
+  /** False if a task with this key already existed. */
   readonly created: boolean;
   readonly warnings: readonly string[];
 }
 
-/** Pauses between tries of a task with a key. */
+/** Retry delays for a submission with an idempotency key. */
 const pausesMs = [200, 1_000, 3_000];
 
-/**
- * @throws what the node answers as an error; NODE_UNREACHABLE; UPLOAD_INVALID for a file that can't
- * be read
- */
+/** @throws the node's error, NODE_UNREACHABLE, or UPLOAD_INVALID for an unreadable file */
 export async function submitTask(
   http: Http,
   task: NewTask,
@@ -47,13 +43,13 @@ export async function submitTask(
   return readAnswer(http.url, answer);
 }
 
-/** Sends a submission, and again where its fate is unknown and each of its tasks has a key. */
+/** Sends a submission. Retries transient failures only if every task has an idempotency key. */
 export async function sendKeyed(
   http: Http,
   request: HttpRequest,
   tasks: readonly NewTask[],
 ): Promise<{ readonly status: number; readonly text: string }> {
-  // Lines of a list may say null, which is no key.
+  // A `--from` line may set the key to null.
   const isKeyed = tasks.every(({ key }) => typeof key === "string");
   const pauses = isKeyed ? [...pausesMs] : [];
   for (;;) {
@@ -61,7 +57,7 @@ export async function sendKeyed(
       return await http.text(request);
     } catch (error) {
       const pause = pauses.shift();
-      // The node may also have taken it without our hearing so: hence the key.
+      // The node may have accepted the task before the failure, so a retry needs a key.
       if (pause === undefined || !mayPass(error)) {
         throw isKeyed ? error : perhapsTaken(http.url, error);
       }
@@ -88,7 +84,7 @@ function readAnswer(
   }
 }
 
-/** A task as its submission answers it. */
+/** The response body of a submission. */
 export type AnsweredTask = TaskView & { readonly warnings?: readonly string[] };
 
 export function submittedTask(

@@ -200,9 +200,9 @@ describe("a submission with", () => {
 
 describe("blanket submit", () => {
   it.each([
-    { args: [], says: "name a task type, such as `blanket submit bash_task`" },
+    { args: [], says: "missing task type, as in `blanket submit bash_task`" },
     { args: ["bash_taks"], says: "there is no task type bash_taks; did you mean bash_task?" },
-    { args: ["bash_task", "-e", '{"A": '], says: "-e begins like JSON and is none" },
+    { args: ["bash_task", "-e", '{"A": '], says: "-e starts with { but is not valid JSON" },
     { args: ["bash_task", "-e", '{"DEEP": {"a": 1}}'], says: "environment.DEEP is an object" },
     { args: ["bash_task", "-e", "NOT-A-NAME=1"], says: "is no name for a variable" },
     { args: ["bash_task", "-e", String.raw`{"A": "a\u0000b"}`], says: "holds a NUL byte" },

@@ -5,11 +5,11 @@ import type { TaskView } from "../../core/task/task-view.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** What people are given to edit: a task's fields as JSON, below lines that say how. */
+/** The file that opens in the editor: instructions, then the editable fields as JSON. */
 export function editableText(task: TaskView): string {
-  return `# ${task.type}, task ${task.id}: change what it will run with, save, and leave the editor.
-# What you leave as it is stays so, and so do values that are ***. null takes a time back.
-# Files: blanket edit ${task.id.slice(0, 8)} -f PATH, or --rm-file NAME.
+  return `# ${task.type}, task ${task.id}: edit the fields, then save and quit.
+# Unchanged fields and masked values (***) are kept. Set a time to null to clear it.
+# To change files, run blanket edit ${task.id.slice(0, 8)} with -f PATH or --rm-file DEST.
 ${JSON.stringify(fieldsOf(task), undefined, 2)}
 `;
 }
@@ -20,9 +20,9 @@ function fieldsOf(task: TaskView): Fields {
 }
 
 /**
- * What the edited text changes; undefined where that is nothing. Only changes are sent: the text
- * holds what the type adds, and masked values, neither of which is the task's own.
- * @throws COMMAND_INVALID where it is no JSON
+ * Returns the changed fields, or undefined if there are none. Unchanged fields must not be sent
+ * back, because the text includes the type's defaults and masked values.
+ * @throws COMMAND_INVALID if the text is not a JSON object
  */
 export function changesIn(text: string, task: TaskView): TaskChanges | undefined {
   const before = fieldsOf(task);
@@ -35,7 +35,7 @@ export function changesIn(text: string, task: TaskView): TaskChanges | undefined
 }
 
 function readText(text: string): Fields {
-  // No line of JSON begins so: texts in it hold no line ends.
+  // Safe, because JSON strings cannot contain a raw newline, so no JSON line starts with #.
   const json = text.replaceAll(/^\s*#.*$/gm, "");
   try {
     const fields: unknown = JSON.parse(json);
@@ -43,13 +43,18 @@ function readText(text: string): Fields {
       return fields as Fields;
     }
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : "it does not parse";
-    throw new BlanketError("COMMAND_INVALID", `the text is no JSON (${why}).`, {}, cause);
+    const why = cause instanceof Error ? cause.message : "parse error";
+    throw new BlanketError(
+      "COMMAND_INVALID",
+      `the edited file is not valid JSON (${why}).`,
+      {},
+      cause,
+    );
   }
-  throw new BlanketError("COMMAND_INVALID", "the text must be one JSON object, between { and }.");
+  throw new BlanketError("COMMAND_INVALID", "the edited file must contain one JSON object.");
 }
 
-/** Variables that are gone from the text are taken away. What is no object the node refuses. */
+/** Deleted variables become null. A non-object is passed on for the node to reject. */
 function changedVariables(before: Fields, given: unknown): Fields {
   if (typeof given !== "object" || given === null || Array.isArray(given)) return given as Fields;
   const after = given as Fields;

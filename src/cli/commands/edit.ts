@@ -28,33 +28,33 @@ const editFlags = {
     kind: "texts",
     char: "e",
     value: "NAME=VALUE",
-    summary: "Set a variable, as in `submit`; repeatable. The others stay.",
+    summary: "Set an environment variable, as in `submit`; repeatable. Other variables are kept.",
   },
-  unset: { kind: "texts", value: "NAME", summary: "Take a variable away; repeatable." },
+  unset: { kind: "texts", value: "NAME", summary: "Remove an environment variable; repeatable." },
   tags: {
     kind: "text",
     value: "TAGS",
     summary:
-      "All tags that a worker must have, in place of those that the task has, also from its type; '' for none.",
+      "Replace all required tags, including those from the task type. Pass '' to remove them.",
   },
-  priority: { kind: "text", value: "N", summary: "Higher runs first." },
+  priority: { kind: "text", value: "N", summary: "Tasks with a higher priority start first." },
   ...startFlags,
   file: {
     kind: "texts",
     char: "f",
     value: "PATH[:DEST]",
-    summary: "Add or replace a file of the task's directory; repeatable.",
+    summary: "Add or replace a file in the task's directory; repeatable.",
   },
-  "rm-file": { kind: "texts", value: "DEST", summary: "Take a file away; repeatable." },
+  "rm-file": { kind: "texts", value: "DEST", summary: "Remove an uploaded file; repeatable." },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
 
 export class Edit extends Command {
-  static override summary = "Change what a task will run with, until it is claimed.";
+  static override summary = "Change a task that has not started.";
   static override description = [
-    "A task is locked when it is executed, not when it is added. After that the command ends with 5 and says who claimed the task, and when. Between two attempts a task can be edited again.",
-    "All flags of one command are one edit: all of it counts, or nothing. Without flags the task opens in $VISUAL, $EDITOR or vi, also with its times and onLost; if somebody else edits it meanwhile yours is refused, and your text is kept.",
+    "You can edit a task until a worker claims it, and again between attempts. If the task is already claimed, the command reports the claim and exits with code 5.",
+    "An edit is atomic: either all changes apply or none do. Without flags, the task opens in $VISUAL, $EDITOR or vi, where you can also change its timeout, expires and onLost fields. If someone else edits the task in the meantime, your edit is rejected and saved to a temporary file.",
   ].join("\n\n");
   static override examples = [
     "blanket edit 9ab0 --tags linux",
@@ -93,28 +93,30 @@ function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
   };
 }
 
-/** Takes each of them away. */
+/** In an edit, null removes an entry. */
 function withNull(names: readonly string[]): Readonly<Record<string, null>> {
   return Object.fromEntries(names.map((name) => [name, null] as const));
 }
 
 const open: ReadonlySet<TaskView["state"]> = new Set(["SCHEDULED", "BLOCKED", "WAITING", "PAUSED"]);
 
-/** Holds the edit to the revision that was shown: writing it may take long. */
+/**
+ * The edit is conditional on the revision shown, because the editor may stay open for a long time.
+ */
 async function editByHand(client: Client, id: string): Promise<TaskView> {
   if (!process.stdin.isTTY || !process.stdout.isTTY) {
     throw new BlanketError(
       "COMMAND_INVALID",
-      `say what to change, such as \`blanket edit ${id} --priority 5\`; there is no terminal for an editor.`,
+      `cannot open an editor without a terminal; pass the changes as flags, such as \`blanket edit ${id} --priority 5\`.`,
     );
   }
   const found = await client.task(id);
-  // The node says who claimed it, before anybody has written anything.
+  // An empty edit makes the node report the claim now, before the user spends time in the editor.
   const task = open.has(found.state) ? found : await client.editTask(found.id, {});
   return editText(editableText(task), process.env, async (text) => {
     const changes = changesIn(text, task);
     if (changes !== undefined)
       return client.editTask(task.id, changes, { revision: task.revision });
-    throw new BlanketError("COMMAND_INVALID", `nothing was changed in ${shortId(task.id)}.`);
+    throw new BlanketError("COMMAND_INVALID", `no changes were made to ${shortId(task.id)}.`);
   });
 }

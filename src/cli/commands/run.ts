@@ -9,16 +9,21 @@ import { readList } from "../flags/read-flag.ts";
 import { shellLine } from "../flags/task-flags.ts";
 
 const runFlags = {
-  tags: { kind: "text", char: "t", value: "TAGS", summary: "Tags that a worker must have." },
+  tags: {
+    kind: "text",
+    char: "t",
+    value: "TAGS",
+    summary: "Comma-separated tags that a worker must have.",
+  },
   ...tellFlags,
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
 
 export class Run extends Command {
-  static override summary = "Run a command on a node that can, without writing a task type.";
+  static override summary = "Run a shell command as a task.";
   static override description =
-    "It is the shipped bash_task with that command. Words are passed as they are, quoted for the shell; one word alone is a line for it.";
+    "Submits the command as a task of the built-in type bash_task. Multiple arguments are quoted, so the command receives them unchanged. A single argument runs as a shell command line and can contain pipes, && and variables.";
   static override usage = "run -- COMMAND…";
   static override examples = [
     "blanket run -- make test",
@@ -30,7 +35,7 @@ export class Run extends Command {
       multiple: true,
       required: true,
       ignoreStdin: true,
-      description: "The command and its arguments, behind --.",
+      description: "The command and its arguments, after --.",
     }),
   };
   static override flags = oclifFlags(runFlags);

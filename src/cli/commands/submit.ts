@@ -17,38 +17,47 @@ import {
 import { wordArgument } from "../flags/word-argument.ts";
 
 const submitFlags = {
-  type: { kind: "text", char: "t", value: "TYPE", summary: "In place of the argument." },
+  type: {
+    kind: "text",
+    char: "t",
+    value: "TYPE",
+    summary: "Task type, as an alternative to the TYPE argument.",
+  },
   env: {
     kind: "texts",
     char: "e",
     value: "NAME=VALUE",
     summary:
-      "A variable; repeatable. NAME alone takes the value that it has here; {…} is JSON, as the original Blanket has it.",
+      "Set an environment variable; repeatable. A bare NAME copies the value from your environment. A JSON object sets several variables.",
   },
   file: {
     kind: "texts",
     char: "f",
     value: "PATH[:DEST]",
-    summary:
-      "A file for the task's directory; repeatable. Without DEST it is placed under its own name.",
+    summary: "Upload a file to the task's directory; repeatable. DEST defaults to the file's name.",
   },
   key: {
     kind: "text",
     value: "KEY",
     summary:
-      "Submitting again under the same key finds the first task; only then the command repeats by itself what may have been lost on the way.",
+      "Idempotency key. Submitting the same key again returns the first task, so the command can safely retry after a network error.",
   },
   tags: {
     kind: "text",
     value: "TAGS",
-    summary: "Tags that a worker must have, beside the type's.",
+    summary: "Comma-separated tags that a worker must have, in addition to the type's tags.",
   },
-  priority: { kind: "text", value: "N", summary: "Higher runs first.", fallback: "0" },
+  priority: {
+    kind: "text",
+    value: "N",
+    summary: "Tasks with a higher priority start first.",
+    fallback: "0",
+  },
   ...startFlags,
   from: {
     kind: "text",
     value: "FILE",
-    summary: "Many tasks: one JSON object a line, of a file or - for stdin.",
+    summary: "Submit many tasks from a file with one JSON object per line; - reads stdin.",
   },
   ...tellFlags,
   ...connectionFlags,
@@ -56,9 +65,9 @@ const submitFlags = {
 } as const satisfies FlagTable;
 
 export class Submit extends Command {
-  static override summary = "Submit a task, and say what became of it.";
+  static override summary = "Submit a task of a given type.";
   static override description = [
-    "With --from, the type and the other flags stand for what a line does not say itself; docs/rest.md#submit-a-task has the fields. Lines are submitted together as they come, some thousands a second. One that is refused is reported with its place and does not hold up the others; --key, --file, --wait and --follow are for one task.",
+    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its position and does not stop the others. You cannot combine --from with --key, --file, --wait or --follow.",
     '    seq 1000 | sed \'s/.*/{"environment": {"FRAME": &}}/\' | blanket submit render --from - -q | blanket wait -',
   ].join("\n\n");
   static override examples = [
@@ -69,7 +78,7 @@ export class Submit extends Command {
     `blanket submit -t python_hello -e '{"frogs": 5, "CATS": 2}'`,
   ];
   static override args = {
-    type: wordArgument({ description: "A task type; `blanket ls types` lists them." }),
+    type: wordArgument({ description: "Task type. Run `blanket ls types` to list them." }),
   };
   static override flags = oclifFlags(submitFlags);
 
@@ -101,7 +110,7 @@ function typeOf(argument: string | undefined, flag: string | undefined): string 
   if (argument !== undefined && flag !== undefined && argument !== flag) {
     throw new BlanketError(
       "COMMAND_INVALID",
-      `${argument} and -t ${flag} both name a type; give one.`,
+      `${argument} and -t ${flag} are different task types; pass only one.`,
     );
   }
   return argument ?? flag;
@@ -110,15 +119,15 @@ function typeOf(argument: string | undefined, flag: string | undefined): string 
 function noType(): BlanketError {
   return new BlanketError(
     "COMMAND_INVALID",
-    "name a task type, such as `blanket submit bash_task`; `blanket ls types` lists all.",
+    "missing task type, as in `blanket submit bash_task`; run `blanket ls types` to list them.",
   );
 }
 
-/** What is about one task can't be said of many. */
 function refuseForMany(flags: GivenFlags<typeof submitFlags>): void {
+  refuseFlags(flags, ["key", "file"], "applies to a single task and cannot be used with --from");
   refuseFlags(
     flags,
-    ["key", "file", "wait", "follow", "exit-code"],
-    "is for one task; leave it out beside --from. `blanket submit --from - -q | blanket wait -` waits for all",
+    ["wait", "follow", "exit-code"],
+    "cannot be used with --from; to wait for many tasks, run `blanket submit --from - -q | blanket wait -`",
   );
 }

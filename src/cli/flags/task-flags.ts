@@ -9,8 +9,8 @@ import type { FlagTable } from "./flag-table.ts";
 import { invalidFlag, readWholeNumber } from "./read-flag.ts";
 
 /**
- * Variables of `-e`: `NAME=VALUE`, `NAME` alone for the value that it has here, or an object of
- * JSON as the original Blanket takes it. Later ones win.
+ * Parses `-e` values: `NAME=VALUE`, a bare `NAME` (copied from `environment`), or a JSON object,
+ * which the original Blanket accepts. Later values override earlier ones.
  *
  * @throws COMMAND_INVALID
  */
@@ -34,8 +34,8 @@ function readVariable(
   if (equals < 0 && value !== undefined) return { [word]: value };
   const advice =
     equals === 0
-      ? "write NAME=VALUE"
-      : "write NAME=VALUE, or the name of a variable that is set here";
+      ? "use NAME=VALUE"
+      : "use NAME=VALUE, or the name of an exported environment variable";
   throw invalidFlag("-e", word, advice);
 }
 
@@ -43,41 +43,39 @@ function readJsonObject(word: string): object {
   try {
     return JSON.parse(word) as object;
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : "it does not parse";
+    const why = cause instanceof Error ? cause.message : "parse error";
     throw new BlanketError(
       "COMMAND_INVALID",
-      `-e begins like JSON and is none (${why}); write -e '{"NAME": "VALUE"}' or -e NAME=VALUE.`,
+      `-e starts with { but is not valid JSON (${why}); use -e '{"NAME": "VALUE"}' or -e NAME=VALUE.`,
       {},
       cause,
     );
   }
 }
 
-/** `PATH[:DEST]`: a colon in a path that is there as a whole is part of it. */
+/**
+ * Parses `PATH[:DEST]`. If the whole argument is an existing path, its colons belong to the path.
+ */
 export function readUpload(word: string): UploadFile {
   const colon = word.lastIndexOf(":");
   const path = colon <= 0 || existsSync(word) ? word : word.slice(0, colon);
   const destination = path === word ? word.slice(word.lastIndexOf("/") + 1) : word.slice(colon + 1);
   if (path !== "" && destination !== "") return { path, destination };
-  throw invalidFlag(
-    "-f",
-    word,
-    "write PATH, or PATH:DEST for another place in the task's directory",
-  );
+  throw invalidFlag("-f", word, "use PATH, or PATH:DEST to set the path in the task's directory");
 }
 
 /** Read by {@link readStart}. */
 export const startFlags = {
-  in: { kind: "text", value: "TIME", summary: "Not before that long from now, such as 10m." },
+  in: { kind: "text", value: "TIME", summary: "Delay the start by this duration, such as 10m." },
   at: {
     kind: "text",
     value: "TIME",
-    summary: "Not before that time, in RFC 3339 or unix seconds.",
+    summary: "Delay the start until this time (RFC 3339 or Unix seconds).",
   },
 } as const satisfies FlagTable;
 
 /**
- * When a task may start: `--in` counts from now, `--at` is a time.
+ * Returns the earliest start time in RFC 3339, from `--in` (a delay) or `--at` (a time).
  *
  * @throws COMMAND_INVALID
  */
@@ -87,7 +85,7 @@ export function readStart(
   now: number,
 ): string | undefined {
   if (delay !== undefined && at !== undefined) {
-    throw new BlanketError("COMMAND_INVALID", "--in and --at both say when; give one.");
+    throw new BlanketError("COMMAND_INVALID", "--in and --at cannot be used together.");
   }
   if (delay !== undefined) {
     const ms = parseDuration(delay);
@@ -100,7 +98,7 @@ export function readStart(
   return rfc3339(time);
 }
 
-/** Of `--priority`. @throws COMMAND_INVALID */
+/** @throws COMMAND_INVALID */
 export function readPriority(text: string): number {
   return readWholeNumber("--priority", text, -1_000_000_000, 1_000_000_000);
 }
@@ -108,8 +106,8 @@ export function readPriority(text: string): number {
 const plainWord = /^[\w@%+:,./-]+$/;
 
 /**
- * Words as one line for a shell, which reads the same words again. One word alone is a line
- * already: `blanket run 'make && make test'`.
+ * Quotes arguments so that a shell splits the result into the same arguments. A single argument is
+ * already a shell command line: `blanket run 'make && make test'`.
  */
 export function shellLine(words: readonly string[]): string {
   const [only] = words;

@@ -8,7 +8,7 @@ import { harmless } from "./width.ts";
 
 type Row = readonly [label: string, value: string];
 
-/** Everything known of a task, a line for each fact that there is. */
+/** One line per field. Unset fields are omitted. */
 export function renderTask(
   task: TaskView,
   { now, colour }: { readonly now: number; readonly colour: boolean },
@@ -19,7 +19,7 @@ export function renderTask(
     ["state", stateText(task, now, colour)],
     ...placeRows(task),
     ...timeRows(task, now),
-    ...wishRows(task),
+    ...optionRows(task),
     ...attemptRows(task.attempts),
     ...task.files.map(({ path, sizeBytes }): Row => ["file", `${path} (${sizeBytes} bytes)`]),
     ...Object.entries(task.defaultEnv).map(([name, value]): Row => [
@@ -73,7 +73,7 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
   ];
 }
 
-function wishRows(task: TaskView): readonly Row[] {
+function optionRows(task: TaskView): readonly Row[] {
   const { tags, priority, key, timeout, onLost, retryOf } = task;
   return [
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),
@@ -85,12 +85,12 @@ function wishRows(task: TaskView): readonly Row[] {
   ];
 }
 
-/** One attempt says nothing that is not said above. */
+/** A single attempt would only repeat the rows above. */
 function attemptRows(attempts: readonly AttemptView[]): readonly Row[] {
   if (attempts.length < 2) return [];
   return attempts.map((attempt) => {
     const { node, startedAt, finishedAt, reason } = attempt;
-    const end = endText(attempt) || reason || (finishedAt === null ? "goes on" : "ended");
+    const end = endText(attempt) || reason || (finishedAt === null ? "running" : "ended");
     return ["attempts", `${attempt.attempt} on ${node}, ${startedAt}: ${harmless(end)}`];
   });
 }

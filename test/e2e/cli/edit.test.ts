@@ -68,7 +68,7 @@ test("without flags the task opens in an editor, whose changes count", async () 
       { BLANKET_URL: node.url, TMPDIR: place, VISUAL: "", EDITOR: editor },
     );
   expect(await edit("sed -i s/sunday/friday/")).toMatchObject({ code: 0 });
-  expect(await edit("true")).toMatchObject({ code: 2, out: expect.stringContaining("nothing") });
+  expect(await edit("true")).toMatchObject({ code: 2, out: expect.stringContaining("no changes") });
   const broken = await edit("sed -i s/{//");
   expect(broken).toMatchObject({ code: 2, out: expect.stringMatching(/kept in \/.*\/task\.json/) });
   expect(await ran(id)).toBe("friday\n");

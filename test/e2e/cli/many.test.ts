@@ -97,7 +97,7 @@ describe("submit --from", () => {
   test("is refused beside what is about one task", async () => {
     const refused = await cli.blanket("submit", "echo_task", "--from", "-", "--wait");
     expect(refused).toMatchObject({ code: 2, out: "" });
-    expect(refused.err).toContain("--wait is for one task; leave it out beside --from.");
+    expect(refused.err).toContain("--wait cannot be used with --from;");
   });
 });
 

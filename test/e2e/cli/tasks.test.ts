@@ -75,8 +75,8 @@ describe("submit", () => {
 
   test.each([
     [["bash_taks"], "did you mean bash_task?"],
-    [[], "name a task type"],
-    [["bash_task", "-e", "{"], "-e begins like JSON and is none"],
+    [[], "missing task type"],
+    [["bash_task", "-e", "{"], "-e starts with { but is not valid JSON"],
     [["bash_task", "-e", '{"a": {"b": 1}}'], "environment.a"],
     [["bash_task", "--prority", "1"], "has no flag --prority; did you mean --priority?"],
     [["bash_task", "-f", "/no/such/file"], "can't be uploaded (it is not there)"],

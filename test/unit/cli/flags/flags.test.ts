@@ -129,9 +129,12 @@ describe("variables", () => {
   });
 
   test.each([
-    ["NOT_HERE", '-e is "NOT_HERE"; write NAME=VALUE, or the name of a variable that is set here.'],
-    ["=x", '-e is "=x"; write NAME=VALUE.'],
-    ["{not json", "-e begins like JSON and is none"],
+    [
+      "NOT_HERE",
+      '-e is "NOT_HERE"; use NAME=VALUE, or the name of an exported environment variable.',
+    ],
+    ["=x", '-e is "=x"; use NAME=VALUE.'],
+    ["{not json", "-e starts with { but is not valid JSON"],
   ])("%s is refused", (word, sentence) => {
     expect(() => readVariables([word], {})).toThrow(sentence);
   });
@@ -171,7 +174,7 @@ describe("the start of a task", () => {
   });
 
   test.each([
-    ["1h", "2026-11-24T12:00Z", "--in and --at both say when; give one."],
+    ["1h", "2026-11-24T12:00Z", "--in and --at cannot be used together."],
     ["soon", undefined, '--in is "soon"; write seconds'],
     [undefined, "tomorrow", '--at is "tomorrow"; write RFC 3339'],
   ])("%s %s is refused", (delay, at, sentence) => {
