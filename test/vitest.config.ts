@@ -28,6 +28,14 @@ const suites = [
     env: nodeEnvironment,
   },
   {
+    name: "compat",
+    include: ["test/compat/**/*.test.ts"],
+    order: 2,
+    timeoutMs: 180_000,
+    globalSetup: [...freshBuild, "test/compat/support/build-release.ts"],
+    env: nodeEnvironment,
+  },
+  {
     name: "heavy",
     include: ["test/heavy/**/*.test.ts", "test/property/**/*.test.ts"],
     order: 2,

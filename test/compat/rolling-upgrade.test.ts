@@ -5,39 +5,23 @@
  * now, on the data directories that the other version has left. Each node takes tasks for each. The
  * tasks write down themselves when they run. Needs a clone with its history.
  */
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import type { TaskView } from "../../src/core/task/task-view.ts";
-import { launcher } from "../support/cli.ts";
 import { startTestCluster } from "../support/cluster.ts";
-import { buildEarlier, type EarlierBuild, hasCommit } from "../support/earlier-build.ts";
 import { untilAllEnded, untilWhole } from "../support/hosts/views.ts";
 import { createWitness } from "../support/hosts/witness.ts";
 import { expectPromisesKept, submitMany } from "../support/hosts/workload.ts";
 import type { TestNode } from "../support/node.ts";
+import { current, release } from "./support/builds.ts";
 
-/**
- * The first state that has all kinds of frames and records of version 0.1.0: what came since only
- * adds to them.
- */
-const earlier = "7462e9b";
 const names = ["rabbit", "otter", "badger"] as const;
 /** What each version has to understand of what the other one says, and writes. */
 const faults = ["frames_refused", "records_damaged", "records_conflicting"];
 const withinMs = 120_000;
 
-let older: EarlierBuild | undefined;
-
-beforeAll(async () => {
-  if (hasCommit(earlier)) older = await buildEarlier(earlier);
-});
-afterAll(() => older?.remove());
-
-test("an upgrade under load, node by node, and one node back", async ({ skip }) => {
-  if (older === undefined) {
-    return skip(`${earlier} is not in this clone: \`git fetch --unshallow\` brings it`);
-  }
-  const [old, now] = [[older.launcher], [launcher]];
+test("an upgrade under load, node by node, and one node back", async () => {
+  const [old, now] = [[release.launcher], [current.launcher]];
   const witness = createWitness();
   onTestFinished(() => witness.dispose());
   const args = ["--slots", "4", "--types", witness.types];
