@@ -181,7 +181,7 @@ describe("a type whose file changes between submit and start", () => {
     await addWorker("broken");
     const waiting = await eventually("it says why it waits", async () => {
       const now = await node.task(task.id);
-      return now.reason?.includes("does not load") === true && now;
+      return now.reason?.includes("failed to load") === true && now;
     });
     expect(waiting).toMatchObject({
       state: "WAITING",

@@ -104,7 +104,9 @@ test("one of three goes on alone, and holds what it can't decide until that is s
     reason: expect.stringMatching(/^2 of its 3 voters are away \((badger, otter|otter, badger)\)$/),
   });
   expect(await rabbit.reaches(running.id, "HELD")).toMatchObject({
-    reason: expect.stringMatching(/^badger is away since \S+; a second start is not safe$/),
+    reason: expect.stringMatching(
+      /^badger has been unreachable for \S+; a second start is not safe$/,
+    ),
   });
   const unsure = await rabbit.request("POST", "/task/", bashTask("exit 0", { key: "nightly" }));
   expect(unsure.status).toBe(202);

@@ -1,23 +1,23 @@
 import type { NodeView } from "../membership/node-view.ts";
 import type { TaskView } from "../task/task-view.ts";
 
-/** Why one node does not run a task. */
+/** Explains why one node is not running a task. */
 export interface NodeWhy {
-  /** Its name. */
+  /** The node's name. */
   readonly node: string;
   readonly state: NodeView["state"];
   /** RFC 3339. */
   readonly lastSeenAt: string;
-  /** A phrase: `lacks gpu`, `both slots are busy`; empty where nothing is in the way. */
+  /** A phrase such as `lacks gpu` or `both slots are busy`; empty if nothing blocks the task. */
   readonly reason: string;
 }
 
-/** Why a task is where it is, as the node that is asked sees it. */
+/** Explains a task's state from the point of view of the node that handles the request. */
 export interface Why {
   readonly task: TaskView;
-  /** A phrase for all nodes together; empty where there is nothing to explain. */
+  /** One phrase that covers all nodes; empty if there is nothing to explain. */
   readonly summary: string;
   readonly nodes: readonly NodeWhy[];
-  /** Those of its tags with which it could run; null where its tags are not in the way. */
+  /** The subset of its tags with which the task could run; null if tags are not the problem. */
   readonly tagsToRun: readonly string[] | null;
 }

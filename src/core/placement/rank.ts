@@ -2,9 +2,9 @@ import { canonicalBytes } from "../canonical.ts";
 import { hexOf, type Hash, type NodeId, type TaskId } from "../ids.ts";
 
 /**
- * The place of `self` among `members` for one task, from 0: rendezvous hashing (Thaler and
- * Ravishankar, 1998), so that equal nodes share tasks evenly and agree who tries first. The rank
- * only makes a claim rarely contended; the register makes it correct.
+ * The zero-based rank of `self` among `members` for one task, by rendezvous hashing (Thaler and
+ * Ravishankar, 1998). Equal nodes therefore share tasks evenly and agree on which tries first. The
+ * rank only reduces contention; the register is what makes a claim safe.
  */
 export function rankOf(hash: Hash, id: TaskId, self: NodeId, members: readonly NodeId[]): number {
   if (members.length <= 1) return 0;
@@ -12,7 +12,7 @@ export function rankOf(hash: Hash, id: TaskId, self: NodeId, members: readonly N
   return members.filter((member) => member !== self && weight(hash, id, member) < own).length;
 }
 
-/** The members in the order in which they come for one task: the same on every node. */
+/** The members in rank order for one task. Every node computes the same order. */
 export function rendezvousOrder(
   hash: Hash,
   id: TaskId,

@@ -2,46 +2,45 @@ import type { NodeId, TaskId } from "../ids.ts";
 import { createSortedList, type SortedList } from "../sorted-list.ts";
 import { needsKey, type Needs } from "./eligible.ts";
 
-/** A claimable task, as lines sort it. */
+/** The fields of a claimable task that the ready queues use. */
 export interface WaitingTask {
   readonly id: TaskId;
   readonly priority: number;
   /** Unix milliseconds. */
   readonly createdAt: number;
   readonly needs: Needs;
-  /** The node that its origin named for the first claim. */
+  /** The node that the origin chose for the first claim. */
   readonly fast?: NodeId;
 }
 
 /**
- * Whose turn it is to take a task: this node's before all others, this node's as well by now, or
- * not yet.
+ * This node's turn to claim a task: `first` if it is the preferred node, `due` if the preferred
+ * nodes have had their chance, and `later` if it must still wait.
  */
 export type ClaimTurn = "first" | "due" | "later";
 
 /**
- * The claimable tasks, one line for each distinct need, so that a pick looks at the head of each
- * line and never at the thousands behind it.
+ * The claimable tasks, in one queue per distinct `Needs`. A pick inspects only the front of each
+ * queue, however many tasks are waiting.
  */
 export interface ReadyQueues {
   add(task: WaitingTask): void;
-  /** Whether it was waiting. */
+  /** Returns whether the task was queued. */
   remove(task: WaitingTask): boolean;
   /**
-   * The task to take next, of the lines whose needs `accepts`: by priority, then those whose turn
-   * is `first`, then by age (PROTOCOL section 6).
+   * Returns the next task to claim from the queues that `accepts` allows. Orders by priority, then
+   * prefers tasks whose turn is `first`, then orders by age (docs/protocol.md).
    */
   first(
     accepts: (needs: Needs) => boolean,
     turnOf?: (task: WaitingTask) => ClaimTurn,
   ): WaitingTask | undefined;
   size(): number;
-  /** How many wait with these needs. */
   sizeOf(needs: Needs): number;
   clear(): void;
 }
 
-/** Higher priority first, then the older, then the lower id: a total order. */
+/** A total order: higher priority first, then older, then lower id. */
 export function comparePick(a: WaitingTask, b: WaitingTask): number {
   if (a.priority !== b.priority) return b.priority - a.priority;
   if (a.createdAt !== b.createdAt) return a.createdAt - b.createdAt;
@@ -50,14 +49,13 @@ export function comparePick(a: WaitingTask, b: WaitingTask): number {
 }
 
 /**
- * How far into a line a node looks for tasks that are its own to take before it takes those of
- * others: what is old is not passed over for long.
+ * How deep a node scans a queue for tasks that prefer it before it takes one that prefers another
+ * node. The bound keeps old tasks from starving.
  */
-const lookMax = 64;
+const scanDepthMax = 64;
 
-/** No tasks waiting. */
 export function createReadyQueues(): ReadyQueues {
-  const lines = new Map<
+  const queues = new Map<
     string,
     { readonly needs: Needs; readonly list: SortedList<WaitingTask> }
   >();
@@ -66,25 +64,25 @@ export function createReadyQueues(): ReadyQueues {
   return {
     add(task) {
       const key = needsKey(task.needs);
-      let line = lines.get(key);
-      if (line === undefined) {
-        line = { needs: task.needs, list: createSortedList(comparePick) };
-        lines.set(key, line);
+      let queue = queues.get(key);
+      if (queue === undefined) {
+        queue = { needs: task.needs, list: createSortedList(comparePick) };
+        queues.set(key, queue);
       }
-      line.list.insert(task);
+      queue.list.insert(task);
       size += 1;
     },
     remove(task) {
       const key = needsKey(task.needs);
-      const line = lines.get(key);
-      if (line === undefined || !line.list.remove(task)) return false;
-      if (line.list.items.length === 0) lines.delete(key);
+      const queue = queues.get(key);
+      if (queue === undefined || !queue.list.remove(task)) return false;
+      if (queue.list.items.length === 0) queues.delete(key);
       size -= 1;
       return true;
     },
     first(accepts, turnOf = () => "first") {
       let best: Candidate | undefined;
-      for (const { needs, list } of lines.values()) {
+      for (const { needs, list } of queues.values()) {
         const head = list.items[0];
         if (head === undefined || (best !== undefined && head.priority < best.task.priority)) {
           continue;
@@ -96,9 +94,9 @@ export function createReadyQueues(): ReadyQueues {
       return best?.task;
     },
     size: () => size,
-    sizeOf: (needs) => lines.get(needsKey(needs))?.list.items.length ?? 0,
+    sizeOf: (needs) => queues.get(needsKey(needs))?.list.items.length ?? 0,
     clear() {
-      lines.clear();
+      queues.clear();
       size = 0;
     },
   };
@@ -115,13 +113,13 @@ function isBetter(a: Candidate, b: Candidate): boolean {
   return comparePick(a.task, b.task) < 0;
 }
 
-/** Within one line: the first task whose turn is `first`, unless a higher priority is due. */
+/** The first task in one queue whose turn is `first`, unless one of higher priority is due. */
 function bestOf(
   tasks: readonly WaitingTask[],
   turnOf: (task: WaitingTask) => ClaimTurn,
 ): Candidate | undefined {
   let due: WaitingTask | undefined;
-  for (let index = 0; index < lookMax; index += 1) {
+  for (let index = 0; index < scanDepthMax; index += 1) {
     const task = tasks[index];
     if (task === undefined) break;
     if (due !== undefined && task.priority < due.priority) break;

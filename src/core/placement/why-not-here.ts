@@ -2,8 +2,8 @@ import { missingTags, type Needs } from "./eligible.ts";
 import type { TypeFault, WorkerGroup } from "./why.ts";
 
 /**
- * One phrase behind a node's name: why it does not run a claimable task. `groups` are that node's
- * own. Empty where nothing is in the way.
+ * Explains why one node is not running a claimable task, as a phrase that follows the node's name.
+ * `groups` are that node's workers. Returns an empty string if nothing blocks the task.
  */
 export function whyNotHere(
   needs: Needs,
@@ -11,9 +11,9 @@ export function whyNotHere(
   groups: readonly WorkerGroup[],
 ): string {
   if (typeFault === "missing") return `has no task type ${needs.type}`;
-  if (typeFault === "invalid") return `its task type ${needs.type} does not load`;
+  if (typeFault === "invalid") return `its task type ${needs.type} failed to load`;
   const working = groups.filter((group) => group.total > 0);
-  if (working.length === 0) return "takes no work";
+  if (working.length === 0) return "accepts no tasks";
   const lacks = working.map((group) => missingTags(needs.tags, group.tags));
   const fewest = lacks.reduce((least, each) => (each.length < least.length ? each : least));
   if (fewest.length > 0) return `lacks ${fewest.join(", ")}`;

@@ -1,24 +1,22 @@
 import { missingTags, type Needs } from "./eligible.ts";
 
-/** Workers of one node with the same tags. */
+/** The workers of one node that have the same tags. */
 export interface WorkerGroup {
   readonly node: string;
   readonly tags: ReadonlySet<string>;
-  /** Workers that take tasks, and how many of them are free. */
+  /** The number of workers that accept tasks; `free` of them are idle. */
   readonly total: number;
   readonly free: number;
-  /** Their node can't run the type of the task that is asked about. */
+  /** The node cannot run the type of the task in question. */
   readonly lacksType?: boolean;
-  /** An operator has their node take no new work. */
+  /** An operator has cordoned the node, so it accepts no new tasks. */
   readonly isCordoned?: boolean;
 }
 
-/** Whether and why the task's type can't be run here; undefined where it can. */
+/** Why the task's type cannot run here; undefined if it can. */
 export type TypeFault = "missing" | "invalid" | undefined;
 
-/**
- * One phrase: why a claimable task is not running. For people; empty where nothing is in the way.
- */
+/** A phrase that explains why a claimable task is not running; empty if nothing blocks it. */
 export function whyWaiting(
   needs: Needs,
   typeFault: TypeFault,
@@ -26,30 +24,30 @@ export function whyWaiting(
 ): string {
   if (typeFault === "missing") return `no live node has the task type ${needs.type}`;
   if (typeFault === "invalid") {
-    return `the task type ${needs.type} does not load (blanket validate ${needs.type})`;
+    return `the task type ${needs.type} failed to load (blanket validate ${needs.type})`;
   }
   const able = groups.filter((group) => canRun(needs, group));
-  const open = able.filter(takesWork);
+  const open = able.filter(acceptsTasks);
   if (open.some((group) => group.free > 0)) return "";
   if (open.length > 0) return busy(open);
   if (able.length > 0) return cordoned(able);
-  const working = groups.filter((group) => group.total > 0 && takesWork(group));
-  if (working.length === 0) return "no live node takes work";
+  const working = groups.filter((group) => group.total > 0 && acceptsTasks(group));
+  if (working.length === 0) return "no live node accepts tasks";
   const isTagged = working.some((group) => missingTags(needs.tags, group.tags).length === 0);
-  return isTagged ? noTypeThere(needs) : noTags(needs, working);
+  return isTagged ? noTypeOnMatchingNodes(needs) : noTags(needs, working);
 }
 
-/** Whether no live worker could ever run it as things stand. */
+/** Whether no live worker could run the task, even if it were idle. */
 export function isUnrunnable(
   needs: Needs,
   typeFault: TypeFault,
   groups: readonly WorkerGroup[],
 ): boolean {
   if (typeFault !== undefined) return true;
-  return !groups.some((group) => takesWork(group) && canRun(needs, group));
+  return !groups.some((group) => acceptsTasks(group) && canRun(needs, group));
 }
 
-function takesWork({ isCordoned }: WorkerGroup): boolean {
+function acceptsTasks({ isCordoned }: WorkerGroup): boolean {
   return isCordoned !== true;
 }
 
@@ -64,8 +62,8 @@ function cordoned(groups: readonly WorkerGroup[]): string {
 }
 
 /**
- * Those of the task's tags with which a live worker could take it, as many as any has; undefined
- * where it is not its tags that are in the way.
+ * The largest subset of the task's tags that one live worker has. Undefined if tags are not what
+ * blocks the task.
  */
 export function tagsToRun(
   needs: Needs,
@@ -86,20 +84,20 @@ function noTags(needs: Needs, groups: readonly WorkerGroup[]): string {
   return `no live node has ${noun} ${nowhere.join(", ")}`;
 }
 
-/** The type is where no tags or no workers are, and the other way round. */
-function noTypeThere({ type, tags }: Needs): string {
+/** Some nodes have the type and others have the tags or the workers, but none has both. */
+function noTypeOnMatchingNodes({ type, tags }: Needs): string {
   const rest = tags.length === 0 ? "" : ` together with ${tags.join(", ")}`;
-  return `no live node that takes work has the task type ${type}${rest}`;
+  return `no live node that accepts tasks has the task type ${type}${rest}`;
 }
 
 function busy(groups: readonly WorkerGroup[]): string {
   const slots = groups.reduce((sum, group) => sum + group.total, 0);
   const nodes = nodesOf(groups);
   const where = nodes.length === 1 ? nodes.join("") : `${nodes.length} nodes`;
-  if (slots === 1) return `the slot of ${where} is busy`;
+  if (slots === 1) return `the slot on ${where} is busy`;
   return slots === 2
-    ? `both slots of ${where} are busy`
-    : `all ${slots} slots of ${where} are busy`;
+    ? `both slots on ${where} are busy`
+    : `all ${slots} slots on ${where} are busy`;
 }
 
 function nodesOf(groups: readonly WorkerGroup[]): readonly string[] {

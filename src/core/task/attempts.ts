@@ -1,11 +1,11 @@
 import { limits } from "../limits.ts";
 
-/** Facts about a task's attempts, by their numbers. */
+/** Keyed by attempt number. */
 type ByAttempt<T> = Readonly<Record<number, T>>;
 
 /**
- * Those of the newest attempts: a record with all of a thousand would not fit into a frame. The
- * same ones are left in whatever order they came. The very object where all are kept.
+ * Keeps only the newest attempts, because a record with a thousand would not fit in a frame. The
+ * result does not depend on arrival order. Returns the same object if nothing is dropped.
  */
 export function newestAttempts<T>(facts: ByAttempt<T>): ByAttempt<T> {
   const entries = Object.entries(facts);
@@ -13,7 +13,7 @@ export function newestAttempts<T>(facts: ByAttempt<T>): ByAttempt<T> {
   return Object.fromEntries(entries.slice(-limits.attemptsKeptMax));
 }
 
-/** Nothing is kept of attempts before this one, whether they were started or not. */
+/** The oldest attempt that is still kept. Earlier ones are unknown, even if they did start. */
 export function firstKnownAttempt(facts: ByAttempt<unknown>): number {
   return Number(Object.keys(facts).at(-limits.attemptsKeptMax) ?? 1);
 }

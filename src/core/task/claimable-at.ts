@@ -1,30 +1,30 @@
 import { delayMsMaxAfter } from "../retry.ts";
 import type { TaskRecord } from "./record.ts";
 
-/** What a node tells the time by, in unix milliseconds. */
+/** The two time sources of a node, in unix milliseconds. */
 export interface Clocks {
-  /** Its own clock, for the times that users name. */
+  /** The local clock, used for times that users set. */
   readonly now: number;
-  /** That of most nodes, for the pause between two attempts: one tells it, and all keep to it. */
+  /** Cluster time, used for retry delays: one node sets the deadline and all nodes observe it. */
   readonly time: () => number;
 }
 
 /**
- * A time so much further away than the policy can have meant was told by a wrong clock. No claim is
- * given back for longer either.
+ * Tolerated clock skew. A retry time that exceeds the policy's longest delay by more than this came
+ * from a wrong clock and is ignored. A released claim is never delayed for longer either.
  */
 const clockOffMsMax = 30_000;
 
-/** Unix milliseconds from which an open task may be claimed; 0 is at once. */
+/** The earliest time at which an open task may be claimed, in unix milliseconds; 0 means now. */
 export function claimableAt(record: TaskRecord, time: Clocks["time"]): number {
   return Math.max(record.decided.spec.notBefore ?? 0, nextAttemptAt(record, time) ?? 0);
 }
 
-/** How many milliseconds an open task has to wait until then; none where it may be claimed now. */
+/** Milliseconds until an open task may be claimed; 0 means now. */
 export function claimableInMs(record: TaskRecord, { now, time }: Clocks): number {
-  const wishedInMs = (record.decided.spec.notBefore ?? 0) - now;
+  const notBeforeInMs = (record.decided.spec.notBefore ?? 0) - now;
   const nextAt = nextAttemptAt(record, time);
-  return Math.max(0, wishedInMs, nextAt === undefined ? 0 : nextAt - time());
+  return Math.max(0, notBeforeInMs, nextAt === undefined ? 0 : nextAt - time());
 }
 
 function nextAttemptAt({ decided }: TaskRecord, time: Clocks["time"]): number | undefined {

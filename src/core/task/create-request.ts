@@ -3,8 +3,8 @@ import type { Value } from "../register/value.ts";
 import type { TaskRecord } from "./record.ts";
 
 /**
- * The Create of the record's newest epoch, as its origin, or whoever moves the task, sends it to
- * the epoch's voters. `accept` rides along where the origin claims the task at once.
+ * Builds the Create request for the record's newest epoch. The origin, or the node that moves the
+ * task, sends it to that epoch's voters. `accept` is piggybacked if the origin claims immediately.
  */
 export function createRequestOf(record: TaskRecord, accept?: Value): CreateRequest | undefined {
   const { id, origin, boot, seq, fast, chain, decided } = record;

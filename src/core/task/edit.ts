@@ -3,29 +3,29 @@ import { limits } from "../limits.ts";
 import type { FileReference, OnLost, TaskSpec } from "./spec.ts";
 
 /**
- * What is to change in a task before it is claimed: an absent field stays as it is, null takes back
- * what was set. Times in unix milliseconds.
+ * Changes to an unclaimed task. An absent field is left unchanged and null clears it. Times are in
+ * unix milliseconds.
  */
 export interface TaskEdit {
-  /** By name: null removes the variable, others stay. */
+  /** Merged by name: null removes a variable, and variables not listed are kept. */
   readonly environment?: Readonly<Record<string, string | null>>;
-  /** All that a worker must have from now on, those that came from the type included. */
+  /** Replaces all required tags, including those that came from the type. */
   readonly tags?: readonly string[];
   readonly priority?: number;
   readonly notBefore?: number | null;
   readonly expires?: number | null;
   readonly timeoutMs?: number | null;
   readonly onLost?: OnLost;
-  /** Uploads that are added, each in the place of one at the same path. */
+  /** Uploads to add. Each replaces an existing upload with the same path. */
   readonly files?: readonly FileReference[];
-  /** Paths of uploads that are no longer wanted. */
+  /** Paths of uploads to remove. */
   readonly removedFiles?: readonly string[];
 }
 
 /**
- * The spec after an edit.
- * @throws FILE_UNKNOWN for an upload to be removed that is not there
- * @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE, FIELD_INVALID for what does not go with what is there
+ * Returns the spec with the edit applied.
+ * @throws FILE_UNKNOWN if an upload to remove does not exist
+ * @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE, FIELD_INVALID if the edit conflicts with the spec
  */
 export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
   const { notBefore: _notBefore, expires: _expires, timeoutMs: _timeoutMs, ...rest } = spec;
@@ -35,7 +35,7 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
   if (notBefore !== undefined && expires !== undefined && expires <= notBefore) {
     throw new BlanketError(
       "FIELD_INVALID",
-      "expires would not be after notBefore, so the task could never start; change both.",
+      "expires must be later than notBefore, or the task could never start; change one or both.",
       { field: edit.expires === undefined ? "notBefore" : "expires" },
     );
   }
@@ -70,13 +70,13 @@ function changedFiles(
   before: readonly FileReference[],
   { files = [], removedFiles = [] }: TaskEdit,
 ): readonly FileReference[] {
-  const gone = removedFiles.find((path) => !before.some((file) => file.path === path));
-  if (gone !== undefined) throw fileUnknown(gone, before);
+  const missing = removedFiles.find((path) => !before.some((file) => file.path === path));
+  if (missing !== undefined) throw fileUnknown(missing, before);
   const replaced = new Set([...removedFiles, ...files.map(({ path }) => path)]);
   const kept = before.filter(({ path }) => !replaced.has(path));
   for (const { path } of files) {
     const clash = kept.find((file) => isInside(file.path, path) || isInside(path, file.path));
-    if (clash !== undefined) throw fileInside(path, clash.path);
+    if (clash !== undefined) throw pathConflict(path, clash.path);
   }
   const all = [...kept, ...files];
   if (all.length > limits.uploadFilesMax) throw tooManyFiles();
@@ -87,19 +87,18 @@ function isInside(path: string, directory: string): boolean {
   return path.startsWith(`${directory}/`);
 }
 
-/** The error for an upload that a task does not have. */
 export function fileUnknown(path: string, files: readonly FileReference[]): BlanketError {
   const names = files.map((file) => file.path);
-  const there = names.length === 0 ? "it has none" : `it has ${names.slice(0, 5).join(", ")}`;
-  return new BlanketError("FILE_UNKNOWN", `the task has no uploaded file ${path}; ${there}.`, {
+  const available = names.length === 0 ? "it has none" : `it has ${names.slice(0, 5).join(", ")}`;
+  return new BlanketError("FILE_UNKNOWN", `the task has no uploaded file ${path}; ${available}.`, {
     path,
   });
 }
 
-function fileInside(path: string, other: string): BlanketError {
+function pathConflict(path: string, other: string): BlanketError {
   return new BlanketError(
     "UPLOAD_INVALID",
-    `${path} and ${other} can't both be there, since one is a file where the other has a directory; remove ${other} first.`,
+    `${path} conflicts with ${other}: the same path would be both a file and a directory; remove ${other} first.`,
     { name: path },
   );
 }
@@ -108,7 +107,7 @@ function tooManyFiles(): BlanketError {
   const { uploadFilesMax } = limits;
   return new BlanketError(
     "UPLOAD_TOO_LARGE",
-    `a task has at most ${uploadFilesMax} files; pack them into one archive.`,
+    `a task can have at most ${uploadFilesMax} files; pack them into one archive.`,
     { filesMax: uploadFilesMax },
   );
 }

@@ -1,13 +1,13 @@
 import type { TaskRecord } from "./record.ts";
 import type { TaskView } from "./task-view.ts";
 
-/** What another cluster needs to take in an ended task: everything but its files. */
+/** Everything that another cluster needs to import a finished task, except its files. */
 export interface ImportedTaskBody {
-  /** With the environment as it was given, secrets included. */
+  /** Includes the unmasked environment, so it may contain secrets. */
   readonly record: TaskRecord;
-  /** Names by id of the nodes that it ran on. */
+  /** Names of the nodes that the task ran on, keyed by node id. */
   readonly nodes: Readonly<Record<string, string>>;
 }
 
-/** One line of an export: the task as REST shows it, and what an import reads. */
+/** One line of an export: the task's REST view plus the fields that an import reads. */
 export type ExportedTask = TaskView & ImportedTaskBody;

@@ -1,13 +1,13 @@
 import { compareData } from "../compare.ts";
 import type { TaskRecord } from "./record.ts";
 
-/** Top-level fields of a record that its first form does not have: plain data by name. */
+/** Top-level record fields that were added after the first record format, as plain data. */
 export type ExtensionFields = Readonly<Record<string, unknown>>;
 
 /**
- * The fields of the first form, each of which is joined and digested in its own way. This list
- * stays as it is: whoever adds a field to the record leaves it to the rules for later fields, which
- * older nodes follow too, or two versions would never agree on a record.
+ * The fields of the first record format, each with its own join and digest rule. Never extend this
+ * list. A new field must follow the generic rules for extension fields, which older nodes also
+ * apply; otherwise two versions would never converge on a record.
  */
 const firstFields: ReadonlySet<string> = new Set<keyof TaskRecord>([
   "id",
@@ -26,14 +26,14 @@ const firstFields: ReadonlySet<string> = new Set<keyof TaskRecord>([
   "retryOf",
 ]);
 
-/** Later fields that this version knows: whoever adds one names it here, too. */
+/** Extension fields that this version understands. List each new one here. */
 const known: ReadonlySet<string> = new Set<keyof TaskRecord>(["imported", "checkpoint"]);
 
 const none: ExtensionFields = {};
 
 /**
- * What a newer Blanket has put into a record beyond the first form. It is kept, passed on and
- * digested, whether this version knows it or not (PROTOCOL F21).
+ * Returns the record's extension fields. They are stored, replicated and digested whether or not
+ * this version understands them (docs/protocol.md).
  */
 export function extensionFields(record: TaskRecord): ExtensionFields {
   if (Object.keys(record).every((name) => firstFields.has(name))) return none;
@@ -43,12 +43,12 @@ export function extensionFields(record: TaskRecord): ExtensionFields {
   return Object.fromEntries(entries);
 }
 
-/** Whether a newer Blanket has put something into the record that this version does not know. */
+/** Whether the record has a field from a newer Blanket that this version does not understand. */
 export function isNewer(record: TaskRecord): boolean {
   return Object.keys(extensionFields(record)).some((name) => !known.has(name));
 }
 
-/** By name the greater in the order of plain data; the very object `a` where `b` adds nothing. */
+/** Takes the greater value of each field by `compareData`. Returns `a` if `b` adds nothing. */
 export function joinExtensionFields(a: ExtensionFields, b: ExtensionFields): ExtensionFields {
   let joined = a;
   for (const [name, theirs] of Object.entries(b)) {

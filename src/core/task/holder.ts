@@ -2,8 +2,8 @@ import type { NodeId } from "../ids.ts";
 import type { TaskRecord } from "./record.ts";
 
 /**
- * The node that has the files of an attempt, of the newest one where none is named; undefined where
- * none was begun.
+ * The node that stores an attempt's files, by default those of the newest attempt. Undefined if no
+ * attempt has started.
  */
 export function holderOf(record: TaskRecord, attempt?: number): NodeId | undefined {
   const { decided, started, imported } = record;

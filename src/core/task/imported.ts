@@ -1,11 +1,11 @@
 import type { NodeId } from "../ids.ts";
 
-/** What a record of another cluster's task brings along, and where its results are now. */
+/** Extra fields on the record of a task that was imported from another cluster. */
 export interface Imported {
-  /** Unix milliseconds: its retention begins anew. */
+  /** Import time in unix milliseconds. The retention period restarts from here. */
   readonly at: number;
-  /** The node that took it in has its results. */
+  /** The importing node, which stores the task's results. */
   readonly node: NodeId;
-  /** Names of the nodes that it ran on, which may be unknown here. */
+  /** Names of the nodes that the task ran on, which this cluster may not know. */
   readonly names: Readonly<Record<string, string>>;
 }

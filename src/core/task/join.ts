@@ -5,21 +5,21 @@ import { firstKnownAttempt, newestAttempts } from "./attempts.ts";
 import { joinExtensionFields, extensionFields } from "./extension-fields.ts";
 import type { Decided, Epoch, Started, TaskRecord } from "./record.ts";
 
-/** What never changes after a task's creation. */
+/** The fields that never change after a task is created. */
 export type CreationFacts = Pick<
   TaskRecord,
   "origin" | "boot" | "seq" | "createdAt" | "fast" | "retryOf"
 >;
 
 /**
- * Two facts that exclude each other: an invariant is broken, or somebody lies. `aside` is not in
- * the record; it is to be kept and shown.
+ * Reports two contradictory facts, which means a broken invariant or a faulty peer. `aside` is the
+ * one that was left out of the record; the caller must store and report it.
  */
 export type JoinAlarm =
   | { readonly part: "creation"; readonly kept: CreationFacts; readonly aside: CreationFacts }
-  /** Neither chain begins with the other. */
+  /** Neither chain is a prefix of the other. */
   | { readonly part: "chain"; readonly kept: readonly Epoch[]; readonly aside: readonly Epoch[] }
-  /** Two values, or contents, at the same (epoch, seq). */
+  /** Two different values or specs at the same (epoch, seq). */
   | { readonly part: "decided"; readonly kept: Decided; readonly aside: Decided }
   | {
       readonly part: "started";
@@ -34,19 +34,18 @@ export type JoinAlarm =
       readonly aside: Outcome;
     };
 
-/** A joined record, and what could not be joined. */
 export interface Joined {
-  /** The very object `a` where `b` adds nothing to it. */
+  /** Identical (`===`) to `a` if `b` adds nothing. */
   readonly record: TaskRecord;
   readonly alarms: readonly JoinAlarm[];
 }
 
 /**
- * What two nodes know of one task, together: each part is a semilattice, so that the record is the
- * same in whatever order, grouping and number facts arrive (PROTOCOL section 4).
+ * Merges two replicas of a task record. Each part is a join-semilattice, so the result does not
+ * depend on the order, grouping or repetition of updates (docs/protocol.md).
  *
- * Where two facts exclude each other every node keeps the same one, the greater of a total order
- * that means nothing else, and raises an alarm. No clock takes part (F15).
+ * If two facts conflict, every node keeps the greater one by an arbitrary total order and raises an
+ * alarm. The join never reads a clock.
  * @see Shapiro et al., "Conflict-free Replicated Data Types", 2011
  */
 export function joinRecords(a: TaskRecord, b: TaskRecord): Joined {
@@ -67,10 +66,10 @@ export function joinRecords(a: TaskRecord, b: TaskRecord): Joined {
   const removed = a.removed || b.removed;
   const forced = a.forced || b.forced;
   const ours = extensionFields(a);
-  const later = joinExtensionFields(ours, extensionFields(b));
+  const extensions = joinExtensionFields(ours, extensionFields(b));
   const parts = { id: a.id, chain, decided, started, ended, late, removed, forced };
-  const record = { ...later, ...creation, ...parts };
-  return { record: later === ours && addsNothing(a, record) ? a : record, alarms };
+  const record = { ...extensions, ...creation, ...parts };
+  return { record: extensions === ours && addsNothing(a, record) ? a : record, alarms };
 }
 
 function joinCreation(a: TaskRecord, b: TaskRecord, alarms: JoinAlarm[]): CreationFacts {
@@ -93,7 +92,7 @@ function creationOf({ origin, boot, seq, createdAt, fast, retryOf }: TaskRecord)
   };
 }
 
-/** The longest; of two equally long ones the greater, so that this is the maximum of an order. */
+/** Picks the longer chain. Ties go to the greater one, which makes this a total order. */
 function joinChains(
   a: readonly Epoch[],
   b: readonly Epoch[],
@@ -108,16 +107,16 @@ function joinChains(
 }
 
 /**
- * Positive where `a` stands over `b`, zero where they should be the same. Of two values at one
- * place a first claim gives way: it may have ridden on a Create that too few voters heard of, and
- * is then the only word in a record that was never decided.
+ * Positive if `a` supersedes `b`, zero if they should be equal. At the same (epoch, seq) a first
+ * claim loses: it may have been piggybacked on a Create that never reached a quorum, which is the
+ * only way for an undecided value to get into a record.
  */
 export function compareDecided(
   a: Pick<Decided, "epoch" | "value">,
   b: Pick<Decided, "epoch" | "value">,
 ): number {
-  const byPlace = a.epoch - b.epoch || a.value.seq - b.value.seq;
-  return byPlace || Number(isFirstClaim(b)) - Number(isFirstClaim(a));
+  const byPosition = a.epoch - b.epoch || a.value.seq - b.value.seq;
+  return byPosition || Number(isFirstClaim(b)) - Number(isFirstClaim(a));
 }
 
 function isFirstClaim({ epoch, value }: Pick<Decided, "epoch" | "value">): boolean {
@@ -125,15 +124,15 @@ function isFirstClaim({ epoch, value }: Pick<Decided, "epoch" | "value">): boole
 }
 
 function joinDecided(a: Decided, b: Decided, alarms: JoinAlarm[]): Decided {
-  const byPlace = compareDecided(a, b);
-  if (byPlace !== 0) return byPlace > 0 ? a : b;
+  const byPosition = compareDecided(a, b);
+  if (byPosition !== 0) return byPosition > 0 ? a : b;
   const order = compareData(a, b);
   const [kept, aside] = order < 0 ? [b, a] : [a, b];
   if (order !== 0) alarms.push({ part: "decided", kept, aside });
   return kept;
 }
 
-/** By attempt, the newest ones; each fact is written once, by the attempt's owner. */
+/** Merges per-attempt facts and keeps the newest. Only an attempt's owner writes one, once. */
 function joinAttempts<T>(
   a: Readonly<Record<number, T>>,
   b: Readonly<Record<number, T>>,
@@ -154,7 +153,9 @@ function joinAttempts<T>(
   return newestAttempts(joined);
 }
 
-/** Parts of `a` that were kept are the same objects; creation facts are few enough to compare. */
+/**
+ * Compares unchanged parts by identity. The creation facts are small enough to compare by value.
+ */
 function addsNothing(a: TaskRecord, joined: TaskRecord): boolean {
   return (
     joined.chain === a.chain &&

@@ -3,9 +3,9 @@ import { newestAttempts } from "./attempts.ts";
 import type { TaskRecord } from "./record.ts";
 
 /**
- * The record with how attempt `n` truly ended, told by its owner after nobody waited any more: it
- * replaces what is shown of a task that was closed as lost or skipped, and stands beside the
- * attempts that followed otherwise. The very record where there is nothing to add.
+ * Adds the real outcome of attempt `n`, which its owner reported after the cluster had given up on
+ * it. If the task was closed as lost or skipped, this outcome is displayed instead. Otherwise it
+ * joins the attempt history. Returns the same record if there is nothing to add.
  */
 export function withLateOutcome(record: TaskRecord, n: number, outcome: Outcome): TaskRecord {
   const { value } = record.decided;
@@ -17,13 +17,13 @@ export function withLateOutcome(record: TaskRecord, n: number, outcome: Outcome)
   return isFollowed ? withAttemptEnd(record, n, outcome) : record;
 }
 
-/** With how attempt `n` ended, which another one follows. What was told of it once stands. */
+/** Records the outcome of attempt `n`, which another attempt follows. The first write wins. */
 export function withAttemptEnd(record: TaskRecord, n: number, outcome: Outcome): TaskRecord {
   if (record.ended[n] !== undefined) return record;
   return { ...record, ended: newestAttempts({ ...record.ended, [n]: outcome }) };
 }
 
-/** Whether the task is over and it could not be told how: its owner may have lost sight of it. */
+/** Whether the task closed without a known outcome, possibly because its owner lost track of it. */
 function isUnknown(value: Value): boolean {
   if (value.phase !== "CLOSED") return false;
   const { why, outcome } = value;

@@ -2,15 +2,15 @@ import { limits } from "../limits.ts";
 import type { TaskRecord } from "./record.ts";
 import { ownState } from "./state.ts";
 
-/** When a closed task has ended, in unix milliseconds; 0 for one that is not closed. */
+/** When a closed task finished, in unix milliseconds; 0 if the task is not closed. */
 export function finishedAt({ decided: { value }, createdAt }: TaskRecord): number {
   return value.phase === "CLOSED" ? (value.outcome?.at ?? createdAt) : 0;
 }
 
 /**
- * When a closed task leaves with its files, in unix milliseconds. Every node comes to the same
- * time, whatever it is configured to: a record that one of them has dropped leaves all of them. A
- * key is known by its task, so that this one stays as long as a key must be.
+ * When a closed task and its files are deleted, in unix milliseconds. Every node computes the same
+ * time regardless of its configuration, because a record that one node drops is dropped everywhere.
+ * An idempotency key lives in its task, so a keyed task stays for at least the default retention.
  */
 export function leavesAt(record: TaskRecord): number {
   const { retention = {}, key } = record.decided.spec;

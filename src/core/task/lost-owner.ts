@@ -1,30 +1,30 @@
 import { formatDuration } from "../duration.ts";
 import type { OnLost } from "./spec.ts";
 
-/** How long a node is away before what runs there is taken for lost, where the task allows it. */
+/** How long a node must be unreachable before its attempts count as lost, if `onLost` allows it. */
 export const ownerAwayMs = 30_000;
 
-/** The reason of a task that is held no longer because somebody said so. */
+/** The reason shown for a HELD task that an operator gave up. */
 export const givenUpReason = "given up by an operator";
 
-/** What is known here of a claimed task whose node is away. */
+/** The local view of a claimed task whose owner is unreachable. */
 export interface LostOwner {
   /** The node's name. */
   readonly node: string;
   readonly awayMs: number;
   readonly onLost: OnLost;
-  /** A cancel was decided. */
+  /** A cancellation has been decided. */
   readonly stop: boolean;
 }
 
-/** That the node is away, and what becomes of the task, as a phrase. */
+/** A phrase that says how long the owner has been unreachable and what happens to the task. */
 export function whyOwnerAway({ node, awayMs, onLost, stop }: LostOwner): string {
-  const away = `${node} is away since ${formatDuration(awayMs)}`;
+  const away = `${node} has been unreachable for ${formatDuration(awayMs)}`;
   const when = awayMs < ownerAwayMs ? `after ${formatDuration(ownerAwayMs)}` : "in a moment";
   switch (onLost) {
     case "hold":
       return stop
-        ? `${away}; the task is stopped when ${node} is back`
+        ? `${away}; the task will be stopped when ${node} is back`
         : `${away}; a second start is not safe`;
     case "rerun":
       return stop
@@ -35,8 +35,8 @@ export function whyOwnerAway({ node, awayMs, onLost, stop }: LostOwner): string 
   }
 }
 
-/** That its node has lost attempt `n`, and what the task waits for, as a phrase. */
+/** A phrase that says that attempt `n` was lost and the task is waiting for its lease to expire. */
 export function whyLeased(n: number, stop: boolean): string {
   const then = stop ? "counts as stopped" : "runs again";
-  return `attempt ${n} was lost; the task ${then} once its lease is over`;
+  return `attempt ${n} was lost; the task ${then} once its lease expires`;
 }

@@ -3,52 +3,53 @@ import type { Outcome, Value } from "../register/value.ts";
 import type { Imported } from "./imported.ts";
 import type { TaskSpec } from "./spec.ts";
 
-/** One epoch of a task's voters: who votes, and the value that the epoch starts from. */
+/** One configuration of a task's register: its voters and its initial value. */
 export interface Epoch {
   readonly voters: readonly NodeId[];
   readonly init: Value;
 }
 
-/** That attempt `n` was started, told by its owner. */
+/** The start of an attempt, as reported by its owner. */
 export interface Started {
   /** Unix milliseconds on the owner's clock. */
   readonly at: number;
   readonly node: NodeId;
   readonly pid: number;
-  /** The worker (slot) it ran in. */
+  /** The worker (slot) that ran the attempt. */
   readonly worker: string;
   /** Digest of the type file that ran. */
   readonly typeDigest: string;
-  /** Timeout that was in force; milliseconds, 0 is none. */
+  /** The effective timeout in milliseconds; 0 means none. */
   readonly timeoutMs: number;
-  /** What the type added to the task's own environment. */
+  /** Variables that the type added to the task's own environment. */
   readonly typeEnvironment: Readonly<Record<string, string>>;
 }
 
 /**
- * What an attempt has left for those after it, told by its owner. Of two the later one holds: as
- * plain data they are ordered by their members' names, which these are chosen for.
+ * State that an attempt saves for later attempts, reported by its owner. The later of two
+ * checkpoints wins. That depends on the field names: `compareData` compares fields in alphabetical
+ * order, so `attempt` comes before `number`.
  */
 export interface Checkpoint {
   readonly attempt: number;
-  /** Grows with each one. */
+  /** Increases with each checkpoint. */
   readonly number: number;
   readonly text: string;
 }
 
-/** The greatest value that this node knows to be decided, with the epoch it was decided in. */
+/** The latest value that this node knows to be decided, and the epoch that decided it. */
 export interface Decided {
   readonly epoch: number;
   readonly value: Value;
-  /** The content that `value.specHash` names. */
+  /** The spec that `value.specHash` refers to. */
   readonly spec: TaskSpec;
 }
 
 /**
- * What every node keeps of a task (PROTOCOL section 4): a join of small parts, each a semilattice.
- * Attempts are numbered from 1; parts about an attempt are written by its owner alone, and kept of
- * the newest ones (`limits.attemptsKeptMax`).
- * A field that is added later must be optional; how it is joined is settled in `later-fields.ts`.
+ * The replicated state of a task: a CRDT in which each part is a semilattice (docs/protocol.md).
+ * Attempts are numbered from 1. Only an attempt's owner writes the facts about it, and only the
+ * newest `limits.attemptsKeptMax` attempts are kept.
+ * A new field must be optional; `extension-fields.ts` defines how it is joined.
  */
 export interface TaskRecord {
   readonly id: TaskId;
@@ -57,35 +58,35 @@ export interface TaskRecord {
   readonly seq: number;
   /** Unix milliseconds on the origin's clock. */
   readonly createdAt: number;
-  /** The node that may claim by the fast ballot. */
+  /** The node that may claim with the fast ballot, which skips the prepare phase. */
   readonly fast?: NodeId;
   readonly chain: readonly Epoch[];
   readonly decided: Decided;
   readonly started: Readonly<Record<number, Started>>;
-  /** How attempts ended that were followed by another, or are to be once their lease is over. */
+  /** Outcomes of attempts that were followed by another, or will be once their lease expires. */
   readonly ended: Readonly<Record<number, Outcome>>;
-  /** The true end of an attempt, told after the task was closed as lost or skipped. */
+  /** Late outcomes: reported after the task was closed as lost or skipped. */
   readonly late: Readonly<Record<number, Outcome>>;
   readonly removed: boolean;
   readonly forced: boolean;
-  /** The task that this one retries by hand. */
+  /** The task of which this one is a manual retry. */
   readonly retryOf?: TaskId;
-  /** It ran in another cluster, or in this one before a loss. */
+  /** Set if the task ran in another cluster, or was restored from an export of this one. */
   readonly imported?: Imported;
   readonly checkpoint?: Checkpoint;
 }
 
-/** Who decides about the task now. */
+/** The voters of the current epoch. */
 export function votersOf({ chain }: TaskRecord): readonly NodeId[] {
   return chain.at(-1)?.voters ?? [];
 }
 
-/** A type that no file can have: what marks a record as no task. */
+/** Marks a record that is not a task. No task type file can have this name. */
 export const noType = "";
 
 /**
- * False for the record of the key space, and for kinds of records that later versions bring: they
- * are kept, digested and passed on like tasks, and never listed or run (PROTOCOL F21).
+ * False for the key-space record and for record kinds from later versions. Those are stored,
+ * digested and replicated like tasks, but never listed or run (docs/protocol.md).
  */
 export function isTask({ decided }: Pick<TaskRecord, "decided">): boolean {
   return decided.spec.type !== noType;

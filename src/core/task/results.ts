@@ -1,7 +1,5 @@
-/** Which of a task's two output files. */
 export type LogStream = "stdout" | "stderr";
 
-/** One name in a listing. */
 export interface DirectoryEntry {
   readonly name: string;
   readonly kind: "file" | "directory";

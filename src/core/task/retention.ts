@@ -1,21 +1,20 @@
-/** How long an ended task stays with its files; an absent field leaves it to who says it next. */
+/** How long a finished task and its files are kept. An absent field uses the next default. */
 export interface Retention {
-  /** Milliseconds from the end of a task that succeeded. */
+  /** Milliseconds to keep a task after it succeeds. */
   readonly successMs?: number;
-  /** The same for any other end. */
+  /** Milliseconds to keep a task after any other outcome. */
   readonly errorMs?: number;
-  /** Whether the node that has its files keeps them, and what it was, beyond that time. */
+  /** Whether the node that stores the task's files archives them and the task after that time. */
   readonly keep?: "nothing" | "archive";
 }
 
-/** What a task type, or a node, says of ended tasks. */
+/** The retention settings of a task type or a node. */
 export interface RetentionRule extends Retention {
-  /** Bytes that their files may take on one node; those of the oldest go first. */
+  /** Quota in bytes for finished tasks' files on one node. The oldest are deleted first. */
   readonly bytesMax?: number;
 }
 
-/** What a node says beside that. */
 export interface NodeRetention extends RetentionRule {
-  /** Bytes that the tasks which it keeps for good may take; the oldest go first. */
+  /** Quota in bytes for archived tasks. The oldest are deleted first. */
   readonly archiveBytesMax?: number;
 }

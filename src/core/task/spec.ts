@@ -3,26 +3,25 @@ import { canonicalBytes } from "../canonical.ts";
 import { hexOf, type Hash } from "../ids.ts";
 import type { Retention } from "./retention.ts";
 
-/** What happens to a claimed task whose end can never be known (PROTOCOL section 6). */
+/** The policy for a claimed task whose outcome cannot be determined (docs/protocol.md). */
 export type OnLost = "hold" | "rerun" | "skip";
 
-/** When a failed attempt is followed by another; copied from the type at submit. */
+/** Controls automatic retries. Copied from the task type at submission. */
 export interface RetryPolicy {
-  /** Attempts in all, at least 1; 1 is no retry. */
+  /** Total number of attempts, at least 1; 1 means no retry. */
   readonly attempts: number;
-  /** How the delay grows with the attempts. */
   readonly backoff: "constant" | "linear" | "exponential";
   /** Delay before the second attempt, in milliseconds. */
   readonly delayMs: number;
-  /** The delay never grows past this, in milliseconds. */
+  /** Upper bound on the delay, in milliseconds. */
   readonly delayMsMax: number;
-  /** Share of the delay, 0 to 100 per cent, by which it is varied at random. */
+  /** Random variation of the delay, from 0 to 100 percent. */
   readonly jitterPercent: number;
-  /** Exit codes that are worth another attempt; absent means any failure but a cancel. */
+  /** Exit codes that trigger a retry. If absent, any failure except a cancellation does. */
   readonly onExit?: readonly number[];
 }
 
-/** No retry: what a task has whose type says nothing. */
+/** The default for a type without a retry policy. */
 export const noRetry: RetryPolicy = {
   attempts: 1,
   backoff: "exponential",
@@ -31,54 +30,54 @@ export const noRetry: RetryPolicy = {
   jitterPercent: 10,
 };
 
-/** An uploaded file of a task: where it goes in the task's directory, and its content. */
+/** An uploaded file: its path in the task's directory and a reference to its content. */
 export interface FileReference {
-  /** Relative, `/` between parts, never `..`. */
+  /** Relative, separated by `/`, and never contains `..`. */
   readonly path: string;
   /** SHA-256 of the content in lower-case hexadecimal; also the blob's name. */
   readonly sha256: string;
   readonly sizeBytes: number;
 }
 
-/** What a task is: fixed by its submission, changed only by an edit before it is claimed. */
+/** The definition of a task. Set at submission, and editable only before the task is claimed. */
 export interface TaskSpec {
   readonly type: string;
-  /** The task's own variables, as strings; the type's defaults are merged at execution. */
+  /** The task's own variables. The type's defaults are merged in at execution. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Tags that a worker must have: the task's and its type's, sorted, without repeats. */
+  /** Tags that a worker must have: those of the task and its type, sorted and deduplicated. */
   readonly tags: readonly string[];
-  /** Idempotency key; such a task's id is computed from it. */
+  /** Idempotency key. If set, the task's id is derived from it. */
   readonly key?: string;
   /**
-   * Hash over what the user chose, without times and submitter, where there is a key: two
-   * submissions under one key are the same when this is equal (PROTOCOL section 8).
+   * For keyed tasks, a hash of the user's input, excluding times and the submitter. Two submissions
+   * with the same key are duplicates if their hashes match (docs/protocol.md).
    */
   readonly givenHash?: string;
-  /** Tells submissions under one key apart: which of them made the task. */
+  /** Identifies which of several submissions with the same key created the task. */
   readonly nonce?: string;
   /** Higher runs first. */
   readonly priority: number;
-  /** Unix milliseconds before which it is not claimed. */
+  /** The task is not claimed before this time, in unix milliseconds. */
   readonly notBefore?: number;
-  /** Unix milliseconds after which it is not claimed any more. */
+  /** The task is not claimed after this time, in unix milliseconds. */
   readonly expires?: number;
-  /** Overrides the type's timeout; milliseconds, 0 is none. */
+  /** Overrides the type's timeout, in milliseconds; 0 means none. */
   readonly timeoutMs?: number;
   readonly onLost: OnLost;
   readonly retry: RetryPolicy;
   readonly files: readonly FileReference[];
-  /** How long it stays once it has ended; copied at submit, so that all nodes go by the same. */
+  /** Copied at submission, so that all nodes apply the same retention. */
   readonly retention?: Retention;
-  /** Who asked: the name of a token, or `local`. */
+  /** The name of the submitter's access token, or `local`. */
   readonly submittedBy: string;
 }
 
-/** SHA-256 of the whole spec in hexadecimal: the content that a register's value names. */
+/** SHA-256 of the whole spec in hexadecimal. Register values refer to a spec by this hash. */
 export function specHash(hash: Hash, spec: TaskSpec): string {
   return hexOf(hash(canonicalBytes(specParts(spec))));
 }
 
-/** Canonical size in bytes, held against `limits.specBytesMax`. */
+/** Size of the canonical encoding, which `limits.specBytesMax` bounds. */
 export function specSizeBytes(spec: TaskSpec): number {
   return canonicalBytes(specParts(spec)).length;
 }

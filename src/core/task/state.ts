@@ -2,7 +2,7 @@ import type { Value } from "../register/value.ts";
 import { claimableInMs, type Clocks } from "./claimable-at.ts";
 import type { TaskRecord } from "./record.ts";
 
-/** States as users see them, in the order of a task's life (CONTRACT section 2). */
+/** The task states that users see, in lifecycle order (docs/concepts.md). */
 export const taskStates = [
   "SCHEDULED",
   "BLOCKED",
@@ -19,7 +19,6 @@ export const taskStates = [
   "SKIPPED",
   "LOST",
 ] as const;
-/** A member of {@link taskStates}. */
 export type TaskState = (typeof taskStates)[number];
 
 const finalStates: ReadonlySet<TaskState> = new Set([
@@ -32,49 +31,48 @@ const finalStates: ReadonlySet<TaskState> = new Set([
   "LOST",
 ]);
 
-/** Whether nothing more happens to a task in this state. */
 export function isFinal(state: TaskState): boolean {
   return finalStates.has(state);
 }
 
-/** What is known around a register's value, on the node that is asked. */
+/** The local conditions that affect a task's state, in addition to its register value. */
 export interface Surroundings extends Clocks {
-  /** A majority of the voters has answered within the last 5 s. */
+  /** A quorum of the voters has responded within the last 5 s. */
   readonly votersAnswer: boolean;
-  /** The owner is alive and can store the end of its attempt. */
+  /** The owner is alive and can store the outcome of its attempt. */
   readonly ownerAnswers: boolean;
 }
 
 /**
- * The state by the record alone, as where everybody answers and every time has come: exact for
- * closed tasks, and what sentences about a refused change name.
+ * The state from the record alone, assuming that all nodes are reachable and all delays have
+ * passed. It is exact for closed tasks, and is used in error messages about rejected changes.
  */
 export function ownState(record: TaskRecord): TaskState {
   const late = { now: Infinity, time: () => Infinity };
   return taskState(record, { ...late, votersAnswer: true, ownerAnswers: true });
 }
 
-/** The state to show: computed from the decided value, never stored (PROTOCOL section 2). */
-export function taskState(record: TaskRecord, around: Surroundings): TaskState {
+/** The displayed state. It is derived from the decided value and never stored. */
+export function taskState(record: TaskRecord, surroundings: Surroundings): TaskState {
   const { value } = record.decided;
-  // Given up by an operator, until its voters say how it truly ended.
+  // An operator gave the task up. It shows as LOST until its voters decide the real outcome.
   if (record.forced && value.phase !== "CLOSED") return "LOST";
-  return valueState(value, record, around);
+  return valueState(value, record, surroundings);
 }
 
-function valueState(value: Value, record: TaskRecord, around: Surroundings): TaskState {
+function valueState(value: Value, record: TaskRecord, surroundings: Surroundings): TaskState {
   switch (value.phase) {
     case "OPEN":
       if (value.paused) return "PAUSED";
-      if (!around.votersAnswer) return "HELD";
-      return claimableInMs(record, around) > 0 ? "SCHEDULED" : "WAITING";
+      if (!surroundings.votersAnswer) return "HELD";
+      return claimableInMs(record, surroundings) > 0 ? "SCHEDULED" : "WAITING";
     case "CLAIMED":
-      if (!around.ownerAnswers) return "HELD";
+      if (!surroundings.ownerAnswers) return "HELD";
       return record.started[value.n] === undefined ? "CLAIMED" : "RUNNING";
     case "CLOSED":
       return closedState(value, record);
     case "MOVED":
-      return valueState(value.carry, record, around);
+      return valueState(value.carry, record, surroundings);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { FileReference, OnLost } from "./spec.ts";
 
-/** A submission as it came in: checked in shape, not yet in meaning. Times in unix milliseconds. */
+/** A submission that has passed schema validation only. Times are in unix milliseconds. */
 export interface Submission {
   readonly type: string;
   readonly environment: Readonly<Record<string, string>>;
@@ -9,9 +9,9 @@ export interface Submission {
   readonly priority?: number;
   readonly notBefore?: number;
   readonly expires?: number;
-  /** 0 is none. */
+  /** 0 means none. */
   readonly timeoutMs?: number;
   readonly onLost?: OnLost;
-  /** Uploaded content, already stored, and where it goes. */
+  /** Uploads, whose content is already stored. */
   readonly files: readonly FileReference[];
 }

@@ -1,7 +1,6 @@
 import type { FileReference, OnLost } from "./spec.ts";
 import type { TaskState } from "./state.ts";
 
-/** One attempt of a task, as users see it. */
 export interface AttemptView {
   readonly attempt: number;
   readonly node: string;
@@ -15,8 +14,8 @@ export interface AttemptView {
 }
 
 /**
- * A task as REST answers it. Fields of the original Blanket keep its empty values (0, ""); fields
- * added since are null where there is nothing to say. `…Ts` are unix seconds, `…At` RFC 3339.
+ * A task as the REST API returns it. Fields from the original Blanket keep its empty values (0 and
+ * ""); newer fields are null when unset. `…Ts` fields are unix seconds and `…At` are RFC 3339.
  */
 export interface TaskView {
   readonly id: string;
@@ -25,18 +24,18 @@ export interface TaskView {
   readonly reason: string | null;
   readonly progress: number;
   readonly progressNote: string | null;
-  /** What an attempt last left for those after it. */
+  /** The last checkpoint that an attempt saved for later attempts. */
   readonly checkpoint: string | null;
   readonly tags: readonly string[];
-  /** The merged environment, values whose names look secret masked. */
+  /** The merged environment. Values are masked if their names look like secrets. */
   readonly defaultEnv: Readonly<Record<string, string>>;
   readonly pid: number;
   readonly workerId: string;
   readonly node: string | null;
-  /** Its directory, a path on `node`; empty where no node has it yet, or where is not known. */
+  /** The task's directory on `node`. Empty if it does not exist yet or its path is unknown. */
   readonly resultDir: string;
   readonly typeDigest: string;
-  /** Seconds; 0 is none. */
+  /** Seconds; 0 means none. */
   readonly timeout: number;
   readonly priority: number;
   readonly key: string | null;

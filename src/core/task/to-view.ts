@@ -5,23 +5,23 @@ import type { Started, TaskRecord } from "./record.ts";
 import { isFinal, type TaskState } from "./state.ts";
 import type { AttemptView, TaskView } from "./task-view.ts";
 
-/** Progress as the task last told it; kept in memory only. */
+/** The progress that the task last reported. Kept in memory only. */
 export interface Progress {
   /** 0 to 100. */
   readonly percent: number;
   readonly note: string | null;
 }
 
-/** What a task's record does not hold itself. */
+/** Inputs to a task's view that are not in its record. */
 export interface ViewFacts {
   readonly state: TaskState;
-  /** Why it waits or is held; null where there is nothing to say. */
+  /** Why the task is waiting or held, or null. */
   readonly reason: string | null;
   readonly progress: Progress | undefined;
   readonly resultDirectory: string;
-  /** The type as it stands now, for tasks not yet started; what ran is in the record. */
+  /** The current type, for tasks that have not started. A started attempt records its own. */
   readonly type: {
-    /** What it adds to the task's own environment. */
+    /** Variables that the type adds to the task's own environment. */
     readonly environment: Readonly<Record<string, string>>;
     readonly digest: string;
     readonly timeoutMs: number;
@@ -30,7 +30,6 @@ export interface ViewFacts {
   mask(environment: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
 }
 
-/** The task as users see it. */
 export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
   const { value, spec } = record.decided;
   const started = record.started[value.n];
@@ -68,7 +67,7 @@ function progressFields({ state, progress }: ViewFacts) {
   };
 }
 
-/** What the attempt ran with; before it is started, what it would run with now. */
+/** The settings that the attempt ran with, or would run with if it has not started. */
 function runFields(record: TaskRecord, started: Started | undefined, context: ViewFacts) {
   const { spec } = record.decided;
   const type = started === undefined ? context.type.environment : started.typeEnvironment;
@@ -116,7 +115,7 @@ function seconds(unixMs: number): number {
   return Math.floor(unixMs / 1_000);
 }
 
-/** How the newest attempt that has ended did end; what came late replaces what was given up. */
+/** The outcome of the current attempt. A late outcome overrides `lost` or `skipped`. */
 function lastOutcome(value: Value, record: TaskRecord): Outcome | undefined {
   if (value.phase !== "CLOSED") return record.ended[value.n];
   return record.late[value.n] ?? value.outcome;

@@ -47,7 +47,7 @@ test("variables, files, tags and priority are changed by flags, all at once", as
   expect(await node.task(id)).toMatchObject({ state: "SCHEDULED", revision: 1 });
   const changes = ["--in", "0", "-e", "DAY=monday", "--unset", "MOOD", "-f", `${file}:data.csv`];
   const line = await cli.output("edit", id, ...changes, "--priority", "2", "--tags", "unix");
-  expect(line).toContain(`${short(id)} waits: the slot of rabbit is busy`);
+  expect(line).toContain(`${short(id)} waits: the slot on rabbit is busy`);
   expect(await node.task(id)).toMatchObject({ revision: 2, priority: 2, tags: ["unix"] });
   expect(await ran(id)).toBe("monday\na;b\n");
 });

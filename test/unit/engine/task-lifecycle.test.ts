@@ -57,7 +57,7 @@ describe("a submission", () => {
   it("waits with a reason while the slots are busy, and runs when one is free", async () => {
     const [first] = await fillSlots();
     const task = await world.submit({});
-    expect(task).toMatchObject({ state: "WAITING", reason: "both slots of rabbit are busy" });
+    expect(task).toMatchObject({ state: "WAITING", reason: "both slots on rabbit are busy" });
     world.runner.end(first?.id ?? "");
     await world.reaches(task.id, "RUNNING");
     expect(await stateOf(task)).toBe("RUNNING");
@@ -240,7 +240,7 @@ describe("a type file that changes between submission and start", () => {
       reason: "no live node has the task type plain",
     });
     writeFileSync(file, "command = 7");
-    expect((await world.find(task.id)).reason).toContain("does not load");
+    expect((await world.find(task.id)).reason).toContain("failed to load");
     writeFileSync(file, 'command = "true"');
     await world.clock.run(2_000);
     expect(await stateOf(task)).toBe("RUNNING");

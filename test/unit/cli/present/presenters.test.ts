@@ -30,8 +30,8 @@ const pipe = { columns: undefined, colour: false, now } as const;
 describe("sentences", () => {
   test.each([
     [
-      { reason: "both slots of rabbit are busy" },
-      "waits: both slots of rabbit are busy (blanket why 0e4f61d2)",
+      { reason: "both slots on rabbit are busy" },
+      "waits: both slots on rabbit are busy (blanket why 0e4f61d2)",
     ],
     [{}, "waits"],
     [{ state: "SCHEDULED", notBefore: "2026-11-24T10:20:00.000Z" }, "starts in 10m"],

@@ -16,8 +16,8 @@ const tags = ["gpu", "linux", "bash"];
 
 it.each<[string, readonly WorkerGroup[]]>([
   ["", [group(tags, 2, 1)]],
-  ["takes no work", []],
-  ["takes no work", [group(tags, 0, 0)]],
+  ["accepts no tasks", []],
+  ["accepts no tasks", [group(tags, 0, 0)]],
   ["lacks gpu", [group(["linux"], 2, 2)]],
   ["lacks gpu", [group([], 1, 1), group(["linux"], 1, 1)]],
   ["lacks gpu, linux", [group(["bash"], 2, 2)]],
@@ -30,5 +30,5 @@ it.each<[string, readonly WorkerGroup[]]>([
 
 it("names a type that is not there, or does not load, first", () => {
   expect(whyNotHere(needs, "missing", [])).toBe("has no task type render");
-  expect(whyNotHere(needs, "invalid", [])).toBe("its task type render does not load");
+  expect(whyNotHere(needs, "invalid", [])).toBe("its task type render failed to load");
 });

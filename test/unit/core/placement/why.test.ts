@@ -36,10 +36,10 @@ describe("why a task waits", () => {
       { ...group(["linux"], 1, 1, "otter"), lacksType: false },
     ];
     expect(whyWaiting(needs, undefined, groups)).toBe(
-      "no live node that takes work has the task type render together with gpu, linux",
+      "no live node that accepts tasks has the task type render together with gpu, linux",
     );
     expect(whyWaiting({ ...needs, tags: [] }, undefined, groups.slice(0, 1))).toBe(
-      "no live node that takes work has the task type render",
+      "no live node that accepts tasks has the task type render",
     );
     expect(isUnrunnable(needs, undefined, groups)).toBe(true);
   });
@@ -58,15 +58,15 @@ describe("why a task waits", () => {
     );
     expect(isUnrunnable(needs, undefined, groups)).toBe(true);
     const more = [...groups, group(tags, 1, 0, "badger")];
-    expect(whyWaiting(needs, undefined, more)).toBe("the slot of badger is busy");
+    expect(whyWaiting(needs, undefined, more)).toBe("the slot on badger is busy");
   });
 
   it("counts the slots that are busy", () => {
     const tags = ["gpu", "linux"];
-    expect(whyWaiting(needs, undefined, [group(tags, 1, 0)])).toBe("the slot of rabbit is busy");
-    expect(whyWaiting(needs, undefined, [group(tags, 2, 0)])).toBe("both slots of rabbit are busy");
+    expect(whyWaiting(needs, undefined, [group(tags, 1, 0)])).toBe("the slot on rabbit is busy");
+    expect(whyWaiting(needs, undefined, [group(tags, 2, 0)])).toBe("both slots on rabbit are busy");
     const many = [group(tags, 2, 0), group(tags, 3, 0, "otter")];
-    expect(whyWaiting(needs, undefined, many)).toBe("all 5 slots of 2 nodes are busy");
+    expect(whyWaiting(needs, undefined, many)).toBe("all 5 slots on 2 nodes are busy");
   });
 
   it("has nothing to say where a slot is free", () => {
@@ -77,7 +77,7 @@ describe("why a task waits", () => {
     expect(whyWaiting(needs, "missing", [])).toBe("no live node has the task type render");
     expect(whyWaiting(needs, "invalid", [])).toContain("blanket validate render");
     expect(whyWaiting(needs, undefined, [group(["gpu", "linux"], 0, 0)])).toBe(
-      "no live node takes work",
+      "no live node accepts tasks",
     );
   });
 

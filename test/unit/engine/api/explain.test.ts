@@ -30,7 +30,9 @@ it("names the node that has a task and is away, and that the others leave it alo
   const id = await loseBadgerWith("plain");
   await cluster.pass(240_000);
   expect(await explainTask(id)).toEqual({
-    summary: expect.stringMatching(/^badger is away since 4m\S*; a second start is not safe$/),
+    summary: expect.stringMatching(
+      /^badger has been unreachable for 4m\S*; a second start is not safe$/,
+    ),
     rabbit: "leaves it to badger",
     otter: "leaves it to badger",
     badger: "has it, and may still run it",
@@ -41,7 +43,7 @@ it("says when a task runs again that may", async () => {
   const id = await loseBadgerWith("again");
   expect(await explainTask(id)).toEqual({
     summary: expect.stringMatching(
-      /^badger is away since \S+; unless it comes back, the task runs again after 30s$/,
+      /^badger has been unreachable for \S+; unless it comes back, the task runs again after 30s$/,
     ),
     rabbit: "lacks gpu",
     otter: "lacks gpu",

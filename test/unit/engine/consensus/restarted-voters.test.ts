@@ -35,7 +35,7 @@ it.each(names)("until then %s shows it as held, not as running", async (name) =>
   await cluster.pass(5_000);
   expect(await findAt(name)).toMatchObject({
     state: "HELD",
-    reason: "attempt 1 was lost; the task runs again once its lease is over",
+    reason: "attempt 1 was lost; the task runs again once its lease expires",
   });
 });
 

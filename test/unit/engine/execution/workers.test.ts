@@ -115,7 +115,7 @@ describe("a worker that is stopped", () => {
   it("may be one of the node's own slots", async () => {
     await control.stopWorker("rabbit-1");
     const task = await world.submit({});
-    expect(task).toMatchObject({ state: "WAITING", reason: "no live node takes work" });
+    expect(task).toMatchObject({ state: "WAITING", reason: "no live node accepts tasks" });
     await restart();
     expect(await ids()).toEqual(["rabbit-1"]);
     await world.reaches(task.id, "RUNNING");
@@ -130,7 +130,7 @@ describe("a paused worker", () => {
     world.runner.end(running.id);
     await settle();
     expect((await control.worker("rabbit-1")).state).toBe("paused");
-    expect((await world.find(waiting.id)).reason).toBe("no live node takes work");
+    expect((await world.find(waiting.id)).reason).toBe("no live node accepts tasks");
     expect((await control.resumeWorker("rabbit-1")).state).toBe("running");
     expect((await world.reaches(waiting.id, "RUNNING")).workerId).toBe("rabbit-1");
   });
@@ -243,7 +243,7 @@ describe("adding workers", () => {
     const tasks = [];
     for (let count = 0; count < 3; count += 1) tasks.push(await world.submit({ type: "gpu" }));
     expect(tasks.map(({ state }) => state)).toEqual(["RUNNING", "RUNNING", "WAITING"]);
-    expect(tasks[2]?.reason).toBe("both slots of rabbit are busy");
+    expect(tasks[2]?.reason).toBe("both slots on rabbit are busy");
   });
 });
 

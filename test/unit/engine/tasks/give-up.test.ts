@@ -25,7 +25,7 @@ it("a cancel says that the task is stopped when its node is back, and it is", as
   await cluster.reaches("rabbit", id, "HELD");
   expect(await cluster.ask("rabbit", (control) => control.cancel(id))).toMatchObject({
     state: "HELD",
-    reason: expect.stringMatching(/; the task is stopped when badger is back$/),
+    reason: expect.stringMatching(/; the task will be stopped when badger is back$/),
   });
   await cluster.start("badger");
   await cluster.reaches("rabbit", id, "STOPPED");
