@@ -16,6 +16,12 @@ import type { FindingKind } from "./judge/finding.ts";
 const exitCodes: Readonly<Record<FindingKind, number>> = { safety: 10, liveness: 11, crash: 12 };
 const progressEveryMs = 10_000;
 
+// A reader that stops early, such as `head`, is not a failure.
+process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+  if (error.code !== "EPIPE") throw error;
+  process.exit();
+});
+
 if (process.argv.includes("--help")) console.log(usage);
 else await run(await orderGiven());
 
@@ -40,6 +46,7 @@ async function run(order: Order): Promise<void> {
   };
   const progress = setInterval(tellProgress, progressEveryMs);
   await liveAll(order, (life) => {
+    for (const line of life.lines) console.log(line);
     lived += 1;
     virtualMs += life.virtualMs;
     for (const [what, count] of life.counts) counts.set(what, (counts.get(what) ?? 0) + count);

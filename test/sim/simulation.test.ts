@@ -4,10 +4,17 @@
  * Method: a few seeds of `npm run sim`, then the command itself with a planted bug. The heavy suite
  * does the same for minutes.
  */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+
 import { describe, expect, it } from "vitest";
 
-import { runSimulator } from "../support/simulator.ts";
+import { runSimulator, simulator } from "../support/simulator.ts";
 import { simulate } from "./simulate.ts";
+
+const run = promisify(execFile);
+/** The capacity of a pipe on Linux. */
+const pipeBytes = 65_536;
 
 describe("simulated clusters", () => {
   it.each([
@@ -37,6 +44,20 @@ describe("the command", () => {
     expect(code).toBe(10);
     expect(output).toMatch(/safety, seed \d+.*: no majority has that on disk/);
     expect(output).toMatch(/npm run sim -- --seed \d+ --bug told-early --trace/);
+  });
+
+  it("prints the whole trace into a pipe that is read late", async () => {
+    const { lines } = await simulate(7, "liveness", true);
+    const trace = lines.join("\n");
+    expect(trace.length).toBeGreaterThan(2 * pipeBytes);
+
+    // The reader takes one byte and then stalls, so most of the trace has to wait in the writer.
+    const script = '"$0" "$1" --seed 7 --trace | { dd bs=1 count=1 2>/dev/null; sleep 2; cat; }';
+    const { stdout } = await run("sh", ["-c", script, process.execPath, simulator], {
+      maxBuffer: Infinity,
+    });
+    // Not toContain, which would print both texts if it fails.
+    expect(stdout.includes(trace), `${stdout.length} of ${trace.length} characters`).toBe(true);
   });
 
   it("refuses what it does not know", async () => {

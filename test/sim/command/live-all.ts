@@ -37,7 +37,7 @@ function runWorker(
 
   /** What a process can't say itself. */
   function lose(why: string): void {
-    heard({ seed, virtualMs: 0, counts: [], finding: { kind: "crash", text: why } });
+    heard({ seed, virtualMs: 0, lines: [], counts: [], finding: { kind: "crash", text: why } });
     child.kill("SIGKILL");
   }
 
@@ -51,7 +51,8 @@ function runWorker(
     heard(life as LifeReport);
   });
   return new Promise((resolve) => {
-    child.on("exit", (code) => {
+    // Not "exit", which can fire before the last report has been read.
+    child.on("close", (code) => {
       clearTimeout(watchdog);
       signal.removeEventListener("abort", end);
       if (code !== null && code > 0) lose(`its process ended with ${code}`);

@@ -12,6 +12,11 @@ import type { Order } from "./order.ts";
 export interface LifeReport {
   readonly seed: number;
   readonly virtualMs: number;
+  /**
+   * The trace, with `--trace`. The parent prints it: a worker exits or is killed once it has
+   * reported, which would discard any output that is still waiting for a slow pipe.
+   */
+  readonly lines: readonly string[];
   readonly counts: readonly (readonly [what: string, count: number])[];
   readonly finding?: { readonly kind: FindingKind; readonly text: string };
 }
@@ -30,10 +35,10 @@ const { tellStory } = await import("../stories/stories.ts");
 for (let number = index; number < order.seeds; number += order.workers) {
   const seed = order.firstSeed + number;
   const { finding, lines, counts, virtualMs } = await live(seed, order);
-  for (const line of lines) console.log(line);
   const report: LifeReport = {
     seed,
     virtualMs,
+    lines,
     counts: [...counts],
     ...(finding === undefined ? {} : { finding: { kind: finding.kind, text: textOf(finding) } }),
   };
