@@ -14,21 +14,26 @@ const member = Type.Object({
   syncing: Type.Boolean(),
   version: text,
   results: Type.Optional(text),
+  // Store unavailable: the node cannot persist anything right now.
   storeless: Type.Optional(Type.Boolean()),
 });
 
-/** What rides on whatever a node has to say about members. */
+/** Fast-changing node status, piggybacked on every membership message. */
 export const vitals = Type.Object({
+  // Free slots.
   free: count,
   clock: milliseconds,
   load: Type.Immutable(Type.Array(Type.Number())),
   disk: Type.Object({ freeBytes: Type.Number(), totalBytes: Type.Number() }),
+  // Root of the anti-entropy digest trie.
   root: text,
+  // Digest of the access tokens.
   tokens: Type.Optional(text),
+  // Event position: the last event that the node had published at this `root`.
   told: Type.Optional(Type.Object({ boot: count, number: count })),
 });
 
-/** Something heard about a member; also how the address book keeps it. */
+/** A gossiped membership update. Also the format of the address book on disk. */
 export const memberUpdate = Type.Object({
   status: Type.Union([
     Type.Literal("alive"),
@@ -38,19 +43,27 @@ export const memberUpdate = Type.Object({
     Type.Literal("retired"),
   ]),
   member,
+  // Accusers: the nodes whose probes it failed.
   by: Type.Optional(Type.Immutable(Type.Array(nodeId))),
 });
 
+// Gossip: piggybacked membership updates.
 const rumours = Type.Immutable(Type.Array(memberUpdate));
 
-/** What nodes tell each other about who is there; one row a kind. */
+/** SWIM membership messages. Kinds and field names are wire format: do not rename them. */
 export const memberMessage = Type.Union([
   Type.Object({ kind: Type.Literal("hello"), nonce: text, member, rumours }),
   Type.Object({ kind: Type.Literal("ping"), number: count, rumours }),
+  // Ack.
   Type.Object({ kind: Type.Literal("pong"), number: count, rumours }),
+  // Indirect probe request (SWIM's ping-req).
   Type.Object({ kind: Type.Literal("ping-for"), number: count, target: nodeId }),
+  // Indirect ack.
   Type.Object({ kind: Type.Literal("heard"), number: count, target: nodeId }),
+  // Indirect nack (Lifeguard).
   Type.Object({ kind: Type.Literal("unheard"), number: count, target: nodeId }),
+  // Gossip without a probe.
   Type.Object({ kind: Type.Literal("rumours"), rumours }),
+  // Identity conflict: another process has the receiver's id and boot number.
   Type.Object({ kind: Type.Literal("disowned"), nonce: text }),
 ]);

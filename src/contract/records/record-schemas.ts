@@ -21,13 +21,15 @@ import {
 } from "./task-schemas.ts";
 import { accessToken } from "./token-schema.ts";
 
-// A field that is added must be optional, or the table's version rises and older records are
-// converted.
+// Table and field names are the on-disk format: do not rename them. A new field must be optional;
+// otherwise raise the table's version and convert older records.
 
+// CASPaxos acceptor state.
 const registerState = Type.Object({
   id: taskId,
   epoch: count,
   voters,
+  // Fast-path proposer: the only node that may use the round-0 ballot.
   fast: Type.Optional(nodeId),
   origin: nodeId,
   boot: count,
@@ -36,7 +38,9 @@ const registerState = Type.Object({
   promised: ballot,
   acceptedBallot: ballot,
   accepted: Type.Optional(value),
+  // The spec named by `accepted`, if an edit changed it.
   edited: Type.Optional(spec),
+  // Lease fence: no lease is granted for this attempt or any earlier one.
   gave: Type.Optional(count),
 });
 
@@ -52,6 +56,7 @@ const journalEntry = Type.Union([
     typeEnvironment: namedTexts,
     external: Type.Optional(Type.Object({ silenceMsMax: milliseconds })),
   }),
+  // Aborted: the attempt never started and never will.
   Type.Object({ kind: Type.Literal("void") }),
   Type.Object({ kind: Type.Literal("exited"), outcome }),
   Type.Object({ kind: Type.Literal("lost") }),
@@ -69,23 +74,26 @@ const storedWorker = Type.Object({
   createdAt: milliseconds,
 });
 
-/** The schema of each table's records; their types are those of core, which the compiler checks. */
+/** The compiler checks these schemas against the types in core; see `recordVersions`. */
 export const recordSchemas = {
   meta: Type.Union([Type.String(), Type.Number()]),
   task: taskRecord,
   register: registerState,
   journal: journalEntry,
+  // Tombstones: ranges of deleted sequence numbers, by origin and boot.
   gone: goneIntervals,
   worker: storedWorker,
+  // Uncommitted creates that this node has voted on.
   draft: taskRecord,
+  // Keyed submissions that wait for a quorum of the key space.
   pending: taskRecord,
   member: memberUpdate,
   token: accessToken,
 };
 
 /**
- * The version in which each table's records are written, and the newest that is understood. A row
- * does not compile where a schema and the type in core say different things.
+ * The format version that each table writes, which is also the newest that it can read. An entry
+ * fails to compile if the table's schema and its type in core differ.
  */
 export const recordVersions: {
   readonly [T in TableName]: Agrees<Static<(typeof recordSchemas)[T]>, StoreTables[T]> extends true

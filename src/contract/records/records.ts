@@ -5,12 +5,11 @@ import type { StoreTables, TableName } from "../../core/stored-tables.ts";
 import { pack, unpack } from "./message-pack.ts";
 import { recordSchemas, recordVersions } from "./record-schemas.ts";
 
-/** What stored bytes turned out to be. */
 export type DecodedRecord<T extends TableName> =
   | { readonly kind: "record"; readonly value: StoreTables[T] }
-  /** Written by a newer Blanket in a form that this one does not know. */
+  /** Written by a newer version of Blanket, in a format that this one cannot read. */
   | { readonly kind: "newer"; readonly version: number }
-  /** Not MessagePack, or not what the table holds. */
+  /** Invalid MessagePack, or does not match the table's schema. */
   | { readonly kind: "malformed" };
 
 const validators = {
@@ -27,16 +26,20 @@ const validators = {
 } as const satisfies Record<TableName, { Check(value: unknown): boolean }>;
 
 /**
- * A record as bytes: MessagePack of `{ version, record }`.
- * @throws INTERNAL for a value that the table's schema refuses: found now, while the fault's author
- * is on the stack, and not at the next start as a record that nobody can read.
+ * Encodes `{ version, record }` as MessagePack.
+ *
+ * @throws INTERNAL if the record does not match the table's schema. This exposes the bug while its
+ * caller is on the stack, instead of leaving an unreadable record for the next start.
  */
 export function encodeRecord<T extends TableName>(table: T, record: StoreTables[T]): Uint8Array {
-  assert(validators[table].Check(record), `a record of the table ${table} breaks its own schema`);
+  assert(
+    validators[table].Check(record),
+    `a record for the table ${table} does not match its schema`,
+  );
   return pack({ version: recordVersions[table], record });
 }
 
-/** The record in `bytes`, with the fields that this version does not know. Never throws. */
+/** Preserves fields that this version does not know. Never throws. */
 export function decodeRecord<T extends TableName>(table: T, bytes: Uint8Array): DecodedRecord<T> {
   const envelope = unpack(bytes);
   if (!isEnvelope(envelope)) return { kind: "malformed" };

@@ -3,39 +3,31 @@ import Type, { type TSchema } from "typebox";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { compiledOnce } from "../schema/compiled-once.ts";
 
-// What tasks are made of, wherever it is written down: in stored records and between nodes. Unknown
-// fields are no fault there: a newer version may have written them, and they are kept.
+// Task schemas shared by the store and the wire protocol: do not rename their fields. Unknown
+// fields are accepted and preserved, because a newer version may have written them.
 
-/** The id of a node. */
 export const nodeId = Type.Unsafe<NodeId>(Type.String({ minLength: 1 }));
 
-/** The id of a task. */
 export const taskId = Type.Unsafe<TaskId>(Type.String({ minLength: 1 }));
 
-/** A whole number from 0 on. */
 export const count = Type.Integer({ minimum: 0 });
 
 /** Unix milliseconds, or a duration in milliseconds. */
 export const milliseconds = Type.Number();
 
-/** Any text. */
 export const text = Type.String();
 
-/** A list of texts. */
 export const texts = Type.Immutable(Type.Array(text));
 
-/** Who votes on a register. */
 export const voters = Type.Immutable(Type.Array(nodeId));
 
-/** Texts by name: of an environment, or of digests. */
 export const namedTexts = Type.Record(text, text);
 
-/** By attempt. MessagePack knows only text as a member's name, as JavaScript does. */
+/** A map keyed by attempt number. The keys are encoded as strings, as in JavaScript objects. */
 export function byAttempt<T extends TSchema>(schema: T) {
   return Type.Record(Type.Integer(), schema);
 }
 
-/** How an attempt ended. */
 export const outcome = Type.Object({
   kind: Type.Union([
     Type.Literal("success"),
@@ -52,10 +44,14 @@ export const outcome = Type.Object({
 
 const valueBase = {
   seq: count,
+  // Attempts started.
   n: count,
+  // Attempts that ended and were retried.
   ended: Type.Optional(count),
+  // Revision of the spec.
   rev: count,
   specHash: text,
+  // Ids of the latest edits, for deduplication.
   ops: texts,
 };
 
@@ -70,6 +66,7 @@ const claimedValue = Type.Object({
   phase: Type.Literal("CLAIMED"),
   ...valueBase,
   owner: nodeId,
+  // Cancel requested.
   stop: Type.Boolean(),
 });
 
@@ -87,33 +84,34 @@ const closedValue = Type.Object({
   owner: Type.Optional(nodeId),
 });
 
+// Reconfiguration: the register continues in the next epoch with the voters `to`.
 const movedValue = Type.Object({
   phase: Type.Literal("MOVED"),
   ...valueBase,
   to: voters,
+  // The next epoch's initial value.
   carry: Type.Union([openValue, claimedValue]),
 });
 
-/** What a register holds. */
+/** The value of a task's register. */
 export const value = compiledOnce(Type.Union([openValue, claimedValue, closedValue, movedValue]));
 
-/** A proposal number; `node` is empty in the ballot that nobody proposed. */
+/** A proposal number. `node` is empty in the initial ballot. */
 export const ballot = Type.Object({
   round: count,
   node: Type.Unsafe<NodeId | "">(Type.String()),
   boot: count,
 });
 
-/** An uploaded file of a task. */
 export const fileReference = Type.Object({ path: text, sha256: text, sizeBytes: count });
 
-/** What a task is. */
 export const spec = compiledOnce(
   Type.Object({
     type: text,
     environment: namedTexts,
     tags: texts,
     key: Type.Optional(text),
+    // Request fingerprint: detects reuse of an idempotency key with different fields.
     givenHash: Type.Optional(text),
     nonce: Type.Optional(text),
     priority: Type.Integer(),
@@ -145,7 +143,7 @@ export const spec = compiledOnce(
   }),
 );
 
-/** That an attempt was started. */
+/** The start of an attempt. */
 export const started = Type.Object({
   at: milliseconds,
   node: nodeId,
@@ -156,24 +154,28 @@ export const started = Type.Object({
   typeEnvironment: namedTexts,
 });
 
-/** Who votes on a task, epoch after epoch. */
+/** Configuration history: the voters and the initial value of each epoch. */
 export const chain = Type.Immutable(Type.Array(Type.Object({ voters, init: value })));
 
-/** All that is known of a task. */
 export const taskRecord = compiledOnce(
   Type.Object({
     id: taskId,
+    // The node that accepted the task; `boot` and `seq` are its counters at that time.
     origin: nodeId,
     boot: count,
     seq: count,
     createdAt: milliseconds,
+    // Fast-path proposer: the only node that may use the round-0 ballot.
     fast: Type.Optional(nodeId),
     chain,
     decided: Type.Object({ epoch: count, value, spec }),
     started: byAttempt(started),
     ended: byAttempt(outcome),
+    // Late outcomes: reported after the task was closed as lost or skipped.
     late: byAttempt(outcome),
+    // Tombstone: a user deleted the task.
     removed: Type.Boolean(),
+    // An operator abandoned the task with `--force`.
     forced: Type.Boolean(),
     retryOf: Type.Optional(taskId),
     imported: Type.Optional(Type.Object({ at: milliseconds, node: nodeId, names: namedTexts })),

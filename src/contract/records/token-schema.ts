@@ -2,7 +2,7 @@ import Type from "typebox";
 
 import { milliseconds, text } from "./task-schemas.ts";
 
-/** An access token, as it is stored and told to other nodes. */
+/** An access token as stored and as replicated to other nodes. */
 export const accessToken = Type.Object({
   id: text,
   name: text,

@@ -17,10 +17,12 @@ import { listOf } from "../schema/list-of.ts";
 import type { Agrees } from "../schema/type-equality.ts";
 import { answer, question } from "./rpc-schemas.ts";
 
-// A new kind of delta, question, answer or message is one row here: nodes that do not know it count
-// it and go on. A field that is added to a kind must be optional.
+// Kinds and field names are wire format: do not rename them. To add a kind of delta, request,
+// response or message, add a variant; nodes that do not know it count it and skip it. A new field
+// of an existing kind must be optional.
 
 const delta = Type.Union([
+  // Full state.
   Type.Object({ kind: Type.Literal("task"), record: taskRecord }),
   Type.Object({
     kind: Type.Literal("change"),
@@ -29,6 +31,7 @@ const delta = Type.Union([
     chain: Type.Optional(chain),
     started: Type.Optional(byAttempt(started)),
     ended: Type.Optional(byAttempt(outcome)),
+    // Late outcomes.
     late: Type.Optional(byAttempt(outcome)),
     removed: Type.Optional(Type.Boolean()),
     forced: Type.Optional(Type.Boolean()),
@@ -43,13 +46,17 @@ const delta = Type.Union([
 
 /** A frame of the control stream. */
 export const peerMessage = Type.Union([
+  // Membership message, with the sender's status (`vitals`).
   Type.Object({ kind: Type.Literal("member"), message: memberMessage, vitals }),
+  // Broadcast of deltas; `number` is the frame's sequence number.
   Type.Object({ kind: Type.Literal("news"), number: count, deltas: listOf(delta) }),
+  // RPC request; `call` is the correlation id.
   Type.Object({ kind: Type.Literal("question"), call: count, question }),
+  // RPC response.
   Type.Object({ kind: Type.Literal("answer"), call: count, answer }),
 ]);
 
-/** The kinds that this version knows, where a newer one may bring others. */
+/** The kinds that this version knows. A newer node may send others. */
 export const knownKinds = {
   message: kindsOf(peerMessage),
   member: kindsOf(memberMessage),
@@ -63,8 +70,9 @@ function kindsOf(union: TUnion<TObject<{ kind: TLiteral<string> }>[]>): Readonly
 }
 
 /**
- * Of the frames' form, and part of the control stream's name: nodes of two versions get no stream.
- * Does not compile where the schema and the type in core say different things.
+ * The frame format's version. It is part of the control stream's protocol name, so nodes with
+ * different versions cannot open a stream. Fails to compile if the schema and the type in core
+ * differ.
  */
 export const frameVersion: Agrees<Static<typeof peerMessage>, PeerMessage> extends true
   ? number

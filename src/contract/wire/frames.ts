@@ -5,31 +5,31 @@ import type { PeerMessage } from "../../core/peer/message.ts";
 import { pack, unpack } from "../records/message-pack.ts";
 import { knownKinds, peerMessage } from "./frame-schemas.ts";
 
-/** What the bytes of a frame turned out to be. */
 export type DecodedFrame =
   | {
       readonly kind: "message";
-      /** With the fields that this version does not know. */
+      /** Includes fields that this version does not know. */
       readonly value: PeerMessage;
-      /** How many deltas are left out of it, because this version does not know their kind. */
+      /** The number of deltas dropped because their kind is unknown. */
       readonly unknownDeltas: number;
     }
-  /** A newer Blanket says something that this one does not know. */
+  /** A kind that only a newer version of Blanket knows. */
   | { readonly kind: "unknown" }
-  /** Not MessagePack, or a known kind that breaks its schema. */
+  /** Invalid MessagePack, or a known kind that does not match its schema. */
   | { readonly kind: "malformed" };
 
 /**
- * A message as one frame: MessagePack, without its length.
- * @throws INTERNAL for what the schema refuses: found where the fault's author is on the stack, and
- * not as a frame that all the others count as malformed
+ * Encodes a message as MessagePack, without the length prefix.
+ *
+ * @throws INTERNAL if the message does not match the schema. This exposes the bug on the sender,
+ * instead of as a malformed frame on every receiver.
  */
 export function encodeFrame(message: PeerMessage): Uint8Array {
-  assert(isMessage(message), `a frame of the kind ${message.kind} breaks its own schema`);
+  assert(isMessage(message), `a frame of kind ${message.kind} does not match its schema`);
   return pack(message);
 }
 
-/** What `bytes` say. Never throws. */
+/** Never throws. */
 export function decodeFrame(bytes: Uint8Array): DecodedFrame {
   const frame = unpack(bytes);
   if (isMessage(frame)) return { kind: "message", value: frame, unknownDeltas: 0 };
@@ -37,7 +37,7 @@ export function decodeFrame(bytes: Uint8Array): DecodedFrame {
   return partlyKnown(frame);
 }
 
-/** Compiled when the first frame comes: most nodes start alone. */
+/** Compiled on first use, because most nodes start without peers. */
 let validator: { Check(frame: unknown): boolean } | undefined;
 
 function isMessage(frame: unknown): frame is PeerMessage {
@@ -45,7 +45,6 @@ function isMessage(frame: unknown): frame is PeerMessage {
   return validator.Check(frame);
 }
 
-/** Anything that says what it is. */
 interface Part {
   readonly kind: string;
   readonly [field: string]: unknown;
@@ -57,14 +56,14 @@ function hasKind(part: unknown): part is Part {
   );
 }
 
-/** What a frame that the schema refuses still says, or why it says nothing. */
+/** Classifies a frame that failed validation, and salvages the known deltas of a broadcast. */
 function partlyKnown(frame: Part): DecodedFrame {
   const { deltas } = frame;
   if (frame.kind === "news" && Array.isArray(deltas)) return withKnownDeltas(frame, deltas);
   return { kind: isNewer(frame) ? "unknown" : "malformed" };
 }
 
-/** One delta of a new kind must not keep the others from those who know only them. */
+/** A delta of an unknown kind must not cause the rest of the broadcast to be dropped. */
 function withKnownDeltas(news: Part, deltas: readonly unknown[]): DecodedFrame {
   const known = deltas.filter((delta) => !isUnknown(knownKinds.delta, delta));
   const value = { ...news, deltas: known };

@@ -1,22 +1,20 @@
-/** A frame's length goes before it as a 32-bit number, big-endian. */
+/** Each frame is prefixed with its length as a big-endian 32-bit integer. */
 const headerBytes = 4;
 
-/** What stands at the beginning of `bytes`. */
 export type FirstFrame =
   | { readonly kind: "frame"; readonly frame: Uint8Array; readonly rest: Uint8Array }
-  /** More is to come before anything can be said. */
+  /** More bytes are needed. */
   | { readonly kind: "partial" }
-  /** It is longer than allowed, or no frame at all. Where the next one begins is not known. */
+  /** The frame is too long or corrupt, so the start of the next frame is unknown. */
   | { readonly kind: "too-long" };
 
-/** What goes before a frame of `length` bytes. */
 export function frameHeader(length: number): Uint8Array {
   const header = new Uint8Array(headerBytes);
   new DataView(header.buffer).setUint32(0, length);
   return header;
 }
 
-/** The first frame of `bytes`, and what follows it; both are views of `bytes`. */
+/** Splits off the first frame. `frame` and `rest` are views of `bytes`, not copies. */
 export function firstFrame(bytes: Uint8Array, bytesMax: number): FirstFrame {
   if (bytes.length < headerBytes) return { kind: "partial" };
   const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
@@ -26,7 +24,7 @@ export function firstFrame(bytes: Uint8Array, bytesMax: number): FirstFrame {
   return { kind: "frame", frame: bytes.subarray(headerBytes, end), rest: bytes.subarray(end) };
 }
 
-/** `before` and `after` as one; no copy where one of them is empty. */
+/** Concatenates two buffers, without copying if either is empty. */
 export function joined(before: Uint8Array, after: Uint8Array): Uint8Array {
   if (before.length === 0) return after;
   if (after.length === 0) return before;

@@ -15,7 +15,7 @@ import {
 const content = Type.Object({ hash: text, spec });
 const place = { id: taskId, epoch: count };
 
-/** What is asked of a voter about a register; one row a kind. */
+/** CASPaxos requests, from a proposer to a voter. */
 export const registerRequest = Type.Union([
   Type.Object({
     kind: Type.Literal("create"),
@@ -24,9 +24,11 @@ export const registerRequest = Type.Union([
     boot: count,
     seq: count,
     voters,
+    // Fast-path proposer: the only node that may use the round-0 ballot.
     fast: Type.Optional(nodeId),
     init: value,
     content,
+    // A piggybacked accept at the fast ballot.
     accept: Type.Optional(value),
   }),
   Type.Object({
@@ -39,18 +41,22 @@ export const registerRequest = Type.Union([
   Type.Object({ kind: Type.Literal("accept"), ...place, ballot, value, content }),
 ]);
 
-/** What a voter answers; one row a kind. */
+/** CASPaxos responses, from a voter to a proposer. */
 export const registerReply = Type.Union([
   Type.Object({ kind: Type.Literal("ack") }),
   Type.Object({
     kind: Type.Literal("nack"),
     why: Type.Union([
       Type.Literal("conflict"),
+      // Tombstoned.
       Type.Literal("gone"),
       Type.Literal("unknown"),
       Type.Literal("promised"),
+      // A round-0 ballot from a node other than the fast-path proposer.
       Type.Literal("notfast"),
+      // The voter's clock has not reached `notBefore`.
       Type.Literal("early"),
+      // The lease of `lostAttempt` may still be valid.
       Type.Literal("leased"),
       Type.Literal("damaged"),
     ]),

@@ -38,23 +38,31 @@ const submission = Type.Object({
 
 const workerKind = Type.Union([Type.Literal("added"), Type.Literal("attached")]);
 
-/** What one node asks of another; one row a kind. */
+/** RPC requests. Kinds and field names are wire format: do not rename them. */
 export const question = Type.Union([
   Type.Object({
     kind: Type.Literal("register"),
     request: registerRequest,
+    // The uncommitted record that a create belongs to.
     draft: Type.Optional(taskRecord),
   }),
   Type.Object({ kind: Type.Literal("commit"), ids: listOf(taskId) }),
+  // Replicate records.
   Type.Object({ kind: Type.Literal("store"), records: listOf(taskRecord) }),
   Type.Object({ kind: Type.Literal("fetch"), ids: listOf(taskId) }),
+  // Abort an uncommitted create.
   Type.Object({ kind: Type.Literal("abandon"), id: taskId, boot: count, seq: count }),
+  // Read an uncommitted record.
   Type.Object({ kind: Type.Literal("draft"), id: taskId }),
   Type.Object({ kind: Type.Literal("find"), prefix: text }),
+  // Anti-entropy: read branches of the digest trie.
   Type.Object({ kind: Type.Literal("compare"), prefixes: texts }),
+  // Fence an epoch of the key space before its reconfiguration.
   Type.Object({ kind: Type.Literal("seal"), epoch: count, after: Type.Optional(text) }),
   Type.Object({ kind: Type.Literal("lease"), runs: leasedRuns }),
+  // Push access tokens.
   Type.Object({ kind: Type.Literal("learn-tokens"), tokens: listOf(accessToken) }),
+  // Pull a page of access tokens.
   Type.Object({ kind: Type.Literal("tokens"), after: text }),
   Type.Object({
     kind: Type.Literal("log"),
@@ -69,9 +77,12 @@ export const question = Type.Union([
     id: taskId,
     path: text,
     attempt,
+    // Return only the size of the tarball.
     isMeasured: Type.Optional(Type.Literal(true)),
   }),
+  // Replicate uploaded files.
   Type.Object({ kind: Type.Literal("hold"), files: listOf(fileReference) }),
+  // Validate a submission against a task type that the caller does not have.
   Type.Object({ kind: Type.Literal("check"), submission, submittedBy: text }),
   Type.Object({ kind: Type.Literal("type"), name: text }),
   Type.Object({ kind: Type.Literal("workers"), skip: Type.Optional(count) }),
@@ -98,7 +109,7 @@ const branch = Type.Union([
   }),
 ]);
 
-/** There is more than a frame holds. */
+/** Truncated: the full result does not fit in one frame. */
 const isCut = Type.Optional(Type.Literal(true));
 
 const result = Type.Union([
@@ -146,7 +157,7 @@ const typeProblem = Type.Object({
   column: Type.Optional(Type.Integer()),
 });
 
-/** A type's file as another node shows it; what it runs there is not for the asker. */
+/** A task type file as reported to other nodes, without the parsed type that its node runs. */
 const typeEntry = Type.Object({
   name: text,
   configFile: text,
@@ -158,22 +169,26 @@ const typeEntry = Type.Object({
 
 const errorCode = Type.Refine(Type.Unsafe<ErrorCode>(Type.String()), (code) => code in errorKinds);
 
-/** What comes back; one row a kind. */
+/** RPC responses. */
 export const answer = Type.Union([
   Type.Object({ kind: Type.Literal("register"), reply: registerReply }),
+  // `gone` lists the tombstoned ids.
   Type.Object({ kind: Type.Literal("stored"), ids: listOf(taskId), gone: listOf(taskId) }),
   Type.Object({ kind: Type.Literal("records"), records: listOf(taskRecord) }),
   Type.Object({ kind: Type.Literal("branches"), branches: listOf(branch) }),
   Type.Object({
+    // `drafts` lists the keyed submissions that were accepted and may have been decided.
     kind: Type.Literal("sealed"),
     drafts: listOf(Type.Object({ record: taskRecord, ballot })),
     isCut,
   }),
+  // Leases that were denied.
   Type.Object({ kind: Type.Literal("lapsed"), runs: leasedRuns }),
   Type.Object({
     kind: Type.Literal("log"),
     sizeBytes: count,
     bytes: Type.Unsafe<Uint8Array>(Type.Any()),
+    // The byte range removed by log truncation.
     hole: Type.Optional(Type.Object({ from: count, to: count })),
   }),
   Type.Object({
@@ -185,12 +200,15 @@ export const answer = Type.Union([
   Type.Object({ kind: Type.Literal("type"), entry: Type.Optional(typeEntry) }),
   Type.Object({ kind: Type.Literal("workers"), workers: listOf(worker), isCut }),
   Type.Object({ kind: Type.Literal("tokens"), tokens: listOf(accessToken) }),
+  // Success, without a result.
   Type.Object({ kind: Type.Literal("done") }),
   Type.Object({
+    // An error to pass on to the user.
     kind: Type.Literal("refused"),
     code: errorCode,
     message: text,
     details: Type.Record(text, Type.Unknown()),
   }),
+  // Unavailable: the node is starting, is stopping or has no store.
   Type.Object({ kind: Type.Literal("busy") }),
 ]);
