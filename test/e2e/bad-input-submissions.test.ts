@@ -105,7 +105,7 @@ const submissions: readonly (Refusal & {
     body: '{"type": "../bash_task"}',
     status: 400,
     code: "FIELD_INVALID",
-    says: "name a type, not a file",
+    says: "not a path",
   },
   {
     name: "a nested value",

@@ -8,17 +8,17 @@ import { invalid, parseTags } from "../schema/text-checks.ts";
 import { parseTimeField, parseTimeout } from "./submission.ts";
 import { describeValidationError } from "./validation-error.ts";
 
-/** A body of `PATCH /task/:id` as values; new files come beside it. */
+/** The parsed body of `PATCH /task/:id`. New files are passed separately. */
 export type ParsedEdit = Omit<TaskEdit, "files">;
 
 const shape = Compile(EditBody);
 
 /**
- * Makes an edit of a decoded body.
+ * Validates a decoded request body.
  *
- * @throws BODY_MALFORMED where it is no object
- * @throws FIELD_INVALID for a field that is unknown or wrong
- * @throws ENVIRONMENT_INVALID for a nested value, a NUL byte, a name that is none
+ * @throws BODY_MALFORMED if the body is not an object
+ * @throws FIELD_INVALID if a field is unknown or invalid
+ * @throws ENVIRONMENT_INVALID for a nested value, a NUL byte or an invalid variable name
  */
 export function parseEdit(body: unknown): ParsedEdit {
   const environment = environmentOf(body);
@@ -36,7 +36,7 @@ export function parseEdit(body: unknown): ParsedEdit {
   };
 }
 
-/** A field that null takes back. */
+/** Parses an optional field that can be cleared with null. */
 function given<Name extends string, T>(
   name: Name,
   value: T | null | undefined,
@@ -47,7 +47,7 @@ function given<Name extends string, T>(
   return { [name]: parsed } as { readonly [N in Name]?: number | null };
 }
 
-/** Read before the shape is checked, since it says which variable is wrong and what to do. */
+/** Runs before schema validation, because its errors name the variable and the fix. */
 function environmentOf(body: unknown): TaskEdit["environment"] {
   if (typeof body !== "object" || body === null || !Object.hasOwn(body, "environment")) {
     return undefined;
@@ -57,7 +57,7 @@ function environmentOf(body: unknown): TaskEdit["environment"] {
   if (reading.kind === "problems") throw environmentError(reading.problems);
   const texts = Object.entries(reading.environment);
   const values = environment as Readonly<Record<string, unknown>> | null;
-  // Where a submission takes null for an empty text, an edit takes the variable away.
+  // In a submission null means the empty string; in an edit it removes the variable.
   return Object.fromEntries(
     texts.map(([name, text]) => [name, values?.[name] === null ? null : text]),
   );
@@ -69,15 +69,15 @@ function shapeError(body: unknown): BlanketError {
   if (field === "type") {
     return invalid(
       field,
-      "the type of a task can't be changed; submit another one, and cancel this.",
+      "a task's type cannot be changed; cancel this task and submit a new one.",
     );
   }
   return invalid(field, sentence);
 }
 
 /**
- * The revisions that an `If-Match` names; undefined where any will do. A proxy that packs answers
- * makes weak validators of ours: they name the revision all the same.
+ * Returns the revisions listed in `If-Match`, or undefined if any revision matches. Weak ETags are
+ * accepted, because a compressing proxy weakens ours.
  */
 export function parseIfMatch(header: string | undefined): readonly number[] | undefined {
   if (header === undefined || header.trim() === "*") return undefined;

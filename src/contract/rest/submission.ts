@@ -10,18 +10,18 @@ import { SubmitBody } from "../routes/submit.ts";
 import { exceedsBytes, hasControlCharacter, invalid, parseTags } from "../schema/text-checks.ts";
 import { describeValidationError } from "./validation-error.ts";
 
-/** A body of `POST /task/` as values; the files come beside it. */
+/** The parsed body of `POST /task/`. Uploaded files are passed separately. */
 export type ParsedSubmission = Omit<Submission, "files">;
 
 const shape = Compile(SubmitBody);
 
 /**
- * Makes a submission of a decoded body. `headerKey` is the `Idempotency-Key` of the request: the
- * same as the field `key`.
+ * Validates a decoded request body. `headerKey` is the `Idempotency-Key` header, an alternative to
+ * the field `key`.
  *
- * @throws BODY_MALFORMED where it is no object
- * @throws FIELD_INVALID for a field that is unknown, missing or wrong
- * @throws ENVIRONMENT_INVALID for a nested value, a NUL byte, a name that is none
+ * @throws BODY_MALFORMED if the body is not an object
+ * @throws FIELD_INVALID if a field is unknown, missing or invalid
+ * @throws ENVIRONMENT_INVALID for a nested value, a NUL byte or an invalid variable name
  */
 export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmission {
   const given = withoutNulls(body);
@@ -34,7 +34,10 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
   const expires = parseTimeField("expires", given.expires);
   const timeoutMs = parseTimeout(given.timeout);
   if (notBefore !== undefined && expires !== undefined && expires <= notBefore) {
-    throw invalid("expires", "expires is not after notBefore, so the task could never start.");
+    throw invalid(
+      "expires",
+      "expires must be later than notBefore, or the task could never start.",
+    );
   }
   return {
     type,
@@ -49,13 +52,13 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
   };
 }
 
-/** Clients that write every field of a structure send null for what is not set. */
+/** Clients that serialize every field of a struct send null for the unset ones. */
 function withoutNulls(body: unknown): unknown {
   if (typeof body !== "object" || body === null || Array.isArray(body)) return body;
   return Object.fromEntries(Object.entries(body).filter(([, value]) => value !== null));
 }
 
-/** Read before the shape is checked, since it says which variable is wrong and what to do. */
+/** Runs before schema validation, because its errors name the variable and the fix. */
 function environmentOf(given: unknown): Readonly<Record<string, string>> {
   if (typeof given !== "object" || given === null || !Object.hasOwn(given, "environment")) {
     return {};
@@ -85,29 +88,38 @@ function shapeError(given: unknown): BlanketError {
 function checkType(type: string): void {
   if (type.trim() === "") throw invalid("type", "the field type is empty; name a task type.");
   if (exceedsBytes(type, limits.typeNameBytesMax)) {
-    throw invalid("type", `type is longer than ${limits.typeNameBytesMax} bytes; no type is.`);
+    throw invalid(
+      "type",
+      `type is longer than ${limits.typeNameBytesMax} bytes; check the task type's name.`,
+    );
   }
   if (hasControlCharacter(type) || /[/\\]/.test(type)) {
-    throw invalid("type", "type holds / or \\ or a control character; name a type, not a file.");
+    throw invalid(
+      "type",
+      "type contains /, \\ or a control character; give a task type's name, not a path.",
+    );
   }
 }
 
 function parseKey(field: string | undefined, header: string | undefined): string | undefined {
   if (field !== undefined && header !== undefined && field !== header) {
-    throw invalid("key", "key and the header Idempotency-Key differ; give one of them.");
+    throw invalid(
+      "key",
+      "the field key and the Idempotency-Key header differ; send only one of them.",
+    );
   }
   const key = field ?? header;
   if (key === undefined) return undefined;
   if (key === "" || exceedsBytes(key, limits.keyBytesMax) || hasControlCharacter(key)) {
     throw invalid(
       "key",
-      `key must have 1 to ${limits.keyBytesMax} bytes and no control characters.`,
+      `key must be 1 to ${limits.keyBytesMax} bytes long and contain no control characters.`,
     );
   }
   return key;
 }
 
-/** A time in a body, in unix milliseconds. @throws FIELD_INVALID */
+/** Returns unix milliseconds. @throws FIELD_INVALID */
 export function parseTimeField(
   field: string,
   given: string | number | undefined,
@@ -117,15 +129,18 @@ export function parseTimeField(
   if (time !== undefined) return time;
   throw invalid(
     field,
-    `${field} is ${JSON.stringify(given).slice(0, 80)}, which is no time; ${timeAdvice}.`,
+    `${field} is ${JSON.stringify(given).slice(0, 80)}, which is not a valid time; ${timeAdvice}.`,
   );
 }
 
-/** The field `timeout` in milliseconds. @throws FIELD_INVALID */
+/** Returns milliseconds. @throws FIELD_INVALID */
 export function parseTimeout(given: string | number | undefined): number | undefined {
   if (given === undefined) return undefined;
   const ms = parseDuration(given);
   if (ms !== undefined) return ms;
   const shown = JSON.stringify(given).slice(0, 80);
-  throw invalid("timeout", `timeout is ${shown}, which is no duration; ${durationAdvice}.`);
+  throw invalid(
+    "timeout",
+    `timeout is ${shown}, which is not a valid duration; ${durationAdvice}.`,
+  );
 }

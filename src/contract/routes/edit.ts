@@ -8,26 +8,26 @@ const Scalar = Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Nu
 const time = (which: string) =>
   Type.Optional(
     Type.Union([Type.String(), Type.Number(), Type.Null()], {
-      description: `${which} RFC 3339 (2026-11-24T10:00:00Z), or unix seconds; null takes it back.`,
+      description: `${which} RFC 3339 (2026-11-24T10:00:00Z) or unix seconds; null clears it.`,
       examples: ["2026-11-24T10:00:00Z"],
     }),
   );
 
 /**
- * The body of `PATCH /task/:id`, and the part `data` of a multipart one. What it does not name
- * stays as it is, as in a JSON Merge Patch (RFC 7396).
+ * The body of `PATCH /task/:id`, or its multipart `data` part. Omitted fields keep their values, as
+ * in JSON Merge Patch (RFC 7396).
  */
 export const EditBody = Type.Object(
   {
     environment: Type.Optional(
       Type.Record(Type.String(), Scalar, {
-        description: "Variables to set; null removes one. Others stay.",
+        description: "Variables to set. null removes a variable; omitted variables are unchanged.",
       }),
     ),
     tags: Type.Optional(
       Type.Union([Type.Array(Type.String()), Type.String()], {
         description:
-          "All tags that a worker must have, in place of those of the task and its type.",
+          "Tags that a worker must have. Replaces all of the task's tags, including those from its type.",
         examples: [["linux"]],
       }),
     ),
@@ -38,18 +38,20 @@ export const EditBody = Type.Object(
         description: "Higher runs first.",
       }),
     ),
-    notBefore: time("Not started before."),
-    expires: time("Not started after."),
+    notBefore: time("Do not start the task before this time."),
+    expires: time("Do not start the task after this time."),
     timeout: Type.Optional(
       Type.Union([Type.Number(), Type.String(), Type.Null()], {
-        description: 'Seconds, or a text such as "1h30m"; 0 is none, null is that of the type.',
+        description:
+          'Seconds or a duration such as "1h30m". 0 disables the timeout; null restores the type\'s.',
         examples: ["1h30m"],
       }),
     ),
     onLost: Type.Optional(OnLostChoice),
     files: Type.Optional(
       Type.Record(Type.String(), Type.Null(), {
-        description: "Uploaded files to remove, each with null; new ones are parts of a form.",
+        description:
+          "Uploaded files to remove, each mapped to null. Send new files as multipart parts.",
       }),
     ),
   },
@@ -62,7 +64,10 @@ export const EditBody = Type.Object(
 
 const FileParams = Type.Object({
   ...IdParams.properties,
-  "*": Type.String({ description: "Path in the task's directory.", examples: ["in/data.csv"] }),
+  "*": Type.String({
+    description: "A path relative to the task's directory.",
+    examples: ["in/data.csv"],
+  }),
 });
 
 const edits = {
@@ -70,7 +75,7 @@ const edits = {
   headers: Type.Object({
     "If-Match": Type.Optional(
       Type.String({
-        description: "The `ETag` of the task as it was seen: edit it only if it is so still.",
+        description: "Apply the edit only if the task still has this `ETag`.",
         examples: ['"0"'],
       }),
     ),
@@ -84,13 +89,12 @@ export const editTask = {
   ...edits,
   method: "PATCH",
   path: "/task/:id",
-  summary: "Changes what a task will run with, until it is claimed.",
+  summary: "Edit a task that has not been claimed.",
   params: IdParams,
   body: EditBody,
   takesFiles: true,
 } as const satisfies Route;
 
-/** The body of `PUT /task/:id/schedule`. */
 export const ScheduleBody = Type.Object(
   { notBefore: Type.Required(Type.Pick(EditBody, ["notBefore"])).properties.notBefore },
   { additionalProperties: false, examples: [{ notBefore: "2026-11-24T10:00:00Z" }] },
@@ -100,7 +104,7 @@ export const scheduleTask = {
   ...edits,
   method: "PUT",
   path: "/task/:id/schedule",
-  summary: "Changes when a task may start, until it is claimed.",
+  summary: "Change the start time of a task that has not been claimed.",
   params: IdParams,
   body: ScheduleBody,
 } as const satisfies Route;
@@ -109,11 +113,11 @@ export const readTaskFile = {
   method: "GET",
   path: "/task/:id/files/*",
   scope: "read",
-  summary: "A file that was uploaded with a task.",
+  summary: "Download a file that was uploaded with a task.",
   params: FileParams,
   headers: RangeHeader,
   answers: {
-    200: plainBody("*/*", "The file."),
+    200: plainBody("*/*", "The file's contents."),
     206: partAnswer,
   },
   errors: ["FILE_UNKNOWN", "RANGE_OUTSIDE", "NODE_AWAY", "PEER_UNREACHABLE"],
@@ -123,15 +127,15 @@ export const putTaskFile = {
   ...edits,
   method: "PUT",
   path: "/task/:id/files/*",
-  summary: "Adds or replaces a file of a task, until it is claimed; the body is its content.",
+  summary: "Add or replace a file of a task that has not been claimed.",
   params: FileParams,
-  body: plainBody("application/octet-stream", "The file.", "frogs,5\n"),
+  body: plainBody("application/octet-stream", "The file's contents.", "frogs,5\n"),
 } as const satisfies Route;
 
 export const removeTaskFile = {
   ...edits,
   method: "DELETE",
   path: "/task/:id/files/*",
-  summary: "Removes an uploaded file of a task, until it is claimed.",
+  summary: "Remove an uploaded file from a task that has not been claimed.",
   params: FileParams,
 } as const satisfies Route;

@@ -7,23 +7,29 @@ import { Task } from "./task.ts";
 
 const types = Type.Optional({
   ...CommaList,
-  description: "Of any of these types.",
+  description: "Only tasks of these types.",
   examples: ["bash_task"],
 });
 
 export const exportTasks = {
   method: "GET",
   path: "/task/export",
-  summary: "Tasks that have ended, one JSON object a line, secrets included.",
+  summary: "Export ended tasks as JSON Lines, including their secrets.",
   query: Type.Object(
     {
-      since: Type.Optional({ ...TimeText, description: "Ended at this time or later." }),
+      since: Type.Optional({
+        ...TimeText,
+        description: "Only tasks that ended at or after this time.",
+      }),
       types,
     },
     { additionalProperties: false },
   ),
   answers: {
-    200: plainBody("application/jsonl", "Tasks with `record` and `nodes`, which an import reads."),
+    200: plainBody(
+      "application/jsonl",
+      "One task per line, with the `record` and `nodes` fields that an import needs.",
+    ),
   },
   errors: ["CALLER_FOREIGN"],
 } as const satisfies Route;
@@ -32,17 +38,21 @@ export const listArchived = {
   method: "GET",
   path: "/task/archived",
   scope: "read",
-  summary: "Tasks that have left the cluster and are kept on this node, the newest last.",
+  summary: "List the tasks archived on this node after their retention ended, oldest first.",
   query: Type.Object(
     {
       states: Type.Optional({
         ...CommaList,
-        description: "In any of these states.",
+        description: "Only tasks in these states.",
         examples: ["SUCCESS,ERROR"],
       }),
       types,
       limit: Type.Optional(
-        Type.Integer({ minimum: 0, maximum: limits.listMax, description: "Default 500." }),
+        Type.Integer({
+          minimum: 0,
+          maximum: limits.listMax,
+          description: "Return only this many of the newest tasks. Default: 500.",
+        }),
       ),
     },
     { additionalProperties: false },
@@ -52,7 +62,7 @@ export const listArchived = {
 
 const exampleValue = { seq: 0, n: 0, rev: 0, specHash: "5d41402a", ops: [] };
 
-/** About the shortest that there is. */
+/** A minimal valid record. */
 const exampleRecord = {
   id: exampleId,
   origin: "12D3KooWotter",
@@ -89,12 +99,12 @@ const exampleRecord = {
   forced: false,
 };
 
-/** The body of `POST /task/import`, and the part `data` of a multipart one: a line of an export. */
+/** One line of an export: the body of `POST /task/import`, or its multipart `data` part. */
 export const ImportBody = Type.Object(
   {
-    record: Type.Unknown({ description: "As it was exported." }),
+    record: Type.Unknown({ description: "The task record, exactly as exported." }),
     nodes: Type.Record(Type.String(), Type.String(), {
-      description: "Names by id of the nodes that it ran on.",
+      description: "Maps the id of each node that ran the task to its name.",
     }),
   },
   {
@@ -107,10 +117,10 @@ export const ImportBody = Type.Object(
 export const importTask = {
   method: "POST",
   path: "/task/import",
-  summary: "Takes in an ended task of an export, with a tar.gz of each attempt as further parts.",
+  summary: "Import an exported task, optionally with one tar.gz part per attempt.",
   body: ImportBody,
   takesFiles: true,
   answers: { 201: Task, 200: Task },
-  answerHeaders: { Location: "The path of the task." },
+  answerHeaders: { Location: "The task's path." },
   errors: ["UPLOAD_INVALID", "TASK_GONE"],
 } as const satisfies Route;

@@ -8,30 +8,44 @@ import { Rfc3339 } from "./shared.ts";
 
 const peerId = "12D3KooWLbfQnXkNYVQTJXzTpQzjqYJZbvVcNhLWbmJrhXoDPUBY";
 
-/** A member of the cluster as the node that is asked sees it. */
+/** A cluster member, as seen by the node that serves the request. */
 export const Node = Type.Object(
   {
-    id: Type.String({ description: "Peer id.", examples: [peerId] }),
+    id: Type.String({ description: "The libp2p peer id.", examples: [peerId] }),
     name: Type.String({ examples: ["rabbit"] }),
     state: Type.Enum(nodeStates),
-    evidence: Type.Enum(evidences, { description: "How its state is known." }),
+    evidence: Type.Enum(evidences, {
+      description:
+        "The basis for `state`. `self`: this node. `heard`: directly connected. `told`: reported alive by other nodes. `unanswered`: does not respond to probes. `refused`: refuses connections. `goodbye`: announced its shutdown.",
+    }),
     syncing: Type.Boolean(),
     cordoned: Type.Boolean(),
-    lag: Type.Number({ description: "Seconds for which its tasks have differed from those here." }),
-    equalAt: Type.Union([Rfc3339, Type.Null()]),
-    gaps: Type.Integer({ description: "Its news that did not come, and were made up for." }),
-    refused: Type.Integer({ description: "Its messages that were refused." }),
+    lag: Type.Number({
+      description:
+        "Seconds for which its task records have differed from this node's; 0 if in sync.",
+    }),
+    equalAt: Type.Union([Rfc3339, Type.Null()], {
+      description:
+        "When its task records last matched this node's; null if never, and for this node.",
+    }),
+    gaps: Type.Integer({
+      description:
+        "Broadcast frames from it that this node missed. Anti-entropy recovers their contents.",
+    }),
+    refused: Type.Integer({
+      description: "Messages from it that this node rejected. For this node: rejected handshakes.",
+    }),
     rttMs: Type.Union([Type.Number(), Type.Null()]),
     clockOffsetMs: Type.Union([Type.Number(), Type.Null()]),
     tags: Type.Array(Type.String({ examples: ["linux"] })),
     types: Type.Record(Type.String(), Type.String(), {
-      description: "The task types that it holds and that load: name to SHA-256 of the file.",
+      description: "Maps each of its valid task types to the SHA-256 of the file.",
       examples: [{ render: "9f86d081…" }],
     }),
     slots: Type.Object({ total: Type.Integer(), free: Type.Integer() }),
     addresses: Type.Array(Type.String({ examples: ["/ip4/192.168.1.20/tcp/8774"] })),
     version: Type.String({ examples: ["0.1.0"] }),
-    boot: Type.Integer({ description: "Starts of this node so far." }),
+    boot: Type.Integer({ description: "How many times the node has started." }),
     lastSeenAt: Rfc3339,
     load: Type.Array(Type.Number()),
     disk: Disk,
@@ -39,10 +53,9 @@ export const Node = Type.Object(
   { title: "Node" },
 );
 
-/** A member in a path. */
 const NodeParams = Type.Object({
   id: Type.String({
-    description: "A node's name, its id, or a beginning that no other id has.",
+    description: "A node's name, id or unique id prefix.",
     examples: ["rabbit"],
   }),
 });
@@ -51,7 +64,7 @@ export const listNodes = {
   method: "GET",
   path: "/node/",
   scope: "read",
-  summary: "Lists the members of the cluster.",
+  summary: "List the nodes of the cluster.",
   answers: { 200: Type.Array(Node) },
 } as const satisfies Route;
 
@@ -59,7 +72,7 @@ export const findNode = {
   method: "GET",
   path: "/node/:id",
   scope: "read",
-  summary: "Shows a member, by name, id or unique prefix of an id.",
+  summary: "Get a node.",
   params: NodeParams,
   answers: { 200: Node },
 } as const satisfies Route;
@@ -75,18 +88,18 @@ const changesNode = <Action extends string>(action: Action, summary: string) =>
     errors: ["TRANSITION_ILLEGAL"],
   }) as const satisfies Route;
 
-export const cordonNode = changesNode("cordon", "Lets a node take no new work.");
-export const uncordonNode = changesNode("uncordon", "Lets a node take work again.");
+export const cordonNode = changesNode("cordon", "Stop a node from taking new tasks.");
+export const uncordonNode = changesNode("uncordon", "Let a cordoned node take tasks again.");
 export const drainNode = changesNode(
   "drain",
-  "Cordons a node and readies it to go; what it runs goes on to its end.",
+  "Cordon a node before shutting it down. Its running tasks continue.",
 );
 
 export const removeNode = {
   method: "DELETE",
   path: "/node/:id",
   scope: "admin",
-  summary: "Retires a node for good.",
+  summary: "Permanently remove a stopped node from the cluster.",
   params: NodeParams,
   answers: { 200: Type.Object({ id: Node.properties.id }) },
   errors: ["TRANSITION_ILLEGAL"],
@@ -96,11 +109,11 @@ export const createJoinToken = {
   method: "POST",
   path: "/cluster/join-token",
   scope: "admin",
-  summary: "The word that lets another machine join; for callers on the node's own machine.",
+  summary: "Get a join token for adding a node to the cluster.",
   answers: {
     200: Type.Object({
       token: Type.String({
-        description: "For `blanket node --join`.",
+        description: "Pass it to `blanket node --join`.",
         examples: ["blanket1_…"],
       }),
     }),

@@ -9,43 +9,46 @@ const Scalar = Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Nu
 const time = (which: string) =>
   Type.Optional(
     Type.Union([Type.String(), Type.Number()], {
-      description: `${which} RFC 3339 (2026-11-24T10:00:00Z), or unix seconds.`,
+      description: `${which} RFC 3339 (2026-11-24T10:00:00Z) or unix seconds.`,
       examples: ["2026-11-24T10:00:00Z"],
     }),
   );
 
-/**
- * The body of `POST /task/`, and the part `data` of a multipart one. null is the same as absent.
- */
+/** The body of `POST /task/`, or its multipart `data` part. A null field counts as absent. */
 export const SubmitBody = Type.Object(
   {
-    type: Type.String({ description: "Name of a task type.", examples: ["bash_task"] }),
+    type: Type.String({ description: "The name of a task type.", examples: ["bash_task"] }),
     environment: Type.Optional(
       Type.Record(Type.String(), Scalar, {
-        description: "Variables of the task; kept as texts (5 is 5, true is true, null is empty).",
+        description:
+          "Environment variables. Values are stored as strings; null becomes the empty string.",
       }),
     ),
     tags: Type.Optional(
       Type.Union([Type.Array(Type.String()), Type.String()], {
-        description: "Added to the type's; a list, or one text with commas.",
+        description:
+          "Tags to require in addition to the type's: an array or a comma-separated string.",
         examples: [["linux"]],
       }),
     ),
     key: Type.Optional(
-      Type.String({ description: "Idempotency key: repeated, it finds the task it made before." }),
+      Type.String({
+        description: "Idempotency key. Submitting the same key again returns the existing task.",
+      }),
     ),
     priority: Type.Optional(
       Type.Integer({
         minimum: -1_000_000_000,
         maximum: 1_000_000_000,
-        description: "Higher runs first; the type's own, else 0, where absent.",
+        description: "Higher runs first. Default: the type's priority, or 0.",
       }),
     ),
-    notBefore: time("Not started before."),
-    expires: time("Not started after."),
+    notBefore: time("Do not start the task before this time."),
+    expires: time("Do not start the task after this time."),
     timeout: Type.Optional(
       Type.Union([Type.Number(), Type.String()], {
-        description: 'Seconds, or a text such as "1h30m"; 0 is none. Overrides the type\'s.',
+        description:
+          'Overrides the type\'s timeout: seconds or a duration such as "1h30m". 0 disables it.',
         examples: ["1h30m"],
       }),
     ),
@@ -65,7 +68,7 @@ const SubmitQuery = Type.Object(
     wait: Type.Optional(
       Type.String({
         description:
-          "Answer when the task has ended, or with 504 after this time: seconds, or 30s, 5m.",
+          "Wait up to this long for the task to end, then return 504. Seconds or a duration such as 30s.",
         examples: ["30s"],
       }),
     ),
@@ -73,27 +76,30 @@ const SubmitQuery = Type.Object(
   { additionalProperties: false },
 );
 
-/** A task as its submission answers it. */
 const SubmittedTask = Type.Interface(
   [Task],
   {
     warnings: Type.Array(Type.String(), {
-      description: "Why it may wait longer than expected.",
+      description: "Reasons why the task may not start soon.",
       examples: [[]],
     }),
   },
   { title: "SubmittedTask" },
 );
 
-/** What became of each task of a list, in its order. */
+/** One result per submitted task, in request order. */
 const SubmittedTasks = Type.Array(
   Type.Union([
     Type.Object({
-      status: Type.Enum([200, 201, 202], { description: "As for a task alone." }),
+      status: Type.Enum([200, 201, 202], {
+        description: "The status that a single submission would return.",
+      }),
       task: SubmittedTask,
     }),
     Type.Interface([ErrorAnswer], {
-      status: Type.Integer({ description: "As for a task alone; it was not submitted." }),
+      status: Type.Integer({
+        description: "The error status that a single submission would return.",
+      }),
     }),
   ]),
 );
@@ -102,13 +108,13 @@ export const submitTask = {
   method: "POST",
   path: "/task/",
   scope: "submit",
-  summary: "Submits a task, or a list of tasks.",
+  summary: "Submit a task or an array of tasks.",
   query: SubmitQuery,
   body: Type.Union([SubmitBody, Type.Array(SubmitBody, { maxItems: limits.submissionsMax })]),
   takesFiles: true,
   headers: Type.Object({
     "Idempotency-Key": Type.Optional(
-      Type.String({ description: "The same as the field `key`.", examples: [exampleKey] }),
+      Type.String({ description: "An alternative to the field `key`.", examples: [exampleKey] }),
     ),
   }),
   answers: {
@@ -117,7 +123,7 @@ export const submitTask = {
     202: SubmittedTask,
     207: SubmittedTasks,
   },
-  answerHeaders: { Location: "The path of the task; a list has none." },
+  answerHeaders: { Location: "The task's path. Not set when an array is submitted." },
   errors: [
     ...taskFaults,
     "KEY_REUSED",

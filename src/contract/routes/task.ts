@@ -3,17 +3,16 @@ import { Type } from "typebox";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { exampleId, exampleKey, Rfc3339, UnixSeconds } from "./shared.ts";
 
-/** A task's state. */
 export const State = Type.Enum([...taskStates] as TaskState[], {
   title: "State",
   description: "SUCCESS, ERROR, TIMEDOUT, STOPPED, EXPIRED, SKIPPED and LOST are final.",
   examples: ["WAITING"],
 });
 
-/** What happens to a claimed task whose end can never be known. */
+/** The policy for a claimed task whose outcome cannot be determined. */
 export const OnLostChoice = Type.Enum(["hold", "rerun", "skip"]);
 
-/** A task that waits has none yet. */
+/** The example task is still waiting, so these times are 0. */
 const notYet = { ...UnixSeconds, examples: [0] };
 
 const maybeText = (description: string) =>
@@ -23,15 +22,15 @@ const maybeInteger = (description: string) =>
   Type.Union([Type.Integer(), Type.Null()], { description });
 
 const Attempt = Type.Object({
-  attempt: Type.Integer({ description: "Counted from 1." }),
+  attempt: Type.Integer({ description: "The attempt number, starting at 1." }),
   node: Type.String(),
   workerId: Type.String(),
   pid: Type.Integer(),
   startedAt: Rfc3339,
   finishedAt: maybeTime,
-  exitCode: maybeInteger("Where the command exited by itself."),
-  signal: maybeText("Where a signal ended it."),
-  reason: maybeText("Why, where code and signal do not say it."),
+  exitCode: maybeInteger("The exit code, if the command exited normally."),
+  signal: maybeText("The signal that killed the command, if any."),
+  reason: maybeText("Why the attempt ended, if the exit code and signal do not explain it."),
 });
 
 const File = Type.Object({
@@ -40,49 +39,57 @@ const File = Type.Object({
   sizeBytes: Type.Integer(),
 });
 
-/**
- * A task as REST answers it: `TaskView` of core, field by field, which a test holds against it.
- */
+/** Mirrors `TaskView` in core; a test checks that the two match. */
 export const Task = Type.Object(
   {
     id: Type.String({ description: "UUID version 8.", examples: [exampleId] }),
     type: Type.String({ examples: ["bash_task"] }),
     state: State,
-    reason: maybeText("Why it waits, is held, or ended as it did."),
-    progress: Type.Number({ description: "0 to 100." }),
-    progressNote: maybeText("What the task last said beside its progress."),
-    checkpoint: maybeText("What an attempt last left for those after it."),
+    reason: maybeText("Why the task is waiting or held, or why it ended."),
+    progress: Type.Number({ description: "Percent complete, from 0 to 100." }),
+    progressNote: maybeText("The note from the latest progress report."),
+    checkpoint: maybeText("The latest checkpoint saved for later attempts."),
     tags: Type.Array(Type.String(), {
-      description: "Capabilities that a worker must have.",
+      description: "Tags that a worker must have to run the task.",
       examples: [["bash", "unix"]],
     }),
     defaultEnv: Type.Record(Type.String(), Type.String(), {
-      description: "The merged environment; values of names that look secret are masked.",
+      description:
+        "The type's defaults merged with the task's variables. Values that look like secrets are masked.",
       examples: [{ DEFAULT_COMMAND: "make test" }],
     }),
-    pid: Type.Integer({ description: "0 before it starts." }),
-    workerId: Type.String({ description: "Empty before it starts.", examples: [""] }),
-    node: maybeText("Name of the node that claimed it."),
+    pid: Type.Integer({ description: "The command's process id; 0 until the task starts." }),
+    workerId: Type.String({
+      description: "The worker's id; empty until the task starts.",
+      examples: [""],
+    }),
+    node: maybeText("The name of the node that claimed the task."),
     resultDir: Type.String({ examples: [`/srv/blanket/results/${exampleId}`] }),
-    typeDigest: Type.String({ description: "SHA-256 of the type file that ran.", examples: [""] }),
-    timeout: Type.Number({ description: "Seconds; 0 is none.", examples: [3600] }),
+    typeDigest: Type.String({
+      description: "SHA-256 of the task type file that was used.",
+      examples: [""],
+    }),
+    timeout: Type.Number({ description: "In seconds; 0 means no timeout.", examples: [3600] }),
     priority: Type.Integer({ description: "Higher runs first." }),
     key: Type.Union([Type.String(), Type.Null()], {
-      description: "Its idempotency key.",
+      description: "The idempotency key.",
       examples: [exampleKey],
     }),
     onLost: OnLostChoice,
-    attempt: Type.Integer({ description: "Attempts so far." }),
+    attempt: Type.Integer({ description: "The number of attempts so far." }),
     attempts: Type.Array(Attempt, { examples: [[]] }),
-    exitCode: maybeInteger("Of the last attempt, where it exited by itself."),
-    signal: maybeText("Of the last attempt, where a signal ended it."),
+    exitCode: maybeInteger("The last attempt's exit code, if it exited normally."),
+    signal: maybeText("The signal that killed the last attempt, if any."),
     files: Type.Array(File, { description: "Uploaded files.", examples: [[]] }),
     voters: Type.Array(Type.String({ examples: ["rabbit"] }), {
-      description: "Nodes that hold its register.",
+      description:
+        "The nodes that vote on changes to the task. A majority of them must be reachable.",
     }),
     submittedBy: Type.String({ examples: ["local"] }),
-    retryOf: maybeText("The task that this one retries by hand."),
-    revision: Type.Integer({ description: "Counts edits, pauses and resumes; also its ETag." }),
+    retryOf: maybeText("The original task, if this one is a manual retry."),
+    revision: Type.Integer({
+      description: "Increases with each edit, pause and resume. Also sent as the `ETag`.",
+    }),
     createdTs: UnixSeconds,
     createdAt: Rfc3339,
     startedTs: notYet,

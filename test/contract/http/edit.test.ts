@@ -64,11 +64,11 @@ describe("PATCH /task/:id", () => {
   it.each([
     ["", "BODY_MALFORMED", /is empty; send JSON/],
     ["[]", "BODY_MALFORMED", /must be a JSON object/],
-    ['{"type": "other"}', "FIELD_INVALID", /the type of a task can't be changed/],
+    ['{"type": "other"}', "FIELD_INVALID", /type cannot be changed/],
     ['{"priorty": 1}', "FIELD_INVALID", /did you mean priority/],
     ['{"priority": null}', "FIELD_INVALID", /must be a whole number/],
-    ['{"notBefore": "soon"}', "FIELD_INVALID", /no time/],
-    ['{"timeout": "soon"}', "FIELD_INVALID", /no duration/],
+    ['{"notBefore": "soon"}', "FIELD_INVALID", /valid time/],
+    ['{"timeout": "soon"}', "FIELD_INVALID", /valid duration/],
     ['{"environment": {"A": {}}}', "ENVIRONMENT_INVALID", /environment\.A/],
     ['{"environment": {"1": null}}', "ENVIRONMENT_INVALID", /no name for a variable/],
     ['{"files": {"a": "b"}}', "FIELD_INVALID", /files/],
@@ -91,7 +91,7 @@ describe("PUT /task/:id/schedule", () => {
 
   it.each([
     ["", /notBefore/],
-    ['{"notBefore": "soon"}', /no time/],
+    ['{"notBefore": "soon"}', /valid time/],
     ['{"notBefore": null, "priority": 1}', /priority/],
   ])("refuses %j", async (body, sentence) => {
     const answer = await put(body);
