@@ -32,9 +32,10 @@ export function budgetText(budget: Budget): string {
   return "atLeast" in budget ? `≥ ${budget.atLeast}` : `≤ ${budget.atMost}`;
 }
 
-/** `met`, or by how much the budget is missed. */
+/** `met`, or the measured value as a multiple of the budget that it missed. */
 export function verdict({ value, budget }: Row): string {
   if (budget === undefined) return "";
-  const ratio = "atLeast" in budget ? value / budget.atLeast : budget.atMost / value;
-  return ratio >= 1 ? "met" : `missed by ${Math.ceil((1 - ratio) * 100)} %`;
+  const bound = "atLeast" in budget ? budget.atLeast : budget.atMost;
+  const isMet = "atLeast" in budget ? value >= bound : value <= bound;
+  return isMet ? "met" : `missed: ${(value / bound).toFixed(2)} × the budget`;
 }

@@ -56,9 +56,13 @@ describe("statistics", () => {
 describe("verdict", () => {
   test.each([
     [3, { atLeast: 3 }, "met"],
-    [2.5, { atLeast: 3 }, "missed by 17 %"],
+    [2.5, { atLeast: 3 }, "missed: 0.83 × the budget"],
     [10, { atMost: 20 }, "met"],
-    [40, { atMost: 20 }, "missed by 50 %"],
+    [20, { atMost: 20 }, "met"],
+    [0, { atMost: 1 }, "met"],
+    [40, { atMost: 20 }, "missed: 2.00 × the budget"],
+    [877, { atMost: 300 }, "missed: 2.92 × the budget"],
+    [Number.NaN, { atMost: 1 }, "missed: NaN × the budget"],
   ])("%s against %o is %s", (value, budget, text) => {
     expect(verdict({ what: "it", value, unit: "ms", budget })).toBe(text);
   });
@@ -75,7 +79,7 @@ describe("tables", () => {
 
 tasks
   blanket          1,234 /s
-  blanket : other    2.50 ×  ≥ 3  missed by 17 %
+  blanket : other    2.50 ×  ≥ 3  missed: 0.83 × the budget
   idle               0.40 %  ≤ 1  met; of a core
 
 start-up
@@ -94,7 +98,7 @@ start-up
       "|---|--:|---|---|",
       "| **tasks** |  | | |",
       "| blanket | 1,234 /s |  |  |",
-      "| blanket : other | 2.50 × | ≥ 3 | missed by 17 % |",
+      "| blanket : other | 2.50 × | ≥ 3 | missed: 0.83 × the budget |",
       "| idle | 0.40 % | ≤ 1 | met; of a core |",
       "| **start-up** | not measured: no node | | |",
     ]);
