@@ -4,17 +4,17 @@ import { withNode } from "./bench-node.ts";
 import type { BenchContext, Figure, Row } from "./figure.ts";
 import { noopBody } from "./submit-many.ts";
 
-/** Tasks of one list: the most that a node takes at once. */
+/** The largest batch that a node accepts. */
 const listLength = 1_000;
 
-/** How fast a node promises: it has no slots, so that nothing but accepting happens. */
+/** Submission rate. The node has no slots, so it runs nothing during the measurement. */
 export const accepted: Figure = {
   id: "accepted",
-  title: "accepted submissions (201, synced), 50 connections, no slots",
+  title: "Accepted submissions (201, synced to disk): 50 connections, no slots",
   measure: (context) => withNode(0, ({ url }) => measureAccepted(context, url)),
 };
 
-/** What the node at `url` accepts, one by one and in lists. */
+/** Measures single and batched submissions to the node at `url`. */
 export async function measureAccepted(
   { quick }: BenchContext,
   url: string,
@@ -29,19 +29,19 @@ export async function measureAccepted(
   refuseFailures(lists);
   return [
     {
-      what: "submissions",
+      what: "single submissions",
       value: Math.round(result["2xx"] / result.duration),
       unit: "/s",
       budget: { atLeast: 2_000 },
     },
     {
-      what: "in lists of 1,000",
+      what: "in batches of 1,000",
       value: Math.round((lists["2xx"] * listLength) / lists.duration),
       unit: "/s",
       budget: { atLeast: 10_000 },
     },
-    { what: "answered p50", value: result.latency.p50, unit: "ms" },
-    { what: "answered p99", value: result.latency.p99, unit: "ms" },
+    { what: "response time, p50", value: result.latency.p50, unit: "ms" },
+    { what: "response time, p99", value: result.latency.p99, unit: "ms" },
   ];
 }
 

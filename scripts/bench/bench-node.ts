@@ -124,7 +124,7 @@ function launch(directory: string, slots: number, port: number) {
 async function ready(child: ChildProcess, output: () => string, url: string): Promise<void> {
   const deadline = performance.now() + 60_000;
   while (performance.now() < deadline) {
-    if (child.exitCode !== null) throw new Error(`The node ended at once: ${output()}`);
+    if (child.exitCode !== null) throw new Error(`The node exited during startup: ${output()}`);
     const answer = await fetch(url).catch(() => undefined);
     await answer?.arrayBuffer();
     if (answer?.ok === true) return;

@@ -17,7 +17,7 @@ export function run(
     child.once("error", reject);
     child.once("close", (code) => {
       if (code === 0) resolve(output.stdout);
-      else reject(new Error(`${command} ended with ${code}: ${output.stderr}`));
+      else reject(new Error(`${command} exited with ${code}: ${output.stderr}`));
     });
   });
 }

@@ -1,18 +1,17 @@
-/** A figure that DESIGN has a budget for, or that explains one. */
+/** One benchmark: a group of rows in docs/performance.md. */
 export interface Figure {
-  /** How `--only` names it. */
+  /** The name that `--only` takes. */
   readonly id: string;
-  /** What is measured, in words. */
   readonly title: string;
   measure(context: BenchContext): Promise<readonly Row[]>;
-  /** Why it can't be measured on this machine, where that is so. */
+  /** The reason, if this machine cannot run the benchmark. */
   lacking?(): string | undefined;
 }
 
 export interface BenchContext {
   /** Fewer tasks and rounds: to see that it works, not to compare. */
   readonly quick: boolean;
-  /** What is going on, for who watches; never on stdout. */
+  /** Reports progress on stderr. */
   say(sentence: string): void;
 }
 

@@ -59,7 +59,7 @@ function parseAnswer(received: Buffer): Answer | undefined {
   if (end < 0) return undefined;
   const head = received.toString("latin1", 0, end);
   const length = /^content-length: *(\d+)/im.exec(head)?.[1];
-  if (length === undefined) throw new Error(`An answer of unknown length: ${head}`);
+  if (length === undefined) throw new Error(`The response has no Content-Length: ${head}`);
   const from = end + headEnd.length;
   if (received.length < from + Number(length)) return undefined;
   const body = received.subarray(from, from + Number(length));

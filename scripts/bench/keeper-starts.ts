@@ -16,7 +16,7 @@ const keeperEntry = fileURLToPath(new URL("../../dist/keeper/main.js", import.me
 /** The keeper without store, register and REST: two starts in hand, each with its log files. */
 export const keeperStarts: Figure = {
   id: "keeper",
-  title: "starts by the keeper alone, two at a time",
+  title: "Keeper alone, without store or REST: two commands at a time",
   measure: ({ quick }) =>
     inDirectory(async (directory) => {
       const runner = createKeeperRunner(
@@ -30,7 +30,7 @@ export const keeperStarts: Figure = {
         const starts = quick ? 300 : 3_000;
         const ms = await timed(() => runMany(starts));
         const note = runner.status().spawner ?? "";
-        const what = `${noopArgv.join(" ")}, started and ended`;
+        const what = `${noopArgv.join(" ")}, start to exit`;
         return [{ what, value: (starts * 1000) / ms, unit: "/s", note }];
       } finally {
         const { keeperPid } = runner.status();

@@ -11,7 +11,7 @@ import type { TaskSpooler } from "./task-spooler.ts";
 /** One task at a time on an idle node: `submit --wait` without the start of a command line. */
 export const latency: Figure = {
   id: "latency",
-  title: "submit until finished, one task at a time, idle",
+  title: "Latency from submission to completion: one task at a time, idle node",
   measure: (context) => besideSpooler((node, spooler) => measure(context, node, spooler)),
 };
 
@@ -34,16 +34,16 @@ async function measure(
     say(`round ${round + 1}: p50 ${median(mine).toFixed(2)} ms`);
   }
   const rows: Row[] = [
-    { what: "blanket p50", value: median(own), unit: "ms" },
-    { what: "blanket p99", value: percentile(own, 99), unit: "ms" },
+    { what: "blanket, p50", value: median(own), unit: "ms" },
+    { what: "blanket, p99", value: percentile(own, 99), unit: "ms" },
   ];
   if (ratios.length === 0) return rows;
   return [
     ...rows,
-    { what: "task-spooler p50", value: median(other), unit: "ms" },
-    { what: "task-spooler p99", value: percentile(other, 99), unit: "ms" },
+    { what: "task-spooler, p50", value: median(other), unit: "ms" },
+    { what: "task-spooler, p99", value: percentile(other, 99), unit: "ms" },
     {
-      what: "blanket : task-spooler, p50",
+      what: "blanket / task-spooler, p50",
       value: median(ratios),
       unit: "×",
       budget: { atMost: 0.6 },
@@ -64,7 +64,8 @@ export async function blanketEach(
     const answer = await connection.ask("POST", "/task/?wait=30s", body);
     times.push(performance.now() - start);
     const { state } = JSON.parse(answer.toString("utf8"));
-    if (state !== "SUCCESS") throw new Error(`A task that was waited for is ${state}.`);
+    if (state !== "SUCCESS")
+      throw new Error(`Expected the task to end as SUCCESS, but it is ${state}.`);
     await delay(2);
   }
   connection.close();

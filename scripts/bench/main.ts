@@ -1,5 +1,5 @@
 /**
- * Measures what DESIGN has budgets for, on a real node over REST, and says which are met.
+ * Benchmarks one real node over REST and compares the results with their budgets.
  *
  *     npm run bench -- [--quick] [--only throughput,latency] [--markdown] [--from FILE]
  */

@@ -9,10 +9,10 @@ import { seedFinished } from "./seed.ts";
 import { median, percentile } from "./statistics.ts";
 import { submitMany, untilSucceeded } from "./submit-many.ts";
 
-/** A node that has seen a lot: what its history costs. */
+/** The cost of a large history in startup time, memory and query time. */
 export const manyTasks: Figure = {
   id: "many",
-  title: "a node with 100,000 finished and 10,000 waiting tasks",
+  title: "Large history: 100,000 finished and 10,000 waiting tasks",
   measure: ({ quick, say }) =>
     inDirectory(async (directory) => {
       const [finished, waiting] = quick ? [5_000, 500] : [100_000, 10_000];
@@ -48,15 +48,15 @@ async function submitWaiting(directory: string, count: number): Promise<void> {
 async function rowsOf(node: BenchNode, times: number): Promise<readonly Row[]> {
   const fresh = memoryMb(node.pid).rss;
   const pages: readonly (readonly [string, string])[] = [
-    ["page of 500", "/task/"],
-    ["newest 50", "/task/?limit=50&reverseSort=true"],
-    ["page in the middle", "/task/?limit=50&offset=50000"],
-    ["waiting, 50", "/task/?limit=50&states=WAITING"],
-    ["count", "/task/?count=true"],
+    ["list 500 tasks", "/task/"],
+    ["list the newest 50", "/task/?limit=50&reverseSort=true"],
+    ["list 50 at offset 50,000", "/task/?limit=50&offset=50000"],
+    ["list 50 waiting", "/task/?limit=50&states=WAITING"],
+    ["count all", "/task/?count=true"],
   ];
   const rows: Row[] = [
-    { what: "start until ready", value: node.startedInMs / 1000, unit: "s", budget: { atMost: 3 } },
-    { what: "daemon RSS, started", value: fresh, unit: "MB", budget: { atMost: 400 } },
+    { what: "startup time", value: node.startedInMs / 1000, unit: "s", budget: { atMost: 3 } },
+    { what: "daemon RSS, after startup", value: fresh, unit: "MB", budget: { atMost: 400 } },
   ];
   for (const [what, path] of pages) {
     const taken = await timesOf(node, path, times);
@@ -65,7 +65,12 @@ async function rowsOf(node: BenchNode, times: number): Promise<readonly Row[]> {
     rows.push({ what: `${what}, p99`, value, unit: "ms", budget: { atMost: 20 } });
   }
   const after = memoryMb(node.pid).rss;
-  rows.push({ what: "daemon RSS, after", value: after, unit: "MB", budget: { atMost: 400 } });
+  rows.push({
+    what: "daemon RSS, after the queries",
+    value: after,
+    unit: "MB",
+    budget: { atMost: 400 },
+  });
   return rows;
 }
 

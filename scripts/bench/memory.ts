@@ -5,10 +5,10 @@ import type { Figure, Row } from "./figure.ts";
 import { cpuMs, memoryMb } from "./process-facts.ts";
 import { submitMany, untilSucceeded } from "./submit-many.ts";
 
-/** What a node costs while nothing is asked of it, fresh and after work. */
+/** Measured while the node is idle: once after startup and once after a batch of tasks. */
 export const memory: Figure = {
   id: "memory",
-  title: "memory and CPU of an idle node",
+  title: "Memory and CPU of one node",
   measure: ({ quick }) =>
     withNode(2, async (node) => {
       const tasks = quick ? 500 : 10_000;
@@ -26,7 +26,7 @@ export const memory: Figure = {
       return [
         ...fresh,
         {
-          what: "CPU idle, of one core",
+          what: "CPU, idle (share of one core)",
           value: (idleMs / settleMs) * 100,
           unit: "%",
           budget: { atMost: 1 },
@@ -47,9 +47,9 @@ async function rowsOf(node: BenchNode, when: string): Promise<readonly Row[]> {
       unit: "MB",
       ...(isIdle && { budget: { atMost: 160 } }),
     },
-    { what: `daemon private, ${when}`, value: daemon.private, unit: "MB" },
+    { what: `daemon private memory, ${when}`, value: daemon.private, unit: "MB" },
     {
-      what: `keeper private, ${when}`,
+      what: `keeper private memory, ${when}`,
       value: keeper.private,
       unit: "MB",
       budget: { atMost: 15 },

@@ -4,10 +4,10 @@ import type { Figure } from "./figure.ts";
 import { median } from "./statistics.ts";
 import { submitMany, untilSucceeded } from "./submit-many.ts";
 
-/** The command that people type most, beside the least that a program on this Node can take. */
+/** The most common command, compared with the startup time of Node itself. */
 export const psStart: Figure = {
   id: "ps",
-  title: "blanket ps, with 20 tasks, beside node -e 0",
+  title: "CLI run time: blanket ps with 20 tasks",
   measure: ({ quick }) =>
     withNode(2, async (node) => {
       await submitMany(node, 20, 2);
@@ -22,7 +22,7 @@ export const psStart: Figure = {
         { what: "node -e 0", value: median(bare), unit: "ms" },
         { what: "blanket ps", value: median(ps), unit: "ms" },
         {
-          what: "blanket ps : node",
+          what: "blanket ps / node -e 0",
           value: median(ps) / median(bare),
           unit: "×",
           budget: { atMost: 1.45 },

@@ -51,7 +51,7 @@ async function measureAll(figures: readonly Figure[], quick: boolean): Promise<B
   mkdirSync("bench-results", { recursive: true });
   const file = join("bench-results", `${result.at.replaceAll(":", "-").slice(0, 19)}.json`);
   writeFileSync(file, `${JSON.stringify(result, null, 2)}\n`);
-  process.stderr.write(`written to ${file}\n\n`);
+  process.stderr.write(`Results written to ${file}\n\n`);
   return result;
 }
 
@@ -76,7 +76,7 @@ function chosen(figures: readonly Figure[], only: string): readonly Figure[] {
   const unknown = ids.filter((id) => !figures.some((figure) => figure.id === id));
   if (unknown.length > 0) {
     const known = figures.map(({ id }) => id).join(", ");
-    process.stderr.write(`There is no figure ${unknown.join(", ")}; there are ${known}.\n`);
+    process.stderr.write(`Unknown benchmark ${unknown.join(", ")}; choose from ${known}.\n`);
     process.exit(2);
   }
   return figures.filter(({ id }) => ids.includes(id));

@@ -27,7 +27,7 @@ export async function submitMany(
 export async function untilSucceeded(node: LiveNode, count: number): Promise<void> {
   const deadline = performance.now() + 600_000;
   while ((await node.count("SUCCESS")) < count) {
-    if (performance.now() > deadline) throw new Error(`Not all of ${count} tasks ended.`);
+    if (performance.now() > deadline) throw new Error(`Timed out waiting for ${count} tasks.`);
     await delay(10);
   }
 }

@@ -41,18 +41,22 @@ export function markdownTable(run: BenchRun): string {
     `| **${title}** | ${error ?? skipped ?? ""} | | |`,
     ...measured.map((row) => `| ${cellsOf(row).join(" | ")} |`),
   ]);
-  return [heading(run), "", "| figure | value | budget | |", "|---|--:|---|---|", ...rows].join(
-    "\n",
-  );
+  return [
+    heading(run),
+    "",
+    "| figure | value | budget | result |",
+    "|---|--:|---|---|",
+    ...rows,
+  ].join("\n");
 }
 
 function heading({ at, quick, machine }: BenchRun): string {
   const { cpu, cores, memoryGiB, kernel, node, fileSystem, commit, load } = machine;
-  const mode = quick ? " Quick run: figures are rough." : "";
-  // A start of a process waits for a free core several times, so that even ratios suffer.
+  const mode = quick ? " Quick run: the figures are approximate." : "";
+  // Starting a process waits for a free core several times, so load distorts even the ratios.
   const isBusy = load > cores / 2;
   const busy = isBusy
-    ? ` Load ${load.toFixed(1)} before it: others used the machine, so measure again.`
+    ? ` The load average was ${load.toFixed(1)} before the run; repeat it on an idle machine.`
     : "";
   return `${at.slice(0, 10)}, commit ${commit}: ${cores} × ${cpu}, ${memoryGiB} GiB, Linux ${kernel}, ${fileSystem}, Node ${node}.${mode}${busy}`;
 }
@@ -63,7 +67,7 @@ function cellsOf(row: Row): readonly [string, string, string, string] {
   return [row.what, `${rounded(row.value)} ${row.unit}`.trimEnd(), budget, outcome];
 }
 
-/** Three digits that mean something. */
+/** About three significant digits. */
 function rounded(value: number): string {
   if (Math.abs(value) >= 100) return Math.round(value).toLocaleString("en");
   return value.toFixed(Math.abs(value) >= 10 ? 1 : 2);

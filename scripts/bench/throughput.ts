@@ -21,7 +21,7 @@ interface Round {
  */
 export const throughput: Figure = {
   id: "throughput",
-  title: "no-op tasks, end to end, 2 slots, synced before 201 and after the end",
+  title: "Throughput: no-op tasks, 2 slots, submission and outcome synced to disk",
   measure: (context) => besideSpooler((node, spooler) => measure(context, node, spooler)),
 };
 
@@ -83,20 +83,20 @@ function rowsOf(
     { what: "xargs -P2 -n1 true", value: median(all((r) => r.xargs)), unit: "/s" },
     { what: "xargs -P2 -n1 sh -c true", value: median(all((r) => r.xargsShell)), unit: "/s" },
     {
-      what: "blanket : xargs true",
+      what: "blanket / xargs true",
       value: median(ratio((r) => r.xargs)),
       unit: "×",
       budget: { atLeast: 1.2 },
     },
-    { what: "blanket : xargs sh -c true", value: median(ratio((r) => r.xargsShell)), unit: "×" },
+    { what: "blanket / xargs sh -c true", value: median(ratio((r) => r.xargsShell)), unit: "×" },
   ];
   const spoolerRates = all((round) => round.spooler);
   if (spoolerRates.length > 0) {
     rows.push({ what: "task-spooler, sh -c true", value: median(spoolerRates), unit: "/s" });
     const value = median(ratio((round) => round.spooler));
-    rows.push({ what: "blanket : task-spooler", value, unit: "×", budget: { atLeast: 3 } });
+    rows.push({ what: "blanket / task-spooler", value, unit: "×", budget: { atLeast: 3 } });
   }
-  rows.push({ what: "CPU of the daemon per task", value: own.daemon, unit: "ms" });
-  rows.push({ what: "CPU of the keeper per task", value: own.keeper, unit: "ms" });
+  rows.push({ what: "daemon CPU per task", value: own.daemon, unit: "ms" });
+  rows.push({ what: "keeper CPU per task", value: own.keeper, unit: "ms" });
   return rows;
 }

@@ -12,13 +12,13 @@ import { startSerf } from "./serf.ts";
 import { watchNodes } from "./watch.ts";
 import { withCluster } from "./with-cluster.ts";
 
-const killed = "SIGKILL until seen by all";
-const stopped = "SIGSTOP until seen by all";
+const killed = "SIGKILL detected by all";
+const stopped = "SIGSTOP detected by all";
 
-/** Five nodes, which the design's budgets are for. */
+/** The budgets are set for this cluster size. */
 export const five: Figure = {
   id: "five",
-  title: "five nodes",
+  title: "Five nodes",
   measure: (context) =>
     withCluster(5, 2, async (nodes) => {
       const rounds = context.quick ? 2 : 12;
@@ -34,7 +34,7 @@ export const five: Figure = {
 /** Ten on the same cores: each that starts takes them from all others, so that few are killed. */
 export const ten: Figure = {
   id: "ten",
-  title: "ten nodes, which share the same cores",
+  title: "Ten nodes",
   measure: (context) =>
     withCluster(10, 1, async (nodes) => [
       ...(await idleRows(context, nodes)),
@@ -43,10 +43,10 @@ export const ten: Figure = {
     ]),
 };
 
-/** What machines are watched with elsewhere. */
+/** Serf also uses SWIM, so it is the baseline for failure detection. */
 export const serf: Figure = {
   id: "serf",
-  title: "five agents of serf, as they are by default",
+  title: "For comparison: five Serf agents with default settings",
   lacking: () => (isInstalled("serf") ? undefined : "serf is not installed."),
   async measure({ quick }) {
     const agents = await startSerf(5);
@@ -81,14 +81,19 @@ async function idleRows(
   const bytes = ((await peerBytesSent(nodes)) - before.bytes) / nodes.length;
   return [
     {
-      what: "idle: sent by each",
+      what: "idle traffic sent per node",
       value: (bytes * 1_000) / settleMs,
       unit: "B/s",
       budget: { atMost: 300 },
     },
-    { what: "idle: CPU of each, of one core", value: cpu * 100, unit: "%", budget: { atMost: 1 } },
     {
-      what: "idle: RSS of each",
+      what: "idle CPU per node (share of one core)",
+      value: cpu * 100,
+      unit: "%",
+      budget: { atMost: 1 },
+    },
+    {
+      what: "idle RSS per node",
       value: mean((pid) => memoryMb(pid).rss),
       unit: "MB",
       budget: { atMost: 160 },
@@ -114,12 +119,12 @@ async function factRows(
   watch.end();
   return [
     {
-      what: "submitted until shown by all, p50",
+      what: "new task visible on all nodes, p50",
       value: median(times),
       unit: "ms",
       budget: { atMost: 20 },
     },
-    { what: "submitted until shown by all, p99", value: percentile(times, 99), unit: "ms" },
+    { what: "new task visible on all nodes, p99", value: percentile(times, 99), unit: "ms" },
   ];
 }
 

@@ -11,9 +11,9 @@ const names = ["rabbit", "otter", "badger", "fox", "hare"] as const;
 /** A machine that is gone says nothing, not even that its ports are closed. */
 export const cutCable: Figure = {
   id: "cable",
-  title: "five nodes on hosts of their own, one of which has its cable pulled",
+  title: "Five nodes in separate network namespaces, one disconnected",
   lacking: () =>
-    canUnshare() ? undefined : "cables can be pulled by root alone, outside of most containers.",
+    canUnshare() ? undefined : "network namespaces need root, and most containers forbid them.",
   measure: ({ quick }) =>
     inDirectory(async (directory) => {
       const cluster = await startHostCluster(names, nodeArgs(directory, 2));
@@ -28,7 +28,7 @@ export const cutCable: Figure = {
             return victim;
           },
         );
-        return deathRows("cut until seen by all", seconds, { max: 10 });
+        return deathRows("disconnection detected by all", seconds, { max: 10 });
       } finally {
         await cluster.dispose();
       }

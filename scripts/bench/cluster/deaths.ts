@@ -44,7 +44,7 @@ async function nameOf(node: TestNode): Promise<string> {
   return name;
 }
 
-/** Their median and the longest, in seconds, with what the design allows. */
+/** The median and the maximum, in seconds. */
 export function deathRows(
   what: string,
   seconds: readonly number[],
@@ -56,8 +56,5 @@ export function deathRows(
     unit: "s",
     ...(atMost !== undefined && { budget: { atMost } }),
   });
-  return [
-    row("p50", median(seconds), budget.median),
-    row("longest", Math.max(...seconds), budget.max),
-  ];
+  return [row("p50", median(seconds), budget.median), row("max", Math.max(...seconds), budget.max)];
 }

@@ -1,6 +1,5 @@
 /**
- * Measures what DESIGN has budgets for where several nodes work together: real ones, which all run
- * on this machine.
+ * Benchmarks clusters of real nodes, all on this machine.
  *
  *     npm run bench:cluster -- [--quick] [--only throughput,five] [--markdown] [--from FILE]
  */

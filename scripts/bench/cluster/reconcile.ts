@@ -14,12 +14,12 @@ const differing = 10;
 /** What it costs two nodes that know almost the same to find out where they do not. */
 export const reconcile: Figure = {
   id: "reconcile",
-  title: "two tries of 100,000 records find the 10 that they differ by, in one process",
+  title: "Anti-entropy: find 10 differences among 100,000 records, in one process",
   async measure({ quick }) {
     const times = Array.from({ length: quick ? 1 : 5 }, () =>
       comparisonMs(trieOf(0, records), trieOf(differing / 2, records + differing / 2)),
     );
-    const note = `median of ${times.length}, at most ${Math.max(...times).toFixed(1)} ms`;
+    const note = `median of ${times.length}, max ${Math.max(...times).toFixed(1)} ms`;
     const value = median(times);
     return [{ what: "CPU time of both sides", value, unit: "ms", budget: { atMost: 50 }, note }];
   },

@@ -45,11 +45,11 @@ export async function startSerf(size: number): Promise<Serf> {
     async timeDeath(signal) {
       // Never the first: the next one joins by it.
       const [victim] = agents.splice(1, 1);
-      if (victim === undefined) throw new Error("There is no agent of serf to be ended.");
+      if (victim === undefined) throw new Error("No Serf agent is left to stop.");
       const since = performance.now();
       victim.child.kill(signal);
       const last = await eventually(
-        `all have called ${victim.name} failed`,
+        `all agents report ${victim.name} as failed`,
         () => {
           const times = agents.map(({ told }) => heardOf(told, "EventMemberFailed", victim.name));
           return times.every((at) => at !== undefined) && Math.max(...times);

@@ -2,13 +2,13 @@ import { measureAccepted } from "../accepted.ts";
 import type { Figure } from "../figure.ts";
 import { withCluster } from "./with-cluster.ts";
 
-/** How fast one of three nodes promises what two of them have to have on disk. */
+/** All submissions go to one of the three nodes. */
 export const sharedAccepted: Figure = {
   id: "accepted",
-  title: "accepted submissions (201, synced by a quorum of 3), 50 connections, no slots",
+  title: "Accepted submissions (201, synced on 2 of 3 nodes): 50 connections, no slots",
   measure: (context) =>
     withCluster(3, 0, async ([first]) => {
-      if (first === undefined) throw new Error("Nobody is there to take tasks.");
+      if (first === undefined) throw new Error("The cluster has no nodes.");
       return measureAccepted(context, first.url);
     }),
 };

@@ -12,7 +12,7 @@ import { withCluster } from "./with-cluster.ts";
 /** One task at a time on three idle nodes, each step of which two of them have on disk. */
 export const sharedLatency: Figure = {
   id: "latency",
-  title: "submit until started and until finished, one task at a time, three idle nodes",
+  title: "Latency from submission: one task at a time, three idle nodes",
   measure: (context) =>
     withNode(2, (alone) => withCluster(3, 2, (nodes) => measure(context, alone, nodes))),
 };
@@ -42,11 +42,11 @@ async function measure(
     say(`round ${round + 1}: p50 ${median(own).toFixed(2)} ms, alone ${median(one).toFixed(2)} ms`);
   }
   return [
-    ...spread("started", started),
-    ...spread("finished", finished),
-    ...spread("finished, run by another node", finishedElsewhere),
+    ...spread("to start", started),
+    ...spread("to completion", finished),
+    ...spread("to completion on another node", finishedElsewhere),
     {
-      what: "finished, three nodes : one node, p50",
+      what: "to completion, three nodes / one node, p50",
       value: median(ratios),
       unit: "×",
       budget: { atMost: 2.5 },

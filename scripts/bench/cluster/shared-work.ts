@@ -14,7 +14,7 @@ const slots = 2;
 /** What it costs that three nodes agree about each task, on the cores that one has for itself. */
 export const sharedWork: Figure = {
   id: "throughput",
-  title: "no-op tasks of three nodes, 2 slots each, quorum of 3, beside one node alone",
+  title: "Throughput: no-op tasks, three nodes with 2 slots each, three voters per task",
   measure: (context) =>
     withNode(slots, (alone) => withCluster(size, slots, (nodes) => measure(context, alone, nodes))),
 };
@@ -50,22 +50,22 @@ async function measure(
     { what: "three nodes", value: median(rounds.map((round) => round.together)), unit: "/s" },
     { what: "one node", value: median(rounds.map((round) => round.alone)), unit: "/s" },
     {
-      what: "three nodes : one node",
+      what: "three nodes / one node",
       value: median(rounds.map((round) => round.together / round.alone)),
       unit: "×",
       budget: { atLeast: 0.5 },
     },
-    { what: "CPU of each daemon per task", value: spent.daemons / each / size, unit: "ms" },
-    { what: "CPU of all daemons per task", value: spent.daemons / each, unit: "ms" },
-    { what: "CPU of all keepers per task", value: spent.keepers / each, unit: "ms" },
-    { what: "sent by each node per task", value: spent.bytes / each / size, unit: "B" },
+    { what: "daemon CPU per task, each node", value: spent.daemons / each / size, unit: "ms" },
+    { what: "daemon CPU per task, all nodes", value: spent.daemons / each, unit: "ms" },
+    { what: "keeper CPU per task, all nodes", value: spent.keepers / each, unit: "ms" },
+    { what: "traffic sent per task, each node", value: spent.bytes / each / size, unit: "B" },
   ];
 }
 
 /** Submits that many tasks, spread over the nodes, and waits until one of them saw all succeed. */
 function createBatches(nodes: readonly LiveNode[], tasks: number): () => Promise<void> {
   const [first] = nodes;
-  if (first === undefined) throw new Error("Nobody is there to run tasks.");
+  if (first === undefined) throw new Error("The cluster has no nodes.");
   let done = 0;
   return async () => {
     const connections = Math.ceil(8 / nodes.length);

@@ -28,10 +28,10 @@ export async function watchNodes(nodes: readonly TestNode[]): Promise<Watch> {
 
   function toldByAll(isMeant: (event: EventView) => boolean): Promise<number> {
     return eventually(
-      "all nodes have told it",
+      "all nodes have reported the event",
       () => {
         const [cause] = ears.flatMap(({ faults }) => faults);
-        if (cause !== undefined) throw new Error("a node is no longer heard", { cause });
+        if (cause !== undefined) throw new Error("the event stream of a node failed", { cause });
         const firsts = ears.map(({ told }) => told.find(({ event }) => isMeant(event))?.at);
         return firsts.every((at) => at !== undefined) && Math.max(...firsts);
       },

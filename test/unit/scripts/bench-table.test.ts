@@ -1,6 +1,6 @@
 /**
- * Goal: the bench tells honestly what was measured: its statistics, and by how much a budget is
- * missed. Method: plain values in, tables out.
+ * Goal: the benchmark's statistics are correct, and it reports how far a figure is from its
+ * budget. Method: plain values in, tables out.
  */
 import { describe, expect, test } from "vitest";
 
@@ -67,7 +67,7 @@ describe("verdict", () => {
     expect(verdict({ what: "it", value, unit: "ms", budget })).toBe(text);
   });
 
-  test("is silent where there is no budget", () => {
+  test("is empty if there is no budget", () => {
     expect(verdict({ what: "it", value: 1, unit: "ms" })).toBe("");
   });
 });
@@ -87,14 +87,14 @@ start-up
     );
   });
 
-  test("the heading says so where others used the machine, or the run was quick", () => {
+  test("the heading warns if the machine was busy or the run was quick", () => {
     const busy = { ...run, quick: true, machine: { ...run.machine, load: 3.1 }, figures: [] };
-    expect(plainTable(busy)).toMatch(/Quick run: .* Load 3\.1 before it: /);
+    expect(plainTable(busy)).toMatch(/Quick run: .* load average was 3\.1 /);
   });
 
   test("in Markdown, each figure is a line of the one table", () => {
     expect(markdownTable(run).split("\n").slice(2)).toEqual([
-      "| figure | value | budget | |",
+      "| figure | value | budget | result |",
       "|---|--:|---|---|",
       "| **tasks** |  | | |",
       "| blanket | 1,234 /s |  |  |",
