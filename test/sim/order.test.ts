@@ -12,10 +12,10 @@ test("a story that there is, and a bug with its own", async () => {
 });
 
 test.each([
-  ["--story", "nothing", "there is no story nothing; there are "],
-  ["--story", "toString", "there is no story toString; "],
-  ["--bug", "nothing", "there is no bug nothing."],
-  ["--mode", "nothing", "there is no mode nothing."],
+  ["--story", "nothing", "unknown story nothing; choose one of "],
+  ["--story", "toString", "unknown story toString; "],
+  ["--bug", "nothing", "unknown bug nothing; "],
+  ["--mode", "nothing", "unknown mode nothing; "],
   ["--seeds", "many", "--seeds takes a number, not many."],
 ])("%s %s is refused", async (flag, value, sentence) => {
   await expect(readOrder([flag, value])).rejects.toThrow(sentence);

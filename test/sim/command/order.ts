@@ -21,24 +21,25 @@ export interface Order {
   readonly workers: number;
 }
 
-export const usage = `Lives through whole clusters in virtual time and looks for broken promises.
+export const usage = `Simulate clusters in virtual time and check Blanket's guarantees.
 
   npm run sim -- [--seeds N] [--seed S] [--mode safety|liveness] [--trace] [--bug NAME]
                  [--story NAME] [--minutes M] [--go-on] [--workers W]
 
-  --seeds N     how many (100; 1 with --trace), from
-  --seed S      this one on (1)
-  --mode        liveness (the default): faults end after a minute, and then so must all tasks;
-                safety: faults until the end, after 10 to 40 seconds
-  --trace       prints all that happens
-  --bug NAME    plants a flaw first: ${bugNames.join(", ")}
-  --story NAME  leads a small cluster through one of test/sim/stories instead
-  --minutes M   begins no seed after that time
-  --go-on       does not stop at the first finding
-  --workers W   processes that share the seeds (one for each core)
+  --seeds N     number of seeds to run (default: 100, or 1 with --trace)
+  --seed S      first seed (default: 1)
+  --mode MODE   liveness (default): faults stop after a minute, then all tasks must finish
+                safety: faults continue until the run ends, after 10 to 40 seconds
+  --trace       print every event
+  --bug NAME    plant a flaw before the run (names below)
+  --story NAME  run a scripted scenario from test/sim/stories instead of random faults
+  --minutes M   start no new seed after M minutes
+  --go-on       continue after the first finding
+  --workers W   number of worker processes (default: one per core)
 
-  Exits with 0 where nothing was found, 2 for a wrong call, 10 where a promise was broken, 11 where
-  something did not come to its end, 12 after a crash.`;
+  Exit codes: 0 nothing found, 2 usage error, 10 safety violation, 11 liveness violation, 12 crash.
+
+  Planted flaws: ${bugNames.join(", ")}`;
 
 /** @throws TypeError for flags that there are not, RangeError for values that make no sense */
 export async function readOrder(argv: readonly string[]): Promise<Order> {
@@ -58,8 +59,10 @@ export async function readOrder(argv: readonly string[]): Promise<Order> {
   });
   const { mode, trace, bug } = values;
   const story = values.story ?? bugs[bug ?? ""]?.story;
-  if (mode !== "safety" && mode !== "liveness") throw new RangeError(`there is no mode ${mode}.`);
-  if (bug !== undefined && !bugNames.includes(bug)) throw new RangeError(`there is no bug ${bug}.`);
+  if (mode !== "safety" && mode !== "liveness")
+    throw new RangeError(`unknown mode ${mode}; choose safety or liveness.`);
+  if (bug !== undefined && !bugNames.includes(bug))
+    throw new RangeError(`unknown bug ${bug}; choose one of the planted flaws.`);
   if (values.story !== undefined) await expectStory(values.story);
   const seeds = numberOf("seeds", values.seeds ?? (trace ? "1" : "100"));
   return {
@@ -81,7 +84,7 @@ export async function readOrder(argv: readonly string[]): Promise<Order> {
 async function expectStory(name: string): Promise<void> {
   const { stories } = await import("../stories/stories.ts");
   if (Object.hasOwn(stories, name)) return;
-  throw new RangeError(`there is no story ${name}; there are ${Object.keys(stories).join(", ")}.`);
+  throw new RangeError(`unknown story ${name}; choose one of ${Object.keys(stories).join(", ")}.`);
 }
 
 function numberOf(name: string, text: string): number {

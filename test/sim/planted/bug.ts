@@ -1,6 +1,6 @@
 /** A flaw that the simulation must find. */
 export interface Bug {
-  /** What goes wrong, with its row in PROTOCOL section 10 where it has one. */
+  /** The failure, with the id of the rule in docs/protocol.md that it breaks, if there is one. */
   readonly what: string;
   /** All of them together make the flaw. */
   readonly changes: readonly Change[];

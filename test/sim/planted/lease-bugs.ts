@@ -4,7 +4,7 @@ import type { Bugs } from "./bug.ts";
 export const leaseBugs: Bugs = {
   "lease-forgotten": {
     story: "restarted-voter",
-    what: "a voter that was started anew does not wait for the leases that it gave (F31)",
+    what: "a restarted voter does not wait for the leases that it granted (F31)",
     changes: [
       {
         file: "src/engine/consensus/leases.ts",
@@ -15,7 +15,7 @@ export const leaseBugs: Bugs = {
   },
   "lease-uninherited": {
     story: "new-voters",
-    what: "a new voter does not wait for the leases that those before it gave (F31)",
+    what: "a new voter does not wait for the leases that the old voters granted (F31)",
     changes: [
       {
         file: "src/engine/consensus/votes.ts",
@@ -26,7 +26,7 @@ export const leaseBugs: Bugs = {
   },
   "lease-with-grace": {
     story: "lost-owner",
-    what: "what runs without a lease is asked to end, and given its time (F32)",
+    what: "an attempt whose lease has expired gets a grace period before the kill (F32)",
     changes: [
       {
         file: "test/sim/host/sim-keeper.ts",
@@ -37,7 +37,7 @@ export const leaseBugs: Bugs = {
   },
   "lease-renewed": {
     story: "late-start",
-    what: "a voter renews a lease that it gave away (F33)",
+    what: "a voter renews a lease after it has allowed the next attempt (F33)",
     changes: [
       {
         file: "src/engine/consensus/leases.ts",
@@ -48,7 +48,7 @@ export const leaseBugs: Bugs = {
   },
   "lease-ignored": {
     story: "unleased-start",
-    what: "a node that too few voters answer runs the task all the same (F40)",
+    what: "a node runs the task although no quorum granted its lease (F40)",
     changes: [
       {
         file: "src/engine/consensus/leases.ts",
@@ -59,7 +59,7 @@ export const leaseBugs: Bugs = {
   },
   "lease-by-value": {
     story: "failed-move",
-    what: "a voter minds its lease only while the claim is the last that it voted for (F41)",
+    what: "a voter honours a lease only while the claim is its last accepted value (F41)",
     changes: [
       {
         file: "src/core/register/acceptor.ts",

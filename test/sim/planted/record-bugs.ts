@@ -4,7 +4,7 @@ import type { Bugs } from "./bug.ts";
 export const recordBugs: Bugs = {
   "joined-by-clock": {
     story: "edit-from-future",
-    what: "of two records the one stands that was changed later, by its node's clock (F15)",
+    what: "a merge keeps the record with the later wall-clock time (F15)",
     changes: [
       // Records hold no such time: the flaw brings it along.
       {
@@ -28,7 +28,7 @@ export const recordBugs: Bugs = {
   },
   "digest-unstored": {
     story: "unstored-news",
-    what: "a record is digested although its write fails: nodes differ, and seem equal (F20)",
+    what: "a failed write still updates the digest, so nodes that differ look equal (F20)",
     changes: [
       {
         file: "src/engine/create-context.ts",

@@ -3,7 +3,7 @@ import type { Bugs } from "./bug.ts";
 /** Flaws in how voters agree on one value. */
 export const registerBugs: Bugs = {
   "fast-by-view": {
-    what: "whoever believes that it comes first may use the fast ballot (F1)",
+    what: "any node that believes it ranks first may use the fast ballot (F1)",
     changes: [
       {
         file: "src/core/register/proposer.ts",
@@ -19,7 +19,7 @@ export const registerBugs: Bugs = {
   },
   "damage-as-empty": {
     story: "damaged-vote",
-    what: "a vote that can't be read passes for one that was never given (F3)",
+    what: "a damaged vote is treated as no vote (F3)",
     changes: [
       {
         file: "src/engine/consensus/votes.ts",
@@ -29,7 +29,7 @@ export const registerBugs: Bugs = {
     ],
   },
   "vote-unsynced": {
-    what: "a vote is told before it is on disk (F5)",
+    what: "a voter responds before its vote is on disk (F5)",
     changes: [
       {
         file: "src/engine/consensus/votes.ts",
@@ -40,7 +40,7 @@ export const registerBugs: Bugs = {
   },
   "move-undecided": {
     story: "replaced-voter",
-    what: "voters are replaced without a decision of those before them (F6)",
+    what: "voters are replaced without a decision by the old voters (F6)",
     changes: [
       {
         file: "src/engine/recovery/failover.ts",
@@ -55,7 +55,7 @@ export const registerBugs: Bugs = {
   },
   "repeat-refused": {
     story: "repeated-vote",
-    what: "a vote that is asked for again is refused, and a success looks like a failure (F17)",
+    what: "a repeated accept request is refused, so a success looks like a failure (F17)",
     changes: [
       {
         file: "src/core/register/acceptor.ts",
@@ -80,7 +80,7 @@ export const registerBugs: Bugs = {
     ],
   },
   "value-ignored": {
-    what: "a proposer does not go on from the greatest accepted ballot (F18)",
+    what: "a proposer ignores the value of the highest accepted ballot (F18)",
     changes: [
       {
         file: "src/core/register/proposer.ts",
@@ -91,7 +91,7 @@ export const registerBugs: Bugs = {
   },
   "content-left": {
     story: "dying-editor",
-    what: "a voter does not keep what an edit brought (F26)",
+    what: "a voter does not store the spec of an edit (F26)",
     changes: [
       {
         file: "src/core/register/acceptor.ts",
@@ -102,7 +102,7 @@ export const registerBugs: Bugs = {
   },
   "edit-unremembered": {
     story: "unheard-edit",
-    what: "an edit is judged by the revision that is found (F27)",
+    what: "an edit is reported as refused although an earlier ballot applied it (F27)",
     changes: [
       {
         file: "src/core/register/in-force.ts",
@@ -113,7 +113,7 @@ export const registerBugs: Bugs = {
   },
   "pause-toggled": {
     story: "unheard-pause",
-    what: "pause and resume turn round what they find (F28)",
+    what: "pause and resume toggle the state instead of setting it (F28)",
     changes: [
       {
         file: "src/core/register/commands.ts",
@@ -129,7 +129,7 @@ export const registerBugs: Bugs = {
   },
   "claim-unread": {
     story: "edit-at-claim",
-    what: "a claim names no revision: it stands, and what ran is older (F29)",
+    what: "a claim ignores the revision, so an outdated revision runs (F29)",
     changes: [
       {
         file: "src/core/register/commands.ts",
@@ -140,7 +140,7 @@ export const registerBugs: Bugs = {
   },
   "gate-at-vote": {
     story: "early-expiry",
-    what: "clocks are asked at the vote, not at the promise: one early vote is repaired (F34)",
+    what: "voters check time conditions at accept instead of at prepare (F34)",
     changes: [
       {
         file: "src/core/register/proposer.ts",
@@ -162,7 +162,7 @@ export const registerBugs: Bugs = {
     ],
   },
   "epoch-from-start": {
-    what: "new voters start from what the task was created as (F36)",
+    what: "new voters start from the task's initial value, not the carried one (F36)",
     changes: [
       {
         file: "src/core/task/create-request.ts",
@@ -173,7 +173,7 @@ export const registerBugs: Bugs = {
   },
   "fast-by-chance": {
     story: "repeated-claim",
-    what: "what the fast ballot is for depends on more than the spec (F39)",
+    what: "the value of the fast ballot depends on more than the spec (F39)",
     changes: [
       {
         file: "src/core/register/proposer.ts",

@@ -3,7 +3,7 @@ import type { Bugs } from "./bug.ts";
 /** Flaws in what users are shown of a task that has not ended. */
 export const shownBugs: Bugs = {
   "running-unstarted": {
-    what: "a task is shown as running as soon as it is claimed",
+    what: "a task is shown as RUNNING as soon as it is claimed",
     changes: [
       {
         file: "src/core/task/state.ts",
@@ -13,7 +13,7 @@ export const shownBugs: Bugs = {
     ],
   },
   "running-elsewhere": {
-    what: "a task is shown as running where it was submitted",
+    what: "a running task is shown on its origin instead of its owner",
     changes: [
       {
         file: "src/core/task/to-view.ts",
@@ -23,7 +23,7 @@ export const shownBugs: Bugs = {
     ],
   },
   "claimed-elsewhere": {
-    what: "a task is shown as claimed where it was submitted",
+    what: "a claimed task is shown on its origin instead of its owner",
     changes: [
       {
         file: "src/core/task/to-view.ts",
@@ -33,7 +33,7 @@ export const shownBugs: Bugs = {
     ],
   },
   "paused-by-edit": {
-    what: "a task that was edited is shown as paused",
+    what: "an edited task is shown as PAUSED",
     changes: [
       {
         file: "src/core/task/state.ts",

@@ -3,7 +3,7 @@ import type { Bugs } from "./bug.ts";
 /** Flaws between a submission and what is told of its end. */
 export const taskBugs: Bugs = {
   "keys-voted-apart": {
-    what: "each task has voters of its own also where a key makes it (F2)",
+    what: "a keyed task gets its own voters instead of those of the key space (F2)",
     changes: [
       {
         file: "src/engine/submission/submit-keyed.ts",
@@ -19,7 +19,7 @@ export const taskBugs: Bugs = {
     ],
   },
   "key-unvoted": {
-    what: "a key's task is made without asking anybody (F37)",
+    what: "a keyed task is created without a vote (F37)",
     changes: [
       {
         file: "src/engine/submission/submit-keyed.ts",
@@ -34,7 +34,7 @@ export const taskBugs: Bugs = {
   },
   "keys-not-taught": {
     story: "new-key-voters",
-    what: "new voters of the key space do not know which keys were used (F37)",
+    what: "the key space moves before its new voters know which keys were used (F37)",
     changes: [
       {
         file: "src/engine/submission/move-key-space.ts",
@@ -45,7 +45,7 @@ export const taskBugs: Bugs = {
   },
   "gone-forgotten": {
     story: "late-votes",
-    what: "the number of a task that was given up is not kept (F4)",
+    what: "an abandoned task gets no tombstone (F4)",
     changes: [
       {
         file: "src/engine/retention/collect.ts",
@@ -56,7 +56,7 @@ export const taskBugs: Bugs = {
   },
   "gone-up-to": {
     story: "late-votes",
-    what: "of the numbers that are gone only the greatest is kept (F35)",
+    what: "tombstones keep only the highest sequence number (F35)",
     changes: [
       {
         file: "src/core/register/gone.ts",
@@ -67,7 +67,7 @@ export const taskBugs: Bugs = {
   },
   "journal-unread": {
     story: "power-cut",
-    what: "after a crash, what may have been started is taken for never started (F7)",
+    what: "recovery ignores the journal and assumes that an attempt never started (F7)",
     changes: [
       {
         file: "src/engine/recovery/recover-attempt.ts",
@@ -77,7 +77,7 @@ export const taskBugs: Bugs = {
     ],
   },
   "journal-unwritten": {
-    what: "a start is not written down before it happens (F7)",
+    what: "an attempt starts without a journal entry (F7)",
     changes: [
       {
         file: "src/engine/execution/attempt-plan.ts",
@@ -88,7 +88,7 @@ export const taskBugs: Bugs = {
   },
   "silence-as-consent": {
     story: "cut-at-submit",
-    what: "a task counts although its voters were cut off when they were chosen (F8)",
+    what: "a task is committed although no quorum of its voters responded (F8)",
     changes: [
       {
         file: "src/engine/consensus/replicate-create.ts",
@@ -98,7 +98,7 @@ export const taskBugs: Bugs = {
     ],
   },
   "two-voters": {
-    what: "a task has two voters, either of which can stop it (F9)",
+    what: "a task has two voters, so the loss of either one blocks it (F9)",
     changes: [
       {
         file: "src/engine/membership/members.ts",
@@ -109,7 +109,7 @@ export const taskBugs: Bugs = {
   },
   "clock-believed": {
     story: "fast-clock",
-    what: "one fast clock is enough to start a task early, or to expire it (F11)",
+    what: "one fast clock is enough to start or expire a task early (F11)",
     changes: [
       {
         file: "src/core/register/acceptor.ts",
@@ -120,7 +120,7 @@ export const taskBugs: Bugs = {
   },
   "end-overwritten": {
     story: "late-end",
-    what: "an end that comes late takes the place of the one that was told (F13)",
+    what: "a late outcome overwrites the decided one (F13)",
     changes: [
       {
         file: "src/core/register/commands.ts",
@@ -133,7 +133,7 @@ export const taskBugs: Bugs = {
     ],
   },
   "claimed-by-view": {
-    what: "whoever believes that a task is its own starts it (F14)",
+    what: "a node starts a task although it did not win the claim (F14)",
     changes: [
       {
         file: "src/engine/dispatch/claimer.ts",
@@ -144,7 +144,7 @@ export const taskBugs: Bugs = {
   },
   "removal-outlived": {
     story: "unheard-removal",
-    what: "a removed task is there again once somebody tells of it who has not heard (F16)",
+    what: "a node that missed a removal brings the task back (F16)",
     changes: [
       {
         file: "src/core/task/join.ts",
@@ -155,7 +155,7 @@ export const taskBugs: Bugs = {
   },
   "told-early": {
     story: "slow-end",
-    what: "an outcome is told before it is on disk (F19)",
+    what: "an outcome is reported before it is on disk (F19)",
     changes: [
       {
         file: "src/engine/replica/replica.ts",
@@ -165,7 +165,7 @@ export const taskBugs: Bugs = {
     ],
   },
   "commit-untold": {
-    what: "a task is accepted before its voters know that it counts (F24)",
+    what: "a submission is acknowledged before its voters have the commit (F24)",
     changes: [
       {
         file: "src/engine/consensus/replicate-create.ts",
@@ -176,7 +176,7 @@ export const taskBugs: Bugs = {
   },
   "try-told": {
     story: "late-votes-elsewhere",
-    what: "others hear of a task before it counts, and run it beside its successor (F25)",
+    what: "other nodes learn of an uncommitted task and run it beside its replacement (F25)",
     changes: [
       {
         file: "src/engine/submission/create.ts",
@@ -188,7 +188,7 @@ export const taskBugs: Bugs = {
     ],
   },
   "edit-undecided": {
-    what: "an edit is made without the register: it is told, and older content runs",
+    what: "an edit bypasses the register: it is acknowledged, but the old spec runs",
     changes: [
       {
         file: "src/engine/tasks/edit.ts",
@@ -202,7 +202,7 @@ export const taskBugs: Bugs = {
   },
   "cancel-unheard": {
     story: "cancelled-starts",
-    what: "it is answered that a task never starts, and it starts (F30)",
+    what: "a task starts after a cancel reported that it never would (F30)",
     changes: [
       {
         file: "src/engine/execution/runs.ts",
@@ -213,7 +213,7 @@ export const taskBugs: Bugs = {
   },
   "worker-kept": {
     story: "cancelled-starts",
-    what: "a worker whose command could not be started is never free again",
+    what: "a worker stays busy forever after its command fails to start",
     changes: [
       {
         file: "src/engine/execution/runs.ts",
@@ -225,7 +225,7 @@ export const taskBugs: Bugs = {
   },
   "left-unsought": {
     story: "new-address",
-    what: "a node does not look for those that were not there when it stopped (F22)",
+    what: "a restarted node does not dial members that were down when it stopped (F22)",
     changes: [
       {
         file: "src/core/membership/restore.ts",
@@ -236,7 +236,7 @@ export const taskBugs: Bugs = {
   },
   "half-known": {
     story: "newcomer",
-    what: "a node that has just joined says that there is no such task (F23)",
+    what: "a node that is still syncing reports that a task does not exist (F23)",
     changes: [
       {
         file: "src/engine/replication/lookup.ts",
@@ -247,7 +247,7 @@ export const taskBugs: Bugs = {
   },
   "newer-dropped": {
     story: "newer-record",
-    what: "what a newer version has put into a record is dropped (F21)",
+    what: "fields that a newer version added to a record are dropped (F21)",
     changes: [
       {
         file: "src/core/task/extension-fields.ts",
@@ -258,7 +258,7 @@ export const taskBugs: Bugs = {
   },
   "rollback-unnoticed": {
     story: "restored-disk",
-    what: "a node goes on with an older copy of its disk",
+    what: "a node keeps running on an older copy of its disk",
     changes: [
       {
         file: "src/core/membership/take-message.ts",
