@@ -1,5 +1,5 @@
 /**
- * Goal: registers keep the invariants of PROTOCOL section 11 (I1 to I6, I9, I10) whatever crashes,
+ * Goal: registers keep the invariants of docs/protocol.md (I1 to I6, I9, I10) whatever crashes,
  * losses, repeats, delays and partitions do; and the simulation that says so can see.
  * Method: the real machines in a cluster of one seed: lossy, repeating, reordering network; disks
  * that lose what was not synced; moves, edits, cancels, retries, collection. An oracle sees every

@@ -51,7 +51,7 @@ export function votersOf(
   return (chain.at(-1)?.voters ?? []).map((voter) => holderOf(cluster, voter));
 }
 
-/** A voter may be so far behind without delaying what is due (PROTOCOL section 5). */
+/** A voter may be so far behind without delaying what is due (docs/protocol.md). */
 const toleranceMs = 2_000;
 
 /** Whether the clocks of a majority of the voters have ever shown this time. */

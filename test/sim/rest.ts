@@ -8,7 +8,7 @@ import { passTime } from "./turns.ts";
 import type { Users } from "./users/users.ts";
 import type { World } from "./world.ts";
 
-/** Virtual milliseconds within which all is at rest once faults are over (PROTOCOL I10). */
+/** Virtual milliseconds within which all is at rest once faults are over (invariant I10). */
 const restMs = 60_000;
 const answerMs = 1_000;
 

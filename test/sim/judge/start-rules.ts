@@ -27,7 +27,7 @@ export function startFault(start: Start): string | undefined {
 
 type Rule = (start: Start) => string | undefined;
 
-/** Those of PROTOCOL section 11, as far as they show in what is started. */
+/** Those of docs/protocol.md, as far as they show in what is started. */
 const rules: readonly Rule[] = [
   function startsOnce({ facts, request }) {
     const isKnown = facts.runs.some(({ attempt }) => attempt === request.attempt);

@@ -20,7 +20,7 @@ export interface Votes extends Pick<Oracle, "started" | "isClosed"> {
   isForgotten(id: TaskId): boolean;
   /**
    * What nodes may take for decided: what is, and a claim that rode on the Create. Where its origin
-   * was interrupted, whoever voted for that one shows it until the voters are asked (PROTOCOL 5).
+   * was interrupted, whoever voted for that one shows it until the voters are asked.
    */
   believable(id: TaskId): readonly Value[];
 }

@@ -4,7 +4,7 @@ import { orderOf, type Scene } from "../scene.ts";
 import { begin, type Story } from "./story.ts";
 
 // Nothing is promised with a disk that was set back, or that two machines have. What is, is that it
-// is noticed where others can be asked (PROTOCOL section 3).
+// is noticed where others can be asked (docs/protocol.md).
 
 /** Longest that a node may go on under an identity that is not its own any more. */
 const noticedMs = 20_000;

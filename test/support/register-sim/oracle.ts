@@ -8,7 +8,7 @@ import {
   type Value,
 } from "../../../src/core/register/value.ts";
 
-/** What a simulation throws when an invariant of PROTOCOL section 11 is broken. */
+/** What a simulation throws when an invariant of docs/protocol.md is broken. */
 export class Violation extends Error {}
 
 /** What was done in one life of the cluster. */

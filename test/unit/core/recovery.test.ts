@@ -1,5 +1,5 @@
 /**
- * Goal: the start-up table of PROTOCOL section 6: what is done about each attempt found.
+ * Goal: the start-up table of docs/protocol.md: what is done about each attempt found.
  * Method: every journal entry × every fact × both kernels × every standing of the register, against
  * a table written out by hand in words.
  */

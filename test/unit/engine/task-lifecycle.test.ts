@@ -1,5 +1,5 @@
 /**
- * Goal: a task goes from submission to outcome as CONTRACT and PROTOCOL say, and users see what is
+ * Goal: a task goes from submission to outcome as the docs say, and users see what is
  * true at each step.
  * Method: a whole engine on doubles; the runner is told by the test when a run ends, and time moves
  * only when the test moves it.

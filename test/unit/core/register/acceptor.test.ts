@@ -1,5 +1,5 @@
 /**
- * Goal: a voter answers as PROTOCOL section 5 says, and changes nothing that it does not say.
+ * Goal: a voter answers as docs/protocol.md says, and changes nothing that it does not say.
  * Method: each rule is one request put to one stored state; flaws go by their numbers.
  */
 import { describe, expect, it } from "vitest";

@@ -1,5 +1,5 @@
 /**
- * Goal: the transition function is that of PROTOCOL section 5, by command and by phase.
+ * Goal: the transition function is that of docs/protocol.md, by command and by phase.
  * Method: every command is put to every phase; what no table lists is rejected.
  */
 import { describe, expect, it } from "vitest";

@@ -1,5 +1,5 @@
 /**
- * Goal: each part of a record is joined as PROTOCOL section 4 says, and contradictions are told.
+ * Goal: each part of a record is joined as docs/protocol.md says, and contradictions are told.
  * Method: two small records a case; the laws of the join are in test/property/join.test.ts.
  */
 import { describe, expect, it } from "vitest";
