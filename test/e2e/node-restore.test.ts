@@ -1,7 +1,7 @@
 /**
  * Goal: a copy of a node's disk gives back history and files, and never decides in the name of the
  * node that it was made of.
- * Method: the commands of docs/operations.md, on the copied directory of a real node that has ended
+ * Method: the commands of docs/backup.md, on the copied directory of a real node that has ended
  * a task and has another one waiting.
  */
 import { cpSync } from "node:fs";

@@ -1,5 +1,5 @@
 /**
- * Goal: the four commands that `docs/operations.md` gives for three machines make a cluster.
+ * Goal: the four commands that `docs/clusters.md` gives for three machines make a cluster.
  * Method: typed as they stand there, on three hosts with names, homes, addresses and ports of their
  * own. Skipped where no namespaces can be made.
  */
@@ -16,8 +16,8 @@ import { canUnshare } from "../support/hosts/can-unshare.ts";
 import { type Host, startHostNetwork } from "../support/hosts/network.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 
-const page = readFileSync(new URL("../../docs/operations.md", import.meta.url), "utf8");
-const [, section = ""] = page.split("## Three machines, four commands\n");
+const page = readFileSync(new URL("../../docs/clusters.md", import.meta.url), "utf8");
+const [, section = ""] = page.split("## Create a cluster\n");
 const commands = [...section.split("\n## ")[0]!.matchAll(/^ {4}(\w+)\$ +(.+)$/gm)].map(
   ([, name = "", line = ""]) => ({ name, line }),
 );

@@ -1,5 +1,5 @@
 /**
- * Goal: a node can be all there is in a container, as docs/operations.md has it: as its first
+ * Goal: a node can be all there is in a container, as docs/install.md has it: as its first
  * process it has to end when it is told to, and to leave no dead processes behind.
  * Method: the recipe's command and variables in a process namespace of their own.
  */

@@ -35,7 +35,7 @@ const exportFlags = {
 export class Export extends Command {
   static override summary = "Save tasks that have ended, with their files.";
   static override description = [
-    "Their descriptions go to tasks.jsonl, one JSON object a line, and all files of each to ID.tar.gz (ID@1.tar.gz for the first attempt of several). Files that can't be had now, and damage on the node's disk, are told, with exit 1. docs/operations.md#backing-up-and-restoring says when to use it.",
+    "Their descriptions go to tasks.jsonl, one JSON object a line, and all files of each to ID.tar.gz (ID@1.tar.gz for the first attempt of several). Files that can't be had now, and damage on the node's disk, are told, with exit 1. docs/backup.md#export-and-import says when to use it.",
     "An export has secrets in it, since environments are whole: it takes an access token of scope admin, or the node's own machine.",
   ].join("\n\n");
   static override examples = [

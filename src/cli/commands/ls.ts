@@ -43,7 +43,7 @@ type Kind = (typeof kinds)[number];
 export class Ls extends Command {
   static override summary = "List tasks, task types, workers or nodes.";
   static override description =
-    "Tasks by state and tags, red where no live worker has the tags and the type; task types with whether they are valid; workers of all nodes with what they do; nodes with their free slots, how long ago (SEEN) and how fast (RTT) they answered, and how well their tasks agree with those here: docs/operations.md#what-blanket-ls-nodes-says has more on the columns. --states also takes those of workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left); --types is for tasks alone.";
+    "Tasks by state and tags, red where no live worker has the tags and the type; task types with whether they are valid; workers of all nodes with what they do; nodes with their free slots, how long ago (SEEN) and how fast (RTT) they answered, and how well their tasks agree with those here: docs/clusters.md#node-status has more on the columns. --states also takes those of workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left); --types is for tasks alone.";
   static override examples = [
     "blanket ls tasks -s WAITING",
     "blanket ls types",

@@ -44,7 +44,7 @@ export class Token extends Command {
     "Print the word that lets another machine join this cluster; or make, list and remove access tokens.";
   static override description = [
     "The join token is the only line on stdout. It holds the cluster's secret and the addresses of this node, and does not expire. Whoever has it can run commands on every node, so it is given only on the node's own machine, or for an access token of scope admin.",
-    "Access tokens let callers from other machines in, with --token or $BLANKET_TOKEN (docs/operations.md#who-may-ask). All nodes of the cluster know them, and any of them takes one back for all. A node that can't be reached is named: it goes on taking the token until the others reach it.",
+    "Access tokens let callers from other machines in, with --token or $BLANKET_TOKEN (docs/security.md#access-tokens). All nodes of the cluster know them, and any of them takes one back for all. A node that can't be reached is named: it goes on taking the token until the others reach it.",
   ].join("\n\n");
   static override usage = "token [create|ls|rm NAME…]";
   static override examples = [

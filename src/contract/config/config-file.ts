@@ -33,7 +33,7 @@ export const configFileSchema = Type.Object(
     }),
     http: text({
       description:
-        "`HOST:PORT` of REST. A port alone is one on 127.0.0.1, port 0 any free one. Where other machines reach it, they need [access tokens](operations.md#who-may-ask).",
+        "`HOST:PORT` of REST. A port alone is one on 127.0.0.1, port 0 any free one. Where other machines reach it, they need [access tokens](security.md#access-tokens).",
       unset: "`127.0.0.1:8773`: nobody else asks before you say so",
     }),
     join: texts({
