@@ -34,6 +34,28 @@ const adapters = {
   "types-toml": ["smol-toml"],
 };
 
+/** Modules of `src/engine/`, lowest first. A module may import only itself and earlier ones. */
+const engineModules = [
+  "base",
+  "replica",
+  "membership",
+  "consensus",
+  "events",
+  "access",
+  "files",
+  "logs",
+  "execution",
+  "query",
+  "dispatch",
+  "retention",
+  "replication",
+  "submission",
+  "tasks",
+  "recovery",
+  "peer-api",
+  "api",
+];
+
 const npm = (names) => (names.length === 0 ? "^$" : `(^|/)node_modules/(${names.join("|")})(/|$)`);
 
 const layerRules = Object.entries(layers).flatMap(([folder, allowed]) => [
@@ -69,10 +91,28 @@ const adapterRules = Object.entries(adapters).flatMap(([folder, packages]) => [
   },
 ]);
 
+// The files at the top of `src/engine/` wire the modules together, so no module may import them.
+const engineRules = engineModules.map((folder, index) => ({
+  name: `engine-${folder}-imports-only-earlier-modules`,
+  severity: "error",
+  from: { path: `^src/engine/${folder}/` },
+  to: {
+    path: "^src/engine/",
+    pathNot: `^src/engine/(${engineModules.slice(0, index + 1).join("|")})/`,
+  },
+}));
+
 export default {
   forbidden: [
     ...layerRules,
     ...adapterRules,
+    ...engineRules,
+    {
+      name: "engine-module-without-a-row",
+      severity: "error",
+      from: { path: "^src/" },
+      to: { path: "^src/engine/[^/]+/", pathNot: `^src/engine/(${engineModules.join("|")})/` },
+    },
     {
       name: "adapter-without-a-row",
       severity: "error",

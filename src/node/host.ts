@@ -2,7 +2,7 @@ import { readFileSync, statfsSync } from "node:fs";
 import { loadavg } from "node:os";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 
-import type { HostStatus } from "../ports/control.ts";
+import type { HostStatus } from "../ports/control/status.ts";
 
 /** Reads facts of this process and its machine, for `/ops/status/` and metrics. */
 export interface HostProbe {

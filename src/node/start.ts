@@ -19,7 +19,7 @@ import type { NodeId } from "../core/ids.ts";
 import { commit, version } from "../core/version.ts";
 import type { EnginePorts } from "../engine/base/ports.ts";
 import { createEngine, type Engine } from "../engine/engine.ts";
-import type { VersionInfo } from "../ports/control.ts";
+import type { VersionInfo } from "../ports/control/status.ts";
 import type { Types } from "../ports/types.ts";
 import { baseEnvironment } from "./base-environment.ts";
 import { detectTags } from "./capabilities.ts";

@@ -4,14 +4,11 @@ import type { TaskFilter, TaskPage } from "../../src/core/task/filter.ts";
 import type { TaskState } from "../../src/core/task/state.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
-import type {
-  Control,
-  EventItem,
-  LogEvent,
-  LogRequest,
-  WorkerHold,
-} from "../../src/ports/control.ts";
-import type { Assignment } from "../../src/ports/external-control.ts";
+import type { Control } from "../../src/ports/control/control.ts";
+import type { EventItem } from "../../src/ports/control/events.ts";
+import type { Assignment } from "../../src/ports/control/external-workers.ts";
+import type { LogEvent, LogRequest } from "../../src/ports/control/logs.ts";
+import type { WorkerHold } from "../../src/ports/control/workers.ts";
 import type { ResultNode } from "../../src/ports/files.ts";
 import type { FakeAccess } from "./fake-access.ts";
 

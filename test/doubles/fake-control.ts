@@ -6,7 +6,7 @@ import { logRest } from "../../src/core/log/rest.ts";
 import { isFinal } from "../../src/core/task/state.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { WorkerView } from "../../src/core/worker.ts";
-import type { LogEvent, LogRequest } from "../../src/ports/control.ts";
+import type { LogEvent, LogRequest } from "../../src/ports/control/logs.ts";
 import type { ResultNode } from "../../src/ports/files.ts";
 import { shownTask, shownWorker } from "../support/shown.ts";
 import { createFakeAccess } from "./fake-access.ts";

@@ -1,7 +1,7 @@
 import type { TaskId } from "../../src/core/ids.ts";
 import { isFinal } from "../../src/core/task/state.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
-import type { Control } from "../../src/ports/control.ts";
+import type { Control } from "../../src/ports/control/control.ts";
 import { shownTask } from "../support/shown.ts";
 import { endedTask } from "../support/stored.ts";
 

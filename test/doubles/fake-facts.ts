@@ -1,5 +1,6 @@
 import type { EventPosition } from "../../src/core/events/position.ts";
-import type { NodeStatus, ClusterType } from "../../src/ports/control.ts";
+import type { NodeStatus } from "../../src/ports/control/status.ts";
+import type { ClusterType } from "../../src/ports/control/task-types.ts";
 import { shownNode } from "../support/shown.ts";
 
 // What a fake product says of itself.

@@ -12,7 +12,7 @@ import { Level } from "level";
 import { afterEach, describe, expect, it } from "vitest";
 
 import type { TaskView } from "../../src/core/task/task-view.ts";
-import type { NodeStatus } from "../../src/ports/control.ts";
+import type { NodeStatus } from "../../src/ports/control/status.ts";
 import { createCli } from "../support/cli.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 import { expectFailed, expectRefused } from "../support/refusal.ts";

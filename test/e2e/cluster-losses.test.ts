@@ -11,7 +11,7 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "v
 
 import type { NodeView } from "../../src/core/membership/node-view.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
-import type { NodeStatus } from "../../src/ports/control.ts";
+import type { NodeStatus } from "../../src/ports/control/status.ts";
 import { createCli } from "../support/cli.ts";
 import { startTestCluster, untilThreeVote, untilVoters } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";

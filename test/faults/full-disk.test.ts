@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import type { TaskView } from "../../src/core/task/task-view.ts";
-import type { NodeStatus } from "../../src/ports/control.ts";
+import type { NodeStatus } from "../../src/ports/control/status.ts";
 import { canMount } from "../support/can-mount.ts";
 import { createCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";

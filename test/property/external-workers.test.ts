@@ -9,7 +9,7 @@ import { expect, it } from "vitest";
 
 import { BlanketError } from "../../src/core/errors.ts";
 import { isFinal } from "../../src/core/task/state.ts";
-import type { Control } from "../../src/ports/control.ts";
+import type { Control } from "../../src/ports/control/control.ts";
 import { diskFull, endFaults, setFault } from "../doubles/faulty-level.ts";
 import { createChance } from "../support/chance.ts";
 import { createEngineWorld, type EngineWorld } from "../support/engine-world.ts";

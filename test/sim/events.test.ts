@@ -8,7 +8,7 @@ import { expect, it } from "vitest";
 import { eventNames } from "../../src/core/events/event.ts";
 import type { EventPosition } from "../../src/core/events/position.ts";
 import { isFinal } from "../../src/core/task/state.ts";
-import type { EventItem } from "../../src/ports/control.ts";
+import type { EventItem } from "../../src/ports/control/events.ts";
 import { createFaults } from "./faults/faults.ts";
 import type { Machine } from "./host/machine.ts";
 import { comeToRest } from "./rest.ts";

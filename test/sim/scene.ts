@@ -1,5 +1,5 @@
 import type { Submission } from "../../src/core/task/submission.ts";
-import type { Control } from "../../src/ports/control.ts";
+import type { Control } from "../../src/ports/control/control.ts";
 import type { Machine } from "./host/machine.ts";
 import { environmentOf } from "./host/program.ts";
 import { comeToRest } from "./rest.ts";

@@ -6,7 +6,7 @@ import type { PeerMessage } from "../../src/core/peer/message.ts";
 import type { TaskState } from "../../src/core/task/state.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
-import type { Control } from "../../src/ports/control.ts";
+import type { Control } from "../../src/ports/control/control.ts";
 import type { Network } from "../../src/ports/network.ts";
 import { createMachine, type Machine } from "../sim/host/machine.ts";
 import { environmentOf } from "../sim/host/program.ts";

@@ -6,7 +6,7 @@ import { covers } from "../../core/access/scope.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { Clock } from "../../ports/clock.ts";
-import type { Control } from "../../ports/control.ts";
+import type { AccessControl } from "../../ports/control/access.ts";
 import type { Log } from "../../ports/log.ts";
 import { networkOf, originOf, type Origin } from "./caller-address.ts";
 
@@ -29,7 +29,7 @@ export interface CallerOptions {
 }
 
 interface Deps {
-  readonly control: Control;
+  readonly control: Pick<AccessControl, "bearerOf">;
   readonly clock: Clock;
   readonly log: Log;
 }

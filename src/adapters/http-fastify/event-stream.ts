@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import type { FastifyReply } from "fastify";
 
 import { formatLogPosition, type LogChoice } from "../../contract/rest/log-position.ts";
-import type { LogEvent } from "../../ports/control.ts";
+import type { LogEvent } from "../../ports/control/logs.ts";
 import type { Hold } from "./hold.ts";
 
 /** Bytes that wait for a slow reader before its source is asked for no more. */

@@ -27,7 +27,7 @@ import { serveSubmit } from "./routes/submit.ts";
 import { serveTaskTypes } from "./routes/task-types.ts";
 import { serveTasks } from "./routes/tasks.ts";
 import { serveWorkers } from "./routes/workers.ts";
-import { collectRoutes, type HttpDeps, type RouteDeps } from "./serve.ts";
+import { collectRoutes, type HttpDeps } from "./serve.ts";
 import { openTls, type Tls, type TlsFiles } from "./tls.ts";
 import { answerUnknownRoutes, collectPaths } from "./unknown-route.ts";
 import { acceptUploads } from "./upload.ts";
@@ -151,7 +151,7 @@ async function build(
   await acceptUploads(app);
   const holds = createHolds(stopping);
   deps.metrics.gauge("streams_open", holds.open);
-  const routeDeps: RouteDeps = { ...deps, holds, stopping, uploadBytesMax };
+  const routeDeps = { ...deps, holds, stopping, uploadBytesMax };
   serveSubmit(app, routeDeps);
   serveExportImport(app, routeDeps);
   serveTasks(app, routeDeps);

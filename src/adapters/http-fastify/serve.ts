@@ -3,7 +3,7 @@ import { Type, type Static, type TSchema } from "typebox";
 
 import type { Route } from "../../contract/routes/route.ts";
 import type { Clock } from "../../ports/clock.ts";
-import type { Control } from "../../ports/control.ts";
+import type { Control } from "../../ports/control/control.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
 import type { Holds } from "./hold.ts";
@@ -17,7 +17,9 @@ export interface HttpDeps {
 }
 
 /** What every group of routes is given. */
-export interface RouteDeps extends HttpDeps {
+export interface RouteDeps<Part> extends Omit<HttpDeps, "control"> {
+  /** The part of {@link Control} that the group serves. */
+  readonly control: Part;
   /** For what stays open longer than it takes to answer. */
   readonly holds: Holds;
   /** Aborted once the server stops. */

@@ -6,7 +6,7 @@ import { createUploadPaths, type UploadPaths } from "../../contract/rest/upload-
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { FileReference } from "../../core/task/spec.ts";
-import type { Control } from "../../ports/control.ts";
+import type { SubmitControl } from "../../ports/control/submit.ts";
 import { decodeUtf8 } from "./body.ts";
 
 /** A multipart submission whose files are stored already. */
@@ -16,7 +16,7 @@ export interface Upload {
 }
 
 interface UploadDeps {
-  readonly control: Control;
+  readonly control: Pick<SubmitControl, "upload">;
   readonly uploadBytesMax: number;
 }
 

@@ -19,7 +19,7 @@ export interface Tokens {
   digest(): string | undefined;
   /** Takes in one that was read from disk. */
   load(token: AccessToken): void;
-  clear(): void;
+  reset(): void;
 }
 
 export function createTokens({ store, clock, hash }: EnginePorts): Tokens {
@@ -63,7 +63,7 @@ export function createTokens({ store, clock, hash }: EnginePorts): Tokens {
       return (digest ??= digestOf(hash, all()));
     },
     load: keep,
-    clear() {
+    reset() {
       tokens.clear();
       digest = undefined;
     },

@@ -8,80 +8,88 @@ import { BlanketError } from "../../core/errors.ts";
 import { hexOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import type { Access } from "../../ports/access.ts";
+import type { AccessControl } from "../../ports/control/access.ts";
 import { isOwnCredential } from "../access/task-credential.ts";
 import { broadcastToken } from "../access/token-sync.ts";
-import { assertReady, assertLoaded, type EngineContext } from "../context.ts";
+import type { Tokens } from "../access/tokens.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { assertReady, assertLoaded, type Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
+import type { Members } from "../membership/members.ts";
+
+interface AccessApiDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly members: Members;
+  readonly tokens: Tokens;
+  readonly runs: Runs;
+}
 
 /** The part of control that says who may ask. */
-export function createAccess(context: EngineContext, runs: Pick<Runs, "has">): Access {
-  const { tokens } = context;
+export function createAccessApi(deps: AccessApiDeps): AccessControl {
+  const { tokens } = deps;
   return {
-    bearerOf: (word) => bearerOf(context, runs, word),
+    bearerOf: (word) => bearerOf(deps, word),
     accessTokens() {
-      assertLoaded(context);
+      assertLoaded(deps);
       const shown = tokens.all().filter(({ revoked }) => !revoked);
       return shown.toSorted((a, b) => a.createdAt - b.createdAt).map(show);
     },
     async createAccessToken(wanted, createdBy) {
-      assertReady(context);
-      const { token, secret } = newToken(context, wanted, createdBy);
+      assertReady(deps);
+      const { token, secret } = newToken(deps, wanted, createdBy);
       await tokens.merge([token]);
-      const untold = await broadcastToken(context, token);
+      const untold = await broadcastToken(deps, token);
       const word = credentialText({ kind: "access", id: token.id, secret });
       return { ...show(token), token: word, untold };
     },
     async removeAccessToken(nameOrId) {
-      assertReady(context);
-      const token = { ...tokenNamed(context, nameOrId), revoked: true };
+      assertReady(deps);
+      const token = { ...tokenNamed(deps, nameOrId), revoked: true };
       await tokens.merge([token]);
-      return { ...show(token), untold: await broadcastToken(context, token) };
+      return { ...show(token), untold: await broadcastToken(deps, token) };
     },
   };
 }
 
-function bearerOf(
-  context: EngineContext,
-  runs: Pick<Runs, "has">,
-  word: string,
-): Bearer | undefined {
+function bearerOf(deps: AccessApiDeps, word: string): Bearer | undefined {
   const credential = readCredential(word);
   if (credential === undefined) return undefined;
   if (credential.kind === "task") {
     const { kind, id, attempt } = credential;
-    const isRunning = runs.has(id, attempt);
-    return isRunning && isOwnCredential(context, credential) ? { kind, id } : undefined;
+    const isRunning = deps.runs.has(id, attempt);
+    return isRunning && isOwnCredential(deps, credential) ? { kind, id } : undefined;
   }
-  assertLoaded(context);
-  const { tokens, ports, session } = context;
+  assertLoaded(deps);
+  const { tokens, ports, session } = deps;
   const token = tokens.get(credential.id);
   if (token === undefined) {
-    if (session.isSyncing) throw stillLearning(context);
+    if (session.isSyncing) throw stillLearning(deps);
     return undefined;
   }
-  const isHolder = isSameSecret(hashOf(context, credential.secret), token.hash);
+  const isHolder = isSameSecret(hashOf(deps, credential.secret), token.hash);
   if (!isHolder || !isGood(token, ports.clock.now())) return undefined;
   return { kind: "token", name: token.name, scope: token.scope };
 }
 
-function stillLearning({ options }: EngineContext): BlanketError {
+function stillLearning({ options }: AccessApiDeps): BlanketError {
   return new BlanketError(
     "NODE_SYNCING",
     `${options.name} has just joined and does not know all access tokens yet; ask again in a moment, or ask another node.`,
   );
 }
 
-function hashOf({ ports }: EngineContext, secret: string): string {
+function hashOf({ ports }: AccessApiDeps, secret: string): string {
   return hexOf(ports.hash(canonicalBytes(["access token", secret])));
 }
 
 function newToken(
-  context: EngineContext,
+  deps: AccessApiDeps,
   { scope, name, lifeMs }: NewToken,
   createdBy: string,
 ): { readonly token: AccessToken; readonly secret: string } {
-  const { ports, tokens } = context;
+  const { ports, tokens } = deps;
   const id = hexOf(ports.random.bytes(8));
   const secret = hexOf(ports.random.bytes(32));
   const createdAt = ports.clock.now();
@@ -89,13 +97,13 @@ function newToken(
     id,
     name: name ?? `token-${id.slice(0, 8)}`,
     scope,
-    hash: hashOf(context, secret),
+    hash: hashOf(deps, secret),
     createdAt,
     createdBy,
     ...(lifeMs === undefined ? {} : { expiresAt: createdAt + lifeMs }),
     revoked: false,
   };
-  refuseName(context, token.name);
+  refuseName(deps, token.name);
   if (tokens.all().length < limits.accessTokensMax) return { token, secret };
   throw new BlanketError(
     "QUEUE_FULL",
@@ -104,7 +112,7 @@ function newToken(
 }
 
 /** In tasks and in the log a name has to mean one holder. */
-function refuseName({ tokens, ports }: EngineContext, name: string): void {
+function refuseName({ tokens, ports }: AccessApiDeps, name: string): void {
   if (reservedNames.includes(name)) {
     throw new BlanketError(
       "FIELD_INVALID",
@@ -121,7 +129,7 @@ function refuseName({ tokens, ports }: EngineContext, name: string): void {
   );
 }
 
-function tokenNamed({ tokens, ports }: EngineContext, nameOrId: string): AccessToken {
+function tokenNamed({ tokens, ports }: AccessApiDeps, nameOrId: string): AccessToken {
   const known = tokens.all().filter(({ revoked }) => !revoked);
   const named = known.filter(({ id, name }) => id === nameOrId || name === nameOrId);
   // The name of one that has expired may have been given again while it is still listed.

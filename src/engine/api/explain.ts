@@ -4,40 +4,52 @@ import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { whyNotHere } from "../../core/placement/why-not-here.ts";
 import { tagsToRun, type WorkerGroup } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import type { EngineContext } from "../context.ts";
+import type { NodeControl } from "../../ports/control/nodes.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
 import { typeFault } from "../execution/attempt-plan.ts";
 import { clusterTypeFault, groupsOf, workerGroups } from "../execution/worker-groups.ts";
+import type { Workers } from "../execution/workers.ts";
+import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
-import type { NodeApi } from "./nodes.ts";
+
+interface ExplainDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly members: Members;
+  readonly workers: Workers;
+  readonly presenter: TaskPresenter;
+  readonly nodeApi: NodeControl;
+}
 
 /** Why a task is where it is: for all nodes together, and for each where it waits for one. */
 export async function explainTask(
-  context: EngineContext,
-  presenter: TaskPresenter,
-  nodeApi: NodeApi,
+  deps: ExplainDeps,
+
   record: TaskRecord,
 ): Promise<Why> {
-  const task = presenter.show(record);
+  const task = deps.presenter.show(record);
   const summary = task.reason ?? "";
   const isWaiting = task.state === "WAITING";
   if (!isWaiting && task.state !== "HELD") return { task, summary, nodes: [], tagsToRun: null };
-  const nodes = (await nodeApi.nodes()).map((node) => nodeWhy(context, record, node));
-  return { task, summary, nodes, tagsToRun: isWaiting ? tagsFor(context, record) : null };
+  const nodes = (await deps.nodeApi.nodes()).map((node) => nodeWhy(deps, record, node));
+  return { task, summary, nodes, tagsToRun: isWaiting ? tagsFor(deps, record) : null };
 }
 
-function tagsFor(context: EngineContext, { decided }: TaskRecord): readonly string[] | null {
+function tagsFor(deps: ExplainDeps, { decided }: TaskRecord): readonly string[] | null {
   const { spec } = decided;
-  const fault = clusterTypeFault(context, spec.type);
-  return tagsToRun(spec, fault, workerGroups(context, spec.type)) ?? null;
+  const fault = clusterTypeFault(deps, spec.type);
+  return tagsToRun(spec, fault, workerGroups(deps, spec.type)) ?? null;
 }
 
-function nodeWhy(context: EngineContext, record: TaskRecord, node: NodeView): NodeWhy {
+function nodeWhy(deps: ExplainDeps, record: TaskRecord, node: NodeView): NodeWhy {
   const { name, state, lastSeenAt } = node;
   return {
     node: name,
     state,
     lastSeenAt,
-    reason: reasonOfOwner(context, record, node) ?? reasonOf(context, record, node),
+    reason: reasonOfOwner(deps, record, node) ?? reasonOf(deps, record, node),
   };
 }
 
@@ -45,7 +57,7 @@ function nodeWhy(context: EngineContext, record: TaskRecord, node: NodeView): No
  * Of a claimed task there is nothing to wait for but the node that has it, unless it may run again.
  */
 function reasonOfOwner(
-  { members }: EngineContext,
+  { members }: ExplainDeps,
   { decided: { value, spec } }: TaskRecord,
   { id, state }: NodeView,
 ): string | undefined {
@@ -59,17 +71,17 @@ function isThere(state: NodeView["state"]): boolean {
 }
 
 /** Why it does not claim a task that anybody may; empty where nothing is in the way. */
-function reasonOf(context: EngineContext, record: TaskRecord, node: NodeView): string {
+function reasonOf(deps: ExplainDeps, record: TaskRecord, node: NodeView): string {
   const { spec } = record.decided;
-  const seen = context.members.find(node.id as NodeId);
-  const isOwn = node.id === context.options.nodeId;
+  const seen = deps.members.find(node.id as NodeId);
+  const isOwn = node.id === deps.options.nodeId;
   const fault = isOwn
-    ? typeFault(context.ports.types.lookup(spec.type))
+    ? typeFault(deps.ports.types.lookup(spec.type))
     : seen?.member.types[spec.type] === undefined
       ? "missing"
       : undefined;
   const others = seen === undefined ? [] : groupsOf(seen);
-  const groups = isOwn ? context.workers.summary() : others;
+  const groups = isOwn ? deps.workers.summary() : others;
   if (!isThere(node.state)) {
     return whyNotHere(spec, fault, groups.map(idle)) || "could run it: it does when it is back";
   }

@@ -1,66 +1,76 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { WorkerView } from "../../core/worker.ts";
-import type { Assignment, ExternalControl } from "../../ports/external-control.ts";
-import { assertReady, type EngineContext } from "../context.ts";
+import type { Assignment, ExternalControl } from "../../ports/control/external-workers.ts";
+import type { WorkerControl } from "../../ports/control/workers.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { assertReady, type Session } from "../base/session.ts";
 import type { ExternalPoll } from "../dispatch/external-poll.ts";
 import { heardOf, notYours, refuseEnding } from "../execution/external-attempt.ts";
 import type { ExternalRun } from "../execution/external-run.ts";
+import type { ExternalRuns } from "../execution/external-runs.ts";
+import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
+import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
-import { findRecord } from "../replication/lookup.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Lookup } from "../replication/lookup.ts";
 import { finishTask } from "../tasks/finish-external.ts";
 
-interface State {
-  readonly context: EngineContext;
+interface ExternalWorkerApiDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly external: ExternalRuns;
+  readonly unrecorded: UnrecordedAttempts;
   readonly presenter: TaskPresenter;
+  readonly externalPoll: ExternalPoll;
+  readonly lookup: Lookup;
+  readonly workerApi: WorkerControl;
 }
 
 /** The part of control that external workers use. */
-export function createExternalControl(
-  context: EngineContext,
-  externalPoll: ExternalPoll,
-  presenter: TaskPresenter,
-  findWorker: (idOrPrefix: string) => Promise<WorkerView>,
-): ExternalControl {
-  const state: State = { context, presenter };
-  const { files } = context.ports;
+export function createExternalWorkerApi(deps: ExternalWorkerApiDeps): ExternalControl {
+  const { externalPoll, presenter, workerApi } = deps;
+  const { files } = deps.ports;
 
   /** A worker that calls while the store is away lives all the same. */
   async function held(idOrPrefix: string, attempt: number): Promise<ExternalRun> {
-    const run = heardOf(context, await findRecord(context, idOrPrefix), attempt);
-    assertReady(context);
+    const run = heardOf(deps, await deps.lookup.record(idOrPrefix), attempt);
+    assertReady(deps);
     return run;
   }
 
   return {
     addExternalWorkers: externalPoll.add,
     async claimTask(workerId, signal) {
-      assertReady(context);
+      assertReady(deps);
       const run = await externalPoll.claim(workerId, signal).catch(async (error: unknown) => {
         const isUnknown = error instanceof BlanketError && error.code === "WORKER_UNKNOWN";
-        throw isUnknown ? elsewhere(await findWorker(workerId)) : error;
+        throw isUnknown ? elsewhere(await workerApi.worker(workerId)) : error;
       });
-      return run === undefined ? undefined : assignmentOf(state, run);
+      return run === undefined ? undefined : assignmentOf(deps, run);
     },
     async runTask(idOrPrefix, attempt) {
       const run = await held(idOrPrefix, attempt);
       refuseEnding(run);
       run.begin();
-      await context.replica.live(run.id)?.committed;
-      const record = await findRecord(context, run.id);
+      await deps.replica.live(run.id)?.committed;
+      const record = await deps.lookup.record(run.id);
       // What is not on disk never began: it is given up when the store is read anew.
-      if (record.started[attempt] === undefined) throw notYours(context, record, attempt);
+      if (record.started[attempt] === undefined) throw notYours(deps, record, attempt);
       return presenter.show(record);
     },
     finishTask: async (idOrPrefix, attempt, end) =>
-      presenter.show(await finishTask(context, idOrPrefix, attempt, end)),
+      presenter.show(await finishTask(deps, idOrPrefix, attempt, end)),
     async addToLog(idOrPrefix, attempt, stream, bytes) {
       const { id } = await held(idOrPrefix, attempt);
       await files.appendLog(id, stream, bytes, attempt);
     },
     async addResult(idOrPrefix, attempt, path, chunks) {
       const run = await held(idOrPrefix, attempt);
-      const { uploadBytesMax } = context.options;
-      const blob = await files.storeBlob(heardWith(context, run, chunks), uploadBytesMax);
+      const { uploadBytesMax } = deps.options;
+      const blob = await files.storeBlob(heardWith(deps, run, chunks), uploadBytesMax);
       // It may have taken long.
       await held(idOrPrefix, attempt);
       await files.placeResult(run.id, { path, ...blob }, attempt);
@@ -78,16 +88,16 @@ function elsewhere({ id, node }: WorkerView): BlanketError {
 
 /** The node's own part of the environment means nothing elsewhere, nor does a path of its disk. */
 async function assignmentOf(
-  { context, presenter }: State,
+  deps: ExternalWorkerApiDeps,
   { id, request, terms }: ExternalRun,
 ): Promise<Assignment | undefined> {
   if (request === undefined) return undefined;
-  const { baseEnvironment } = context.options;
+  const { baseEnvironment } = deps.options;
   const own = Object.entries(request.environment).filter(
     ([name, value]) => baseEnvironment[name] !== value && name !== "BLANKET_PROGRESS_FILE",
   );
   return {
-    task: presenter.show(await findRecord(context, id)),
+    task: deps.presenter.show(await deps.lookup.record(id)),
     argv: request.argv,
     environment: Object.fromEntries(own),
     lease: terms.silenceMsMax / 1_000,
@@ -96,7 +106,7 @@ async function assignmentOf(
 
 /** Each part of an upload says that the worker lives. */
 async function* heardWith(
-  { external }: EngineContext,
+  { external }: ExternalWorkerApiDeps,
   run: ExternalRun,
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {

@@ -3,41 +3,43 @@ import type { TaskId } from "../../core/ids.ts";
 import { logRest, offsetInRest } from "../../core/log/rest.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
-import type { Control, LogEvent, LogRequest } from "../../ports/control.ts";
+import type { LogEvent, LogRequest, LogControl } from "../../ports/control/logs.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { StreamSlots } from "../base/stream-slots.ts";
-import type { EngineContext } from "../context.ts";
 import { createResultFiles, type ResultFiles } from "../files/result-files.ts";
 import { readLogOrder } from "../logs/order.ts";
 import { readLogEvents } from "../logs/reader.ts";
 import { logTail } from "../logs/tail.ts";
+import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
-import { findRecord, lookUp } from "../replication/lookup.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Lookup } from "../replication/lookup.ts";
 
-/** The part of control that reads what tasks wrote. */
-export type LogControl = Pick<
-  Control,
-  "log" | "rawLog" | "logOrder" | "logTail" | "result" | "archive"
->;
+interface LogApiDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly streamSlots: StreamSlots;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly presenter: TaskPresenter;
+  readonly lookup: Lookup;
+}
 
 interface State {
-  readonly context: EngineContext;
-  readonly presenter: TaskPresenter;
+  readonly deps: LogApiDeps;
+
   readonly files: ResultFiles;
 }
 
-export function createLogControl(
-  context: EngineContext,
-  presenter: TaskPresenter,
-  slots: StreamSlots,
-): LogControl {
-  const files = createResultFiles(context);
-  const state: State = { context, presenter, files };
+export function createLogApi(deps: LogApiDeps): LogControl {
+  const files = createResultFiles(deps);
+  const state: State = { deps, files };
   return {
     async log(idOrPrefix, request, signal) {
       const id = await findAttempt(state, idOrPrefix, request.attempt);
       // Once the answer has begun, it can't be said any more that the node with the log is away.
       await files.logSize(id, "stdout", request.attempt ?? request.from.attempt);
-      return events(state, id, request, signal, slots.take(signal));
+      return events(state, id, request, signal, deps.streamSlots.take(signal));
     },
     async rawLog(idOrPrefix, stream, offset, attempt) {
       const id = await findAttempt(state, idOrPrefix, attempt);
@@ -71,7 +73,7 @@ export function createLogControl(
       const bytes = await files.pack(id, attempt);
       if (bytes === undefined) throw noResult(id, "");
       const tarBytes = await files.tarBytes(id, attempt);
-      return { id, tarBytes, bytes: withPlace(bytes, slots.take(signal)) };
+      return { id, tarBytes, bytes: withPlace(bytes, deps.streamSlots.take(signal)) };
     },
   };
 }
@@ -81,15 +83,15 @@ export function createLogControl(
  * have it yet, or have it elsewhere.
  */
 async function findAttempt(
-  { context, presenter }: State,
+  { deps }: State,
   idOrPrefix: string,
   attempt: number | undefined,
 ): Promise<TaskId> {
-  if (attempt === undefined) return lookUp(context, idOrPrefix);
-  const record = await findRecord(context, idOrPrefix);
+  if (attempt === undefined) return deps.lookup.id(idOrPrefix);
+  const record = await deps.lookup.record(idOrPrefix);
   const { id } = record;
   const { n } = record.decided.value;
-  if (attempt <= n || !isFinal(presenter.stateOf(record))) return id;
+  if (attempt <= n || !isFinal(deps.presenter.stateOf(record))) return id;
   const last = n === 0 ? "it never started" : `its last one was ${n}`;
   throw new BlanketError("FILE_UNKNOWN", `${id} has no attempt ${attempt}: ${last}.`, { id });
 }
@@ -121,7 +123,7 @@ async function* events(
   signal: AbortSignal,
   giveBack: () => void,
 ): AsyncGenerator<LogEvent> {
-  const { replica, ports } = state.context;
+  const { replica, ports } = state.deps;
   let told: TaskRecord | undefined;
   let found: TaskRecord | undefined;
   let wake: (() => void) | undefined;
@@ -132,7 +134,7 @@ async function* events(
   const last = (): TaskRecord | undefined => told ?? found;
   const isEnded = (): TaskState | undefined => {
     const record = last();
-    const now = record === undefined ? undefined : state.presenter.stateOf(record);
+    const now = record === undefined ? undefined : state.deps.presenter.stateOf(record);
     return now !== undefined && isFinal(now) ? now : undefined;
   };
   const newestAttempt = (): number => Math.max(1, last()?.decided.value.n ?? 1);

@@ -4,60 +4,73 @@ import type { NodeView } from "../../core/membership/node-view.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import type { Control } from "../../ports/control.ts";
-import { assertReady, type EngineContext } from "../context.ts";
+import type { NodeControl } from "../../ports/control/nodes.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { assertReady, type Session } from "../base/session.ts";
 import { groupsOf } from "../execution/worker-groups.ts";
+import type { Workers } from "../execution/workers.ts";
 import { callNode } from "../membership/call-node.ts";
 import { clockOffsetMs } from "../membership/cluster-time.ts";
 import { findFormerNode } from "../membership/find-former-node.ts";
 import { findMember, findNode, unknownNode } from "../membership/find-node.ts";
-import type { Cluster } from "../peer-api/cluster.ts";
+import type { Members } from "../membership/members.ts";
+import type { MembershipLoop } from "../membership/membership-loop.ts";
+import type { LocalStatus } from "../peer-api/local-status.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { AntiEntropy } from "../replication/anti-entropy.ts";
+import type { Broadcast } from "../replication/broadcast.ts";
 
-/** The part of control that is about nodes. */
-export type NodeApi = Pick<Control, "nodes" | "node" | "cordon" | "drain" | "removeNode">;
+interface NodeApiDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly membership: MembershipLoop;
+  readonly workers: Workers;
+  readonly antiEntropy: AntiEntropy;
+  readonly broadcast: Broadcast;
+  readonly localStatus: LocalStatus;
+}
 
-export function createNodeApi(
-  context: EngineContext,
-  cluster: Pick<Cluster, "syncStatus" | "retire" | "cordon">,
-): NodeApi {
-  const { members, options } = context;
+export function createNodeApi(deps: NodeApiDeps): NodeControl {
+  const { members, options } = deps;
   const show = (id: NodeId): NodeView => {
     const seen = members.find(id);
-    return id === options.nodeId || seen === undefined
-      ? self(context)
-      : other(context, cluster, seen);
+    return id === options.nodeId || seen === undefined ? self(deps) : other(deps, seen);
   };
 
   async function cordon(nameOrId: string, isCordoned: boolean): Promise<NodeView> {
-    const id = findNode(context, nameOrId);
-    if (id === options.nodeId) await cluster.cordon(isCordoned);
-    else await callNode(context, id, { kind: "cordon", isCordoned }, "done");
+    const id = findNode(deps, nameOrId);
+    if (id === options.nodeId) await deps.localStatus.cordon(isCordoned);
+    else await callNode(deps, id, { kind: "cordon", isCordoned }, "done");
     return { ...show(id), cordoned: isCordoned };
   }
 
   return {
     nodes: () =>
       Promise.resolve([
-        self(context),
+        self(deps),
         ...members.all().flatMap(({ member, status }) => {
           return member.id === options.nodeId || status === "retired" ? [] : [show(member.id)];
         }),
       ]),
-    node: async (nameOrId) => show(findNode(context, nameOrId)),
+    node: async (nameOrId) => show(findNode(deps, nameOrId)),
+    joinToken: options.joinToken,
     cordon,
     drain: (nameOrId) => cordon(nameOrId, true),
     async removeNode(nameOrId) {
-      assertReady(context);
+      assertReady(deps);
       // A machine that lost its disk came back under its name as another member.
       const lost = members.all().find(({ member, status }) => {
         return member.name === nameOrId && status !== "retired" && !members.isAlive(member.id);
       });
-      const known = lost?.member.id ?? findMember(context, nameOrId);
+      const known = lost?.member.id ?? findMember(deps, nameOrId);
       // Last, since that looks through all open tasks.
-      const id = known ?? findFormerNode(context, nameOrId);
+      const id = known ?? findFormerNode(deps, nameOrId);
       if (id === undefined) throw unknownNode(nameOrId);
       if (members.isAlive(id)) throw stillThere(show(id));
-      await cluster.retire(id);
+      await deps.membership.retire(id);
       return show(id);
     },
   };
@@ -71,7 +84,7 @@ function stillThere({ id, name }: NodeView): BlanketError {
   );
 }
 
-function self({ ports, options, session, workers }: EngineContext): NodeView {
+function self({ ports, options, session, workers }: NodeApiDeps): NodeView {
   const { load, disk } = ports.host();
   const valid = ports.types.all().filter(({ type }) => type !== undefined);
   return {
@@ -109,15 +122,12 @@ function capacityOf(
   };
 }
 
-function other(
-  { ports }: EngineContext,
-  { syncStatus: agreement }: Pick<Cluster, "syncStatus">,
-  seen: SeenMember,
-): NodeView {
+function other({ ports, antiEntropy, broadcast }: NodeApiDeps, seen: SeenMember): NodeView {
   const { member, status, evidence, statusSince, lastHeardAt, vitals, rttMs } = seen;
   const { clock, network } = ports;
   const now = clock.monotonic();
-  const { differsSince, equalAt, gaps } = agreement(member.id);
+  const differsSince = antiEntropy.differsSince(member.id);
+  const equalAt = antiEntropy.equalAt(member.id);
   const offsetMs = clockOffsetMs(clock, seen);
   const timeOf = (at: number): string => rfc3339(clock.now() - (now - at));
   return {
@@ -129,7 +139,7 @@ function other(
     cordoned: member.cordoned,
     lag: differsSince === undefined ? 0 : Math.round((now - differsSince) / 1_000),
     equalAt: equalAt === undefined ? null : timeOf(equalAt),
-    gaps,
+    gaps: broadcast.gaps(member.id),
     refused: network.status().refusedOf[member.id] ?? 0,
     rttMs: rttMs === undefined ? null : Math.round(rttMs * 10) / 10,
     clockOffsetMs: offsetMs === undefined ? null : Math.round(offsetMs),

@@ -1,18 +1,22 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { WorkerView } from "../../core/worker.ts";
-import type { EngineContext } from "../context.ts";
 import type { WantedWorkers } from "../dispatch/attach-workers.ts";
 import { callNode } from "../membership/call-node.ts";
+import type { Members } from "../membership/members.ts";
+
+interface RemoteWorkersDeps {
+  readonly members: Members;
+}
 
 /** All workers of another node, in as many answers as it takes, in the order of their making. */
 export async function workersAt(
-  context: EngineContext,
+  deps: RemoteWorkersDeps,
   node: NodeId,
 ): Promise<readonly WorkerView[]> {
   const found: WorkerView[] = [];
   for (;;) {
     const question = { kind: "workers", skip: found.length } as const;
-    const { workers, isCut } = await callNode(context, node, question, "workers");
+    const { workers, isCut } = await callNode(deps, node, question, "workers");
     found.push(...workers);
     if (isCut !== true) return found;
   }
@@ -20,14 +24,14 @@ export async function workersAt(
 
 /** Adds workers to another node, which stay. */
 export async function addWorkersAt(
-  context: EngineContext,
+  deps: RemoteWorkersDeps,
   node: NodeId,
   { tags, count }: WantedWorkers,
 ): Promise<readonly WorkerView[]> {
   const question = { kind: "add-workers", tags, count, workerKind: "added" } as const;
-  const { workers, isCut } = await callNode(context, node, question, "workers");
+  const { workers, isCut } = await callNode(deps, node, question, "workers");
   if (isCut !== true) return workers;
-  const listed = await workersAt(context, node);
+  const listed = await workersAt(deps, node);
   const first = listed.findIndex((worker) => worker.id === workers[0]?.id);
   return listed.slice(first, first + count);
 }

@@ -1,28 +1,42 @@
 import { taskStates, type TaskState } from "../../core/task/state.ts";
-import type { NodeStatus } from "../../ports/control.ts";
-import type { EngineContext } from "../context.ts";
+import type { NodeStatus, StatusControl } from "../../ports/control/status.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
+import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
+import type { Quarantine } from "../replica/quarantine.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Cleaner } from "../retention/cleaner.ts";
 
-/** What the status of a node is read from. */
-export interface StatusParts {
-  readonly context: EngineContext;
+interface StatusApiDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly quarantine: Quarantine;
+  readonly members: Members;
   readonly runs: Runs;
-  readonly picker: Picker;
   readonly presenter: TaskPresenter;
+  readonly picker: Picker;
+  readonly cleaner: Cleaner;
+}
+
+export function createStatusApi(deps: StatusApiDeps): StatusControl {
+  const { config, version } = deps.options;
+  return { status: () => statusOf(deps), config: () => config, version: () => version };
 }
 
 /** How this node is doing now. */
-export function statusOf(parts: StatusParts): NodeStatus {
-  const { context, runs, picker } = parts;
-  const { ports, options, replica, session, members } = context;
+function statusOf(deps: StatusApiDeps): NodeStatus {
+  const { runs, picker, ports, options, replica, session, members } = deps;
   return {
     ...ports.host(),
     node: options.name,
     ready: session.phase === "ready" && !session.isSyncing,
     syncing: session.isSyncing,
-    problems: problemsOf(context),
+    problems: problemsOf(deps),
     store: ports.store.status(),
     runner: ports.runner.status(),
     network: ports.network.status(),
@@ -31,14 +45,14 @@ export function statusOf(parts: StatusParts): NodeStatus {
       waiting: picker.waiting(),
       running: runs.count(),
     },
-    tasks: countsByState(parts),
-    archiveBytes: session.archiveBytes,
+    tasks: countsByState(deps),
+    archiveBytes: deps.cleaner.archiveBytes(),
     peers: members.others().map(members.nameOf),
   };
 }
 
 /** What the node can't do now, one sentence each; empty where all is well. */
-function problemsOf({ session, ports, members, quarantine }: EngineContext): readonly string[] {
+function problemsOf({ session, ports, members, quarantine }: StatusApiDeps): readonly string[] {
   const keptOut = quarantine.ids();
   const { damaged, corrupted } = ports.store.status();
   return [
@@ -69,11 +83,11 @@ function quarantineSentence([first, ...others]: readonly string[]): string {
 
 /** Closed tasks are counted by their lists; open ones one by one only where some do not wait. */
 function countsByState({
-  context,
+  replica,
   picker,
   presenter,
-}: StatusParts): Partial<Record<TaskState, number>> {
-  const { rows } = context.replica;
+}: StatusApiDeps): Partial<Record<TaskState, number>> {
+  const { rows } = replica;
   const counts: Partial<Record<TaskState, number>> = {};
   for (const state of taskStates) {
     const size = rows.bucket(state).length;

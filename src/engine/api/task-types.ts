@@ -1,15 +1,19 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import type { Control, ClusterType } from "../../ports/control.ts";
-import type { EngineContext } from "../context.ts";
+import type { ClusterType, TypeControl } from "../../ports/control/task-types.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { callNode } from "../membership/call-node.ts";
+import type { Members } from "../membership/members.ts";
 
-/** The part of control that is about task types: files of each node, shown together. */
-export type TypeApi = Pick<Control, "types" | "type">;
+interface TypeApiDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+}
 
-export function createTypeApi(context: EngineContext): TypeApi {
-  const { ports, members, options } = context;
+export function createTypeApi(deps: TypeApiDeps): TypeControl {
+  const { ports, members, options } = deps;
 
   function digestAt(node: NodeId, name: string): string | undefined {
     return members.find(node)?.member.types[name];
@@ -33,7 +37,7 @@ export function createTypeApi(context: EngineContext): TypeApi {
   async function fromElsewhere(name: string): Promise<ClusterType | undefined> {
     const holder = members.others().find((id) => digestAt(id, name) !== undefined);
     if (holder === undefined) return undefined;
-    const { entry } = await callNode(context, holder, { kind: "type", name }, "type");
+    const { entry } = await callNode(deps, holder, { kind: "type", name }, "type");
     return entry === undefined ? undefined : view(entry, false);
   }
 

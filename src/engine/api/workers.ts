@@ -1,40 +1,38 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, WorkerId } from "../../core/ids.ts";
 import type { WorkerView } from "../../core/worker.ts";
-import type { Control } from "../../ports/control.ts";
-import { assertLoaded, type EngineContext } from "../context.ts";
+import type { WorkerControl } from "../../ports/control/workers.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { assertLoaded, type Session } from "../base/session.ts";
 import { attachWorkers } from "../dispatch/attach-workers.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { findWorker } from "../execution/find-worker.ts";
+import type { Workers } from "../execution/workers.ts";
 import { callNode } from "../membership/call-node.ts";
 import { findNode } from "../membership/find-node.ts";
+import type { Members } from "../membership/members.ts";
 import { holdWorkers } from "../peer-api/worker-streams.ts";
 import { addWorkersAt, workersAt } from "./remote-workers.ts";
 
-/** The part of control that is about workers, those of all nodes. */
-export type WorkerControl = Pick<
-  Control,
-  | "workers"
-  | "worker"
-  | "addWorkers"
-  | "attachWorkers"
-  | "stopWorker"
-  | "pauseWorker"
-  | "resumeWorker"
-  | "restartWorker"
-  | "workerId"
->;
+interface WorkerApiDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly members: Members;
+  readonly workers: Workers;
+  readonly localWorkers: LocalWorkers;
+}
 
-export function createWorkerControl(context: EngineContext, own: LocalWorkers): WorkerControl {
-  const { options, members, ports } = context;
+export function createWorkerApi(deps: WorkerApiDeps): WorkerControl {
+  const { options, members, ports, localWorkers: own } = deps;
 
   const idOf = (node: string | undefined): NodeId =>
-    node === undefined ? options.nodeId : findNode(context, node);
+    node === undefined ? options.nodeId : findNode(deps, node);
 
   /** Of a node that does not answer none are listed: nobody can use them now. */
   async function workersOf(node: NodeId): Promise<readonly WorkerView[]> {
     try {
-      return await workersAt(context, node);
+      return await workersAt(deps, node);
     } catch (error) {
       ports.log.debug("a node does not tell its workers", { node, error });
       return [];
@@ -42,7 +40,7 @@ export function createWorkerControl(context: EngineContext, own: LocalWorkers): 
   }
 
   async function all(): Promise<readonly WorkerView[]> {
-    assertLoaded(context);
+    assertLoaded(deps);
     const others = await Promise.all(members.others().map(workersOf));
     return [...own.list(), ...others.flat()];
   }
@@ -59,7 +57,7 @@ export function createWorkerControl(context: EngineContext, own: LocalWorkers): 
     const { id, node } = await find(idOrPrefix);
     if (node === options.name) return own[how](id);
     const question = { kind: "change-worker", id, change: how } as const;
-    const { workers } = await callNode(context, findNode(context, node), question, "workers");
+    const { workers } = await callNode(deps, findNode(deps, node), question, "workers");
     return findWorker(workers, id);
   }
 
@@ -71,14 +69,14 @@ export function createWorkerControl(context: EngineContext, own: LocalWorkers): 
       const id = idOf(node);
       return id === options.nodeId
         ? own.add(tags, count, "added")
-        : addWorkersAt(context, id, { tags, count });
+        : addWorkersAt(deps, id, { tags, count });
     },
     async attachWorkers(tags, count, hold, node) {
       const id = idOf(node);
       const wanted = { tags, count };
       return id === options.nodeId
-        ? attachWorkers(context, own, wanted, hold.signal)
-        : holdWorkers(context, id, wanted, hold);
+        ? attachWorkers(deps, wanted, hold.signal)
+        : holdWorkers(deps, id, wanted, hold);
     },
     stopWorker: (idOrPrefix) => change(idOrPrefix, "stop"),
     pauseWorker: (idOrPrefix) => change(idOrPrefix, "pause"),

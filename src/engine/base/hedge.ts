@@ -17,16 +17,16 @@ const patienceMs = 200;
 
 /** Does `act` when it is called, or by itself after a while. */
 export function createHedge(clock: Clock, act: () => void): Hedge {
-  const cancel = clock.after(patienceMs, () => call());
+  const cancelTimer = clock.after(patienceMs, () => fire());
   let isOver = false;
-  function drop(): void {
+  function cancel(): void {
     isOver = true;
-    cancel();
+    cancelTimer();
   }
-  function call(): void {
+  function fire(): void {
     if (isOver) return;
-    drop();
+    cancel();
     act();
   }
-  return { fire: call, cancel: drop };
+  return { fire, cancel };
 }

@@ -1,8 +1,7 @@
 import type { Hash, NodeId } from "../../core/ids.ts";
 import type { NodeRetention } from "../../core/task/retention.ts";
 import type { Clock } from "../../ports/clock.ts";
-import type { VersionInfo } from "../../ports/control.ts";
-import type { HostStatus } from "../../ports/control.ts";
+import type { HostStatus, VersionInfo } from "../../ports/control/status.ts";
 import type { Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";

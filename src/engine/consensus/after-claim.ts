@@ -1,6 +1,11 @@
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts } from "../base/ports.ts";
 import type { LiveTask } from "../replica/replica.ts";
-import type { ChangeResult, ChangeRequest } from "./decisions.ts";
+import type { ChangeResult, ChangeRequest, Decisions } from "./decisions.ts";
+
+interface AfterClaimDeps {
+  readonly ports: EnginePorts;
+  readonly decisions: Decisions;
+}
 
 /**
  * Has it decided what follows a claim. One that rode on the Create stands in its owner's record
@@ -9,7 +14,7 @@ import type { ChangeResult, ChangeRequest } from "./decisions.ts";
  * decided after all, and given back: nothing is started before a majority has voted for it.
  */
 export async function decideAfterClaim(
-  { decisions, ports }: EngineContext,
+  { decisions, ports }: AfterClaimDeps,
   task: LiveTask,
   change: ChangeRequest,
 ): Promise<ChangeResult> {

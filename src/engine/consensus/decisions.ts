@@ -65,7 +65,7 @@ export interface Decisions {
     draft: TaskRecord | undefined,
     waitMs: number,
   ): Promise<Reply | undefined>;
-  clear(): void;
+  reset(): void;
 }
 
 export interface DecisionsDeps {
@@ -114,7 +114,7 @@ export function createDecisions(deps: DecisionsDeps): Decisions {
       if (isLone && !isMove) return alone(state, task, change);
       return state.queue.run(task.id, () => together(state, task, change));
     },
-    clear: state.queue.clear,
+    reset: state.queue.clear,
   };
 }
 

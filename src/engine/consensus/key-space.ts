@@ -3,7 +3,18 @@ import { taskIdOf, type Hash, type NodeId, type TaskId } from "../../core/ids.ts
 import { initialValue } from "../../core/register/value.ts";
 import { noType, votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { noRetry, specHash, type TaskSpec } from "../../core/task/spec.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Votes } from "./votes.ts";
+
+interface KeySpaceDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly votes: Votes;
+}
 
 /**
  * The key space decides which submission makes the task of an idempotency key (PROTOCOL section 8).
@@ -31,46 +42,76 @@ export interface KeyVoters {
   readonly voters: readonly NodeId[];
 }
 
-/** Undefined on a node that has joined and not heard of them yet. */
-export function keyVoters({ replica, ports }: EngineContext): KeyVoters | undefined {
-  const record = replica.live(keySpaceId(ports.hash))?.published;
-  return record && { epoch: record.chain.length - 1, voters: votersOf(record) };
+/** This node's view of the key space, and its own part in it. */
+export interface KeySpace {
+  readonly id: TaskId;
+  /** Undefined on a node that has joined and not received the record yet. */
+  voters(): KeyVoters | undefined;
+  /**
+   * Whether this node may accept a task for a new key as one of `voters`: they must be the current
+   * voters, and not sealed.
+   */
+  isVoter(voters: readonly NodeId[]): boolean;
+  isKnown(): boolean;
+  /** Whether the record is on disk but cannot be read. */
+  isDamaged(): boolean;
+  /** Makes this node the only voter. */
+  take(): Promise<void>;
+  isSealed(epoch: number): boolean;
+  /** Stops accepting new keys in this epoch at once; resolves when that is on disk. */
+  seal(epoch: number): Promise<void>;
+  /** Restores the last sealed epoch at start-up; -1 if there is none. */
+  loadSealed(epoch: number): void;
 }
 
-/**
- * Whether this node may make a task for a new key, asked as one of these voters: they are the ones
- * of now, and not sealed.
- */
-export function isKeyVoter(context: EngineContext, voters: readonly NodeId[]): boolean {
-  const now = keyVoters(context);
-  if (now === undefined || context.session.keysSealed >= now.epoch) return false;
-  return now.voters.includes(context.options.nodeId) && sameData(now.voters, voters);
+export function createKeySpace(deps: KeySpaceDeps): KeySpace {
+  const { replica, ports, options } = deps;
+  const id = keySpaceId(ports.hash);
+  let sealedEpoch = -1;
+
+  function current(): KeyVoters | undefined {
+    const record = replica.live(id)?.published;
+    return record && { epoch: record.chain.length - 1, voters: votersOf(record) };
+  }
+
+  return {
+    id,
+    voters: current,
+    isVoter(voters) {
+      const now = current();
+      if (now === undefined || sealedEpoch >= now.epoch) return false;
+      return now.voters.includes(options.nodeId) && sameData(now.voters, voters);
+    },
+    isKnown: () => replica.live(id) !== undefined,
+    isDamaged: () => replica.damaged.has(id),
+    take: () => take(deps),
+    isSealed: (epoch) => sealedEpoch >= epoch,
+    seal(epoch) {
+      sealedEpoch = Math.max(sealedEpoch, epoch);
+      return ports.store.write([
+        { kind: "put", table: "meta", key: "keysSealed", value: sealedEpoch },
+      ]);
+    },
+    loadSealed(epoch) {
+      sealedEpoch = epoch;
+    },
+  };
 }
 
 /**
  * Makes this node the one that decides about keys: where nobody did before, or where nothing can be
  * decided any more, since operators have removed its voters for good, or the only vote is damaged.
  */
-export async function takeKeySpace(context: EngineContext): Promise<void> {
-  const { replica, ports, options, votes } = context;
+async function take(deps: KeySpaceDeps): Promise<void> {
+  const { replica, ports, options, votes } = deps;
   const id = keySpaceId(ports.hash);
   const there = replica.live(id);
   const isAnew = there === undefined && !replica.damaged.delete(id);
-  const before = there?.working ?? newKeySpace(context);
+  const before = there?.working ?? newKeySpace(deps);
   // A new epoch has a register of its own.
   const record = isAnew ? before : takenOver(before, options.nodeId);
   const task = there ?? replica.begin(record);
   await votes.withOwed(record, (more) => replica.commit(task, record, { more }));
-}
-
-/** Whether this node has heard who decides about keys. */
-export function hasKeySpace({ replica, ports }: EngineContext): boolean {
-  return replica.live(keySpaceId(ports.hash)) !== undefined;
-}
-
-/** Whether it knew that, and its record can't be read. */
-export function isKeySpaceDamaged({ replica, ports }: EngineContext): boolean {
-  return replica.damaged.has(keySpaceId(ports.hash));
 }
 
 function takenOver(record: TaskRecord, self: NodeId): TaskRecord {
@@ -80,7 +121,7 @@ function takenOver(record: TaskRecord, self: NodeId): TaskRecord {
   return { ...record, chain, decided };
 }
 
-function newKeySpace({ ports, options, session }: EngineContext): TaskRecord {
+function newKeySpace({ ports, options, session }: KeySpaceDeps): TaskRecord {
   const self = options.nodeId;
   const init = initialValue(specHash(ports.hash, spec));
   return {

@@ -34,7 +34,7 @@ export interface Leases {
   mayStand(id: TaskId, attempt: number): boolean;
   /** As a new voter of a task that was moved: its old voters may have given leases. */
   tookOver(id: TaskId): void;
-  clear(): void;
+  reset(): void;
 }
 
 /** The attempt may live as long as it likes. */
@@ -103,7 +103,7 @@ export function createLeases(deps: LeasesDeps): Leases {
       return clock.monotonic() < last + standMs;
     },
     tookOver: (id) => note(state, id),
-    clear() {
+    reset() {
       state.cancel?.();
       state.cancel = undefined;
       state.holdings.clear();

@@ -8,7 +8,6 @@ import {
   type Answer,
   type KeySpace,
 } from "../../core/register/acceptor.ts";
-import { hasGone, type GoneIntervals } from "../../core/register/gone.ts";
 import type { CreateRequest, Reply, Request } from "../../core/register/messages.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { createRequestOf } from "../../core/task/create-request.ts";
@@ -16,6 +15,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Store, StoreOperation } from "../../ports/store.ts";
+import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Leases } from "./leases.ts";
 import { isOnlyVoter } from "./only-voter.ts";
@@ -55,7 +55,7 @@ export interface Votes {
   forget(id: TaskId): void;
   /** How many tasks have votes in memory. */
   count(): number;
-  clear(): void;
+  reset(): void;
 }
 
 export interface VotesDeps {
@@ -65,7 +65,7 @@ export interface VotesDeps {
   readonly replica: Replica;
   /** @throws STORE_UNAVAILABLE while nothing can be written */
   assertWritable(): void;
-  gone(origin: NodeId): GoneIntervals | undefined;
+  readonly gone: Pick<GoneNumbers, "has">;
   /** Whether a submission under the task's key waits here. */
   isPending(id: TaskId): boolean;
   /** Lets go of a key's task whose time is over, before the key makes another one. */
@@ -120,7 +120,7 @@ export function createVotes(deps: VotesDeps): Votes {
       state.drafts.delete(id);
     },
     count: () => state.votes.size,
-    clear() {
+    reset() {
       const { votes, drafts, writing, reading } = state;
       for (const each of [votes, drafts, writing, reading]) each.clear();
     },
@@ -182,7 +182,7 @@ function keySpaceOf(state: State, draft: TaskRecord | undefined): AcceptorContex
 /** What is being collected has no register any more, though its deletion is on its way. */
 function unlessGone({ deps }: State, vote: Held): Held {
   if (vote === undefined || vote === "damaged") return vote;
-  return hasGone(deps.gone(vote.origin) ?? {}, vote.boot, vote.seq) ? undefined : vote;
+  return deps.gone.has(vote) ? undefined : vote;
 }
 
 /**
@@ -258,7 +258,7 @@ function contextFor(state: State, id: TaskId): AcceptorContext {
   const { deps, drafts } = state;
   return {
     now: deps.clock.now(),
-    goneHas: (origin, boot, seq) => hasGone(deps.gone(origin) ?? {}, boot, seq),
+    goneHas: (origin, boot, seq) => deps.gone.has({ origin, boot, seq }),
     leaseMayStand: (_id, attempt) => !isOwnAlone(state, id) && deps.leases.mayStand(id, attempt),
     contentOf: (hash) => contentIn(deps.replica.live(id)?.working ?? drafts.get(id), hash),
   };

@@ -2,7 +2,14 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import { needsKey } from "../../core/placement/eligible.ts";
 import { rankOf } from "../../core/placement/rank.ts";
 import type { ClaimTurn, WaitingTask } from "../../core/placement/ready-queue.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Members } from "../membership/members.ts";
+
+interface ClaimOrderDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+}
 
 /** Whose turn it is to take a waiting task, among the live nodes that could run it. */
 export interface ClaimOrder {
@@ -28,7 +35,7 @@ interface Place {
   readonly seenAt: number;
 }
 
-export function createClaimOrder({ ports, options, members }: EngineContext): ClaimOrder {
+export function createClaimOrder({ ports, options, members }: ClaimOrderDeps): ClaimOrder {
   const { clock, hash } = ports;
   const places = new Map<TaskId, Place>();
   /** Who could run what, by needs, as of one version of the members. */

@@ -7,13 +7,26 @@ import { sleep } from "../../core/sleep.ts";
 import { withAttemptEnd } from "../../core/task/late-outcome.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { canSettle, type Session } from "../base/session.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";
-import type { ChangeResult } from "../consensus/decisions.ts";
-import { canSettle, type EngineContext } from "../context.ts";
+import type { ChangeResult, Decisions } from "../consensus/decisions.ts";
 import { storeLateOutcome } from "../execution/late-outcome.ts";
 import type { Runs } from "../execution/runs.ts";
-import type { LiveTask } from "../replica/replica.ts";
+import type { Members } from "../membership/members.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { Picker } from "./picker.ts";
+
+interface CompleterDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly decisions: Decisions;
+  readonly runs: Runs;
+  readonly picker: Picker;
+}
 
 /** Turns ends of attempts into decided outcomes, and stores them before anybody is told. */
 export interface Completer {
@@ -29,12 +42,6 @@ export interface Completer {
   conclude(task: LiveTask, attempt: number, command: Command): void;
 }
 
-interface State {
-  readonly context: EngineContext;
-  readonly runs: Runs;
-  readonly picker: Picker;
-}
-
 /** A keeper that can't be started is asked again after this. */
 const voidedPauseMs = 1_000;
 /** Files that no node could be asked for are looked for again after this, growing. */
@@ -44,31 +51,30 @@ const tellAgainMs = { first: 500, most: 10_000 };
 /** But after no more than this where they are there, and only wait for a lease to be over. */
 const refusedAgainMs = 2_000;
 
-export function createCompleter(context: EngineContext, runs: Runs, picker: Picker): Completer {
-  const state: State = { context, runs, picker };
+export function createCompleter(deps: CompleterDeps): Completer {
   return {
-    ended: (id, attempt, end) => ended(state, id, attempt, end),
+    ended: (id, attempt, end) => ended(deps, id, attempt, end),
     voided(id, attempt, reason) {
-      const { log, clock } = context.ports;
-      if (!canSettle(context.session)) return;
+      const { log, clock } = deps.ports;
+      if (!canSettle(deps.session)) return;
       log.warn("an attempt could not be started", { task: id, attempt, reason });
-      clock.after(voidedPauseMs, () => concludeVoided(state, id, attempt));
+      clock.after(voidedPauseMs, () => concludeVoided(deps, id, attempt));
     },
-    unstarted: (id, attempt) => concludeVoided(state, id, attempt),
+    unstarted: (id, attempt) => concludeVoided(deps, id, attempt),
     incomplete(id, attempt) {
       const pauseMs = Math.min(filesAgainMs.first * 2 ** (attempt - 1), filesAgainMs.most);
-      concludeVoided(state, id, attempt, context.members.time() + pauseMs);
+      concludeVoided(deps, id, attempt, deps.members.time() + pauseMs);
     },
-    conclude: (task, attempt, command) => conclude(state, task, attempt, command),
+    conclude: (task, attempt, command) => conclude(deps, task, attempt, command),
   };
 }
 
-function ended(state: State, id: TaskId, attempt: number, end: RunEnd): void {
-  const { ports, session, members } = state.context;
+function ended(deps: CompleterDeps, id: TaskId, attempt: number, end: RunEnd): void {
+  const { ports, session, members } = deps;
   if (!canSettle(session)) return;
   const outcome = outcomeOf(end);
-  const task = claimedHere(state, id, attempt);
-  if (task === undefined) return reportLateOutcome(state, id, attempt, outcome);
+  const task = claimedHere(deps, id, attempt);
+  if (task === undefined) return reportLateOutcome(deps, id, attempt, outcome);
   const { spec, value } = task.working.decided;
   const over = {
     n: attempt,
@@ -78,39 +84,44 @@ function ended(state: State, id: TaskId, attempt: number, end: RunEnd): void {
     onLost: spec.onLost,
     retry: spec.retry,
   };
-  conclude(state, task, attempt, commandAfter(over, members.time(), ports.random.float()));
+  conclude(deps, task, attempt, commandAfter(over, members.time(), ports.random.float()));
 }
 
 /** With `notBefore` nobody claims it until then. */
-function concludeVoided(state: State, id: TaskId, attempt: number, notBefore?: number): void {
-  if (!canSettle(state.context.session)) return;
-  const task = claimedHere(state, id, attempt);
+function concludeVoided(
+  deps: CompleterDeps,
+  id: TaskId,
+  attempt: number,
+  notBefore?: number,
+): void {
+  if (!canSettle(deps.session)) return;
+  const task = claimedHere(deps, id, attempt);
   // Given up meanwhile: there is nothing to settle, and its worker is free.
-  if (task === undefined) return state.runs.finish(id, attempt);
-  const at = state.context.ports.clock.now();
+  if (task === undefined) return deps.runs.finish(id, attempt);
+  const at = deps.ports.clock.now();
   const outcome = { kind: "stopped", at, reason: neverStarted } as const;
   const command: Command = isStopping(task)
     ? { kind: "finish", n: attempt, outcome }
     : { kind: "release", n: attempt, at, ...(notBefore === undefined ? {} : { notBefore }) };
-  conclude(state, task, attempt, command);
+  conclude(deps, task, attempt, command);
 }
 
 /** Decides, stores, and only then lets the keeper forget. */
-function conclude(state: State, task: LiveTask, attempt: number, command: Command): void {
-  const { log, runner } = state.context.ports;
+function conclude(deps: CompleterDeps, task: LiveTask, attempt: number, command: Command): void {
+  const { log, runner } = deps.ports;
   const { id } = task;
-  const stored = decideEnd(state, task, attempt, command);
+  const stored = decideEnd(deps, task, attempt, command);
   // It does not run any more, and the next claim for its worker goes to disk in the same batch.
-  state.runs.finish(id, attempt);
-  state.picker.pick();
+  deps.runs.finish(id, attempt);
+  deps.picker.pick();
   stored.then(
     (result) => {
       if (result === undefined) return;
       const isOurs = result.kind === "decided" && result.applied;
-      if (!isOurs) return reportLateOutcome(state, id, attempt, outcomeIn(command));
+      if (!isOurs) return reportLateOutcome(deps, id, attempt, outcomeIn(command));
       runner.acknowledge(id, attempt);
-      countEnd(state.context, result.record);
-      state.picker.reconsider(id);
+      countEnd(deps, result.record);
+      deps.picker.reconsider(id);
     },
     (error: unknown) => log.warn("an outcome waits for the store", { task: id, error }),
   );
@@ -118,12 +129,12 @@ function conclude(state: State, task: LiveTask, attempt: number, command: Comman
 
 /** Tries for ever: an end is never lost. Undefined where the engine has no more to do with it. */
 async function decideEnd(
-  state: State,
+  deps: CompleterDeps,
   task: LiveTask,
   attempt: number,
   command: Command,
 ): Promise<ChangeResult | undefined> {
-  const { ports, session } = state.context;
+  const { ports, session } = deps;
   const journal = { kind: "delete", table: "journal", key: `${task.id}/${attempt}` } as const;
   const change = {
     command,
@@ -132,14 +143,14 @@ async function decideEnd(
   };
   const { boot } = session;
   for (let pauseMs = tellAgainMs.first; ; pauseMs = Math.min(pauseMs * 2, tellAgainMs.most)) {
-    const result = await decideAfterClaim(state.context, task, change);
+    const result = await decideAfterClaim(deps, task, change);
     if (result.kind === "decided" || result.kind === "collected") return result;
     ports.log.debug("the end of an attempt waits for its voters", { task: task.id, attempt });
     const isRefused = result.kind === "refused";
-    if (isRefused) await tellLoss(state, task, attempt, command);
+    if (isRefused) await tellLoss(deps, task, attempt, command);
     await sleep(ports.clock, isRefused ? Math.min(pauseMs, refusedAgainMs) : pauseMs);
     if (!canSettle(session) || session.boot !== boot) return undefined;
-    const now = claimedHere(state, task.id, attempt);
+    const now = claimedHere(deps, task.id, attempt);
     if (now === undefined) return { kind: "decided", applied: false, record: task.working };
     // Read anew after the store was away: the keeper was asked again, and this is told elsewhere.
     if (now !== task) return undefined;
@@ -148,29 +159,30 @@ async function decideEnd(
 
 /** While voters wait for its lease, no node is to show the attempt as running. */
 async function tellLoss(
-  state: State,
+  deps: CompleterDeps,
   task: LiveTask,
   attempt: number,
   command: Command,
 ): Promise<void> {
-  if (claimedHere(state, task.id, attempt) !== task) return;
+  if (claimedHere(deps, task.id, attempt) !== task) return;
   const next = withEnded(task.working, command);
-  if (next !== task.working) await state.context.replica.commit(task, next);
+  if (next !== task.working) await deps.replica.commit(task, next);
 }
 
 /**
  * The task was given up, followed by another attempt, or dropped: what it ended as is still told.
  */
 function reportLateOutcome(
-  { context, runs, picker }: State,
+  deps: CompleterDeps,
   id: TaskId,
   attempt: number,
   outcome: Outcome | undefined,
 ): void {
-  const { ports } = context;
+  const { runs, picker } = deps;
+  const { ports } = deps;
   runs.finish(id, attempt);
   picker.pick();
-  storeLateOutcome(context, id, attempt, outcome).then(
+  storeLateOutcome(deps, id, attempt, outcome).then(
     () => ports.runner.acknowledge(id, attempt),
     () => ports.log.warn("an outcome waits for the store", { task: id, attempt }),
   );
@@ -180,10 +192,10 @@ function outcomeIn(command: Command): Outcome | undefined {
   return "outcome" in command ? command.outcome : undefined;
 }
 
-function claimedHere({ context }: State, id: TaskId, attempt: number): LiveTask | undefined {
-  const task = context.replica.live(id);
+function claimedHere(deps: CompleterDeps, id: TaskId, attempt: number): LiveTask | undefined {
+  const task = deps.replica.live(id);
   const value = task?.working.decided.value;
-  return isClaimedBy(value, context.options.nodeId) && value.n === attempt ? task : undefined;
+  return isClaimedBy(value, deps.options.nodeId) && value.n === attempt ? task : undefined;
 }
 
 function isStopping(task: LiveTask): boolean {
@@ -196,7 +208,7 @@ function withEnded(record: TaskRecord, command: Command): TaskRecord {
   return command.kind === "retry" ? withAttemptEnd(record, command.n, command.outcome) : record;
 }
 
-function countEnd({ ports: { metrics, clock } }: EngineContext, record: TaskRecord): void {
+function countEnd({ ports: { metrics, clock } }: CompleterDeps, record: TaskRecord): void {
   const { value } = record.decided;
   if (value.phase !== "CLOSED") return;
   metrics.count("tasks_ended_total", [ownState(record)]);

@@ -1,11 +1,20 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { WorkerView } from "../../core/worker.ts";
+import type { EnginePorts } from "../base/ports.ts";
 import { createTimer, type Timer } from "../base/timer.ts";
-import type { EngineContext } from "../context.ts";
 import type { ExternalRun } from "../execution/external-run.ts";
-import type { Worker } from "../execution/workers.ts";
+import type { ExternalRuns } from "../execution/external-runs.ts";
+import type { Worker, Workers } from "../execution/workers.ts";
 import type { LocalWorkers } from "./local-workers.ts";
 import type { Picker } from "./picker.ts";
+
+interface ExternalPollDeps {
+  readonly ports: EnginePorts;
+  readonly workers: Workers;
+  readonly external: ExternalRuns;
+  readonly picker: Picker;
+  readonly localWorkers: LocalWorkers;
+}
 
 /** Where external workers ask for tasks. One takes part in picks only while it asks. */
 export interface ExternalPoll {
@@ -21,28 +30,25 @@ export interface ExternalPoll {
 const lastWordMs = 5_000;
 
 interface State {
-  readonly context: EngineContext;
-  readonly own: LocalWorkers;
-  readonly picker: Picker;
+  readonly deps: ExternalPollDeps;
+
   /** Of workers that are there and don't ask now: when they count as gone. */
   readonly timers: Map<string, Timer>;
   /** Those that ask, with who waits for the answer. */
   readonly asking: Map<string, (run: ExternalRun | undefined) => void>;
 }
 
-export function createExternalPoll(
-  context: EngineContext,
-  own: LocalWorkers,
-  picker: Picker,
-): ExternalPoll {
-  const state: State = { context, own, picker, timers: new Map(), asking: new Map() };
-  context.external.listenToWorkers({
+export function createExternalPoll(deps: ExternalPollDeps): ExternalPoll {
+  const state: State = { deps, timers: new Map(), asking: new Map() };
+  deps.external.listenToWorkers({
     offered: (run) => state.asking.get(run.worker)?.(run),
     heard: (workerId) => heard(state, workerId),
   });
   return {
     async add(tags, count, leaseMs) {
-      const workers = await own.add(tags, count, "external", { silenceMsMax: leaseMs });
+      const workers = await deps.localWorkers.add(tags, count, "external", {
+        silenceMsMax: leaseMs,
+      });
       for (const { id } of workers) heard(state, id);
       return workers;
     },
@@ -50,16 +56,16 @@ export function createExternalPoll(
   };
 }
 
-function heard({ context, own, timers, asking }: State, workerId: string): void {
-  const worker = context.workers.byId(workerId);
+function heard({ deps, timers, asking }: State, workerId: string): void {
+  const worker = deps.workers.byId(workerId);
   if (worker?.external === undefined || asking.has(workerId)) return;
-  const timer = timers.get(workerId) ?? createTimer(context.ports.clock);
+  const timer = timers.get(workerId) ?? createTimer(deps.ports.clock);
   timers.set(workerId, timer);
   timer.set(worker.external.silenceMsMax, () => {
     timers.delete(workerId);
-    if (context.workers.byId(workerId) === undefined) return;
-    context.ports.log.info("an external worker is gone", { worker: workerId });
-    void own.stop(workerId);
+    if (deps.workers.byId(workerId) === undefined) return;
+    deps.ports.log.info("an external worker is gone", { worker: workerId });
+    void deps.localWorkers.stop(workerId);
   });
 }
 
@@ -68,41 +74,41 @@ async function claim(
   idOrPrefix: string,
   signal: AbortSignal,
 ): Promise<ExternalRun | undefined> {
-  const { context, picker, asking, timers } = state;
-  const worker = context.workers.find(idOrPrefix);
+  const { deps, asking, timers } = state;
+  const worker = deps.workers.find(idOrPrefix);
   if (worker.external === undefined) throw notExternal(worker);
-  const last = context.external.ofWorker(worker.id);
+  const last = deps.external.ofWorker(worker.id);
   if (last !== undefined && last.stand().kind !== "offered") throw busy(worker, last);
   const { promise, resolve } = Promise.withResolvers<ExternalRun | undefined>();
   asking.get(worker.id)?.(undefined);
   asking.set(worker.id, resolve);
   timers.get(worker.id)?.clear();
   if (last === undefined) {
-    setAsking(context, worker, true);
-    picker.pick();
+    setAsking(deps, worker, true);
+    deps.picker.pick();
   } else {
     last.heard();
     resolve(last);
   }
-  const cancel = afterAbort(context, signal, worker, () => resolve(undefined));
+  const cancel = afterAbort(deps, signal, worker, () => resolve(undefined));
   const run = await promise;
   cancel();
   if (asking.get(worker.id) === resolve) {
     asking.delete(worker.id);
-    setAsking(context, worker, false);
+    setAsking(deps, worker, false);
     heard(state, worker.id);
   }
   return run;
 }
 
-function setAsking({ workers }: EngineContext, worker: Worker, isAsking: boolean): void {
+function setAsking({ workers }: ExternalPollDeps, worker: Worker, isAsking: boolean): void {
   worker.isAsking = isAsking;
   workers.refresh(worker);
 }
 
 /** Where a claim for the worker is on its way it is waited for a little longer. */
 function afterAbort(
-  { ports }: EngineContext,
+  { ports }: ExternalPollDeps,
   signal: AbortSignal,
   worker: Worker,
   act: () => void,

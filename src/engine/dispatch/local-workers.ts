@@ -4,10 +4,20 @@ import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { WorkerView, StoredWorker } from "../../core/worker.ts";
 import type { StoreOperation } from "../../ports/store.ts";
-import type { EngineOptions } from "../base/ports.ts";
-import { assertReady, type EngineContext } from "../context.ts";
-import { workerState, type Worker } from "../execution/workers.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { assertReady, type Session } from "../base/session.ts";
+import { workerState, type Worker, type Workers } from "../execution/workers.ts";
+import type { Announce } from "../membership/membership-loop.ts";
 import type { Picker } from "./picker.ts";
+
+interface LocalWorkersDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly announce: Announce;
+  readonly workers: Workers;
+  readonly picker: Picker;
+}
 
 /** The workers of this node, as users and other nodes handle them. */
 export interface LocalWorkers {
@@ -25,14 +35,9 @@ export interface LocalWorkers {
   resume(idOrPrefix: string): Promise<WorkerView>;
 }
 
-/** `changed` is called when this node can take more, less or other work than before. */
-export function createLocalWorkers(
-  context: EngineContext,
-  picker: Picker,
-  changed: () => void,
-): LocalWorkers {
-  const { options, workers } = context;
-  const { store, clock } = context.ports;
+export function createLocalWorkers(deps: LocalWorkersDeps): LocalWorkers {
+  const { options, workers, picker, announce } = deps;
+  const { store, clock } = deps.ports;
 
   const show = (worker: Worker): WorkerView => shown(options, worker);
 
@@ -51,7 +56,7 @@ export function createLocalWorkers(
   }
 
   async function setPaused(idOrPrefix: string, paused: boolean): Promise<WorkerView> {
-    assertReady(context);
+    assertReady(deps);
     const worker = workers.find(idOrPrefix);
     refuseImpossible(worker, paused);
     worker.stopping = false;
@@ -59,7 +64,7 @@ export function createLocalWorkers(
     workers.refresh(worker);
     const operations = storedOperations([worker]);
     if (operations.length > 0) await store.write(operations);
-    changed();
+    announce();
     picker.pick();
     return show(worker);
   }
@@ -67,20 +72,20 @@ export function createLocalWorkers(
   return {
     list: () => workers.list().map(show),
     async add(tags, count, kind, external) {
-      assertReady(context);
-      refusePastMost(context, count);
+      assertReady(deps);
+      refusePastMost(deps, count);
       const added = Array.from({ length: count }, () =>
         workers.add(tags, kind, clock.now(), external),
       );
       await keepNew(added);
-      changed();
+      announce();
       picker.pick();
       return added.map(show);
     },
     async stop(idOrPrefix) {
       // Nothing of these is stored: they go with their connection or their program, store or not.
       const kind = workers.byId(idOrPrefix)?.kind;
-      if (kind !== "attached" && kind !== "external") assertReady(context);
+      if (kind !== "attached" && kind !== "external") assertReady(deps);
       const worker = workers.find(idOrPrefix);
       worker.stopping = true;
       workers.refresh(worker);
@@ -89,7 +94,7 @@ export function createLocalWorkers(
       if (worker.kind === "added") {
         await store.write([{ kind: "delete", table: "worker", key: worker.id }]);
       }
-      changed();
+      announce();
       return last;
     },
     pause: (idOrPrefix) => setPaused(idOrPrefix, true),
@@ -111,7 +116,7 @@ function shown({ name, daemonPid }: EngineOptions, worker: Worker): WorkerView {
   };
 }
 
-function refusePastMost({ options, workers }: EngineContext, count: number): void {
+function refusePastMost({ options, workers }: LocalWorkersDeps, count: number): void {
   if (workers.total() + count <= limits.slotsMax) return;
   throw new BlanketError(
     "QUEUE_FULL",

@@ -7,13 +7,30 @@ import {
 } from "../../core/placement/ready-queue.ts";
 import { claimableInMs } from "../../core/task/claimable-at.ts";
 import { isTask, type TaskRecord } from "../../core/task/record.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { startsFrom, type Session } from "../base/session.ts";
 import { createTimerQueue, type TimerQueue } from "../base/timer-queue.ts";
-import { startsFrom, type EngineContext } from "../context.ts";
+import type { Votes } from "../consensus/votes.ts";
 import { hasExpired, typeFault } from "../execution/attempt-plan.ts";
-import type { SlotGroup, Worker } from "../execution/workers.ts";
+import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
+import type { SlotGroup, Worker, Workers } from "../execution/workers.ts";
+import type { Members } from "../membership/members.ts";
 import { heldReason } from "../query/held-reason.ts";
-import type { LiveTask } from "../replica/replica.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
 import { createClaimOrder, type ClaimOrder } from "./claim-order.ts";
+
+interface PickerDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly votes: Votes;
+  readonly workers: Workers;
+  readonly unrecorded: UnrecordedAttempts;
+}
 
 /** Brings claimable tasks and free workers together. */
 export interface Picker {
@@ -30,7 +47,7 @@ export interface Picker {
   /** A free worker that has what a new task needs: then no older task waits for it. */
   freeWorkerFor(needs: Needs): Worker | undefined;
   waiting(): number;
-  clear(): void;
+  reset(): void;
 }
 
 /** What follows from a pick. */
@@ -46,7 +63,7 @@ const claimAgainMs = 250;
 const typeLookMs = 1_000;
 
 interface State {
-  readonly context: EngineContext;
+  readonly deps: PickerDeps;
   readonly callbacks: PickerCallbacks;
   readonly queues: ReadyQueues;
   readonly waiting: Map<TaskId, WaitingTask>;
@@ -58,22 +75,21 @@ interface State {
   cancelTurn: (() => void) | undefined;
 }
 
-export function createPicker(context: EngineContext, callbacks: PickerCallbacks): Picker {
+export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Picker {
   const state: State = {
-    context,
+    deps,
     callbacks,
     queues: createReadyQueues(),
     waiting: new Map(),
     held: new Set(),
-    timers: createTimerQueue(context.ports.clock, (id) => reconsider(state, id)),
-    claimOrder: createClaimOrder(context),
+    timers: createTimerQueue(deps.ports.clock, (id) => reconsider(state, id)),
+    claimOrder: createClaimOrder(deps),
     cancelLook: undefined,
     cancelTurn: undefined,
   };
   return {
     reconsider: (id) => reconsider(state, id),
-    postpone: (id, pauseMs = claimAgainMs) =>
-      state.timers.at(context.ports.clock.now() + pauseMs, id),
+    postpone: (id, pauseMs = claimAgainMs) => state.timers.at(deps.ports.clock.now() + pauseMs, id),
     reconsiderHeld() {
       const held = [...state.held];
       state.held.clear();
@@ -83,7 +99,7 @@ export function createPicker(context: EngineContext, callbacks: PickerCallbacks)
     pick: () => pick(state),
     freeWorkerFor: (needs) => freeWorkerFor(state, needs),
     waiting: () => state.waiting.size,
-    clear() {
+    reset() {
       state.queues.clear();
       state.waiting.clear();
       state.held.clear();
@@ -98,19 +114,19 @@ export function createPicker(context: EngineContext, callbacks: PickerCallbacks)
 }
 
 function reconsider(state: State, id: TaskId): void {
-  const { context, callbacks, timers, waiting, held, queues } = state;
-  const task = context.replica.live(id);
+  const { deps, callbacks, timers, waiting, held, queues } = state;
+  const task = deps.replica.live(id);
   if (task?.published === undefined) return;
   const { working } = task;
   const { value, spec } = working.decided;
   if (value.phase !== "OPEN" || working.forced || !isTask(working)) return;
-  if (context.unrecorded.has(id)) return;
-  if (heldReason(context, working) !== undefined) return void held.add(id);
-  const now = context.ports.clock.now();
+  if (deps.unrecorded.has(id)) return;
+  if (heldReason(deps, working) !== undefined) return void held.add(id);
+  const now = deps.ports.clock.now();
   if (hasExpired(spec, now)) return callbacks.expire(task);
   if (spec.expires !== undefined) timers.at(spec.expires, id);
   if (value.paused) return;
-  const waitMs = claimableInMs(working, { now, time: context.members.time });
+  const waitMs = claimableInMs(working, { now, time: deps.members.time });
   if (waitMs > 0) return timers.at(now + waitMs, id);
   if (waiting.has(id)) return;
   const entry = waitingTask(working);
@@ -130,10 +146,10 @@ function withdraw({ waiting, held, queues, timers, claimOrder }: State, id: Task
 }
 
 function pick(state: State): void {
-  const { context, claimOrder } = state;
-  if (startsFrom(context.session) === undefined || !context.members.mayClaim()) return;
+  const { deps, claimOrder } = state;
+  if (startsFrom(deps.session) === undefined || !deps.members.mayClaim()) return;
   claimOrder.reset();
-  for (const group of context.workers.groups()) {
+  for (const group of deps.workers.groups()) {
     for (const worker of group.free) {
       if (!pickFor(state, group, worker)) break;
     }
@@ -141,7 +157,7 @@ function pick(state: State): void {
   const nextMs = claimOrder.nextIn();
   if (nextMs === undefined) return;
   state.cancelTurn?.();
-  state.cancelTurn = context.ports.clock.after(nextMs, () => {
+  state.cancelTurn = deps.ports.clock.after(nextMs, () => {
     state.cancelTurn = undefined;
     pick(state);
   });
@@ -149,27 +165,27 @@ function pick(state: State): void {
 
 /** Whether there was a task for the worker. Those that can't be claimed now leave their line. */
 function pickFor(state: State, group: SlotGroup, worker: Worker): boolean {
-  const { context, callbacks, queues, claimOrder } = state;
+  const { deps, callbacks, queues, claimOrder } = state;
   const accepts = (needs: Needs): boolean =>
     hasTags(needs.tags, group.tags) && isHere(state, needs);
   const next = (): WaitingTask | undefined => queues.first(accepts, claimOrder.turnOf);
   for (let waiting = next(); waiting; waiting = next()) {
     withdraw(state, waiting.id);
-    const task = context.replica.live(waiting.id);
+    const task = deps.replica.live(waiting.id);
     if (task === undefined) continue;
     const { spec } = task.working.decided;
     // Timers may be late, most of all where the clock was set: the time is looked at once more. So
     // is what it needs, which an edit may have changed a moment ago.
-    if (hasExpired(spec, context.ports.clock.now())) callbacks.expire(task);
+    if (hasExpired(spec, deps.ports.clock.now())) callbacks.expire(task);
     else if (accepts(spec) && callbacks.take(task, worker)) return true;
-    else state.timers.at(context.ports.clock.now() + claimAgainMs, task.id);
+    else state.timers.at(deps.ports.clock.now() + claimAgainMs, task.id);
   }
   return false;
 }
 
 /** Type files come and go without a word: while a task waits for one, look again. */
 function isHere(state: State, { type }: Needs): boolean {
-  const { types, clock } = state.context.ports;
+  const { types, clock } = state.deps.ports;
   if (typeFault(types.lookup(type)) === undefined) return true;
   state.cancelLook ??= clock.after(typeLookMs, () => {
     state.cancelLook = undefined;
@@ -179,7 +195,7 @@ function isHere(state: State, { type }: Needs): boolean {
 }
 
 function freeWorkerFor(state: State, needs: Needs): Worker | undefined {
-  const { session, workers, members } = state.context;
+  const { session, workers, members } = state.deps;
   if (startsFrom(session) === undefined || !members.mayClaim()) return undefined;
   if (!isHere(state, needs)) return undefined;
   for (const group of workers.groups()) {

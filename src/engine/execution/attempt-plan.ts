@@ -6,11 +6,21 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { FileReference, TaskSpec } from "../../core/task/spec.ts";
 import type { StoreOperation } from "../../ports/store.ts";
-import { errorMessage, startsFrom, type EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { errorMessage, startsFrom, type Session } from "../base/session.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
-import type { LiveTask } from "../replica/replica.ts";
+import type { Members } from "../membership/members.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
 import { planRun, type RunPlan } from "./run-plan.ts";
 import type { Worker } from "./workers.ts";
+
+interface AttemptPlanDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+}
 
 /** A claim with all that the start of its attempt needs. */
 export interface AttemptPlan {
@@ -36,18 +46,18 @@ export type DirectoryResult =
  * undefined where tasks can't be started, or the type is not here.
  */
 export function planAttempt(
-  context: EngineContext,
+  deps: AttemptPlanDeps,
   task: LiveTask,
   attempt: number,
   worker: Worker,
 ): AttemptPlan | undefined {
-  const { ports, session } = context;
+  const { ports, session } = deps;
   const { working } = task;
   const entry = ports.types.lookup(working.decided.spec.type);
   const served = startsFrom(session);
   if (served === undefined || entry?.type === undefined) return undefined;
-  const plan = planRun(context, served, { record: working, attempt, entry, type: entry.type });
-  const journal = startingEntry(context, worker, entry, plan);
+  const plan = planRun(deps, served, { record: working, attempt, entry, type: entry.type });
+  const journal = startingEntry(deps, worker, entry, plan);
   const key = `${task.id}/${attempt}`;
   const operations = [{ kind: "put", table: "journal", key, value: journal }] as const;
   return { task, attempt, worker, journal, operations, plan };
@@ -62,14 +72,14 @@ const mayPass: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT", "EMFILE", "EN
  * has no room the task keeps its worker and waits, as what waits behind it would have to.
  */
 export async function makeDirectory(
-  context: EngineContext,
+  deps: AttemptPlanDeps,
   { task, plan }: AttemptPlan,
 ): Promise<DirectoryResult> {
   if (plan.kind === "impossible") return { kind: "failed", reason: plan.reason };
-  const { files, clock, log } = context.ports;
+  const { files, clock, log } = deps.ports;
   for (;;) {
     try {
-      if (!(await hasUploads(context, task, plan.directory.files))) return { kind: "incomplete" };
+      if (!(await hasUploads(deps, task, plan.directory.files))) return { kind: "incomplete" };
       await files.prepare(plan.directory);
       return { kind: "ready" };
     } catch (error) {
@@ -77,22 +87,22 @@ export async function makeDirectory(
       if (!isShortage(error)) return { kind: "failed", reason };
       log.warn("a task waits for its directory", { task: task.id, reason });
       await sleep(clock, directoryAgainMs);
-      if (!isWanted(context, task)) return { kind: "abandoned" };
+      if (!isWanted(deps, task)) return { kind: "abandoned" };
     }
   }
 }
 
 /** False where those that are missing may be on nodes that can't be asked now. */
 async function hasUploads(
-  context: EngineContext,
+  deps: AttemptPlanDeps,
   { id, working }: LiveTask,
   files: readonly FileReference[],
 ): Promise<boolean> {
   if (files.length === 0) return true;
-  const unheard = await fetchBlobs(context, files, [working.origin, ...votersOf(working)]);
+  const unheard = await fetchBlobs(deps, files, [working.origin, ...votersOf(working)]);
   if (unheard.length === 0) return true;
-  const nodes = unheard.map(context.members.nameOf);
-  context.ports.log.warn("a task waits for nodes that may have its files", { task: id, nodes });
+  const nodes = unheard.map(deps.members.nameOf);
+  deps.ports.log.warn("a task waits for nodes that may have its files", { task: id, nodes });
   return false;
 }
 
@@ -105,7 +115,7 @@ function isShortage(error: unknown): boolean {
 }
 
 /** Whether the claim still stands, and its task is to be started. */
-function isWanted({ session, replica }: EngineContext, task: LiveTask): boolean {
+function isWanted({ session, replica }: AttemptPlanDeps, task: LiveTask): boolean {
   const { value } = task.working.decided;
   const isClaimed = value.phase === "CLAIMED" && !value.stop;
   return session.phase === "ready" && replica.live(task.id) === task && isClaimed;
@@ -123,7 +133,7 @@ export function typeFault(entry: TypeEntry | undefined): TypeFault {
 }
 
 function startingEntry(
-  { ports }: EngineContext,
+  { ports }: AttemptPlanDeps,
   worker: Worker,
   entry: TypeEntry,
   plan: RunPlan,

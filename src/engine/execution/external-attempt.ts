@@ -1,17 +1,29 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
-import type { EngineContext } from "../context.ts";
+import type { Members } from "../membership/members.ts";
 import type { ExternalRun } from "./external-run.ts";
+import type { ExternalRuns } from "./external-runs.ts";
+import type { UnrecordedAttempts } from "./unrecorded-attempts.ts";
+
+interface ExternalAttemptDeps {
+  readonly members: Members;
+  readonly external: ExternalRuns;
+  readonly unrecorded: UnrecordedAttempts;
+}
 
 /**
  * The attempt that a worker outside of this node has, and which now has called about it.
  * @throws TRANSITION_ILLEGAL
  */
-export function heardOf(context: EngineContext, record: TaskRecord, attempt: number): ExternalRun {
-  const run = context.external.find(record.id, attempt);
-  if (run === undefined) throw notYours(context, record, attempt);
-  context.external.heard(run);
+export function heardOf(
+  deps: ExternalAttemptDeps,
+  record: TaskRecord,
+  attempt: number,
+): ExternalRun {
+  const run = deps.external.find(record.id, attempt);
+  if (run === undefined) throw notYours(deps, record, attempt);
+  deps.external.heard(run);
   return run;
 }
 
@@ -29,7 +41,7 @@ export function refuseEnding({ id, attempt, stand }: ExternalRun): void {
 
 /** Says who has the task now, if this node knows. */
 export function notYours(
-  { members, unrecorded }: EngineContext,
+  { members, unrecorded }: Pick<ExternalAttemptDeps, "members" | "unrecorded">,
   record: TaskRecord,
   attempt: number,
 ): BlanketError {

@@ -1,14 +1,20 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { Outcome } from "../../core/register/value.ts";
 import { withLateOutcome } from "../../core/task/late-outcome.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Replica } from "../replica/replica.ts";
+
+interface LateOutcomeDeps {
+  readonly ports: EnginePorts;
+  readonly replica: Replica;
+}
 
 /**
  * Stores how an attempt of this node truly ended, where others had stopped waiting for it, and that
  * it is over. Undefined is an end of which nothing can be told.
  */
 export async function storeLateOutcome(
-  { replica, ports }: EngineContext,
+  { replica, ports }: LateOutcomeDeps,
   id: TaskId,
   attempt: number,
   outcome: Outcome | undefined,

@@ -1,13 +1,13 @@
 import type { TaskId } from "../../core/ids.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
-import type { EngineContext } from "../context.ts";
+import { type Loop, createPeriodic } from "../base/lifecycle.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Runs } from "./runs.ts";
 
-/** Keeps the logs of tasks within their bound: while they run, and once more after their end. */
-export interface LogLimits {
-  start(): void;
-  /** Takes a last look: the next daemon does not know what has ended just now. */
-  stop(): Promise<void>;
+interface LogLimitsDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly runs: Runs;
 }
 
 /** Between two looks a log may outgrow its bound by what is written meanwhile. */
@@ -15,15 +15,15 @@ const lookEveryMs = 5_000;
 /** Thousands may have ended since the last look. */
 const trimsAtOnce = 32;
 
-export function createLogLimits(
-  { ports, options }: EngineContext,
-  runs: Pick<Runs, "all" | "takeFinished">,
-): LogLimits {
+/**
+ * Keeps task logs within their size limit while they run, and once more after they end. `stop` trims
+ * one last time, because the next daemon does not know which attempts have just ended.
+ */
+export function createLogLimits({ ports, options, runs }: LogLimitsDeps): Loop {
   const { clock, files, log } = ports;
   let looked = Promise.resolve();
   /** Their logs could not be shortened at the last look, which is told once. */
   let growing: ReadonlySet<TaskId> = new Set();
-  let cancel: (() => void) | undefined;
 
   async function look(): Promise<void> {
     const attempts = [...runs.takeFinished(), ...runs.all()];
@@ -40,19 +40,12 @@ export function createLogLimits(
     growing = failed;
   }
 
-  function plan(): void {
-    cancel = clock.after(lookEveryMs, () => {
-      looked = look().then(() => {
-        if (cancel !== undefined) plan();
-      });
-    });
-  }
+  const loop = createPeriodic(clock, lookEveryMs, () => (looked = look()));
 
   return {
-    start: plan,
+    start: loop.start,
     async stop() {
-      cancel?.();
-      cancel = undefined;
+      await loop.stop();
       await looked;
       await look();
     },

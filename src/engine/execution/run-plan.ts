@@ -8,8 +8,14 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import type { RunRequest } from "../../ports/runner.ts";
 import { taskCredential } from "../access/task-credential.ts";
-import type { ServedAt } from "../base/ports.ts";
-import type { EngineContext } from "../context.ts";
+import type { ServedAt, EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+
+interface RunPlanDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+}
 
 /** Everything an attempt is started with, or the sentence why it can't be. */
 export type RunPlan =
@@ -26,7 +32,7 @@ export type RunPlan =
  * command, its environment and its bounds together.
  */
 export function planRun(
-  context: EngineContext,
+  deps: RunPlanDeps,
   served: ServedAt,
   run: {
     readonly record: TaskRecord;
@@ -35,7 +41,7 @@ export function planRun(
     readonly type: TaskType;
   },
 ): RunPlan {
-  const { ports, options } = context;
+  const { ports, options } = deps;
   const { record, attempt, type } = run;
   const { spec } = record.decided;
   const problems = checkSubmission(type, spec.environment);
@@ -68,7 +74,7 @@ export function planRun(
         BLANKET_ATTEMPT: String(attempt),
         BLANKET_NODE: options.name,
         BLANKET_URL: served.url,
-        BLANKET_TASK_TOKEN: taskCredential(context, record.id, attempt),
+        BLANKET_TASK_TOKEN: taskCredential(deps, record.id, attempt),
         BLANKET_PROGRESS_FILE: `${directory}/blanket.progress`,
         ...(record.checkpoint && { BLANKET_CHECKPOINT: record.checkpoint.text }),
         BLANKET_APP_TASK_ID: record.id,

@@ -5,12 +5,28 @@ import { newestAttempts } from "../../core/task/attempts.ts";
 import type { Started, TaskRecord } from "../../core/task/record.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { RunRequest } from "../../ports/runner.ts";
-import { noLease } from "../consensus/leases.ts";
-import type { EngineContext } from "../context.ts";
-import type { LiveTask } from "../replica/replica.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import { noLease, type Leases } from "../consensus/leases.ts";
+import type { Feed } from "../events/feed.ts";
+import type { Members } from "../membership/members.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { AttemptPlan, DirectoryResult } from "./attempt-plan.ts";
+import type { ExternalRuns } from "./external-runs.ts";
 import { createProgressBoard, type ProgressBoard } from "./progress.ts";
-import type { Worker } from "./workers.ts";
+import type { Worker, Workers } from "./workers.ts";
+
+interface RunsDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly leases: Leases;
+  readonly feed: Feed;
+  readonly workers: Workers;
+  readonly external: ExternalRuns;
+}
 
 /** An attempt of this node that is being started, or runs. */
 export interface Run {
@@ -46,7 +62,7 @@ export interface Runs {
   /** Those that have ended since this was last asked, or while no daemon ran. */
   takeFinished(): readonly Pick<Run, "id" | "attempt">[];
   count(): number;
-  clear(): void;
+  reset(): void;
 }
 
 /** Who is told of attempts that are over without the keeper's word: they never started. */
@@ -61,17 +77,17 @@ export interface RunCallbacks {
 }
 
 interface State extends RunCallbacks {
-  readonly context: EngineContext;
+  readonly deps: RunsDeps;
   readonly runs: Map<string, Run>;
   readonly progress: ProgressBoard;
 }
 
-export function createRuns(context: EngineContext, callbacks: RunCallbacks): Runs {
+export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
   const runs = new Map<string, Run>();
   const finished: Pick<Run, "id" | "attempt">[] = [];
   const launched = (): TaskId[] => [...runs.values()].filter(isWithKeeper).map((run) => run.id);
-  const progress = createProgressBoard(context.ports, launched, callbacks.progressed);
-  const state: State = { ...callbacks, context, runs, progress };
+  const progress = createProgressBoard(deps.ports, launched, callbacks.progressed);
+  const state: State = { ...callbacks, deps, runs, progress };
   return {
     progress,
     launch: (claim, directory) => void launch(state, claim, directory),
@@ -82,30 +98,30 @@ export function createRuns(context: EngineContext, callbacks: RunCallbacks): Run
     started: (id, attempt, pid, at) => started(state, id, attempt, pid, at),
     storeStarts() {
       for (const { id } of runs.values()) {
-        const task = context.replica.live(id);
+        const task = deps.replica.live(id);
         if (task?.published !== undefined) storeStart(state, task, task.working);
       }
     },
     stop(id, attempt) {
       const run = runs.get(keyOf(id, attempt));
       if (run?.launched !== true) return;
-      context.ports.runner.stop(id, attempt, run.journal.killGraceMs);
+      deps.ports.runner.stop(id, attempt, run.journal.killGraceMs);
     },
     finish(id, attempt) {
       const run = runs.get(keyOf(id, attempt));
       run?.stopNotes?.();
       runs.delete(keyOf(id, attempt));
       finished.push({ id, attempt });
-      context.leases.end(id, attempt);
+      deps.leases.end(id, attempt);
       progress.forget(id);
-      if (run?.worker !== undefined) context.workers.release(run.worker, id);
+      if (run?.worker !== undefined) deps.workers.release(run.worker, id);
     },
     has: (id, attempt) => runs.has(keyOf(id, attempt)),
     ofTask: (id) => [...runs.values()].filter((run) => run.id === id),
     all: () => [...runs.values()],
     takeFinished: () => finished.splice(0),
     count: () => runs.size,
-    clear() {
+    reset() {
       for (const run of runs.values()) run.stopNotes?.();
       runs.clear();
       progress.clear();
@@ -133,7 +149,7 @@ async function launch(
   directory: Promise<DirectoryResult>,
 ): Promise<void> {
   const { task, attempt, worker, journal, plan } = claim;
-  const { leases, ports, session, members } = state.context;
+  const { leases, ports, session, members } = state.deps;
   const { clock, runner } = ports;
   const run: Run = { id: task.id, attempt, worker, journal, launched: false };
   add(state, run);
@@ -167,7 +183,7 @@ function isGivenUp({ working }: LiveTask, attempt: number): boolean {
 }
 
 function offer(
-  { context: { external } }: State,
+  { deps: { external } }: State,
   { id, attempt, journal }: Run,
   terms: ExternalTerms,
   request: RunRequest,
@@ -183,7 +199,7 @@ function offer(
  * are told only what is on disk, external workers among them.
  */
 function started(state: State, id: TaskId, attempt: number, pid: number, at: number): void {
-  const { replica, options, ports, members, feed } = state.context;
+  const { replica, options, ports, members, feed } = state.deps;
   const run = state.runs.get(keyOf(id, attempt));
   const task = replica.live(id);
   if (run === undefined || task === undefined) return;
@@ -202,8 +218,8 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
   } else storeStart(state, task, next);
 }
 
-function storeStart({ context }: State, task: LiveTask, record: TaskRecord): void {
-  const { replica, ports } = context;
+function storeStart({ deps }: State, task: LiveTask, record: TaskRecord): void {
+  const { replica, ports } = deps;
   replica
     .commit(task, record)
     .catch((error: unknown) => ports.log.warn("a start was not stored", { task: task.id, error }));

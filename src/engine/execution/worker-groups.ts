@@ -1,7 +1,17 @@
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { TypeFault, WorkerGroup } from "../../core/placement/why.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { Members } from "../membership/members.ts";
 import { typeFault } from "./attempt-plan.ts";
+import type { Workers } from "./workers.ts";
+
+interface WorkerGroupsDeps {
+  readonly ports: EnginePorts;
+  readonly session: Session;
+  readonly members: Members;
+  readonly workers: Workers;
+}
 
 /**
  * The workers of all nodes that are there, by node and tags, for a task of this type; of nodes that
@@ -10,7 +20,7 @@ import { typeFault } from "./attempt-plan.ts";
  * many as it can.
  */
 export function workerGroups(
-  { workers, members, ports, session }: EngineContext,
+  { workers, members, ports, session }: WorkerGroupsDeps,
   type: string,
 ): readonly WorkerGroup[] {
   const { isCordoned } = session;
@@ -39,7 +49,7 @@ export function groupsOf({ member, vitals }: SeenMember): readonly WorkerGroup[]
 }
 
 /** Whether and why tasks of this type can't be run by any node that is there. */
-export function clusterTypeFault({ ports, members }: EngineContext, type: string): TypeFault {
+export function clusterTypeFault({ ports, members }: WorkerGroupsDeps, type: string): TypeFault {
   const fault = typeFault(ports.types.lookup(type));
   if (fault === undefined || members.isAlone()) return fault;
   const isElsewhere = members

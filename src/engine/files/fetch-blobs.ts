@@ -1,8 +1,15 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { BulkAnswer } from "../../core/peer/bulk.ts";
 import type { FileReference } from "../../core/task/spec.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Members } from "../membership/members.ts";
 import { requestBulk } from "../membership/request-bulk.ts";
+
+interface FetchBlobsDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+}
 
 /**
  * Brings the uploads of a task that are not here from the nodes that may have them, the likely ones
@@ -10,29 +17,29 @@ import { requestBulk } from "../membership/request-bulk.ts";
  * What nobody has is left for the task's directory to miss, which says so.
  */
 export async function fetchBlobs(
-  context: EngineContext,
+  deps: FetchBlobsDeps,
   wanted: readonly FileReference[],
   likely: readonly NodeId[],
 ): Promise<readonly NodeId[]> {
-  const nodes = new Set([...likely, ...context.members.others()]);
-  nodes.delete(context.options.nodeId);
+  const nodes = new Set([...likely, ...deps.members.others()]);
+  nodes.delete(deps.options.nodeId);
   const unheard = new Set<NodeId>();
   for (const file of wanted) {
-    for (const node of await fetchBlob(context, file, [...nodes])) unheard.add(node);
+    for (const node of await fetchBlob(deps, file, [...nodes])) unheard.add(node);
   }
   return [...unheard];
 }
 
 async function fetchBlob(
-  context: EngineContext,
+  deps: FetchBlobsDeps,
   file: FileReference,
   nodes: readonly NodeId[],
 ): Promise<readonly NodeId[]> {
-  const { ports, members } = context;
+  const { ports, members } = deps;
   if (await ports.files.hasBlob(file.sha256)) return [];
   const unheard: NodeId[] = [];
   for (const node of nodes) {
-    const found = members.isAlive(node) ? await fetchFrom(context, node, file) : "unsure";
+    const found = members.isAlive(node) ? await fetchFrom(deps, node, file) : "unsure";
     if (found === "here") return [];
     if (found === "unsure" && !members.isRetired(node)) unheard.push(node);
   }
@@ -40,7 +47,7 @@ async function fetchBlob(
 }
 
 async function fetchFrom(
-  { ports }: EngineContext,
+  { ports }: FetchBlobsDeps,
   node: NodeId,
   { sha256, sizeBytes }: FileReference,
 ): Promise<"here" | "absent" | "unsure"> {

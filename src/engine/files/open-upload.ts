@@ -3,24 +3,31 @@ import { fileUnknown } from "../../core/task/edit.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { FileReference } from "../../core/task/spec.ts";
 import type { ResultNode } from "../../ports/files.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Members } from "../membership/members.ts";
 import { fetchBlobs } from "./fetch-blobs.ts";
+
+interface OpenUploadDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+}
 
 /**
  * A file that came with a task, brought here first where only others have it.
  * @throws FILE_UNKNOWN, NODE_AWAY
  */
 export async function openUpload(
-  context: EngineContext,
+  deps: OpenUploadDeps,
   record: TaskRecord,
   path: string,
 ): Promise<Extract<ResultNode, { kind: "file" }>> {
-  const { files } = context.ports;
+  const { files } = deps.ports;
   const uploads = record.decided.spec.files;
   const upload = uploads.find((file) => file.path === path);
   if (upload === undefined) throw fileUnknown(path, uploads);
   const { sha256, sizeBytes } = upload;
-  await bringUploads(context, record, [upload]);
+  await bringUploads(deps, record, [upload]);
   const read = (start = 0) => from(files.readBlob(sha256), start);
   return { kind: "file", sizeBytes, modifiedAt: record.createdAt, read };
 }
@@ -30,13 +37,13 @@ export async function openUpload(
  * @throws NODE_AWAY
  */
 export async function bringUploads(
-  context: EngineContext,
+  deps: OpenUploadDeps,
   record: TaskRecord,
   uploads: readonly FileReference[],
 ): Promise<void> {
-  await fetchBlobs(context, uploads, votersOf(record));
+  await fetchBlobs(deps, uploads, votersOf(record));
   for (const { path, sha256 } of uploads) {
-    if (await context.ports.files.hasBlob(sha256)) continue;
+    if (await deps.ports.files.hasBlob(sha256)) continue;
     throw new BlanketError(
       "NODE_AWAY",
       `no node that is there has the file ${path}; try again when more of them are back.`,

@@ -1,9 +1,14 @@
 import type { TaskId } from "../../core/ids.ts";
-import { errorMessage, type EngineContext } from "../context.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import { errorMessage } from "../base/session.ts";
+
+interface RemoveFilesDeps {
+  readonly ports: EnginePorts;
+}
 
 /** Removes what a task has left here. What can't be deleted is told, and holds up nothing. */
 export async function removeFiles(
-  { ports: { files, log } }: Pick<EngineContext, "ports">,
+  { ports: { files, log } }: RemoveFilesDeps,
   id: TaskId,
 ): Promise<"removed" | "left"> {
   try {

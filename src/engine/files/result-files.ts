@@ -5,9 +5,18 @@ import type { RpcResponse } from "../../core/peer/rpc.ts";
 import { holderOf } from "../../core/task/holder.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { Files, ResultNode } from "../../ports/files.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { callNode } from "../membership/call-node.ts";
+import type { Members } from "../membership/members.ts";
 import { requestBulk } from "../membership/request-bulk.ts";
+import type { Replica } from "../replica/replica.ts";
+
+interface ResultFilesDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly replica: Replica;
+  readonly members: Members;
+}
 
 /** What tasks wrote, wherever they ran. */
 export type ResultFiles = Pick<
@@ -19,8 +28,8 @@ export type ResultFiles = Pick<
  * Reads logs and results from the node that has them, this one or another, as if all were here.
  * Each call may throw NODE_AWAY.
  */
-export function createResultFiles(context: EngineContext): ResultFiles {
-  const { files } = context.ports;
+export function createResultFiles(deps: ResultFilesDeps): ResultFiles {
+  const { files } = deps.ports;
 
   /** Undefined where the log is here: then nobody is asked. */
   async function askLog(
@@ -29,10 +38,10 @@ export function createResultFiles(context: EngineContext): ResultFiles {
     attempt: number | undefined,
     part = { offset: 0, bytesMax: 0 },
   ): Promise<Extract<RpcResponse, { kind: "log" }> | undefined> {
-    const node = await nodeOf(context, id, attempt);
+    const node = await nodeOf(deps, id, attempt);
     if (node === undefined) return undefined;
     const question = { kind: "log", id, stream, ...given(attempt), ...part } as const;
-    return callNode(context, node, question, "log");
+    return callNode(deps, node, question, "log");
   }
 
   return {
@@ -49,37 +58,37 @@ export function createResultFiles(context: EngineContext): ResultFiles {
       return told === undefined ? files.logHole(id, stream, attempt) : told.hole;
     },
     async open(id, path, attempt) {
-      const node = await nodeOf(context, id, attempt);
+      const node = await nodeOf(deps, id, attempt);
       if (node === undefined) return files.open(id, path, attempt);
       const question = { kind: "results", id, path, ...given(attempt) } as const;
-      const { found } = await callNode(context, node, question, "results");
+      const { found } = await callNode(deps, node, question, "results");
       if (found?.kind !== "file") return found;
       const read = (start = 0) =>
-        readRemote(context, node, { kind: "result", id, path, ...given(attempt), start });
+        readRemote(deps, node, { kind: "result", id, path, ...given(attempt), start });
       return { ...found, read } satisfies ResultNode;
     },
     async pack(id, attempt) {
-      const node = await nodeOf(context, id, attempt);
+      const node = await nodeOf(deps, id, attempt);
       if (node === undefined) return files.pack(id, attempt);
       const question = { kind: "results", id, path: "", ...given(attempt) } as const;
-      const { found } = await callNode(context, node, question, "results");
+      const { found } = await callNode(deps, node, question, "results");
       if (found?.kind !== "directory") return undefined;
-      return readRemote(context, node, { kind: "archive", id, ...given(attempt) });
+      return readRemote(deps, node, { kind: "archive", id, ...given(attempt) });
     },
     async tarBytes(id, attempt) {
-      const node = await nodeOf(context, id, attempt);
+      const node = await nodeOf(deps, id, attempt);
       if (node === undefined) return files.tarBytes(id, attempt);
       const place = { id, path: "", ...given(attempt) } as const;
       const question = { kind: "results", ...place, isMeasured: true } as const;
       // The archive can be had without.
-      const answer = await callNode(context, node, question, "results").catch(() => undefined);
+      const answer = await callNode(deps, node, question, "results").catch(() => undefined);
       return answer?.tarBytes;
     },
   };
 }
 
 async function* readRemote(
-  { ports, members }: EngineContext,
+  { ports, members }: ResultFilesDeps,
   node: NodeId,
   request: BulkRequest,
 ): AsyncGenerator<Uint8Array> {
@@ -108,7 +117,7 @@ function given(attempt: number | undefined): { readonly attempt?: number } {
 
 /** The other node that has an attempt's files; undefined where they are here, or nowhere yet. */
 async function nodeOf(
-  { replica, options, members, ports }: EngineContext,
+  { replica, options, members, ports }: ResultFilesDeps,
   id: TaskId,
   attempt: number | undefined,
 ): Promise<NodeId | undefined> {

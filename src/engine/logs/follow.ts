@@ -3,7 +3,7 @@ import { limits } from "../../core/limits.ts";
 import { holeText, type LogHole } from "../../core/log/hole.ts";
 import { logEnds } from "../../core/log/order.ts";
 import type { LogStream } from "../../core/task/results.ts";
-import type { LogPosition } from "../../ports/control.ts";
+import type { LogPosition } from "../../ports/control/logs.ts";
 import type { ResultFiles } from "../files/result-files.ts";
 import { lastLine, nextLine, type LogLine } from "./lines.ts";
 import { readLogOrder } from "./order.ts";

@@ -3,7 +3,7 @@ import type { TaskId } from "../../core/ids.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { Clock } from "../../ports/clock.ts";
-import type { LogEvent, LogPosition, LogRequest } from "../../ports/control.ts";
+import type { LogEvent, LogPosition, LogRequest } from "../../ports/control/logs.ts";
 import type { ResultFiles } from "../files/result-files.ts";
 import { grownLines, tailAt, type GrownLine, type Tail } from "./follow.ts";
 import { lastLine, type LogLine } from "./lines.ts";

@@ -1,16 +1,20 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
-import type { EngineContext } from "../context.ts";
+import type { Members } from "./members.ts";
+
+interface FindNodeDeps {
+  readonly members: Members;
+}
 
 /** The node of that name or id, or the only one whose id begins so. @throws NODE_UNKNOWN */
-export function findNode(context: EngineContext, nameOrId: string): NodeId {
-  const id = findMember(context, nameOrId);
+export function findNode(deps: FindNodeDeps, nameOrId: string): NodeId {
+  const id = findMember(deps, nameOrId);
   if (id === undefined) throw unknownNode(nameOrId);
   return id;
 }
 
 /** The same, undefined where there is none. */
-export function findMember({ members }: EngineContext, nameOrId: string): NodeId | undefined {
+export function findMember({ members }: FindNodeDeps, nameOrId: string): NodeId | undefined {
   const exact = members.idOf(nameOrId);
   if (exact !== undefined || nameOrId === "") return exact;
   const found = members.all().filter(({ member }) => member.id.startsWith(nameOrId));

@@ -1,6 +1,15 @@
 import { admissionFault, type AdmissionFault } from "../../core/membership/admission.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { Members } from "./members.ts";
+
+interface JoinCheckDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly members: Members;
+}
 
 const lookEveryMs = 500;
 /** By then a node that has learnt what the others know has met them all. */
@@ -11,7 +20,7 @@ const settledAfterMs = 10_000;
  * why it can't stay. Members of long standing are left alone, whatever their names.
  */
 export async function checkJoin(
-  { session, members, options, ports: { clock, store, log } }: EngineContext,
+  { session, members, options, ports: { clock, store, log } }: JoinCheckDeps,
   refuse: (fault: AdmissionFault) => void,
 ): Promise<void> {
   const { name, nodeId } = options;

@@ -34,6 +34,9 @@ export interface MembershipLoopStart {
   readonly rumours: readonly MemberUpdate[];
 }
 
+/** Gossips what has changed about this node: its workers, task types and flags. */
+export type Announce = () => void;
+
 export interface MembershipLoopDeps {
   readonly ports: Pick<EnginePorts, "clock" | "network" | "store" | "log">;
   readonly self: NodeId;

@@ -1,12 +1,23 @@
 import { readBulkRequest, type BulkAnswer } from "../../core/peer/bulk.ts";
 import type { BulkHandler, BulkReply } from "../../ports/network.ts";
-import type { NodeRequestDeps } from "./node-requests.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { LocalWorkers } from "../dispatch/local-workers.ts";
+import type { Workers } from "../execution/workers.ts";
+import type { Members } from "../membership/members.ts";
 import { createWorkerGiver } from "./worker-streams.ts";
 
+interface BulkRequestsDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+  readonly workers: Workers;
+  readonly localWorkers: LocalWorkers;
+}
+
 /** Gives other nodes the bytes of results and uploads that are here, and workers to hold. */
-export function createBulkHandler(hands: NodeRequestDeps): BulkHandler {
-  const { files } = hands.context.ports;
-  const giveWorkers = createWorkerGiver(hands);
+export function createBulkHandler(deps: BulkRequestsDeps): BulkHandler {
+  const { files } = deps.ports;
+  const giveWorkers = createWorkerGiver(deps);
   return async (from, head, signal) => {
     const request = readBulkRequest(head);
     if (request === undefined) return absent;

@@ -1,8 +1,21 @@
 import { limits } from "../../core/limits.ts";
 import type { Vitals } from "../../core/membership/member.ts";
 import type { MemberFacts } from "../../core/membership/state.ts";
+import type { DigestTrie } from "../../core/reconcile/trie.ts";
+import type { Tokens } from "../access/tokens.ts";
 import { firstThatFit } from "../base/frame-size.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { Workers } from "../execution/workers.ts";
+
+interface LocalMemberDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly trie: DigestTrie;
+  readonly tokens: Tokens;
+  readonly workers: Workers;
+}
 
 /** What this node tells of itself: to all when it changes, and to whoever it talks to. */
 export interface LocalMember {
@@ -10,11 +23,9 @@ export interface LocalMember {
   vitals(): Vitals;
 }
 
-type Parts = Pick<EngineContext, "options" | "ports" | "session" | "workers" | "trie" | "tokens">;
-
 /** `lastEvent` is the number of the last event that was told. */
-export function createLocalMember(parts: Parts, lastEvent: () => number): LocalMember {
-  const { options, ports, session, workers, trie } = parts;
+export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number): LocalMember {
+  const { options, ports, session, workers, trie } = deps;
   return {
     facts() {
       const { isCordoned, isSyncing, served, storeProblem } = session;
@@ -37,7 +48,7 @@ export function createLocalMember(parts: Parts, lastEvent: () => number): LocalM
     },
     vitals() {
       const { load, disk } = ports.host();
-      const tokens = parts.tokens.digest();
+      const tokens = deps.tokens.digest();
       return {
         free: workers.free(),
         clock: ports.clock.now(),

@@ -4,27 +4,39 @@ import type { RpcResponse, NodeRequest, RemoteResult } from "../../core/peer/rpc
 import type { WorkerView } from "../../core/worker.ts";
 import type { Files } from "../../ports/files.ts";
 import { firstThatFit, fitToFrame } from "../base/frame-size.ts";
-import { assertReady, type EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { assertReady, type Session } from "../base/session.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
+import type { Members } from "../membership/members.ts";
 import { specOf } from "../submission/submission-spec.ts";
-import { storeCheckpoint } from "../tasks/checkpoint.ts";
+import type { Checkpoints } from "../tasks/checkpoint.ts";
+import type { LocalStatus } from "./local-status.ts";
 
-/** What another node may have done here. */
-export interface NodeRequestDeps {
-  readonly context: EngineContext;
-  readonly workers: LocalWorkers;
-  cordon(isCordoned: boolean): Promise<void>;
+interface NodeRequestsDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly members: Members;
+  readonly localWorkers: LocalWorkers;
+  readonly checkpoints: Checkpoints;
+  readonly localStatus: LocalStatus;
+}
+
+export type NodeRequestHandler = (from: NodeId, request: NodeRequest) => Promise<RpcResponse>;
+
+export function createNodeRequestHandler(deps: NodeRequestsDeps): NodeRequestHandler {
+  return (from, request) => handleNodeRequest(deps, from, request);
 }
 
 /** Answers what only this node can tell; its refusals are for the user of the node that asks. */
-export async function handleNodeRequest(
-  hands: NodeRequestDeps,
+async function handleNodeRequest(
+  deps: NodeRequestsDeps,
   from: NodeId,
   question: NodeRequest,
 ): Promise<RpcResponse> {
   try {
-    return await answer(hands, from, question);
+    return await answer(deps, from, question);
   } catch (error) {
     return refusalOf(error);
   }
@@ -38,12 +50,12 @@ export function refusalOf(error: unknown): Extract<RpcResponse, { kind: "refused
 }
 
 async function answer(
-  hands: NodeRequestDeps,
+  deps: NodeRequestsDeps,
   from: NodeId,
   question: NodeRequest,
 ): Promise<RpcResponse> {
-  const { context, workers } = hands;
-  const { files, types } = context.ports;
+  const { localWorkers: workers } = deps;
+  const { files, types } = deps.ports;
   switch (question.kind) {
     case "log": {
       const { id, stream, attempt, offset, bytesMax } = question;
@@ -58,11 +70,11 @@ async function answer(
     case "results":
       return results(files, question);
     case "hold":
-      return hold(context, from, question);
+      return hold(deps, from, question);
     case "check":
       return {
         kind: "spec",
-        spec: specOf(context, question.submission, question.submittedBy),
+        spec: specOf(deps, question.submission, question.submittedBy),
       };
     case "type": {
       const found = types.lookup(question.name);
@@ -73,15 +85,15 @@ async function answer(
     case "workers":
       return workersOf(workers.list().slice(question.skip));
     case "add-workers":
-      assertReady(context);
+      assertReady(deps);
       return workersOf(await workers.add(question.tags, question.count, question.workerKind));
     case "change-worker":
-      assertReady(context);
+      assertReady(deps);
       return { kind: "workers", workers: [await workers[question.change](question.id)] };
     case "checkpoint":
-      return { kind: "records", records: [fitToFrame(await storeCheckpoint(context, question))] };
+      return { kind: "records", records: [fitToFrame(await deps.checkpoints.store(question))] };
     case "cordon":
-      await hands.cordon(question.isCordoned);
+      await deps.localStatus.cordon(question.isCordoned);
       return { kind: "done" };
   }
 }
@@ -114,13 +126,13 @@ function workersOf(all: readonly WorkerView[]): RpcResponse {
 }
 
 async function hold(
-  context: EngineContext,
+  deps: NodeRequestsDeps,
   from: NodeId,
   { files }: Extract<NodeRequest, { kind: "hold" }>,
 ): Promise<RpcResponse> {
-  await fetchBlobs(context, files, [from]);
+  await fetchBlobs(deps, files, [from]);
   for (const { sha256 } of files) {
-    if (!(await context.ports.files.hasBlob(sha256))) return { kind: "busy" };
+    if (!(await deps.ports.files.hasBlob(sha256))) return { kind: "busy" };
   }
   return { kind: "done" };
 }

@@ -4,11 +4,22 @@ import type { BulkAnswer, BulkRequest } from "../../core/peer/bulk.ts";
 import type { RpcResponse } from "../../core/peer/rpc.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { WorkerView } from "../../core/worker.ts";
-import type { WorkerHold } from "../../ports/control.ts";
-import type { EngineContext } from "../context.ts";
+import type { WorkerHold } from "../../ports/control/workers.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { attachWorkers, type WantedWorkers } from "../dispatch/attach-workers.ts";
+import type { LocalWorkers } from "../dispatch/local-workers.ts";
+import type { Workers } from "../execution/workers.ts";
 import { nodeAway } from "../membership/call-node.ts";
-import { type NodeRequestDeps, refusalOf } from "./node-requests.ts";
+import type { Members } from "../membership/members.ts";
+import { refusalOf } from "./node-requests.ts";
+
+interface WorkerStreamsDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+  readonly workers: Workers;
+  readonly localWorkers: LocalWorkers;
+}
 
 /** The first line of the stream; the others are empty, and say that it lives. */
 type FirstLine = Extract<RpcResponse, { kind: "workers" | "refused" }>;
@@ -25,21 +36,21 @@ const encoder = new TextEncoder();
  * @throws NODE_AWAY, PEER_UNREACHABLE, and what the node refuses
  */
 export async function holdWorkers(
-  context: EngineContext,
+  deps: WorkerStreamsDeps,
   node: NodeId,
   wanted: WantedWorkers,
   hold: WorkerHold,
 ): Promise<readonly WorkerView[]> {
-  const { ports, members } = context;
+  const { ports, members } = deps;
   const letGo = (): void => hold.abort();
   try {
-    if (!members.isAlive(node)) throw nodeAway(context, node, true);
+    if (!members.isAlive(node)) throw nodeAway(deps, node, true);
     const request: BulkRequest = { kind: "workers", ...wanted };
     const { head, body } = await ports.network.request(node, request, hold.signal);
     if (head !== ("bytes" satisfies BulkAnswer)) throw tooOld(members.nameOf(node));
     const pieces = body[Symbol.asyncIterator]();
     const answer = await firstLine(pieces);
-    if (answer === undefined) throw nodeAway(context, node, true);
+    if (answer === undefined) throw nodeAway(deps, node, true);
     if (answer.kind === "refused") {
       throw new BlanketError(answer.code, answer.message, answer.details);
     }
@@ -58,7 +69,7 @@ export type GiveWorkers = (
   signal: AbortSignal,
 ) => AsyncIterable<Uint8Array>;
 
-export function createWorkerGiver({ context, workers }: NodeRequestDeps): GiveWorkers {
+export function createWorkerGiver(deps: WorkerStreamsDeps): GiveWorkers {
   const holders = new Map<AbortSignal, NodeId>();
 
   async function attach(
@@ -67,10 +78,10 @@ export function createWorkerGiver({ context, workers }: NodeRequestDeps): GiveWo
     signal: AbortSignal,
   ): Promise<readonly WorkerView[]> {
     const holds = [...holders.values()].filter((holder) => holder === to);
-    if (holds.length >= holdsMax) throw tooMany(context, to);
+    if (holds.length >= holdsMax) throw tooMany(deps, to);
     if (!signal.aborted) holders.set(signal, to);
     signal.addEventListener("abort", () => holders.delete(signal), { once: true });
-    return attachWorkers(context, workers, wanted, signal);
+    return attachWorkers(deps, wanted, signal);
   }
 
   return async function* give(to, wanted, signal) {
@@ -80,7 +91,7 @@ export function createWorkerGiver({ context, workers }: NodeRequestDeps): GiveWo
     );
     yield encoder.encode(`${JSON.stringify(answer)}\n`);
     while (answer.kind === "workers" && !signal.aborted) {
-      await sleep(context.ports.clock, heartbeatMs);
+      await sleep(deps.ports.clock, heartbeatMs);
       yield encoder.encode("\n");
     }
   };
@@ -102,7 +113,7 @@ async function untilEnd(pieces: AsyncIterator<Uint8Array>): Promise<void> {
   while ((await pieces.next()).done !== true) continue;
 }
 
-function tooMany({ options, members }: EngineContext, holder: NodeId): BlanketError {
+function tooMany({ options, members }: WorkerStreamsDeps, holder: NodeId): BlanketError {
   const { name } = options;
   return new BlanketError(
     "QUEUE_FULL",

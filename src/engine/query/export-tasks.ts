@@ -2,20 +2,29 @@ import type { ExportedTask } from "../../core/task/exported-task.ts";
 import type { ExportFilter } from "../../core/task/filter.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/task-index.ts";
 import type { TaskPresenter } from "./task-view.ts";
+
+interface ExportTasksDeps {
+  readonly ports: EnginePorts;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly presenter: TaskPresenter;
+}
 
 /** Records that are read from disk at once. */
 const chunkTasks = 100;
 
 /** Tasks that have ended, oldest first, as they are when their turn comes. */
 export async function* exportTasks(
-  context: EngineContext,
-  presenter: TaskPresenter,
+  deps: ExportTasksDeps,
+
   filter: ExportFilter,
 ): AsyncGenerator<ExportedTask> {
-  const { replica, ports } = context;
+  const { replica, ports } = deps;
   const rows = taskStates
     .filter(isFinal)
     .flatMap((state) => replica.rows.bucket(state).filter((row) => isAsked(row, filter)))
@@ -23,15 +32,15 @@ export async function* exportTasks(
   for (let next = 0; next < rows.length; next += chunkTasks) {
     const ids = rows.slice(next, next + chunkTasks).map(({ id }) => id);
     for (const record of await ports.store.getMany("task", ids)) {
-      if (record !== undefined && !record.removed) yield exportedTask(context, presenter, record);
+      if (record !== undefined && !record.removed) yield exportedTask(deps, record);
     }
   }
 }
 
 /** An ended task with all that another cluster needs of it, but its files. */
 export function exportedTask(
-  { members }: EngineContext,
-  presenter: TaskPresenter,
+  { members, presenter }: ExportTasksDeps,
+
   record: TaskRecord,
 ): ExportedTask {
   const names = ownersOf(record).map((id) => {

@@ -1,13 +1,25 @@
 import type { Value } from "../../core/register/value.ts";
 import { whyLeased, whyOwnerAway } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
 import { damagedVote } from "../consensus/decisions.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
-import type { EngineContext } from "../context.ts";
+import type { Votes } from "../consensus/votes.ts";
+import type { Members } from "../membership/members.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+
+interface HeldReasonDeps {
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly votes: Votes;
+}
 
 /** Why nothing can be decided about a task now, its end included; undefined where all is well. */
-export function heldReason(context: EngineContext, record: TaskRecord): string | undefined {
-  const { members, votes, options, pendingSubmissions } = context;
+export function heldReason(deps: HeldReasonDeps, record: TaskRecord): string | undefined {
+  const { members, votes, options, pendingSubmissions } = deps;
   const pending = pendingSubmissions.reasonFor(record.id);
   if (pending !== undefined) return pending;
   if (
@@ -17,12 +29,12 @@ export function heldReason(context: EngineContext, record: TaskRecord): string |
     return damagedVote;
   const { value } = record.decided;
   const undecided = members.whyUndecided(votersOf(record));
-  return value.phase === "CLAIMED" ? whyClaimHeld(context, record, value, undecided) : undecided;
+  return value.phase === "CLAIMED" ? whyClaimHeld(deps, record, value, undecided) : undecided;
 }
 
 /** `undecided` is why its voters can't decide, if they can't. */
 function whyClaimHeld(
-  { members, options, session }: EngineContext,
+  { members, options, session }: HeldReasonDeps,
   { decided: { spec }, ended }: TaskRecord,
   { n, owner, stop }: Extract<Value, { phase: "CLAIMED" }>,
   undecided: string | undefined,

@@ -8,10 +8,26 @@ import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { taskState, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { toTaskView } from "../../core/task/to-view.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { Votes } from "../consensus/votes.ts";
 import type { Runs } from "../execution/runs.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
+import type { Workers } from "../execution/workers.ts";
+import type { Members } from "../membership/members.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import { heldReason } from "./held-reason.ts";
+
+interface PresenterDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly votes: Votes;
+  readonly workers: Workers;
+  readonly runs: Runs;
+}
 
 /** Tasks as users see them: records with what is known around them. */
 export interface TaskPresenter {
@@ -21,51 +37,45 @@ export interface TaskPresenter {
   showAll(records: readonly TaskRecord[]): readonly TaskView[];
 }
 
-interface State {
-  readonly context: EngineContext;
-  readonly runs: { readonly progress: Pick<Runs["progress"], "get"> };
-}
+type TypeLookup = (name: string) => TypeEntry | undefined;
 
-type Lookup = (name: string) => TypeEntry | undefined;
-
-export function createTaskPresenter(context: EngineContext, runs: State["runs"]): TaskPresenter {
-  const state: State = { context, runs };
-  const { ports } = context;
+export function createTaskPresenter(deps: PresenterDeps): TaskPresenter {
+  const { ports } = deps;
   return {
-    stateOf: (record) => stateOf(context, record),
-    show: (record) => show(state, record, ports.types.lookup),
+    stateOf: (record) => stateOf(deps, record),
+    show: (record) => show(deps, record, ports.types.lookup),
     showAll(records) {
       const seen = new Map<string, TypeEntry | undefined>();
-      const lookup: Lookup = (name) => {
+      const lookup: TypeLookup = (name) => {
         if (!seen.has(name)) seen.set(name, ports.types.lookup(name));
         return seen.get(name);
       };
-      return records.map((record) => show(state, record, lookup));
+      return records.map((record) => show(deps, record, lookup));
     },
   };
 }
 
-function show({ context, runs }: State, record: TaskRecord, lookup: Lookup): TaskView {
+function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): TaskView {
   const { spec } = record.decided;
-  const state = stateOf(context, record);
+  const state = stateOf(deps, record);
   const entry = lookup(spec.type);
   return toTaskView(record, {
     state,
-    reason: reasonFor(context, record, state),
-    progress: runs.progress.get(record.id),
-    resultDirectory: directoryOf(context, record),
+    reason: reasonFor(deps, record, state),
+    progress: deps.runs.progress.get(record.id),
+    resultDirectory: directoryOf(deps, record),
     type: {
       environment: entry?.type === undefined ? {} : typeEnvironment(entry.type, spec.environment),
-      digest: entry?.digest ?? digestElsewhere(context, spec.type),
+      digest: entry?.digest ?? digestElsewhere(deps, spec.type),
       timeoutMs: entry?.type?.timeoutMs ?? 0,
     },
-    nodeName: (id) => record.imported?.names[id] ?? context.members.nameOf(id),
+    nodeName: (id) => record.imported?.names[id] ?? deps.members.nameOf(id),
     mask: maskSecrets,
   });
 }
 
 /** Of a type that is not here, as a node has it that may run the task. */
-function digestElsewhere({ members }: EngineContext, type: string): string {
+function digestElsewhere({ members }: PresenterDeps, type: string): string {
   const digests = members.others().map((node) => members.find(node)?.member.types[type]);
   return digests.find((digest) => digest !== undefined) ?? "";
 }
@@ -74,40 +84,36 @@ function digestElsewhere({ members }: EngineContext, type: string): string {
  * Its directory on the node that has it; empty where that is not known, or none has it yet. A node
  * that is alone has all.
  */
-function directoryOf({ members, options }: EngineContext, record: TaskRecord): string {
+function directoryOf({ members, options }: PresenterDeps, record: TaskRecord): string {
   const holder = members.isAlone() ? options.nodeId : holderOf(record);
   const others = holder === undefined ? undefined : members.find(holder)?.member.results;
   const results = holder === options.nodeId ? options.resultsDirectory : others;
   return results === undefined ? "" : `${results}/${record.id}`;
 }
 
-function stateOf(context: EngineContext, record: TaskRecord): TaskState {
+function stateOf(deps: PresenterDeps, record: TaskRecord): TaskState {
   const { phase } = record.decided.value;
-  const isHeld = phase !== "CLOSED" && heldReason(context, record) !== undefined;
+  const isHeld = phase !== "CLOSED" && heldReason(deps, record) !== undefined;
   return taskState(record, {
-    now: context.ports.clock.now(),
-    time: context.members.time,
+    now: deps.ports.clock.now(),
+    time: deps.members.time,
     votersAnswer: !isHeld,
     ownerAnswers: !isHeld,
   });
 }
 
-function reasonFor(context: EngineContext, record: TaskRecord, state: TaskState): string | null {
-  if (state === "HELD") return heldReason(context, record) ?? null;
+function reasonFor(deps: PresenterDeps, record: TaskRecord, state: TaskState): string | null {
+  if (state === "HELD") return heldReason(deps, record) ?? null;
   const { spec, value } = record.decided;
   if (state === "LOST" && value.phase !== "CLOSED") return givenUpReason;
-  if (state === "SCHEDULED") return value.n > 0 ? whyBetween(context, record) : null;
+  if (state === "SCHEDULED") return value.n > 0 ? whyBetween(deps, record) : null;
   if (state !== "WAITING") return null;
-  const why = whyWaiting(
-    spec,
-    clusterTypeFault(context, spec.type),
-    workerGroups(context, spec.type),
-  );
+  const why = whyWaiting(spec, clusterTypeFault(deps, spec.type), workerGroups(deps, spec.type));
   return why === "" ? null : why;
 }
 
 /** Why no other attempt has begun. One that did not end was given back for want of files. */
-function whyBetween({ members }: EngineContext, record: TaskRecord): string {
+function whyBetween({ members }: PresenterDeps, record: TaskRecord): string {
   if (record.ended[record.decided.value.n] !== undefined) return "waits before its next attempt";
   const able = new Set([record.origin, ...votersOf(record)]);
   const away = [...able].filter((node) => !members.isAlive(node) && !members.isRetired(node));

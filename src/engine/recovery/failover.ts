@@ -3,24 +3,38 @@ import type { Command } from "../../core/register/commands.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { givenUpReason, ownerAwayMs } from "../../core/task/lost-owner.ts";
 import { isTask, votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { type Loop, createPeriodic } from "../base/lifecycle.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { errorMessage, type Session } from "../base/session.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";
-import { errorMessage, type EngineContext } from "../context.ts";
+import type { Decisions } from "../consensus/decisions.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
-import type { LiveTask } from "../replica/replica.ts";
-import { createDraftResolver, type DraftResolver } from "../replication/drafts.ts";
+import type { Members } from "../membership/members.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
+import type { DraftResolver } from "../replication/drafts.ts";
 import { seedVoters } from "../replication/seed-voters.ts";
 import type { KeySpaceRepair } from "../submission/key-space-repair.ts";
 import { releaseOrphan } from "./orphans.ts";
+
+interface FailoverDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly decisions: Decisions;
+  readonly runs: Runs;
+  readonly picker: Picker;
+  readonly draftResolver: DraftResolver;
+  readonly keySpaceRepair: KeySpaceRepair;
+}
 
 /**
  * Looks after tasks whose owner or voters are gone: what may run again runs again, what may be
  * skipped is skipped, and voters that stay away are replaced (PROTOCOL sections 7 and 9).
  */
-export interface Failover {
-  start(): void;
-  stop(): void;
-}
+export type Failover = Loop;
 
 const lookEveryMs = 2_000;
 /** How long a voter is dead before it is replaced. */
@@ -35,15 +49,8 @@ const movesMax = 50;
 /** Tasks looked at in one look: the next one goes on from there. */
 const tasksMax = 5_000;
 
-export interface FailoverDeps {
-  readonly context: EngineContext;
-  readonly runs: Runs;
-  readonly picker: Picker;
-  readonly keys: KeySpaceRepair;
-}
-
-interface State extends FailoverDeps {
-  readonly drafts: DraftResolver;
+interface State {
+  readonly deps: FailoverDeps;
   /** Those that a change is under way for. */
   readonly busy: Set<TaskId>;
   moves: number;
@@ -52,37 +59,20 @@ interface State extends FailoverDeps {
 }
 
 export function createFailover(deps: FailoverDeps): Failover {
-  const { context } = deps;
-  const drafts = createDraftResolver(context);
-  const state: State = { ...deps, drafts, busy: new Set(), moves: 0, rest: [].values() };
-  let cancel: (() => void) | undefined;
-
-  function plan(): void {
-    cancel = context.ports.clock.after(lookEveryMs, () => {
-      tick(state);
-      plan();
-    });
-  }
-
-  return {
-    start: plan,
-    stop() {
-      cancel?.();
-      cancel = undefined;
-    },
-  };
+  const state: State = { deps, busy: new Set(), moves: 0, rest: [].values() };
+  return createPeriodic(deps.ports.clock, lookEveryMs, () => tick(state));
 }
 
 type Move = Extract<Command, { kind: "move" }>;
 
 function tick(state: State): void {
-  const { context, drafts, keys, busy, picker } = state;
-  const { session, replica, ports } = context;
+  const { deps, busy } = state;
+  const { session, replica, ports, picker, draftResolver, keySpaceRepair } = deps;
   if (session.phase !== "ready" || !session.isRecovered) return;
   const warn = (error: unknown): void =>
     ports.log.warn("a task could not be looked after", { reason: errorMessage(error) });
-  drafts.tick().catch(warn);
-  keys.tick();
+  draftResolver.tick().catch(warn);
+  keySpaceRepair.tick();
   for (let count = 0; count < tasksMax && busy.size < changesMax; count += 1) {
     const { value: task, done } = state.rest.next();
     if (done === true) {
@@ -101,53 +91,53 @@ function tick(state: State): void {
 }
 
 function careFor(state: State, task: LiveTask): Promise<unknown> | undefined {
-  const { context, runs } = state;
+  const { deps } = state;
   const { value } = task.working.decided;
-  const isOwn = isClaimedBy(value, context.options.nodeId);
-  if (isOwn && !runs.has(task.id, value.n)) return releaseOrphan(context, runs, task);
-  const command = commandFor(context, task);
+  const isOwn = isClaimedBy(value, deps.options.nodeId);
+  if (isOwn && !deps.runs.has(task.id, value.n)) return releaseOrphan(deps, task);
+  const command = commandFor(deps, task);
   if (command === undefined) return undefined;
   if (command.kind === "move") return moveInTurn(state, task, command);
   return value.phase === "CLAIMED"
-    ? decideAfterClaim(context, task, { command })
-    : context.decisions.decide(task, { command });
+    ? decideAfterClaim(deps, task, { command })
+    : deps.decisions.decide(task, { command });
 }
 
 function moveInTurn(state: State, task: LiveTask, command: Move): Promise<void> | undefined {
   if (state.moves >= movesMax) return undefined;
   state.moves += 1;
-  return moveTo(state.context, task, command).finally(() => {
+  return moveTo(state.deps, task, command).finally(() => {
     state.moves -= 1;
   });
 }
 
-async function moveTo(context: EngineContext, task: LiveTask, command: Move): Promise<void> {
-  if (!(await seedVoters(context, task, command.to))) return;
+async function moveTo(deps: FailoverDeps, task: LiveTask, command: Move): Promise<void> {
+  if (!(await seedVoters(deps, task, command.to))) return;
   // Meanwhile it may have been claimed, and run without the lease that three voters want.
-  if (context.decisions.isBusy(task.id) || commandFor(context, task)?.kind !== "move") return;
-  await context.decisions.decide(task, { command });
+  if (deps.decisions.isBusy(task.id) || commandFor(deps, task)?.kind !== "move") return;
+  await deps.decisions.decide(task, { command });
 }
 
-function commandFor(context: EngineContext, { working }: LiveTask): Command | undefined {
-  const { members, options } = context;
+function commandFor(deps: FailoverDeps, { working }: LiveTask): Command | undefined {
+  const { members, options } = deps;
   const voters = votersOf(working);
   if (!voters.includes(options.nodeId)) return undefined;
   if (members.whyUndecided(voters) !== undefined) return undefined;
-  if (working.forced) return closingCommand(context, working);
-  const patienceMs = ownRank(context, voters) * rankWaitMs;
-  const afterOwner = lostOwnerCommand(context, working, patienceMs);
+  if (working.forced) return closingCommand(deps, working);
+  const patienceMs = ownRank(deps, voters) * rankWaitMs;
+  const afterOwner = lostOwnerCommand(deps, working, patienceMs);
   if (afterOwner !== undefined) return afterOwner;
-  const to = betterVoters(context, working, patienceMs);
+  const to = betterVoters(deps, working, patienceMs);
   return to === undefined ? undefined : { kind: "move", to };
 }
 
 /** The place of this node, itself a voter, among the voters that are there. */
-function ownRank({ members, options }: EngineContext, voters: readonly NodeId[]): number {
+function ownRank({ members, options }: FailoverDeps, voters: readonly NodeId[]): number {
   return voters.filter((voter) => members.isAlive(voter)).indexOf(options.nodeId);
 }
 
 /** What an operator gave up while nothing could be decided is closed once that can be. */
-function closingCommand({ ports }: EngineContext, { decided }: TaskRecord): Command | undefined {
+function closingCommand({ ports }: FailoverDeps, { decided }: TaskRecord): Command | undefined {
   const { value } = decided;
   const at = ports.clock.now();
   if (value.phase === "OPEN") return { kind: "cancel", at };
@@ -157,7 +147,7 @@ function closingCommand({ ports }: EngineContext, { decided }: TaskRecord): Comm
 }
 
 function lostOwnerCommand(
-  { members, ports }: EngineContext,
+  { members, ports }: FailoverDeps,
   { decided }: TaskRecord,
   patienceMs: number,
 ): Command | undefined {
@@ -181,7 +171,7 @@ function lostOwnerCommand(
  * where the task is well off as it is, or nobody better is there.
  */
 function betterVoters(
-  { members }: EngineContext,
+  { members }: FailoverDeps,
   record: TaskRecord,
   patienceMs: number,
 ): readonly NodeId[] | undefined {

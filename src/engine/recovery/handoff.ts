@@ -1,10 +1,25 @@
 import { sleep } from "../../core/sleep.ts";
 import { isTask } from "../../core/task/record.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { errorMessage, type Session } from "../base/session.ts";
+import type { Decisions } from "../consensus/decisions.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
-import { errorMessage, type EngineContext } from "../context.ts";
 import type { Runs } from "../execution/runs.ts";
-import type { LiveTask } from "../replica/replica.ts";
+import type { Members } from "../membership/members.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
 import { seedVoters } from "../replication/seed-voters.ts";
+
+interface HandoffDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly decisions: Decisions;
+  readonly runs: Runs;
+}
 
 /** A node that stops keeps nobody waiting longer: what is left then waits until it is back. */
 const handOverMsMax = 2_000;
@@ -16,8 +31,8 @@ const atOnce = 50;
  * Before this node says goodbye: what it has claimed and not started is given back, and waiting
  * tasks that it alone decides about are left to another node, which can then run them.
  */
-export async function handOff(context: EngineContext, runs: Runs): Promise<void> {
-  const { members, ports, session, replica } = context;
+export async function handOff(deps: HandoffDeps): Promise<void> {
+  const { members, ports, session, replica, runs } = deps;
   if (members.others().length === 0 || session.storeProblem !== undefined) return;
   const { clock } = ports;
   const until = clock.monotonic() + handOverMsMax;
@@ -25,18 +40,18 @@ export async function handOff(context: EngineContext, runs: Runs): Promise<void>
   while (runs.all().some(({ launched }) => !launched) && isTimeLeft()) {
     await sleep(clock, lookEveryMs);
   }
-  const own = [...replica.liveTasks()].filter((task) => isOwnToGive(context, task));
+  const own = [...replica.liveTasks()].filter((task) => isOwnToGive(deps, task));
   // Files may take long: no task without any waits for them.
   const waiting = own.toSorted((a, b) => fileCount(a) - fileCount(b)).values();
   const timeIsUp = sleep(clock, Math.max(0, until - clock.monotonic()));
   const work = async (): Promise<void> => {
-    for (const task of waiting) if (isTimeLeft()) await give(context, task, isTimeLeft);
+    for (const task of waiting) if (isTimeLeft()) await give(deps, task, isTimeLeft);
   };
   await Promise.race([Promise.all(Array.from({ length: atOnce }, work)), timeIsUp]);
 }
 
 function isOwnToGive(
-  { options, pendingSubmissions }: EngineContext,
+  { options, pendingSubmissions }: HandoffDeps,
   { id, working }: LiveTask,
 ): boolean {
   if (working.decided.value.phase !== "OPEN" || !isTask(working)) return false;
@@ -48,16 +63,12 @@ function fileCount({ working }: LiveTask): number {
 }
 
 /** One that the heir can't take in time stays. */
-async function give(
-  context: EngineContext,
-  task: LiveTask,
-  isTimeLeft: () => boolean,
-): Promise<void> {
-  const { members, decisions, ports } = context;
+async function give(deps: HandoffDeps, task: LiveTask, isTimeLeft: () => boolean): Promise<void> {
+  const { members, decisions, ports } = deps;
   const heir = members.heirOf(task.id);
   if (heir === undefined) return;
   try {
-    if (!(await seedVoters(context, task, [heir])) || !isTimeLeft()) return;
+    if (!(await seedVoters(deps, task, [heir])) || !isTimeLeft()) return;
     await decisions.decide(task, { command: { kind: "move", to: [heir] } });
   } catch (error) {
     ports.log.warn("a task could not be handed over", {

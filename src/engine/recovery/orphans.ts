@@ -1,8 +1,16 @@
 import { isClaimedBy } from "../../core/register/value.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";
-import type { EngineContext } from "../context.ts";
+import type { Decisions } from "../consensus/decisions.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { LiveTask } from "../replica/replica.ts";
+
+interface OrphansDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly decisions: Decisions;
+  readonly runs: Runs;
+}
 
 /**
  * Gives back a task that was decided to be this node's without its hearing of it in time: nothing
@@ -10,11 +18,11 @@ import type { LiveTask } from "../replica/replica.ts";
  * still being settled.
  */
 export async function releaseOrphan(
-  context: EngineContext,
-  runs: Runs,
+  deps: OrphansDeps,
+
   task: LiveTask,
 ): Promise<void> {
-  const { options, ports, decisions } = context;
+  const { options, ports, decisions, runs } = deps;
   const isOrphan = (): boolean => {
     const value = task.published?.decided.value;
     const isOwn = isClaimedBy(value, options.nodeId);
@@ -26,5 +34,5 @@ export async function releaseOrphan(
   const journal = await ports.store.get("journal", `${task.id}/${n}`);
   if (journal !== undefined || !isOrphan() || task.working.decided.value.n !== n) return;
   const at = ports.clock.now();
-  await decideAfterClaim(context, task, { command: { kind: "release", n, at } });
+  await decideAfterClaim(deps, task, { command: { kind: "release", n, at } });
 }

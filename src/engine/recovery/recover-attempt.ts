@@ -2,23 +2,25 @@ import type { TaskId } from "../../core/ids.ts";
 import type { JournalEntry, JournalStarting, RunFacts } from "../../core/journal.ts";
 import { decideRecovery, type Recovery, type RunSeen } from "../../core/recovery.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { noLease } from "../consensus/leases.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { noLease, type Leases } from "../consensus/leases.ts";
 import type { Completer } from "../dispatch/complete.ts";
-import type { Picker } from "../dispatch/picker.ts";
+import type { ExternalRuns } from "../execution/external-runs.ts";
 import type { Runs } from "../execution/runs.ts";
-import type { LiveTask } from "../replica/replica.ts";
+import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
+import type { Workers } from "../execution/workers.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
 
-/** What an attempt from before is handed to. */
-export interface AttemptDeps {
-  readonly context: EngineContext;
+interface RecoverAttemptDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly replica: Replica;
+  readonly leases: Leases;
+  readonly workers: Workers;
+  readonly external: ExternalRuns;
+  readonly unrecorded: UnrecordedAttempts;
   readonly runs: Runs;
   readonly completer: Completer;
-}
-
-/** What was found at a start is handed to. */
-export interface RecoverDeps extends AttemptDeps {
-  readonly picker: Picker;
 }
 
 /**
@@ -38,21 +40,20 @@ export const unreadableEntry: JournalStarting = {
 
 /** The table of PROTOCOL section 6, "at start-up", for one task. */
 export async function recoverAttempt(
-  deps: AttemptDeps,
+  deps: RecoverAttemptDeps,
   task: LiveTask,
   journal: ReadonlyMap<string, JournalEntry>,
 ): Promise<void> {
-  const { context } = deps;
-  const { store, log } = context.ports;
-  const attempt = ownAttempt(context, task);
+  const { store, log } = deps.ports;
+  const attempt = ownAttempt(deps, task);
   if (attempt === undefined) return;
   const mayBeMissing = store.status().corrupted ? unreadableEntry : undefined;
   const entry = journal.get(`${task.id}/${attempt}`) ?? mayBeMissing;
-  const facts = await factsOf(context, task.id, attempt, entry);
+  const facts = await factsOf(deps, task.id, attempt, entry);
   // Meanwhile it may have been cancelled, have ended, or have been read anew.
-  const isCurrent = context.replica.live(task.id) === task;
-  if (!isCurrent || ownAttempt(context, task) !== attempt) return;
-  const recovery = decide(context, task, attempt, entry, facts);
+  const isCurrent = deps.replica.live(task.id) === task;
+  if (!isCurrent || ownAttempt(deps, task) !== attempt) return;
+  const recovery = decide(deps, task, attempt, entry, facts);
   log.info("found an attempt from before", { task: task.id, attempt, recovery: recovery.kind });
   follow(deps, task, attempt, entry, recovery);
 }
@@ -63,18 +64,18 @@ export async function recoverAttempt(
  * any other must not run. @throws STORE_UNAVAILABLE
  */
 export async function recoverStray(
-  deps: AttemptDeps,
+  deps: RecoverAttemptDeps,
   id: TaskId,
   attempt: number,
   entry: JournalEntry,
 ): Promise<void> {
-  const { context, runs, completer } = deps;
-  const { store, log } = context.ports;
-  const known = await context.replica.fetch(id);
-  const facts = await factsOf(context, id, attempt, entry);
+  const { runs, completer } = deps;
+  const { store, log } = deps.ports;
+  const known = await deps.replica.fetch(id);
+  const facts = await factsOf(deps, id, attempt, entry);
   // It may have been claimed anew while the keeper was asked.
   if (runs.has(id, attempt)) return;
-  const { value } = (context.replica.live(id)?.working ?? known)?.decided ?? {};
+  const { value } = (deps.replica.live(id)?.working ?? known)?.decided ?? {};
   log.info("found an attempt that another word stands against", { task: id, attempt });
   if (facts?.kind === "running") {
     const isGivenUp = value?.phase === "CLOSED" && value.n === attempt && value.why !== "done";
@@ -86,7 +87,7 @@ export async function recoverStray(
 
 /** What the keeper knows of it; of one that a worker elsewhere was given, what is on disk. */
 async function factsOf(
-  { ports, external, replica, unrecorded }: EngineContext,
+  { ports, external, replica, unrecorded }: RecoverAttemptDeps,
   id: TaskId,
   attempt: number,
   entry: JournalEntry | undefined,
@@ -100,13 +101,13 @@ async function factsOf(
 }
 
 /** The attempt that this node has claimed and not seen the end of. */
-function ownAttempt({ options }: EngineContext, { working }: LiveTask): number | undefined {
+function ownAttempt({ options }: RecoverAttemptDeps, { working }: LiveTask): number | undefined {
   const { value } = working.decided;
   return isClaimedBy(value, options.nodeId) ? value.n : undefined;
 }
 
 function decide(
-  { ports, options }: EngineContext,
+  { ports, options }: RecoverAttemptDeps,
   { working }: LiveTask,
   attempt: number,
   entry: JournalEntry | undefined,
@@ -133,7 +134,7 @@ function decide(
 }
 
 function follow(
-  deps: AttemptDeps,
+  deps: RecoverAttemptDeps,
   task: LiveTask,
   attempt: number,
   entry: JournalEntry | undefined,
@@ -142,7 +143,7 @@ function follow(
   switch (recovery.kind) {
     case "adopt":
       adopt(deps, task.id, attempt, entry, recovery.run);
-      keepLease(deps.context, task, attempt);
+      keepLease(deps, task, attempt);
       if (recovery.stop) deps.runs.stop(task.id, attempt);
       return;
     case "change":
@@ -159,7 +160,11 @@ function follow(
 }
 
 /** A keeper has counted on while there was no daemon; for a worker elsewhere nobody has. */
-function keepLease({ leases, external }: EngineContext, task: LiveTask, attempt: number): void {
+function keepLease(
+  { leases, external }: RecoverAttemptDeps,
+  task: LiveTask,
+  attempt: number,
+): void {
   const leaseMs = leases.adopt(task, attempt);
   const isElsewhere = external.find(task.id, attempt) !== undefined;
   if (isElsewhere && leaseMs !== noLease) external.extend(task.id, attempt, leaseMs);
@@ -167,7 +172,7 @@ function keepLease({ leases, external }: EngineContext, task: LiveTask, attempt:
 
 /** Takes in what the attempt was started as, in its old worker where that is still there. */
 function adopt(
-  { runs, context: { workers } }: AttemptDeps,
+  { runs, workers }: RecoverAttemptDeps,
   id: TaskId,
   attempt: number,
   journal: JournalEntry | undefined,

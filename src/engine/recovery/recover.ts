@@ -1,16 +1,48 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { JournalEntry } from "../../core/journal.ts";
 import { recordDigest } from "../../core/reconcile/digest.ts";
+import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { isTask, type TaskRecord } from "../../core/task/record.ts";
-import type { EngineContext } from "../context.ts";
-import {
-  recoverAttempt,
-  recoverStray,
-  unreadableEntry,
-  type RecoverDeps,
-} from "./recover-attempt.ts";
+import type { Tokens } from "../access/tokens.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { Decisions } from "../consensus/decisions.ts";
+import type { Leases } from "../consensus/leases.ts";
+import type { Votes } from "../consensus/votes.ts";
+import type { Completer } from "../dispatch/complete.ts";
+import type { Picker } from "../dispatch/picker.ts";
+import type { Feed } from "../events/feed.ts";
+import type { ExternalRuns } from "../execution/external-runs.ts";
+import type { Runs } from "../execution/runs.ts";
+import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
+import type { Workers } from "../execution/workers.ts";
+import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { Replica } from "../replica/replica.ts";
+import { recoverAttempt, recoverStray, unreadableEntry } from "./recover-attempt.ts";
 import { noteUnrecorded, recoverUnrecorded } from "./recover-unrecorded.ts";
+
+interface RecoverDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly trie: DigestTrie;
+  readonly gone: GoneNumbers;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly votes: Votes;
+  readonly decisions: Decisions;
+  readonly leases: Leases;
+  readonly feed: Feed;
+  readonly tokens: Tokens;
+  readonly workers: Workers;
+  readonly external: ExternalRuns;
+  readonly unrecorded: UnrecordedAttempts;
+  readonly runs: Runs;
+  readonly picker: Picker;
+  readonly completer: Completer;
+}
 
 /** What was found on disk, for the greeting and the log. */
 export interface Recovered {
@@ -26,36 +58,36 @@ const chunk = 1_000;
  * may have been running: at start, and again after the store was away.
  */
 export async function recover(deps: RecoverDeps): Promise<Recovered> {
-  const { ports, workers, gone, tokens, session, replica, feed, unrecorded } = deps.context;
+  const { ports, workers, gone, tokens, session, replica, feed, unrecorded } = deps;
   const { store } = ports;
   for await (const { value } of store.scan("worker")) {
     if (value !== undefined) workers.restore(value);
   }
   for await (const { key, value } of store.scan("gone")) {
-    if (value !== undefined) gone.set(key as NodeId, value);
+    if (value !== undefined) gone.load(key as NodeId, value);
   }
   for await (const { value } of store.scan("token")) {
     if (value !== undefined) tokens.load(value);
   }
-  const journal = await readJournal(deps.context);
+  const journal = await readJournal(deps);
   const starts = startsIn(journal);
-  await readTasks(deps.context);
-  noteUnrecorded(deps.context, starts);
+  await readTasks(deps);
+  noteUnrecorded(deps, starts);
   // Ends are settled from here on: those of runs that were just asked after come at once.
   if (session.phase === "loading") session.phase = "ready";
   const tasks = [...replica.liveTasks()].filter(({ id }) => !unrecorded.has(id));
-  const strays = starts.filter((start) => isStray(deps.context, start));
+  const strays = starts.filter((start) => isStray(deps, start));
   await Promise.all(tasks.map((task) => recoverAttempt(deps, task, journal)));
   await Promise.all(strays.map(([id, attempt, entry]) => recoverStray(deps, id, attempt, entry)));
   // Nothing starts before all of them stand in line: they come in the order of their ids.
   for (const task of tasks) deps.picker.reconsider(task.id);
-  for (const id of unrecorded.keys())
+  for (const id of unrecorded.ids())
     if (replica.live(id) !== undefined) void recoverUnrecorded(deps, id);
   // What came to disk just before the store was lost may never have been shown.
   feed.interrupt();
   session.isRecovered = session.phase === "ready";
   // Where records are missing or damaged, an end that nobody asks for may still be a task's.
-  const isWhole = replica.damaged.size + unrecorded.size === 0 && !store.status().corrupted;
+  const isWhole = replica.damaged.size + unrecorded.ids().length === 0 && !store.status().corrupted;
   if (session.isRecovered && isWhole) ports.runner.recovered();
   deps.picker.pick();
   await replica.renotify();
@@ -64,7 +96,7 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
 
 type Started = readonly [id: TaskId, attempt: number, entry: JournalEntry];
 
-async function readJournal({ ports }: EngineContext): Promise<ReadonlyMap<string, JournalEntry>> {
+async function readJournal({ ports }: RecoverDeps): Promise<ReadonlyMap<string, JournalEntry>> {
   const journal = new Map<string, JournalEntry>();
   for await (const { key, value } of ports.store.scan("journal")) {
     journal.set(key, value ?? unreadableEntry);
@@ -80,14 +112,14 @@ function startsIn(journal: ReadonlyMap<string, JournalEntry>): readonly Started[
 }
 
 /** Whether no task claims the attempt any more. */
-function isStray({ replica, options, unrecorded }: EngineContext, [id, attempt]: Started): boolean {
+function isStray({ replica, options, unrecorded }: RecoverDeps, [id, attempt]: Started): boolean {
   const value = replica.live(id)?.working.decided.value;
   const isClaimed = isClaimedBy(value, options.nodeId) && value.n === attempt;
   return !isClaimed && !unrecorded.has(id);
 }
 
-async function readTasks(context: EngineContext): Promise<void> {
-  const { ports, replica, trie } = context;
+async function readTasks(deps: RecoverDeps): Promise<void> {
+  const { ports, replica, trie } = deps;
   const live: TaskRecord[] = [];
   for await (const { key, value } of ports.store.scan("task")) {
     if (value === undefined) {
@@ -104,12 +136,12 @@ async function readTasks(context: EngineContext): Promise<void> {
   }
   replica.rows.loaded();
   for (const record of live) replica.begin(record).published = record;
-  await readVotes(context, live);
+  await readVotes(deps, live);
 }
 
 /** Votes that are damaged or missing are looked up again when they are asked for. */
 async function readVotes(
-  { ports, votes, pendingSubmissions }: EngineContext,
+  { ports, votes, pendingSubmissions }: RecoverDeps,
   live: readonly TaskRecord[],
 ): Promise<void> {
   for (let start = 0; start < live.length; start += chunk) {

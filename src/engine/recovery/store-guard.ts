@@ -1,14 +1,19 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { Store } from "../../ports/store.ts";
-import { errorMessage, type EngineContext } from "../context.ts";
+import type { Loop } from "../base/lifecycle.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { errorMessage, type Session } from "../base/session.ts";
+import type { Announce } from "../membership/membership-loop.ts";
+
+interface StoreGuardDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly announce: Announce;
+}
 
 /** Keeps an engine alive through the loss of its store: a full disk, an I/O error. */
-export interface StoreGuard {
-  /** Watches the store from now on. */
-  start(): void;
-  /** Tries no longer; resolves once no attempt to open it again is under way. */
-  stop(): Promise<void>;
-}
+export type StoreGuard = Loop;
 
 /** How long to wait before the store is tried again, growing up to the second figure. */
 const reopenDelayMs = { first: 500, most: 15_000 };
@@ -17,10 +22,10 @@ const reopenDelayMs = { first: 500, most: 15_000 };
 const steadyMs = 60_000;
 
 interface State {
-  readonly context: EngineContext;
+  readonly deps: StoreGuardDeps;
   readonly store: Store;
   readonly load: () => Promise<unknown>;
-  readonly back: () => void;
+
   isStopped: boolean;
   delayMs: number;
   /** When it last worked again, by the steady clock. */
@@ -33,20 +38,18 @@ interface State {
  * After a failed write nobody knows what is on disk, and LevelDB answers nothing but errors until
  * it is opened anew. So the engine forgets all that it holds in memory and reads what is there.
  * `store` is the store itself, which takes writes while the engine does not; `load` forgets what is
- * in memory, reads what is on disk and goes on from there; `back` is called after that.
+ * in memory, reads what is on disk and goes on from there.
  */
 export function createStoreGuard(
-  context: EngineContext,
+  deps: StoreGuardDeps,
   store: Store,
   load: () => Promise<unknown>,
-  back: () => void,
 ): StoreGuard {
-  const { ports, session } = context;
+  const { ports, session } = deps;
   const state: State = {
-    context,
+    deps,
     store,
     load,
-    back,
     isStopped: false,
     delayMs: reopenDelayMs.first,
     backAt: -Infinity,
@@ -82,7 +85,7 @@ export function createStoreGuard(
  * time is the whole history.
  */
 async function regain(state: State): Promise<void> {
-  const { session, ports } = state.context;
+  const { session, ports } = state.deps;
   const { clock } = ports;
   if (clock.monotonic() - state.backAt >= steadyMs) state.delayMs = reopenDelayMs.first;
   while (!state.isStopped) {
@@ -104,7 +107,7 @@ async function regain(state: State): Promise<void> {
 
 function pause(state: State, ms: number): Promise<void> {
   return new Promise((resolve) => {
-    const cancel = state.context.ports.clock.after(ms, resolve);
+    const cancel = state.deps.ports.clock.after(ms, resolve);
     state.wake = () => {
       cancel();
       resolve();
@@ -114,23 +117,23 @@ function pause(state: State, ms: number): Promise<void> {
 
 /** Whether it works again, and went on working while it was read. */
 async function isBack(state: State): Promise<boolean> {
-  const { context, store, load, back } = state;
-  const { session } = context;
+  const { deps, store, load } = state;
+  const { session } = deps;
   await store.reopen();
-  if ((await store.get("meta", "corrupted")) !== undefined) throw lostRecords(context);
+  if ((await store.get("meta", "corrupted")) !== undefined) throw lostRecords(deps);
   await store.write([{ kind: "put", table: "meta", key: "boot", value: session.boot }]);
   if (state.isStopped) return false;
   session.phase = "loading";
   await load();
   if (!session.isRecovered) return false;
   session.storeProblem = undefined;
-  context.ports.log.info("the store works again");
-  back();
+  deps.ports.log.info("the store works again");
+  deps.announce();
   return true;
 }
 
 /** Who has voted and forgotten it must not vote again; only a start can mint a new identity. */
-function lostRecords({ options }: EngineContext): BlanketError {
+function lostRecords({ options }: StoreGuardDeps): BlanketError {
   return new BlanketError(
     "STORE_UNAVAILABLE",
     `the database of ${options.name} lost records; restart the node, which then goes on under a new identity`,

@@ -17,7 +17,7 @@ export interface PendingSubmissions {
   load(draft: TaskRecord): void;
   /** It is known now, or nobody wants it any more; the writes that make it so on disk. */
   drop(id: TaskId): readonly StoreOperation[];
-  clear(): void;
+  reset(): void;
 }
 
 export function createPendingSubmissions(store: Store, replica: Replica): PendingSubmissions {
@@ -42,6 +42,6 @@ export function createPendingSubmissions(store: Store, replica: Replica): Pendin
       replica.rows.remove(id);
       return [{ kind: "delete", table: "pending", key: id }];
     },
-    clear: () => pending.clear(),
+    reset: () => pending.clear(),
   };
 }

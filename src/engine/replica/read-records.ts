@@ -1,10 +1,16 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Replica } from "./replica.ts";
+
+interface ReadRecordsDeps {
+  readonly ports: EnginePorts;
+  readonly replica: Replica;
+}
 
 /** Those of these tasks that are on disk here, removed ones too, as they are there. */
 export async function readRecords(
-  { replica, ports }: EngineContext,
+  { replica, ports }: ReadRecordsDeps,
   ids: readonly TaskId[],
 ): Promise<readonly TaskRecord[]> {
   const live = ids.map((id) => replica.live(id)?.published);

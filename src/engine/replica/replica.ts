@@ -97,7 +97,7 @@ export interface Replica {
   onPublished(listener: (change: RecordChange) => void): void;
   /** Tells what is known now of each task that is watched: what it became may have been missed. */
   renotify(): Promise<void>;
-  clear(): void;
+  reset(): void;
 }
 
 interface State {
@@ -165,7 +165,7 @@ export function createReplica(store: Store): Replica {
     // What can't be believed is told to nobody; those who wait for it wait on.
     renotify: () =>
       watchers.renotify(async (id) => (damaged.has(id) ? undefined : fetch(state, id))),
-    clear() {
+    reset() {
       for (const each of [rows, removed, damaged, tasks]) each.clear();
       state.recent.length = 0;
     },

@@ -13,7 +13,7 @@ export interface Watchers {
 export function createWatchers(): Watchers {
   const watchers = new Map<TaskId, Set<(record: TaskRecord) => void>>();
 
-  function tell(record: TaskRecord): void {
+  function notify(record: TaskRecord): void {
     for (const seen of watchers.get(record.id) ?? []) seen(record);
   }
 
@@ -26,11 +26,11 @@ export function createWatchers(): Watchers {
         if (set.size === 0) watchers.delete(id);
       };
     },
-    notify: tell,
+    notify,
     async renotify(fetch) {
       for (const id of watchers.keys()) {
         const record = await fetch(id);
-        if (record !== undefined) tell(record);
+        if (record !== undefined) notify(record);
       }
     },
   };

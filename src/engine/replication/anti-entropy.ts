@@ -6,16 +6,37 @@ import {
   stepComparison,
   type Differences,
 } from "../../core/reconcile/comparison.ts";
+import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { learnTokens } from "../access/token-sync.ts";
-import { hasKeySpace } from "../consensus/key-space.ts";
-import { errorMessage, type EngineContext } from "../context.ts";
+import type { Tokens } from "../access/tokens.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { errorMessage, type Session } from "../base/session.ts";
+import type { KeySpace } from "../consensus/key-space.ts";
 import type { Runs } from "../execution/runs.ts";
+import type { Members } from "../membership/members.ts";
 import { fetchRecords, storeRecords } from "../membership/record-rpc.ts";
+import type { Quarantine } from "../replica/quarantine.ts";
 import { readRecords } from "../replica/read-records.ts";
-import { collectTasks, isArchiveRetryPending, type IsMeant } from "../retention/collect.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { IsMeant, Collector } from "../retention/collect.ts";
 import { numberOf } from "../retention/expired-keys.ts";
-import { mergeWithoutWaiting, type MergeResult } from "./merge-records.ts";
+import type { MergeResult, Merger } from "./merge-records.ts";
+
+interface AntiEntropyDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly trie: DigestTrie;
+  readonly quarantine: Quarantine;
+  readonly members: Members;
+  readonly keySpace: KeySpace;
+  readonly tokens: Tokens;
+  readonly runs: Runs;
+  readonly collector: Collector;
+  readonly merger: Merger;
+}
 
 /**
  * Makes complete what news may have missed: compares digests with other nodes and exchanges the
@@ -51,8 +72,8 @@ const learnEveryMs = 1_000;
 const patienceMsMax = 16_000;
 
 interface State {
-  readonly context: EngineContext;
-  readonly runs: Pick<Runs, "ofTask">;
+  readonly deps: AntiEntropyDeps;
+
   /** Called once everything that a peer has is here. */
   readonly caughtUp: () => void;
   readonly differing: Map<NodeId, number>;
@@ -69,13 +90,12 @@ interface State {
 }
 
 export function createAntiEntropy(
-  context: EngineContext,
-  runs: Pick<Runs, "ofTask">,
+  deps: AntiEntropyDeps,
+
   caughtUp: () => void,
 ): AntiEntropy {
   const state: State = {
-    context,
-    runs,
+    deps,
     caughtUp,
     differing: new Map(),
     equal: new Map(),
@@ -86,14 +106,14 @@ export function createAntiEntropy(
     cancelRound: undefined,
     isStopped: false,
   };
-  const { clock } = context.ports;
+  const { clock } = deps.ports;
   return {
     start: () => planRound(state),
     soon: (peer) => soon(state, peer),
     seen(peer, { root, tokens, told }) {
-      if (tokens !== undefined && tokens !== context.tokens.digest()) soon(state, peer);
+      if (tokens !== undefined && tokens !== deps.tokens.digest()) soon(state, peer);
       // What differs after a whole comparison can't be told, or has left only one of the two.
-      if (root === context.trie.root() || state.compared.get(peer) === rootsWith(context, root)) {
+      if (root === deps.trie.root() || state.compared.get(peer) === rootsWith(deps, root)) {
         state.equal.set(peer, clock.monotonic());
         state.held.set(peer, told);
         state.differing.delete(peer);
@@ -103,7 +123,7 @@ export function createAntiEntropy(
       state.differing.set(peer, since);
       if (clock.monotonic() - since > differsMsMax) soon(state, peer);
     },
-    syncWith: async (peer) => (await syncWith(state, peer)) && !context.quarantine.hasKeyed(),
+    syncWith: async (peer) => (await syncWith(state, peer)) && !deps.quarantine.hasKeyed(),
     differsSince: (peer) => state.differing.get(peer),
     equalAt: (peer) => state.equal.get(peer),
     heldUpTo: (peer) => state.held.get(peer),
@@ -116,14 +136,14 @@ export function createAntiEntropy(
 
 /** One random member from time to time, whatever anybody's digest says. */
 function planRound(state: State): void {
-  const { members, ports, session } = state.context;
+  const { members, ports, session } = state.deps;
   const { clock, random } = ports;
   const everyMs = session.isSyncing ? learnEveryMs : roundEveryMs;
   state.cancelRound = clock.after(everyMs * (0.5 + random.float()), () => {
     const others = members.others();
     const peer = others[Math.floor(random.float() * others.length)];
     if (peer !== undefined) soon(state, peer);
-    else if (members.isAlone() && isNobodyWiser(state.context)) state.caughtUp();
+    else if (members.isAlone() && isNobodyWiser(state.deps)) state.caughtUp();
     planRound(state);
   });
 }
@@ -133,26 +153,26 @@ function soon(state: State, peer: NodeId): void {
   if (before === "running") state.busy.set(peer, "again");
   if (before !== undefined || state.isStopped) return;
   state.busy.set(peer, "planned");
-  state.context.ports.clock.after(soonMs, () => void run(state, peer));
+  state.deps.ports.clock.after(soonMs, () => void run(state, peer));
 }
 
 async function run(state: State, peer: NodeId): Promise<void> {
-  const { log, clock } = state.context.ports;
+  const { log, clock } = state.deps.ports;
   if (isNeedless(state, peer)) {
     state.busy.delete(peer);
     return;
   }
   const begunAt = clock.monotonic();
   state.busy.set(peer, "running");
-  const { told, root } = state.context.members.find(peer)?.vitals ?? {};
-  const roots = rootsWith(state.context, root);
+  const { told, root } = state.deps.members.find(peer)?.vitals ?? {};
+  const roots = rootsWith(state.deps, root);
   try {
-    if (!state.isStopped) await learnTokens(state.context, peer, answerMs(state));
+    if (!state.isStopped) await learnTokens(state.deps, peer, answerMs(state));
     const isWhole = !state.isStopped && (await syncWith(state, peer));
     if (isWhole) learnt(state, peer, begunAt, told);
     if (isWhole) state.compared.set(peer, roots);
-    if (isWhole && canTeach(state.context, peer)) state.caughtUp();
-    if (!isWhole && state.context.session.isSyncing) backOff(state, peer);
+    if (isWhole && canTeach(state.deps, peer)) state.caughtUp();
+    if (!isWhole && state.deps.session.isSyncing) backOff(state, peer);
   } catch (error) {
     log.warn("could not compare with another node", { peer, reason: errorMessage(error) });
   }
@@ -165,8 +185,8 @@ async function run(state: State, peer: NodeId): Promise<void> {
  * A newcomer compares by itself, with one peer at a time: it would get everything from each, and
  * all would walk through everything that it lacks. The next round asks on.
  */
-function isNeedless({ context, busy }: State, peer: NodeId): boolean {
-  if (!context.session.isSyncing) return context.members.find(peer)?.member.syncing === true;
+function isNeedless({ deps, busy }: State, peer: NodeId): boolean {
+  if (!deps.session.isSyncing) return deps.members.find(peer)?.member.syncing === true;
   return [...busy.values()].some((step) => step !== "planned");
 }
 
@@ -180,11 +200,11 @@ function backOff(state: State, peer: NodeId): void {
   state.busy.set(peer, "running");
 }
 
-function answerMs({ context, patienceMs }: State): number {
-  return context.session.isSyncing ? patienceMs : limits.answerMsMax;
+function answerMs({ deps, patienceMs }: State): number {
+  return deps.session.isSyncing ? patienceMs : limits.answerMsMax;
 }
 
-function rootsWith({ trie }: EngineContext, root: string | undefined): string {
+function rootsWith({ trie }: AntiEntropyDeps, root: string | undefined): string {
   return `${trie.root()} ${root}`;
 }
 
@@ -196,21 +216,21 @@ function learnt(state: State, peer: NodeId, begunAt: number, told: Vitals["told"
 }
 
 /** One that has just joined itself has nothing to teach, unless nobody knows more. */
-function canTeach(context: EngineContext, peer: NodeId): boolean {
-  const isTaught = context.members.find(peer)?.member.syncing === false;
-  return isTaught || isNobodyWiser(context);
+function canTeach(deps: AntiEntropyDeps, peer: NodeId): boolean {
+  const isTaught = deps.members.find(peer)?.member.syncing === false;
+  return isTaught || isNobodyWiser(deps);
 }
 
 /**
  * Whether all that is known is known to those who have just joined: operators have removed for good
  * whoever knew more, or nodes were told to join each other and no other. Of these the first begins.
  */
-function isNobodyWiser(context: EngineContext): boolean {
-  const { members, ports } = context;
+function isNobodyWiser(deps: AntiEntropyDeps): boolean {
+  const { members, ports } = deps;
   // Where nothing was heard of the cluster, a stranger may have been a newcomer itself.
   const taught = members
     .all()
-    .filter(({ member }) => (isStranger(member) ? hasKeySpace(context) : !member.syncing));
+    .filter(({ member }) => (isStranger(member) ? deps.keySpace.isKnown() : !member.syncing));
   if (taught.length > 0) return taught.every(({ status }) => status === "retired");
   // A handshake is not enough: whether a seed knows more is said in its hello.
   const isMet = (seed: NodeId | null): boolean => seed !== null && members.find(seed) !== undefined;
@@ -219,7 +239,7 @@ function isNobodyWiser(context: EngineContext): boolean {
 
 /** Whether it came to its end: everything that the peer had at its beginning is here then. */
 async function syncWith(state: State, peer: NodeId): Promise<boolean> {
-  const { trie, members } = state.context;
+  const { trie, members } = state.deps;
   let comparison = startComparison();
   let isWhole = true;
   while (comparison.ask.length > 0) {
@@ -242,18 +262,18 @@ async function exchange(
   peer: NodeId,
   { missingHere, missingThere, different }: Differences,
 ): Promise<boolean> {
-  const { context } = state;
-  const { rpc } = context.members;
+  const { deps } = state;
+  const { rpc } = deps.members;
   const fetched = await fetchRecords(rpc, peer, [...missingHere, ...different], answerMs(state));
-  const taken = await mergeWithoutWaiting(context, fetched.records);
+  const taken = await deps.merger.mergeWithoutWaiting(fetched.records);
   // A newcomer fetches what it lacks, from one node: it would get all of it from each.
-  const isLearning = context.members.find(peer)?.member.syncing === true;
+  const isLearning = deps.members.find(peer)?.member.syncing === true;
   const owing = isLearning ? [] : [...missingThere, ...different];
-  const ids = owing.filter((id) => !isArchiveRetryPending(context, id));
-  const owed = await readRecords(context, ids);
+  const ids = owing.filter((id) => !deps.collector.isArchiveRetryPending(id));
+  const owed = await readRecords(deps, ids);
   const stored = await storeRecords(rpc, peer, owed, answerMs(state));
   collectOver(state, owed, stored.gone);
-  const sound = fetched.records.filter(({ id }) => !context.quarantine.has(id));
+  const sound = fetched.records.filter(({ id }) => !deps.quarantine.has(id));
   return fetched.isWhole && isAll(sound, taken) && isAll(owed, stored);
 }
 
@@ -265,16 +285,14 @@ function isAll(records: readonly TaskRecord[], { ids, gone }: MergeResult): bool
  * What was closed and collected there may never have been heard of here, or still run. No other
  * task waits for it: one that is to be kept may be packed for hours.
  */
-function collectOver(
-  { context, runs }: State,
-  told: readonly TaskRecord[],
-  gone: readonly TaskId[],
-): void {
-  const { deletionLocks, ports } = context;
-  const over = gone.filter((id) => runs.ofTask(id).length === 0 && !deletionLocks.isBusy(id));
+function collectOver({ deps }: State, told: readonly TaskRecord[], gone: readonly TaskId[]): void {
+  const { collector, ports, runs } = deps;
+  const over = gone.filter((id) => runs.ofTask(id).length === 0 && !collector.isDeleting(id));
   const numbers = new Set(told.map(numberOf));
   const isMeant: IsMeant = (_, there) => there !== undefined && numbers.has(numberOf(there));
-  collectTasks(context, over, isMeant).catch((error: unknown) =>
-    ports.log.warn("old tasks could not be collected", { reason: errorMessage(error) }),
-  );
+  collector
+    .collect(over, isMeant)
+    .catch((error: unknown) =>
+      ports.log.warn("old tasks could not be collected", { reason: errorMessage(error) }),
+    );
 }

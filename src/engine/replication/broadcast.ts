@@ -3,10 +3,21 @@ import { applyDelta, deltaBetween } from "../../core/peer/delta-between.ts";
 import type { Delta } from "../../core/peer/delta.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { frameSize } from "../base/frame-size.ts";
-import { errorMessage, type EngineContext } from "../context.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import { errorMessage } from "../base/session.ts";
+import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
-import type { RecordChange } from "../replica/replica.ts";
-import { mergeWithoutWaiting } from "./merge-records.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { RecordChange, Replica } from "../replica/replica.ts";
+import type { Merger } from "./merge-records.ts";
+
+interface BroadcastDeps {
+  readonly ports: EnginePorts;
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly merger: Merger;
+}
 
 /**
  * Tells all other nodes what is new here, and takes in what is new there. News may be lost: a gap
@@ -43,7 +54,7 @@ interface Change {
 }
 
 interface State {
-  readonly context: EngineContext;
+  readonly deps: BroadcastDeps;
   readonly callbacks: BroadcastCallbacks;
   readonly changes: Map<TaskId, Change>;
   readonly progress: Map<TaskId, ProgressDelta>;
@@ -59,9 +70,9 @@ interface State {
 /** The first news goes out at once, what follows within this time together. */
 const tickMs = 10;
 
-export function createBroadcast(context: EngineContext, callbacks: BroadcastCallbacks): Broadcast {
+export function createBroadcast(deps: BroadcastDeps, callbacks: BroadcastCallbacks): Broadcast {
   const state: State = {
-    context,
+    deps,
     callbacks,
     changes: new Map(),
     progress: new Map(),
@@ -73,7 +84,7 @@ export function createBroadcast(context: EngineContext, callbacks: BroadcastCall
   };
   return {
     onPublished({ record, before, source }) {
-      if (source === "peer" || context.members.isAlone()) return;
+      if (source === "peer" || deps.members.isAlone()) return;
       const waiting = state.changes.get(record.id);
       state.changes.set(record.id, {
         before: waiting === undefined ? before : waiting.before,
@@ -82,7 +93,7 @@ export function createBroadcast(context: EngineContext, callbacks: BroadcastCall
       plan(state);
     },
     progress(delta) {
-      if (context.members.isAlone()) return;
+      if (deps.members.isAlone()) return;
       state.progress.set(delta.id, delta);
       plan(state);
     },
@@ -98,7 +109,7 @@ export function createBroadcast(context: EngineContext, callbacks: BroadcastCall
 }
 
 function plan(state: State): void {
-  const { clock } = state.context.ports;
+  const { clock } = state.deps.ports;
   const sinceMs = clock.monotonic() - state.lastAt;
   state.cancel ??= clock.after(Math.max(0, tickMs - sinceMs), () => {
     state.cancel = undefined;
@@ -108,7 +119,7 @@ function plan(state: State): void {
 
 /** Frames of bounded size; whoever can't be reached now finds out by reconciliation. */
 function publish(state: State): void {
-  const { members, ports } = state.context;
+  const { members, ports } = state.deps;
   state.lastAt = ports.clock.monotonic();
   const waiting = [...deltasOf(state.changes.values()), ...state.progress.values()];
   state.changes.clear();
@@ -137,11 +148,11 @@ function receive(state: State, from: NodeId, number: number, deltas: readonly De
   if (last !== undefined && number > last + 1) {
     const count = number - last - 1;
     state.gaps.set(from, (state.gaps.get(from) ?? 0) + count);
-    state.context.ports.metrics.count("broadcast_frames_missed_total", [], count);
+    state.deps.ports.metrics.count("broadcast_frames_missed_total", [], count);
     state.callbacks.missed(from);
   }
   take(state, from, deltas).catch((error: unknown) => {
-    state.context.ports.log.warn("news could not be taken in", {
+    state.deps.ports.log.warn("news could not be taken in", {
       from,
       reason: errorMessage(error),
     });
@@ -152,27 +163,27 @@ function receive(state: State, from: NodeId, number: number, deltas: readonly De
 
 /** Several deltas of one task are joined before they are stored, each on top of the one before. */
 async function take(state: State, from: NodeId, deltas: readonly Delta[]): Promise<void> {
-  const { context, callbacks } = state;
+  const { deps, callbacks } = state;
   const records = new Map<TaskId, TaskRecord>();
   const unknown: TaskId[] = [];
   for (const delta of deltas) {
     if (delta.kind === "progress") callbacks.progress(delta);
     else if (delta.kind === "task") records.set(delta.record.id, delta.record);
     else {
-      const known = records.get(delta.id) ?? (await recordFor(context, delta.id));
+      const known = records.get(delta.id) ?? (await recordFor(deps, delta.id));
       const applied = known === undefined ? undefined : applyDelta(known, delta);
       if (applied === undefined) unknown.push(delta.id);
       else records.set(delta.id, applied);
     }
   }
-  const fetched = await fetchRecords(context.members.rpc, from, unknown);
-  await mergeWithoutWaiting(context, [...records.values(), ...fetched.records]);
+  const fetched = await fetchRecords(deps.members.rpc, from, unknown);
+  await deps.merger.mergeWithoutWaiting([...records.values(), ...fetched.records]);
   if (!fetched.isWhole) callbacks.missed(from);
 }
 
 /** What a delta adds to: also what is on its way to disk. */
 async function recordFor(
-  { replica, pendingSubmissions }: EngineContext,
+  { replica, pendingSubmissions }: BroadcastDeps,
   id: TaskId,
 ): Promise<TaskRecord | undefined> {
   // What waits for its key is not the key's task.

@@ -1,10 +1,24 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { ballotZero, compareBallots } from "../../core/register/value.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Decisions } from "../consensus/decisions.ts";
+import type { Votes } from "../consensus/votes.ts";
+import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
-import { numberGone } from "../retention/collect.ts";
-import { mergeRecords } from "./merge-records.ts";
+import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Merger } from "./merge-records.ts";
+
+interface DraftResolverDeps {
+  readonly ports: EnginePorts;
+  readonly replica: Replica;
+  readonly gone: GoneNumbers;
+  readonly members: Members;
+  readonly votes: Votes;
+  readonly decisions: Decisions;
+  readonly merger: Merger;
+}
 
 /** After so long an origin that lives has said whether a task counts; see `limits.createMsMax`. */
 const draftMsMax = 15_000;
@@ -19,8 +33,8 @@ export interface DraftResolver {
  * "201"): a claim that rode on the Create may have been decided, and accepted, by an origin that
  * died before it could tell anybody.
  */
-export function createDraftResolver(context: EngineContext): DraftResolver {
-  const { votes, ports, members } = context;
+export function createDraftResolver(deps: DraftResolverDeps): DraftResolver {
+  const { votes, ports, members } = deps;
   const seenAt = new Map<TaskId, number>();
 
   async function settle(draft: TaskRecord): Promise<void> {
@@ -29,11 +43,11 @@ export function createDraftResolver(context: EngineContext): DraftResolver {
       const { records, isWhole } = await fetchRecords(members.rpc, origin, [id]);
       // An origin that does not answer has not said that it never counted.
       if (!isWhole) return;
-      if (records.length > 0) await mergeRecords(context, records);
-    } else if (wasClaimed(context, id)) {
-      await mergeRecords(context, [draft]);
-      const task = context.replica.live(id);
-      if (task !== undefined) await context.decisions.decide(task, { command: { kind: "read" } });
+      if (records.length > 0) await deps.merger.merge(records);
+    } else if (wasClaimed(deps, id)) {
+      await deps.merger.merge([draft]);
+      const task = deps.replica.live(id);
+      if (task !== undefined) await deps.decisions.decide(task, { command: { kind: "read" } });
       return;
     }
     if (!votes.drafts.delete(id)) return;
@@ -58,22 +72,22 @@ export function createDraftResolver(context: EngineContext): DraftResolver {
 
 /** As a voter: its origin has given the task up, so that no vote for it may ever be counted. */
 export async function dropDraft(
-  context: EngineContext,
+  deps: Pick<DraftResolverDeps, "ports" | "replica" | "gone" | "votes">,
   origin: NodeId,
   draft: Pick<TaskRecord, "id" | "boot" | "seq">,
 ): Promise<void> {
-  const { votes, replica, ports } = context;
+  const { votes, replica, ports } = deps;
   const { id } = draft;
   if (replica.rows.get(id) !== undefined) return;
   votes.forget(id);
   await ports.store.write([
-    numberGone(context, origin, draft),
+    deps.gone.add({ ...draft, origin }),
     { kind: "delete", table: "draft", key: id },
     { kind: "delete", table: "register", key: `${id}/0` },
   ]);
 }
 
-function wasClaimed({ votes }: EngineContext, id: TaskId): boolean {
+function wasClaimed({ votes }: DraftResolverDeps, id: TaskId): boolean {
   const ballot = votes.get(id, 0)?.acceptedBallot ?? ballotZero;
   return compareBallots(ballot, ballotZero) > 0;
 }

@@ -1,20 +1,46 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskIdPrefix, type TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { assertLoaded, storeUnavailable, type EngineContext } from "../context.ts";
-import { mergeRecords } from "./merge-records.ts";
+import type { EngineOptions } from "../base/ports.ts";
+import { assertLoaded, storeUnavailable, type Session } from "../base/session.ts";
+import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Merger } from "./merge-records.ts";
+
+interface LookupDeps {
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly merger: Merger;
+}
 
 /** How long the others are asked about a task that is unknown here. */
 const askMsMax = 300;
+
+/** Finds a task by its id or a unique prefix, on this node or on another. */
+export interface Lookup {
+  /** @throws TASK_UNKNOWN, ID_AMBIGUOUS, NODE_SYNCING, STORE_UNAVAILABLE */
+  id(idOrPrefix: string): Promise<TaskId>;
+  /** @throws as `id`, and RECORD_DAMAGED */
+  record(idOrPrefix: string): Promise<TaskRecord>;
+}
+
+export function createLookup(deps: LookupDeps): Lookup {
+  return {
+    id: (idOrPrefix) => lookUp(deps, idOrPrefix),
+    record: (idOrPrefix) => findRecord(deps, idOrPrefix),
+  };
+}
 
 /**
  * The one task whose id begins so. What another node has accepted a moment ago may not have come
  * here yet: before it is called unknown the others are asked.
  * @throws TASK_UNKNOWN, ID_AMBIGUOUS, NODE_SYNCING, STORE_UNAVAILABLE
  */
-export async function lookUp(context: EngineContext, idOrPrefix: string): Promise<TaskId> {
-  assertLoaded(context);
-  const { replica, session, options, members } = context;
+async function lookUp(deps: LookupDeps, idOrPrefix: string): Promise<TaskId> {
+  assertLoaded(deps);
+  const { replica, session, options, members } = deps;
   // A submission that waited for its key is in no list while the key's task comes to disk.
   const task = replica.live(idOrPrefix as TaskId);
   if (task !== undefined && task.published === undefined) await task.committed;
@@ -26,7 +52,7 @@ export async function lookUp(context: EngineContext, idOrPrefix: string): Promis
     if (!isUnknown || !isTaskIdPrefix(idOrPrefix.toLowerCase()) || isAllThereIs) throw error;
     // What was on its way to disk when the store failed is known again once that is read.
     if (session.phase === "storeless") throw storeUnavailable(options, session);
-    await mergeRecords(context, await askOthers(context, idOrPrefix.toLowerCase()));
+    await deps.merger.merge(await askOthers(deps, idOrPrefix.toLowerCase()));
     if (!session.isSyncing || replica.rows.byPrefix(idOrPrefix, 1).length > 0) {
       return replica.resolve(idOrPrefix);
     }
@@ -40,18 +66,15 @@ export async function lookUp(context: EngineContext, idOrPrefix: string): Promis
 }
 
 /** The record of that task. @throws as `lookUp`, and RECORD_DAMAGED */
-export async function findRecord(context: EngineContext, idOrPrefix: string): Promise<TaskRecord> {
-  const record = await context.replica.fetch(await lookUp(context, idOrPrefix));
+async function findRecord(deps: LookupDeps, idOrPrefix: string): Promise<TaskRecord> {
+  const record = await deps.replica.fetch(await lookUp(deps, idOrPrefix));
   if (record !== undefined) return record;
   throw new BlanketError("TASK_UNKNOWN", `the task ${idOrPrefix} is not here any more.`, {
     id: idOrPrefix,
   });
 }
 
-async function askOthers(
-  { members }: EngineContext,
-  prefix: string,
-): Promise<readonly TaskRecord[]> {
+async function askOthers({ members }: LookupDeps, prefix: string): Promise<readonly TaskRecord[]> {
   const answers = await Promise.all(
     members.others().map((node) => members.rpc.call(node, { kind: "find", prefix }, askMsMax)),
   );

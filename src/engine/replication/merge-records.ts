@@ -1,14 +1,34 @@
 import { BlanketError } from "../../core/errors.ts";
 import { detachedId, type TaskId } from "../../core/ids.ts";
-import { hasGone } from "../../core/register/gone.ts";
+import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { isNewer } from "../../core/task/extension-fields.ts";
 import { joinRecords } from "../../core/task/join.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { StoreOperation } from "../../ports/store.ts";
-import { canSettle, type EngineContext } from "../context.ts";
-import type { ChangeSource } from "../replica/replica.ts";
-import { dropExpiredKey, hasPlace, isExpiredKey } from "../retention/expired-keys.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { canSettle, type Session } from "../base/session.ts";
+import type { Decisions } from "../consensus/decisions.ts";
+import type { Votes } from "../consensus/votes.ts";
+import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { Quarantine } from "../replica/quarantine.ts";
+import type { ChangeSource, Replica } from "../replica/replica.ts";
+import type { ExpiredKeys } from "../retention/expired-keys.ts";
+
+interface MergerDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly trie: DigestTrie;
+  readonly gone: GoneNumbers;
+  readonly quarantine: Quarantine;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly votes: Votes;
+  readonly decisions: Decisions;
+  readonly expiredKeys: ExpiredKeys;
+}
 
 /** Which of the records that were told are on disk here now, and which were collected here. */
 export interface MergeResult {
@@ -16,39 +36,51 @@ export interface MergeResult {
   readonly gone: readonly TaskId[];
 }
 
+export interface Merger {
+  merge(records: readonly TaskRecord[], source?: ChangeSource): Promise<MergeResult>;
+  mergeWithoutWaiting(records: readonly TaskRecord[]): Promise<MergeResult>;
+}
+
+export function createMerger(deps: MergerDeps): Merger {
+  return {
+    merge: (records, source) => mergeRecords(deps, records, source),
+    mergeWithoutWaiting: (records) => mergeWithoutWaiting(deps, records),
+  };
+}
+
 /**
  * Joins what another node knows of tasks with what is known here, and resolves once that is on
  * disk. Where this node should vote on one of them and its Create never came, it makes up for it.
  * @throws STORE_UNAVAILABLE
  */
-export async function mergeRecords(
-  context: EngineContext,
+async function mergeRecords(
+  deps: MergerDeps,
   told: readonly TaskRecord[],
   source: ChangeSource = "peer",
 ): Promise<MergeResult> {
-  const records = told.filter(context.quarantine.admits);
+  const records = told.filter(deps.quarantine.admits);
   const newer = records.filter(isNewer).length;
-  if (newer > 0) context.ports.metrics.count("records_newer_total", [], newer);
-  const expiredKeys = await expiredKeysAmong(context, records);
-  const gone = new Set(records.filter((one) => expiredKeys.has(one) || isGone(context, one)));
+  if (newer > 0) deps.ports.metrics.count("records_newer_total", [], newer);
+  const superseded = await supersededAmong(deps, records);
+  const gone = new Set(records.filter((one) => superseded.has(one) || deps.gone.has(one)));
   const known = records.filter((record) => !gone.has(record));
-  for (const record of records) if (isRevived(context, record)) await rescind(context, record);
-  await Promise.all(known.map((record) => merge(context, record, source)));
+  for (const record of records) if (isRevived(deps, record)) await rescind(deps, record);
+  await Promise.all(known.map((record) => merge(deps, record, source)));
   return { ids: known.map(({ id }) => id), gone: [...gone].map(({ id }) => id) };
 }
 
 /** Leaves out those that would have to wait, which are in neither list then. */
-export async function mergeWithoutWaiting(
-  context: EngineContext,
+async function mergeWithoutWaiting(
+  deps: MergerDeps,
   records: readonly TaskRecord[],
 ): Promise<MergeResult> {
   const ready: TaskRecord[] = [];
-  for (const record of records) if (await hasPlace(context, record)) ready.push(record);
-  return mergeRecords(context, ready);
+  for (const record of records) if (await deps.expiredKeys.hasPlace(record)) ready.push(record);
+  return mergeRecords(deps, ready);
 }
 
 /** Has the task in memory, unless it is damaged on disk or new here: then nothing is read. */
-async function reviveIfThere({ replica, trie, session }: EngineContext, id: TaskId): Promise<void> {
+async function reviveIfThere({ replica, trie, session }: MergerDeps, id: TaskId): Promise<void> {
   // Before all was read the trie does not know all that is there.
   if (canSettle(session) && trie.digestOf(id) === undefined) return;
   try {
@@ -59,35 +91,30 @@ async function reviveIfThere({ replica, trie, session }: EngineContext, id: Task
   }
 }
 
-async function expiredKeysAmong(
-  context: EngineContext,
+async function supersededAmong(
+  deps: MergerDeps,
   records: readonly TaskRecord[],
 ): Promise<ReadonlySet<TaskRecord>> {
-  const expiredKeys = new Set<TaskRecord>();
+  const superseded = new Set<TaskRecord>();
   for (const record of records) {
     if (record.decided.spec.key === undefined) continue;
-    await dropExpiredKey(context, record);
-    if (await isExpiredKey(context, record)) expiredKeys.add(record);
+    await deps.expiredKeys.dropPredecessor(record);
+    if (await deps.expiredKeys.isSuperseded(record)) superseded.add(record);
   }
-  return expiredKeys;
-}
-
-/** What was collected here never comes back: it was closed, and older than the retention. */
-function isGone({ gone }: EngineContext, { origin, boot, seq }: TaskRecord): boolean {
-  return hasGone(gone.get(origin) ?? {}, boot, seq);
+  return superseded;
 }
 
 /**
  * An own task that was abandoned, and whose claim was decided all the same by votes that came too
  * late: its submitter has another one in its place (PROTOCOL F25).
  */
-function isRevived(context: EngineContext, record: TaskRecord): boolean {
+function isRevived(deps: MergerDeps, record: TaskRecord): boolean {
   const { value } = record.decided;
-  const isOwn = isClaimedBy(value, context.options.nodeId);
-  return isOwn && record.origin === value.owner && value.n === 1 && isGone(context, record);
+  const isOwn = isClaimedBy(value, deps.options.nodeId);
+  return isOwn && record.origin === value.owner && value.n === 1 && deps.gone.has(record);
 }
 
-async function rescind({ replica, decisions }: EngineContext, record: TaskRecord) {
+async function rescind({ replica, decisions }: MergerDeps, record: TaskRecord) {
   if (replica.live(record.id) !== undefined) return;
   const outcome = {
     kind: "stopped",
@@ -103,17 +130,13 @@ async function rescind({ replica, decisions }: EngineContext, record: TaskRecord
   if (result.kind !== "decided") replica.forget(record.id);
 }
 
-async function merge(
-  context: EngineContext,
-  heard: TaskRecord,
-  source: ChangeSource,
-): Promise<void> {
-  const { replica, pendingSubmissions, votes } = context;
+async function merge(deps: MergerDeps, heard: TaskRecord, source: ChangeSource): Promise<void> {
+  const { replica, pendingSubmissions, votes } = deps;
   await replica.hold(heard.id, async () => {
     // A submission that waits for its key is in the lists, and is not the key's task.
-    if (!pendingSubmissions.has(heard.id)) await reviveIfThere(context, heard.id);
-    if (heard.decided.value.phase === "CLOSED") return join(context, heard, source, []);
-    return votes.withOwed(heard, (owed) => join(context, heard, source, owed));
+    if (!pendingSubmissions.has(heard.id)) await reviveIfThere(deps, heard.id);
+    if (heard.decided.value.phase === "CLOSED") return join(deps, heard, source, []);
+    return votes.withOwed(heard, (owed) => join(deps, heard, source, owed));
   });
   // It may have been closed while it was held.
   votes.release(heard.id);
@@ -121,12 +144,12 @@ async function merge(
 
 /** Nothing is awaited before the joined record is what the next change starts from. */
 async function join(
-  context: EngineContext,
+  deps: MergerDeps,
   heard: TaskRecord,
   source: ChangeSource,
   owed: readonly StoreOperation[],
 ): Promise<void> {
-  const { replica, ports, pendingSubmissions } = context;
+  const { replica, ports, pendingSubmissions } = deps;
   replica.damaged.delete(heard.id);
   // What was kept for its key stands back for what the key has made.
   const settled = pendingSubmissions.drop(heard.id);
@@ -136,7 +159,7 @@ async function join(
     ports.log.error("two facts about a task exclude each other", { task: heard.id, alarm });
     ports.metrics.count("records_conflicting_total");
   }
-  const more = [...owed, ...draftDeletion(context, heard.id), ...settled];
+  const more = [...owed, ...draftDeletion(deps, heard.id), ...settled];
   const isNew = task.published === undefined && task.pending === 0;
   if (record !== task.working || isNew || more.length > 0) {
     return replica.commit(task, record, { more, source });
@@ -145,6 +168,6 @@ async function join(
   replica.rest(task);
 }
 
-function draftDeletion({ votes }: EngineContext, id: TaskId): readonly StoreOperation[] {
+function draftDeletion({ votes }: MergerDeps, id: TaskId): readonly StoreOperation[] {
   return votes.drafts.delete(id) ? [{ kind: "delete", table: "draft", key: id }] : [];
 }

@@ -1,11 +1,18 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
-import type { EngineContext } from "../context.ts";
 import { moveFiles } from "../files/replicate-blobs.ts";
+import type { Members } from "../membership/members.ts";
 import { storeRecords } from "../membership/record-rpc.ts";
 import type { LiveTask } from "../replica/replica.ts";
+
+interface SeedVotersDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+}
 
 /**
  * Whether a majority of those that are to decide about a task has it on disk with its files, once
@@ -13,18 +20,18 @@ import type { LiveTask } from "../replica/replica.ts";
  * the only voter it could give the task to them all alone, and not take it back.
  */
 export async function seedVoters(
-  context: EngineContext,
+  deps: SeedVotersDeps,
   task: LiveTask,
   to: readonly NodeId[],
 ): Promise<boolean> {
   const { published } = task;
   if (published === undefined) return false;
-  return (await storeOnVoters(context, published, to)) && moveFiles(context, task, to);
+  return (await storeOnVoters(deps, published, to)) && moveFiles(deps, task, to);
 }
 
 /** The same for a record that is on disk here, without its files. */
 export async function storeOnVoters(
-  { options, members }: EngineContext,
+  { options, members }: SeedVotersDeps,
   record: TaskRecord,
   voters: readonly NodeId[],
 ): Promise<boolean> {

@@ -1,17 +1,34 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { taskStates } from "../../core/task/state.ts";
-import type { EngineContext } from "../context.ts";
+import type { Tokens } from "../access/tokens.ts";
+import { type Loop, createPeriodic } from "../base/lifecycle.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { Votes } from "../consensus/votes.ts";
 import type { Runs } from "../execution/runs.ts";
+import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
-import { enforceArchiveQuota } from "./archive-quota.ts";
-import { collectTasks, isArchiveRetryPending } from "./collect.ts";
+import type { Collector } from "./collect.ts";
+import { diskShare } from "./disk-share.ts";
 import { createResultsQuota } from "./results-quota.ts";
 
+interface CleanerDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly votes: Votes;
+  readonly tokens: Tokens;
+  readonly runs: Runs;
+  readonly collector: Collector;
+}
+
 /** Collects what is past its time: closed tasks with registers and results, unneeded uploads. */
-export interface Cleaner {
-  start(): void;
-  stop(): void;
+export interface Cleaner extends Loop {
+  /** Disk space taken by archived tasks, as of the last round. */
+  archiveBytes(): number;
 }
 
 /** Often, so that nodes drop what is old at about the same time, and do not tell it each other. */
@@ -19,16 +36,21 @@ const roundEveryMs = 60_000;
 /** Tasks collected in one batch, so that a long history leaves in many short steps. */
 const batchTasks = 200;
 
-export function createCleaner(context: EngineContext, runs: Pick<Runs, "all">): Cleaner {
-  const { clock, log } = context.ports;
+export function createCleaner(deps: CleanerDeps): Cleaner {
+  const { clock, log, files, host } = deps.ports;
+  let archiveBytes = 0;
   /** None waits for another one to succeed. */
   const steps: readonly (readonly [failure: string, act: () => Promise<void>])[] = [
-    ["old tasks could not be collected", () => collectOld(context, runs)],
-    ["old uploads could not be removed", () => pruneUploads(context)],
-    ["files of ended tasks could not be bounded", createResultsQuota(context, runs)],
-    ["kept tasks could not be bounded", () => enforceArchiveQuota(context)],
+    ["old tasks could not be collected", () => collectOld(deps)],
+    ["old uploads could not be removed", () => pruneUploads(deps)],
+    ["files of ended tasks could not be bounded", createResultsQuota(deps)],
+    ["kept tasks could not be bounded", enforceArchiveQuota],
   ];
-  let cancel: (() => void) | undefined;
+
+  async function enforceArchiveQuota(): Promise<void> {
+    const bytesMax = deps.options.retention.archiveBytesMax ?? diskShare(host(), 1 / 4);
+    archiveBytes = await files.boundKept(bytesMax);
+  }
 
   async function round(): Promise<void> {
     for (const [failure, act] of steps) {
@@ -36,51 +58,38 @@ export function createCleaner(context: EngineContext, runs: Pick<Runs, "all">): 
     }
   }
 
-  function plan(): void {
-    cancel = clock.after(roundEveryMs, () => {
-      void round().then(() => {
-        if (cancel !== undefined) plan();
-      });
-    });
-  }
-
-  return {
-    start: plan,
-    stop() {
-      cancel?.();
-      cancel = undefined;
-    },
-  };
+  return { ...createPeriodic(clock, roundEveryMs, round), archiveBytes: () => archiveBytes };
 }
 
-async function collectOld(context: EngineContext, runs: Pick<Runs, "all">): Promise<void> {
-  const { replica, session, members } = context;
-  if (session.phase === "ready") await context.tokens.forget();
+async function collectOld(deps: CleanerDeps): Promise<void> {
+  const { replica, session, members } = deps;
+  if (session.phase === "ready") await deps.tokens.forget();
   // What leaves one node leaves all of them: a clock that is ahead must not empty the cluster.
   const now = members.time();
   const isOver = (id: TaskId): boolean => replica.isOver(id, now);
   while (session.phase === "ready" && session.isRecovered) {
     // One that was given up may still run here, and needs its files.
-    const running = new Set(runs.all().map(({ id }) => id));
-    const mayGo = (id: TaskId): boolean => !running.has(id) && !isArchiveRetryPending(context, id);
+    const running = new Set(deps.runs.all().map(({ id }) => id));
+    const mayGo = (id: TaskId): boolean =>
+      !running.has(id) && !deps.collector.isArchiveRetryPending(id);
     const ids = pastRetention(replica, now, (id) => isOver(id) && mayGo(id));
     if (ids.length === 0) break;
-    await collectTasks(context, ids, isOver);
+    await deps.collector.collect(ids, isOver);
   }
 }
 
-async function pruneUploads(context: EngineContext): Promise<void> {
+async function pruneUploads(deps: CleanerDeps): Promise<void> {
   // A task that is not read yet may need an upload that nobody else names.
-  if (context.session.phase !== "ready") return;
-  const needed = uploadsNeeded(context);
-  await context.ports.files.pruneBlobs((sha256) => needed.has(sha256));
+  if (deps.session.phase !== "ready") return;
+  const needed = uploadsNeeded(deps);
+  await deps.ports.files.pruneBlobs((sha256) => needed.has(sha256));
 }
 
 /**
  * Also those of tasks whose first batch is on its way to disk, and of edits that this node has
  * voted for: whoever claims the task may find that they hold.
  */
-function uploadsNeeded({ replica, votes }: EngineContext): ReadonlySet<string> {
+function uploadsNeeded({ replica, votes }: CleanerDeps): ReadonlySet<string> {
   const needed = new Set(replica.rows.blobs());
   for (const { id, working } of replica.liveTasks()) {
     const edited = votes.get(id, working.chain.length - 1)?.edited?.files ?? [];

@@ -1,4 +1,4 @@
-import type { HostStatus } from "../../ports/control.ts";
+import type { HostStatus } from "../../ports/control/status.ts";
 
 /** Bytes that something may take of the disk; without a bound while its size is not known. */
 export function diskShare({ disk: { totalBytes } }: HostStatus, share: number): number {

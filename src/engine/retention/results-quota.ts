@@ -1,9 +1,21 @@
 import type { TaskId } from "../../core/ids.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
 import { removeFiles } from "../files/remove-files.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/task-index.ts";
+import type { Collector } from "./collect.ts";
 import { diskShare } from "./disk-share.ts";
+
+interface ResultsQuotaDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly runs: Runs;
+  readonly collector: Collector;
+}
 
 /** Keeps the files of ended tasks on this node within their bounds. */
 export type ResultsQuota = () => Promise<void>;
@@ -13,8 +25,8 @@ export type ResultsQuota = () => Promise<void>;
  * more than they may. Their records stay. What an ended task has left does not change any more, so
  * that it is measured once; and not at all while the whole disk holds less than the bound.
  */
-export function createResultsQuota(context: EngineContext, runs: Pick<Runs, "all">): ResultsQuota {
-  const { ports, options, replica, session, deletionLocks } = context;
+export function createResultsQuota(deps: ResultsQuotaDeps): ResultsQuota {
+  const { ports, options, replica, session, collector, runs } = deps;
   const { files, types, host, log } = ports;
   let measured = new Map<TaskId, number>();
 
@@ -33,9 +45,9 @@ export function createResultsQuota(context: EngineContext, runs: Pick<Runs, "all
 
   /** Measuring takes a while: its key may have made another task since. */
   function removeEnded(id: TaskId): Promise<"removed" | "left"> {
-    return deletionLocks.run(id, async () => {
+    return collector.withDeletionLock(id, async () => {
       const hasEnded = (replica.rows.get(id)?.finishedAt ?? 0) > 0;
-      return hasEnded ? removeFiles(context, id) : "left";
+      return hasEnded ? removeFiles(deps, id) : "left";
     });
   }
 

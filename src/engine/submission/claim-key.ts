@@ -5,12 +5,30 @@ import type { ProposalResult } from "../../core/register/proposal.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
 import { runBallot } from "../consensus/ballot.ts";
+import type { Decisions } from "../consensus/decisions.ts";
 import type { KeyVoters } from "../consensus/key-space.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
-import type { EngineContext } from "../context.ts";
+import type { Votes } from "../consensus/votes.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
-import { mergeRecords } from "../replication/merge-records.ts";
+import type { Members } from "../membership/members.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Merger } from "../replication/merge-records.ts";
+
+interface ClaimKeyDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly votes: Votes;
+  readonly decisions: Decisions;
+  readonly merger: Merger;
+}
 
 /** What became of a submission under a key. */
 export type KeyClaim =
@@ -25,37 +43,50 @@ export type KeyClaim =
 const triesMax = 6;
 const pauseMs = 40;
 
+/** Decides which submission creates the task of a key. */
+export type ClaimKey = (voters: KeyVoters, draft: TaskRecord) => Promise<KeyClaim>;
+
+/** Returns a round above `seen` and above every round that this node has used since it started. */
+type NextRound = (seen: number) => number;
+
+export function createClaimKey(deps: ClaimKeyDeps): ClaimKey {
+  let round = 0;
+  const nextRound: NextRound = (seen) => (round = Math.max(round, seen) + 1);
+  return (voters, draft) => claimKey(deps, nextRound, voters, draft);
+}
+
 /**
  * Has the voters of the key space decide which submission makes the task of its key. `draft` is the
  * task as this node would make it; its content names the submission, so that what is decided tells
  * whose it is.
  */
-export async function claimKey(
-  context: EngineContext,
+async function claimKey(
+  deps: ClaimKeyDeps,
+  nextRound: NextRound,
   { voters }: KeyVoters,
   draft: TaskRecord,
 ): Promise<KeyClaim> {
-  const { members, ports } = context;
+  const { members, ports } = deps;
   const held = members.whyUndecided(voters);
   if (held !== undefined) return { kind: "held", reason: held };
-  if (!(await replicateBlobs(context, voters, draft.decided.spec.files))) {
+  if (!(await replicateBlobs(deps, voters, draft.decided.spec.files))) {
     return { kind: "held", reason: "too few voters of its key could take its files" };
   }
   let roundSeen = 0;
   for (let tries = 1; tries <= triesMax; tries += 1) {
-    const known = await context.replica.fetch(draft.id);
-    if (known !== undefined && !context.pendingSubmissions.has(draft.id))
-      return settleKnown(context, known);
+    const known = await deps.replica.fetch(draft.id);
+    if (known !== undefined && !deps.pendingSubmissions.has(draft.id))
+      return settleKnown(deps, known);
     const found: TaskRecord[] = [];
-    const result = await ballot(context, voters, draft, roundSeen, found);
+    const result = await ballot(deps, voters, draft, nextRound(roundSeen), found);
     const [told] = found;
-    if (told !== undefined) return settleKnown(context, told);
+    if (told !== undefined) return settleKnown(deps, told);
     if (result.kind === "decided") {
       const winner =
         result.value.specHash === draft.decided.value.specHash
           ? draft
-          : await draftOf(context, voters, draft, result.value.specHash);
-      if (winner !== undefined) return settleNew(context, winner, voters);
+          : await draftOf(deps, voters, draft, result.value.specHash);
+      if (winner !== undefined) return settleNew(deps, winner, voters);
     }
     ({ roundSeen } = result);
     const waitMs = pauseMs * tries * (0.5 + ports.random.float());
@@ -66,16 +97,16 @@ export async function claimKey(
 
 /** One ballot over an empty register. Voters that know the key's task say so instead. */
 function ballot(
-  context: EngineContext,
+  deps: ClaimKeyDeps,
   voters: readonly NodeId[],
   draft: TaskRecord,
-  roundSeen: number,
+  round: number,
   found: TaskRecord[],
 ): Promise<ProposalResult> {
-  const { members, ports, options, session, decisions } = context;
+  const { members, ports, options, session, decisions } = deps;
   const { id, decided } = draft;
   const { specHash } = decided.value;
-  session.keyRound = Math.max(session.keyRound, roundSeen) + 1;
+
   let winner: Promise<TaskRecord | undefined> | undefined;
   /**
    * Whoever accepts another submission's value is given that one's draft: one of them must tell.
@@ -84,7 +115,7 @@ function ballot(
     if (request.kind !== "accept" || request.value.specHash === specHash) {
       return Promise.resolve(draft);
     }
-    winner ??= draftOf(context, voters, draft, request.value.specHash);
+    winner ??= draftOf(deps, voters, draft, request.value.specHash);
     return winner;
   };
   return runBallot(
@@ -109,7 +140,7 @@ function ballot(
       self: options.nodeId,
       boot: session.boot,
       command: { kind: "create", specHash },
-      roundSeen: session.keyRound - 1,
+      roundSeen: round - 1,
       fastAllowed: false,
       contents: [{ hash: specHash, spec: decided.spec }],
     },
@@ -121,7 +152,7 @@ function ballot(
  * of its time, some of which may be gone for good: it is for the voters of now to decide about.
  */
 async function draftOf(
-  { members, votes, options }: EngineContext,
+  { members, votes, options }: ClaimKeyDeps,
   voters: readonly NodeId[],
   { id }: TaskRecord,
   specHash: string,
@@ -137,23 +168,23 @@ async function draftOf(
 }
 
 /** The key had made its task before: others have it. */
-async function settleKnown(context: EngineContext, record: TaskRecord): Promise<KeyClaim> {
-  await mergeRecords(context, [record]);
-  return settled(context, record);
+async function settleKnown(deps: ClaimKeyDeps, record: TaskRecord): Promise<KeyClaim> {
+  await deps.merger.merge([record]);
+  return settled(deps, record);
 }
 
-async function settled({ replica }: EngineContext, record: TaskRecord): Promise<KeyClaim> {
+async function settled({ replica }: ClaimKeyDeps, record: TaskRecord): Promise<KeyClaim> {
   return { kind: "settled", record: (await replica.fetch(record.id)) ?? record };
 }
 
 /** Decided just now: it counts once it is on disk here and with a majority of its voters. */
 async function settleNew(
-  context: EngineContext,
+  deps: ClaimKeyDeps,
   record: TaskRecord,
   voters: readonly NodeId[],
 ): Promise<KeyClaim> {
-  const { members, options } = context;
-  await mergeRecords(context, [record], "quorum-read");
+  const { members, options } = deps;
+  await deps.merger.merge([record], "quorum-read");
   const { others, needed } = otherVoters(options.nodeId, voters);
   const told = await awaitQuorum(others, needed, async (voter) => {
     const question = { kind: "store", records: [record] } as const;
@@ -163,5 +194,5 @@ async function settleNew(
   if (told.length < needed) return { kind: "held", reason: "its voters do not confirm it yet" };
   // The only voter may be lost with its disk.
   if (others.length === 0) await members.copy(record);
-  return settled(context, record);
+  return settled(deps, record);
 }

@@ -3,11 +3,14 @@ import { taskIdOf, type NodeId, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { assertReady, type Session } from "../base/session.ts";
 import { createCommit, type Commit } from "../consensus/commits.ts";
+import type { Decisions } from "../consensus/decisions.ts";
 import { newRecord, type NewRecord, type NewTask } from "../consensus/new-record.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
 import { replicateCreate, type CreateResult } from "../consensus/replicate-create.ts";
-import { assertReady, type EngineContext } from "../context.ts";
+import type { Votes } from "../consensus/votes.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import {
   hasExpired,
@@ -16,9 +19,25 @@ import {
   type AttemptPlan,
 } from "../execution/attempt-plan.ts";
 import type { Runs } from "../execution/runs.ts";
+import type { Workers } from "../execution/workers.ts";
 import { holdFiles } from "../files/replicate-blobs.ts";
-import type { LiveTask } from "../replica/replica.ts";
-import { numberGone } from "../retention/collect.ts";
+import type { Members } from "../membership/members.ts";
+import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
+
+interface CreatorDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly gone: GoneNumbers;
+  readonly members: Members;
+  readonly votes: Votes;
+  readonly decisions: Decisions;
+  readonly workers: Workers;
+  readonly runs: Runs;
+  readonly picker: Picker;
+}
 
 /** Makes tasks that count: on disk with a majority of their voters before anybody is told. */
 export interface Creator {
@@ -27,9 +46,8 @@ export interface Creator {
 }
 
 interface State {
-  readonly context: EngineContext;
-  readonly picker: Picker;
-  readonly runs: Runs;
+  readonly deps: CreatorDeps;
+
   readonly commit: Commit;
 }
 
@@ -40,9 +58,9 @@ interface Try {
   readonly claim: AttemptPlan | undefined;
 }
 
-export function createCreator(context: EngineContext, picker: Picker, runs: Runs): Creator {
-  const commit = createCommit(context.members.rpc);
-  const state: State = { context, picker, runs, commit };
+export function createCreator(deps: CreatorDeps): Creator {
+  const commit = createCommit(deps.members.rpc);
+  const state: State = { deps, commit };
   return { create: (spec, retryOf) => create(state, spec, retryOf) };
 }
 
@@ -52,7 +70,7 @@ export function createCreator(context: EngineContext, picker: Picker, runs: Runs
  * with this node as the only voter (PROTOCOL section 5, "201").
  */
 async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<TaskRecord> {
-  const { ports, options, session, members } = state.context;
+  const { ports, options, session, members } = state.deps;
   const silent = new Set<NodeId>();
   for (;;) {
     session.seq += 1;
@@ -62,7 +80,7 @@ async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<T
     const voters =
       spec.files.length === 0
         ? members.votersFor(id, silent)
-        : await votersWithFiles(state.context, id, spec, silent);
+        : await votersWithFiles(state.deps, id, spec, silent);
     const one = begin(state, { id, seq, spec, voters, ...(retryOf && { retryOf }) });
     const spread = await follow(state, one);
     if (spread.kind === "counts") return one.task.published ?? one.task.working;
@@ -76,27 +94,27 @@ async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<T
  * Voters for the task; a majority of them has its uploads on disk before they are asked to vote.
  */
 async function votersWithFiles(
-  context: EngineContext,
+  deps: CreatorDeps,
   id: TaskId,
   { files }: TaskSpec,
   silent: Set<NodeId>,
 ): Promise<readonly NodeId[]> {
-  const { members, options } = context;
+  const { members, options } = deps;
   for (;;) {
     const voters = members.votersFor(id, silent);
     const { others, needed } = otherVoters(options.nodeId, voters);
     if (needed === 0) return voters;
-    const holders = await holdFiles(context, others, needed, files);
+    const holders = await holdFiles(deps, others, needed, files);
     if (holders.length >= needed) return voters;
     for (const voter of others) if (!holders.includes(voter)) silent.add(voter);
   }
 }
 
 function begin(state: State, wanted: Omit<NewTask, "createdAt" | "fast">): Try {
-  const { context, picker } = state;
-  const { ports, options, session, members, votes, replica, workers } = context;
+  const { deps } = state;
+  const { ports, options, session, members, votes, replica, workers, picker } = deps;
   const { id, spec } = wanted;
-  assertReady(context);
+  assertReady(deps);
   const createdAt = ports.clock.now();
   const isOpen = spec.notBefore === undefined && !hasExpired(spec, createdAt);
   const free = isOpen ? picker.freeWorkerFor(spec) : undefined;
@@ -110,7 +128,7 @@ function begin(state: State, wanted: Omit<NewTask, "createdAt" | "fast">): Try {
   );
   const task = replica.begin(created.record);
   if (worker === undefined) return { task, created, claim: undefined };
-  const claim = planAttempt(context, task, 1, worker);
+  const claim = planAttempt(deps, task, 1, worker);
   assert(claim !== undefined, `the type of ${id} went within a turn of the loop`);
   workers.occupy(worker, id);
   return { task, created, claim };
@@ -126,13 +144,13 @@ function mayClaimAtOnce({ spec, voters }: Pick<NewTask, "spec" | "voters">): boo
 
 /** Writes it here and at the other voters, shows it once it counts, and starts what was claimed. */
 async function follow(
-  { context, picker, runs, commit }: State,
+  { deps, commit }: State,
   { task, created, claim }: Try,
 ): Promise<CreateResult> {
-  const { replica, votes, ports, members, decisions, options } = context;
+  const { replica, votes, ports, members, decisions, options, picker, runs } = deps;
   const { record, register } = created;
   const self = options.nodeId;
-  const directory = claim === undefined ? undefined : makeDirectory(context, claim);
+  const directory = claim === undefined ? undefined : makeDirectory(deps, claim);
   const own = ports.store.write([
     { kind: "put", table: "task", key: task.id, value: record },
     votes.cast(register),
@@ -162,15 +180,15 @@ async function follow(
 }
 
 /** An abandoned try never happened: its number is collected before there is another one. */
-async function abandon({ context }: State, { task, claim }: Try): Promise<void> {
-  const { replica, votes, workers, options, ports, members } = context;
+async function abandon({ deps }: State, { task, claim }: Try): Promise<void> {
+  const { replica, votes, workers, options, ports, members } = deps;
   const { id, boot, seq } = task.working;
   const self = options.nodeId;
   replica.forget(id);
   votes.forget(id);
   if (claim !== undefined) workers.release(claim.worker, id);
   await ports.store.write([
-    numberGone(context, self, task.working),
+    deps.gone.add(task.working),
     { kind: "delete", table: "task", key: id },
     { kind: "delete", table: "register", key: `${id}/0` },
     { kind: "delete", table: "journal", key: `${id}/1` },

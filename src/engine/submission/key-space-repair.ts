@@ -1,9 +1,33 @@
 import type { NodeId } from "../../core/ids.ts";
 import { quorum } from "../../core/register/value.ts";
-import { keySpaceId, keyVoters, takeKeySpace, type KeyVoters } from "../consensus/key-space.ts";
-import { errorMessage, type EngineContext } from "../context.ts";
-import { moveKeySpace, type Compare } from "./move-key-space.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { errorMessage, type Session } from "../base/session.ts";
+import type { Decisions } from "../consensus/decisions.ts";
+import type { KeyVoters, KeySpace } from "../consensus/key-space.ts";
+import type { Votes } from "../consensus/votes.ts";
+import type { Members } from "../membership/members.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { AntiEntropy } from "../replication/anti-entropy.ts";
+import type { Merger } from "../replication/merge-records.ts";
+import { moveKeySpace } from "./move-key-space.ts";
 import { createPendingQueue } from "./pending-queue.ts";
+import type { KeyedSubmitter } from "./submit-keyed.ts";
+
+interface KeySpaceRepairDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly votes: Votes;
+  readonly decisions: Decisions;
+  readonly keySpace: KeySpace;
+  readonly merger: Merger;
+  readonly antiEntropy: AntiEntropy;
+  readonly keyedSubmitter: KeyedSubmitter;
+}
 
 /**
  * Replaces voters of the key space that stay away, makes them three once three are fit, and settles
@@ -21,8 +45,8 @@ const rankWaitMs = 5_000;
 const learnMsMax = 40_000;
 
 interface State {
-  readonly context: EngineContext;
-  readonly syncWith: Compare;
+  readonly deps: KeySpaceRepairDeps;
+
   isMoving: boolean;
   /** Since when the key space has been sealed, as far as this node has looked. */
   sealedSince: number | undefined;
@@ -30,15 +54,14 @@ interface State {
   leftSince: number | undefined;
 }
 
-export function createKeySpaceRepair(context: EngineContext, syncWith: Compare): KeySpaceRepair {
+export function createKeySpaceRepair(deps: KeySpaceRepairDeps): KeySpaceRepair {
   const state: State = {
-    context,
-    syncWith,
+    deps,
     isMoving: false,
     sealedSince: undefined,
     leftSince: undefined,
   };
-  const pending = createPendingQueue(context);
+  const pending = createPendingQueue(deps);
   return {
     tick() {
       pending.tryAll();
@@ -48,8 +71,8 @@ export function createKeySpaceRepair(context: EngineContext, syncWith: Compare):
 }
 
 function moveIfWanted(state: State): void {
-  const { log } = state.context.ports;
-  const isLeft = isForThisNode(state.context);
+  const { log } = state.deps.ports;
+  const isLeft = isForThisNode(state.deps);
   if (!isLeft) state.leftSince = undefined;
   const work = isLeft ? take(state) : moveIfBetter(state);
   if (work === undefined) return;
@@ -69,30 +92,30 @@ function moveIfBetter(state: State): Promise<void> | undefined {
 }
 
 function wantedVoters(state: State): readonly NodeId[] | undefined {
-  const { members, ports, options, session } = state.context;
-  const now = keyVoters(state.context);
+  const { members, ports, options, keySpace } = state.deps;
+  const now = state.deps.keySpace.voters();
   if (now === undefined || members.whyUndecided(now.voters) !== undefined) return undefined;
   const rank = now.voters.filter(members.isAlive).indexOf(options.nodeId);
   if (rank === -1) return undefined;
   const patienceMs = rank * rankWaitMs;
-  const isSealed = session.keysSealed >= now.epoch;
+  const isSealed = keySpace.isSealed(now.epoch);
   const since = isSealed ? (state.sealedSince ?? ports.clock.monotonic()) : undefined;
   state.sealedSince = since;
   const isStuck = since !== undefined && ports.clock.monotonic() - since >= patienceMs;
   const gone = now.voters.filter((id) => (members.awayMs(id) ?? 0) >= voterAwayMs + patienceMs);
   const isWell = now.voters.length >= 3 && gone.length === 0;
   if (isWell && !isStuck) return undefined;
-  const to = members.votersFor(keySpaceId(ports.hash), new Set(gone));
+  const to = members.votersFor(keySpace.id, new Set(gone));
   if (to.length >= 3) return to;
   return isStuck ? now.voters : undefined;
 }
 
-async function move({ context, syncWith }: State, to: readonly NodeId[]): Promise<void> {
-  const { members, ports, replica } = context;
-  const task = replica.live(keySpaceId(ports.hash));
-  const now = keyVoters(context);
+async function move({ deps }: State, to: readonly NodeId[]): Promise<void> {
+  const { members, ports, replica, keySpace } = deps;
+  const task = replica.live(keySpace.id);
+  const now = deps.keySpace.voters();
   if (task === undefined || now === undefined) return;
-  const isMoved = await moveKeySpace(context, syncWith, task, now, to);
+  const isMoved = await moveKeySpace(deps, task, now, to);
   ports.log.info(isMoved ? "the key space has new voters" : "the key space could not move yet", {
     voters: to.map(members.nameOf),
   });
@@ -103,27 +126,27 @@ async function move({ context, syncWith }: State, to: readonly NodeId[]): Promis
  * key would get a second task. One that is there and can't say all of it holds up keys for a while.
  */
 async function take(state: State): Promise<void> {
-  const { context, syncWith } = state;
-  const { clock } = context.ports;
+  const { deps } = state;
+  const { clock } = deps.ports;
   state.leftSince ??= clock.monotonic();
   const isPatient = clock.monotonic() - state.leftSince < learnMsMax;
-  for (const peer of context.members.others()) {
-    if (!(await syncWith(peer)) && isPatient) return;
+  for (const peer of deps.members.others()) {
+    if (!(await deps.antiEntropy.syncWith(peer)) && isPatient) return;
   }
-  if (!isForThisNode(context)) return;
-  context.ports.log.info("this node decides about keys from now on");
-  await takeKeySpace(context);
+  if (!isForThisNode(deps)) return;
+  deps.ports.log.info("this node decides about keys from now on");
+  await deps.keySpace.take();
 }
 
 /**
  * Nobody can decide about keys, and that is final: what operators removed never votes again. One
  * takes it, while all others are there to hear of it.
  */
-function isForThisNode(context: EngineContext): boolean {
-  const { members, session } = context;
+function isForThisNode(deps: KeySpaceRepairDeps): boolean {
+  const { members, session } = deps;
   if (session.isSyncing) return false;
-  const now = keyVoters(context);
-  if (now !== undefined && isOnlyVoteLost(context, now)) return members.areAllThere();
+  const now = deps.keySpace.voters();
+  if (now !== undefined && isOnlyVoteLost(deps, now)) return members.areAllThere();
   const left = now?.voters.filter((id) => !members.isRetired(id)) ?? [];
   if (now !== undefined && left.length >= quorum(now.voters.length)) return false;
   return members.isFirstOfAll();
@@ -131,9 +154,9 @@ function isForThisNode(context: EngineContext): boolean {
 
 /** Whether this node decides alone, and its vote is damaged. */
 function isOnlyVoteLost(
-  { votes, ports, options }: EngineContext,
+  { votes, keySpace, options }: KeySpaceRepairDeps,
   { epoch, voters }: KeyVoters,
 ): boolean {
   const isAlone = voters.length === 1 && voters[0] === options.nodeId;
-  return isAlone && votes.get(keySpaceId(ports.hash), epoch) === undefined;
+  return isAlone && votes.get(keySpace.id, epoch) === undefined;
 }

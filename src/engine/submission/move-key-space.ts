@@ -1,18 +1,30 @@
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import type { AcceptedDraft, RpcResponse, TaskRequest } from "../../core/peer/rpc.ts";
+import type { AcceptedDraft } from "../../core/peer/rpc.ts";
 import { compareBallots, quorum } from "../../core/register/value.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { firstThatFit } from "../base/frame-size.ts";
-import type { KeyVoters } from "../consensus/key-space.ts";
-import type { EngineContext } from "../context.ts";
-import type { LiveTask } from "../replica/replica.ts";
-import { mergeRecords } from "../replication/merge-records.ts";
+import type { EngineOptions } from "../base/ports.ts";
+import type { Decisions } from "../consensus/decisions.ts";
+import type { KeyVoters, KeySpace } from "../consensus/key-space.ts";
+import type { Votes } from "../consensus/votes.ts";
+import type { Members } from "../membership/members.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
+import type { AntiEntropy } from "../replication/anti-entropy.ts";
+import type { Merger } from "../replication/merge-records.ts";
+import { sealKeys } from "./seal-keys.ts";
 
-/**
- * Brings another node and this one to the same knowledge; false where that did not come to its end.
- */
-export type Compare = (peer: NodeId) => Promise<boolean>;
+interface MoveKeySpaceDeps {
+  readonly options: EngineOptions;
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly votes: Votes;
+  readonly decisions: Decisions;
+  readonly keySpace: KeySpace;
+  readonly merger: Merger;
+  readonly antiEntropy: AntiEntropy;
+}
 
 /**
  * Moves the key space as a whole (PROTOCOL section 8). Its voters are sealed: from then on they
@@ -22,20 +34,21 @@ export type Compare = (peer: NodeId) => Promise<boolean>;
  * moved.
  */
 export async function moveKeySpace(
-  context: EngineContext,
-  syncWith: Compare,
+  deps: MoveKeySpaceDeps,
+
   task: LiveTask,
   { epoch, voters }: KeyVoters,
   to: readonly NodeId[],
 ): Promise<boolean> {
-  const { options, decisions } = context;
+  const { options, decisions } = deps;
+  const { syncWith } = deps.antiEntropy;
   const self = options.nodeId;
-  const sealed = await Promise.all(voters.map((voter) => seal(context, voter, epoch)));
+  const sealed = await Promise.all(voters.map((voter) => seal(deps, voter, epoch)));
   const answers = sealed.filter((drafts) => drafts !== undefined);
   if (answers.length < quorum(voters.length)) return false;
   const agreed = await gather(voters, sealed, async (voter) => voter === self || syncWith(voter));
   if (agreed < quorum(voters.length)) return false;
-  await mergeRecords(context, await unsettled(context, newest(answers.flat())));
+  await deps.merger.merge(await unsettled(deps, newest(answers.flat())));
   const taught = await gather(to, to, async (voter) => voter === self || syncWith(voter));
   if (taught < quorum(to.length)) return false;
   const result = await decisions.decide(task, { command: { kind: "move", to } });
@@ -43,51 +56,20 @@ export async function moveKeySpace(
 }
 
 async function seal(
-  context: EngineContext,
+  deps: MoveKeySpaceDeps,
   voter: NodeId,
   epoch: number,
 ): Promise<readonly AcceptedDraft[] | undefined> {
-  if (voter === context.options.nodeId) return sealKeys(context, epoch);
+  if (voter === deps.options.nodeId) return sealKeys(deps, epoch);
   const drafts: AcceptedDraft[] = [];
   for (;;) {
     const after = drafts.at(-1)?.record.id ?? "";
     const question = { kind: "seal", epoch, after } as const;
-    const answer = await context.members.rpc.call(voter, question, limits.answerMsMax);
+    const answer = await deps.members.rpc.call(voter, question, limits.answerMsMax);
     if (answer?.kind !== "sealed") return undefined;
     drafts.push(...answer.drafts);
     if (answer.isCut !== true) return drafts;
   }
-}
-
-/** The drafts behind `after`, as many as one frame holds; without it all, as older nodes ask. */
-export async function answerSeal(
-  context: EngineContext,
-  { epoch, after }: Extract<TaskRequest, { kind: "seal" }>,
-): Promise<RpcResponse> {
-  const accepted = await sealKeys(context, epoch);
-  if (after === undefined) return { kind: "sealed", drafts: accepted };
-  const left = accepted
-    .filter(({ record }) => record.id > after)
-    .toSorted((a, b) => (a.record.id < b.record.id ? -1 : 1));
-  const drafts = firstThatFit(left);
-  return { kind: "sealed", drafts, ...(drafts === left ? {} : { isCut: true }) };
-}
-
-/** As a voter: makes no task for a new key at this epoch any more, and tells what it accepted. */
-async function sealKeys(
-  { session, ports, votes }: EngineContext,
-  epoch: number,
-): Promise<readonly AcceptedDraft[]> {
-  session.keysSealed = Math.max(session.keysSealed, epoch);
-  const value = session.keysSealed;
-  await ports.store.write([{ kind: "put", table: "meta", key: "keysSealed", value }]);
-  const accepted: AcceptedDraft[] = [];
-  for (const [id, record] of votes.drafts) {
-    const vote = votes.get(id, 0);
-    if (record.decided.spec.key === undefined || vote?.accepted === undefined) continue;
-    accepted.push({ record, ballot: vote.acceptedBallot });
-  }
-  return accepted;
 }
 
 /** Of each key the draft of the greatest ballot: if any was decided, it is that one. */
@@ -104,7 +86,7 @@ function newest(drafts: readonly AcceptedDraft[]): readonly TaskRecord[] {
 
 /** Those whose key has no task yet, as far as a majority of its voters knows. */
 async function unsettled(
-  { replica, pendingSubmissions }: EngineContext,
+  { replica, pendingSubmissions }: MoveKeySpaceDeps,
   drafts: readonly TaskRecord[],
 ): Promise<readonly TaskRecord[]> {
   const isKnown = await Promise.all(

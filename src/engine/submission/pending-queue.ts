@@ -1,8 +1,20 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { keyVoters } from "../consensus/key-space.ts";
-import { errorMessage, type EngineContext } from "../context.ts";
-import { settlePending } from "./submit-keyed.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import { errorMessage, type Session } from "../base/session.ts";
+import type { KeySpace } from "../consensus/key-space.ts";
+import type { Members } from "../membership/members.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { KeyedSubmitter } from "./submit-keyed.ts";
+
+interface PendingQueueDeps {
+  readonly ports: EnginePorts;
+  readonly session: Session;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly keySpace: KeySpace;
+  readonly keyedSubmitter: KeyedSubmitter;
+}
 
 /**
  * Decides about the submissions that wait for their keys. One that waits on holds up no other: only
@@ -15,13 +27,13 @@ export interface PendingQueue {
 
 const settledAtOnce = 8;
 
-export function createPendingQueue(context: EngineContext): PendingQueue {
-  const { members, pendingSubmissions, ports, session } = context;
+export function createPendingQueue(deps: PendingQueueDeps): PendingQueue {
+  const { members, pendingSubmissions, ports, session } = deps;
   const due = new Map<TaskId, TaskRecord>();
   const underWay = new Set<TaskId>();
 
   function canDecide(): boolean {
-    const voters = keyVoters(context)?.voters;
+    const voters = deps.keySpace.voters()?.voters;
     if (session.phase !== "ready" || voters === undefined) return false;
     return members.whyUndecided(voters) === undefined;
   }
@@ -37,9 +49,11 @@ export function createPendingQueue(context: EngineContext): PendingQueue {
   async function settle(draft: TaskRecord): Promise<void> {
     due.delete(draft.id);
     underWay.add(draft.id);
-    await settlePending(context, draft).catch((error: unknown) =>
-      ports.log.warn("a key could not be decided about", { reason: errorMessage(error) }),
-    );
+    await deps.keyedSubmitter
+      .settlePending(draft)
+      .catch((error: unknown) =>
+        ports.log.warn("a key could not be decided about", { reason: errorMessage(error) }),
+      );
     underWay.delete(draft.id);
     goOn();
   }

@@ -9,15 +9,19 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { RetentionRule } from "../../core/task/retention.ts";
 import { specSizeBytes, type TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
-import type { EnginePorts } from "../base/ports.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+
+interface SubmissionSpecDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+}
 
 /**
  * The spec of a submission, held against its type as it stands now.
  * @throws TYPE_UNKNOWN, TYPE_INVALID, VARIABLE_MISSING, ENVIRONMENT_INVALID, SPEC_TOO_LARGE
  */
 export function specOf(
-  { ports, options }: Pick<EngineContext, "ports" | "options">,
+  { ports, options }: SubmissionSpecDeps,
   submission: Submission,
   submittedBy: string,
 ): TaskSpec {

@@ -3,12 +3,29 @@ import { hexOf, type TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
-import { keyVoters, type KeyVoters } from "../consensus/key-space.ts";
+import { createKeyedQueue } from "../base/keyed-queue.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { assertReady, type Session } from "../base/session.ts";
+import type { KeyVoters, KeySpace } from "../consensus/key-space.ts";
 import { newRecord } from "../consensus/new-record.ts";
-import { assertReady, type EngineContext } from "../context.ts";
-import { dropOver } from "../retention/expired-keys.ts";
-import { claimKey } from "./claim-key.ts";
+import type { Votes } from "../consensus/votes.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { ExpiredKeys } from "../retention/expired-keys.ts";
+import type { ClaimKey } from "./claim-key.ts";
 import { asksForSame } from "./submission-spec.ts";
+
+interface KeyedSubmitterDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly votes: Votes;
+  readonly keySpace: KeySpace;
+  readonly expiredKeys: ExpiredKeys;
+  readonly claimKey: ClaimKey;
+}
 
 /** What a user hands in under a key, and the task that it would make. */
 export interface KeyedSubmission {
@@ -22,61 +39,72 @@ export interface KeyedTask {
   readonly created: boolean;
 }
 
-/**
- * The task that the key makes, for this submission or an earlier one. Where that can't be decided
- * now the submission is kept, and decided about later.
- * @throws KEY_REUSED where an earlier one asked for something else
- */
-export function submitKeyed(
-  context: EngineContext,
-  id: TaskId,
-  given: KeyedSubmission,
-): Promise<KeyedTask> {
-  return context.keyLocks.run(id, () => decideKey(context, id, given));
+/** Handles submissions with an idempotency key, one at a time for each key. */
+export interface KeyedSubmitter {
+  /**
+   * Returns the key's task, created by this submission or an earlier one. Without a quorum the
+   * submission is stored as pending and decided later.
+   * @throws KEY_REUSED if the earlier submission was different
+   */
+  submit(id: TaskId, given: KeyedSubmission): Promise<KeyedTask>;
+  /** Tries a pending submission again with the current voters; it may stay pending. */
+  settlePending(pending: TaskRecord): Promise<void>;
+  /** Runs `work` while no submission can create a task with this id. */
+  withKeyLock<T>(id: TaskId, work: () => Promise<T>): Promise<T>;
+  reset(): void;
+}
+
+export function createKeyedSubmitter(deps: KeyedSubmitterDeps): KeyedSubmitter {
+  const locks = createKeyedQueue<TaskId>();
+  return {
+    submit: (id, given) => locks.run(id, () => decideKey(deps, id, given)),
+    settlePending: (pending) => locks.run(pending.id, () => settle(deps, pending)),
+    withKeyLock: locks.run,
+    reset: locks.clear,
+  };
 }
 
 async function decideKey(
-  context: EngineContext,
+  deps: KeyedSubmitterDeps,
   id: TaskId,
   given: KeyedSubmission,
 ): Promise<KeyedTask> {
-  const { replica, ports, pendingSubmissions } = context;
+  const { replica, ports, pendingSubmissions } = deps;
   await replica.live(id)?.committed;
-  await dropOver(context, id, () => true);
+  await deps.expiredKeys.dropIfExpired(id, () => true);
   const there = await replica.fetch(id);
   const pending = pendingSubmissions.reasonFor(id);
-  if (there !== undefined && pending !== undefined)
-    return stillHeld(context, there, given, pending);
-  if (there !== undefined) return { record: same(context, there, given), created: false };
+  if (there !== undefined && pending !== undefined) return stillHeld(deps, there, given, pending);
+  if (there !== undefined) return { record: same(deps, there, given), created: false };
   // The store may have failed while it was asked.
-  assertReady(context);
+  assertReady(deps);
   const spec = { ...given.spec, nonce: hexOf(ports.random.bytes(8)) };
-  const now = keyVoters(context);
+  const now = deps.keySpace.voters();
   if (now === undefined) throw unverified(given.spec, notHeard);
-  const draft = draftFor(context, now, id, spec);
-  const claim = await claimKey(context, now, draft);
+  const draft = draftFor(deps, now, id, spec);
+  const claim = await deps.claimKey(now, draft);
   if (claim.kind === "settled") {
     const created = claim.record.decided.spec.nonce === spec.nonce;
-    return { record: same(context, claim.record, given), created };
+    return { record: same(deps, claim.record, given), created };
   }
   // It may have come from another node meanwhile.
   const late = await replica.fetch(id);
-  if (late !== undefined) return { record: same(context, late, given), created: false };
+  if (late !== undefined) return { record: same(deps, late, given), created: false };
   await pendingSubmissions.keep(draft, `its key can't be decided now: ${claim.reason}`);
   // While that was written another node may have told what the key had made.
-  if (!pendingSubmissions.has(id)) return decideKey(context, id, given);
+  if (!pendingSubmissions.has(id)) return decideKey(deps, id, given);
   return { record: draft, created: true };
 }
 
 const notHeard = "this node has not heard yet who decides about keys";
 
 function draftFor(
-  context: EngineContext,
+  deps: KeyedSubmitterDeps,
   { voters }: KeyVoters,
   id: TaskId,
   spec: TaskSpec,
 ): TaskRecord {
-  const { ports, options, session, votes } = context;
+  const { ports, options, session, votes } = deps;
   session.seq += 1;
   const { seq } = session;
   const createdAt = ports.clock.now();
@@ -89,7 +117,7 @@ function draftFor(
 }
 
 function same(
-  { ports }: EngineContext,
+  { ports }: KeyedSubmitterDeps,
   there: TaskRecord,
   { submission }: KeyedSubmission,
 ): TaskRecord {
@@ -105,7 +133,7 @@ function same(
 
 /** The key may have made another task elsewhere: nothing is found yet, and nothing refused. */
 function stillHeld(
-  { ports }: EngineContext,
+  { ports }: KeyedSubmitterDeps,
   draft: TaskRecord,
   { submission, spec }: KeyedSubmission,
   reason: string,
@@ -122,23 +150,18 @@ function unverified({ key }: TaskSpec, reason: string): BlanketError {
   );
 }
 
-/** Decides about a submission that was kept, with the voters of now; it may have to wait on. */
-export function settlePending(context: EngineContext, kept: TaskRecord): Promise<void> {
-  return context.keyLocks.run(kept.id, () => settle(context, kept));
-}
-
-async function settle(context: EngineContext, kept: TaskRecord): Promise<void> {
+async function settle(deps: KeyedSubmitterDeps, kept: TaskRecord): Promise<void> {
   // It may have been removed while others were settled.
-  if (!context.pendingSubmissions.has(kept.id)) return;
+  if (!deps.pendingSubmissions.has(kept.id)) return;
   const { spec } = kept.decided;
-  const now = keyVoters(context);
+  const now = deps.keySpace.voters();
   if (now === undefined) return;
-  const draft = { ...draftFor(context, now, kept.id, spec), createdAt: kept.createdAt };
-  const claim = await claimKey(context, now, draft);
+  const draft = { ...draftFor(deps, now, kept.id, spec), createdAt: kept.createdAt };
+  const claim = await deps.claimKey(now, draft);
   if (claim.kind === "held") return;
   const winner = claim.record.decided.spec;
   if (winner.nonce !== spec.nonce && winner.givenHash !== spec.givenHash) {
-    context.ports.log.warn("a submission was dropped: another one had its key before", {
+    deps.ports.log.warn("a submission was dropped: another one had its key before", {
       task: kept.id,
       key: spec.key,
     });

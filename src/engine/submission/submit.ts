@@ -5,12 +5,27 @@ import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
+import type { Workers } from "../execution/workers.ts";
 import { bringUploads } from "../files/open-upload.ts";
+import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
 import { checkedSpec } from "./checked-spec.ts";
 import type { Creator } from "./create.ts";
-import { submitKeyed } from "./submit-keyed.ts";
+import type { KeyedSubmitter } from "./submit-keyed.ts";
+
+interface SubmitterDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly workers: Workers;
+  readonly creator: Creator;
+  readonly keyedSubmitter: KeyedSubmitter;
+}
 
 /** A task that is on disk, new or found under its key. */
 export interface Accepted {
@@ -26,48 +41,42 @@ export interface Submitter {
   retry(of: TaskRecord, submittedBy: string): Promise<Accepted>;
 }
 
-interface State {
-  readonly context: EngineContext;
-  readonly creator: Creator;
-}
-
-export function createSubmitter(context: EngineContext, creator: Creator): Submitter {
-  const state: State = { context, creator };
+export function createSubmitter(deps: SubmitterDeps): Submitter {
   return {
-    submit: async (submission, submittedBy) => submit(state, submission, submittedBy),
-    retry: async (of, submittedBy) => retry(state, of, submittedBy),
+    submit: async (submission, submittedBy) => submit(deps, submission, submittedBy),
+    retry: async (of, submittedBy) => retry(deps, of, submittedBy),
   };
 }
 
 async function submit(
-  state: State,
+  deps: SubmitterDeps,
   submission: Submission,
   submittedBy: string,
 ): Promise<Accepted> {
-  const { ports } = state.context;
-  refuseWhenFull(state);
-  const spec = await checkedSpec(state.context, submission, submittedBy);
+  const { ports } = deps;
+  refuseWhenFull(deps);
+  const spec = await checkedSpec(deps, submission, submittedBy);
   if (spec.key !== undefined) {
     const source = { kind: "key", namespace: "", key: spec.key } as const;
-    const keyed = await submitKeyed(state.context, taskIdOf(ports.hash, source), {
+    const keyed = await deps.keyedSubmitter.submit(taskIdOf(ports.hash, source), {
       submission,
       spec,
     });
-    return { ...keyed, warnings: keyed.created ? warningsFor(state.context, spec) : [] };
+    return { ...keyed, warnings: keyed.created ? warningsFor(deps, spec) : [] };
   }
-  return accept(state, spec);
+  return accept(deps, spec);
 }
 
-async function accept(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<Accepted> {
-  const { context, creator } = state;
+async function accept(deps: SubmitterDeps, spec: TaskSpec, retryOf?: TaskId): Promise<Accepted> {
+  const { creator } = deps;
   const record = await creator.create(spec, retryOf);
-  context.ports.metrics.count("tasks_submitted_total");
-  return { record, created: true, warnings: warningsFor(context, spec) };
+  deps.ports.metrics.count("tasks_submitted_total");
+  return { record, created: true, warnings: warningsFor(deps, spec) };
 }
 
-async function retry(state: State, of: TaskRecord, submittedBy: string): Promise<Accepted> {
-  refuseWhenFull(state);
-  await bringUploads(state.context, of, of.decided.spec.files);
+async function retry(deps: SubmitterDeps, of: TaskRecord, submittedBy: string): Promise<Accepted> {
+  refuseWhenFull(deps);
+  await bringUploads(deps, of, of.decided.spec.files);
   const {
     key: _key,
     givenHash: _givenHash,
@@ -75,13 +84,13 @@ async function retry(state: State, of: TaskRecord, submittedBy: string): Promise
     expires: _expires,
     ...rest
   } = of.decided.spec;
-  return accept(state, { ...rest, submittedBy }, of.id);
+  return accept(deps, { ...rest, submittedBy }, of.id);
 }
 
-function warningsFor(context: EngineContext, spec: TaskSpec): readonly string[] {
-  const { ports, members, options } = context;
-  const fault = clusterTypeFault(context, spec.type);
-  const groups = workerGroups(context, spec.type);
+function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
+  const { ports, members, options } = deps;
+  const fault = clusterTypeFault(deps, spec.type);
+  const groups = workerGroups(deps, spec.type);
   const unrunnable = isUnrunnable(spec, fault, groups) ? [whyWaiting(spec, fault, groups)] : [];
   const own = ports.types.lookup(spec.type)?.digest;
   const differing = members.others().filter((id) => {
@@ -93,7 +102,7 @@ function warningsFor(context: EngineContext, spec: TaskSpec): readonly string[] 
   return [...unrunnable, `nodes hold different versions of the task type ${spec.type} (${names})`];
 }
 
-function refuseWhenFull({ context: { replica, options } }: State): void {
+function refuseWhenFull({ replica, options }: SubmitterDeps): void {
   const { openTasksMax } = limits;
   if (replica.liveCount() < openTasksMax) return;
   throw new BlanketError(

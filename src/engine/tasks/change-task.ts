@@ -3,36 +3,38 @@ import type { TaskId } from "../../core/ids.ts";
 import type { Command } from "../../core/register/commands.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
-import type { ChangeResult, ChangeRequest } from "../consensus/decisions.ts";
-import type { EngineContext } from "../context.ts";
+import type { ChangeResult, ChangeRequest, Decisions } from "../consensus/decisions.ts";
 import type { Picker } from "../dispatch/picker.ts";
-import type { LiveTask } from "../replica/replica.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
+
+interface ChangeTaskDeps {
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly decisions: Decisions;
+  readonly picker: Picker;
+}
 
 // What all changes that users make to a task have in common.
 
 /** What was asked for, as sentences say that it can't be done. */
 export type Action = "cancelled" | "removed" | "edited" | "paused" | "resumed" | "expired";
 
-export interface ChangeState {
-  readonly context: EngineContext;
-  readonly picker: Picker;
-}
-
 /**
  * The live task once its last write is on disk.
  * @throws `tooLate` where it is closed, TRANSITION_ILLEGAL where it waits for its key
  */
 export async function liveTask(
-  context: EngineContext,
+  deps: ChangeTaskDeps,
   id: TaskId,
   action: Action,
   tooLate = (record: TaskRecord): BlanketError => illegal(record, action),
 ): Promise<LiveTask> {
-  const { replica } = context;
+  const { replica } = deps;
   await replica.live(id)?.committed;
-  refusePending(context, id, action);
+  refusePending(deps, id, action);
   const task = replica.live(id);
-  if (task === undefined) throw tooLate(await recordOf(context, id));
+  if (task === undefined) throw tooLate(await recordOf(deps, id));
   return task;
 }
 
@@ -41,7 +43,7 @@ export async function liveTask(
  * answers were lost. @throws TRANSITION_ILLEGAL
  */
 export function refusePending(
-  { pendingSubmissions }: EngineContext,
+  { pendingSubmissions }: ChangeTaskDeps,
   id: TaskId,
   action: Action,
 ): void {
@@ -51,14 +53,15 @@ export function refusePending(
 
 /** Decides and stores; the task waits no longer, whatever it was waiting for. */
 export async function decideChange(
-  { context, picker }: ChangeState,
+  deps: ChangeTaskDeps,
   task: LiveTask,
   command: Command,
   action: Action,
 ): Promise<void> {
+  const { picker } = deps;
   const notBefore = gateOf(task, command);
   const gate = notBefore === undefined ? {} : { notBefore };
-  const decided = decide(context, task, { command, ...gate }, action);
+  const decided = decide(deps, task, { command, ...gate }, action);
   if (task.working.decided.value.phase !== "OPEN") picker.withdraw(task.id);
   const { applied, record } = await decided;
   if (!applied) throw illegal(record, action);
@@ -75,7 +78,7 @@ function gateOf(task: LiveTask, command: Command): number | undefined {
  * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED, TASK_UNKNOWN where nothing is known to be decided
  */
 export async function decide(
-  { decisions }: EngineContext,
+  { decisions }: ChangeTaskDeps,
   task: LiveTask,
   change: ChangeRequest,
   action: Action,
@@ -96,7 +99,10 @@ export async function decide(
 }
 
 /** @throws TASK_UNKNOWN */
-export async function recordOf({ replica }: EngineContext, id: TaskId): Promise<TaskRecord> {
+export async function recordOf(
+  { replica }: Pick<ChangeTaskDeps, "replica">,
+  id: TaskId,
+): Promise<TaskRecord> {
   const record = await replica.fetch(id);
   if (record !== undefined) return record;
   throw gone(id);

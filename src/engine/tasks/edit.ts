@@ -6,14 +6,27 @@ import { editSpec, type TaskEdit } from "../../core/task/edit.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { specHash, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Decisions } from "../consensus/decisions.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
-import type { EngineContext } from "../context.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
-import type { LiveTask } from "../replica/replica.ts";
+import type { Members } from "../membership/members.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
 import { refuseTooLarge } from "../submission/submission-spec.ts";
-import { decide, illegal, liveTask, type Action, type ChangeState } from "./change-task.ts";
+import { decide, illegal, liveTask, type Action } from "./change-task.ts";
+
+interface EditorDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly decisions: Decisions;
+  readonly picker: Picker;
+}
 
 /**
  * What users change of a task until it is claimed. Its voters decide about each edit, and a claim
@@ -52,24 +65,23 @@ interface Change {
 /** Others may edit at the same time: each try starts from what they have made of the task. */
 const triesMax = 8;
 
-export function createEditor(context: EngineContext, picker: Picker): Editor {
-  const state: ChangeState = { context, picker };
+export function createEditor(deps: EditorDeps): Editor {
   return {
-    edit: async (id, edit, revisions) => make(state, id, editing(context, edit, revisions)),
-    setPaused: async (id, paused) => make(state, id, pausing(paused)),
+    edit: async (id, edit, revisions) => make(deps, id, editing(deps, edit, revisions)),
+    setPaused: async (id, paused) => make(deps, id, pausing(paused)),
   };
 }
 
-async function make(state: ChangeState, id: TaskId, change: Change): Promise<TaskRecord> {
-  const { context, picker } = state;
-  const task = await liveTask(context, id, change.action, change.tooLate);
+async function make(deps: EditorDeps, id: TaskId, change: Change): Promise<TaskRecord> {
+  const { picker } = deps;
+  const task = await liveTask(deps, id, change.action, change.tooLate);
   for (let tries = 0; tries < triesMax; tries += 1) {
-    const draft = await draftSurely(context, task, change);
+    const draft = await draftSurely(deps, task, change);
     await change.prepare?.(draft, task.working);
     const { value, content, paused } = draft;
-    const op = hexOf(context.ports.random.bytes(8));
+    const op = hexOf(deps.ports.random.bytes(8));
     const command = { kind: "edit", op, rev: value.rev, specHash: content.hash, paused } as const;
-    const decided = decide(context, task, { command, content }, change.action);
+    const decided = decide(deps, task, { command, content }, change.action);
     // It stands in line by what it needed before.
     picker.withdraw(id);
     try {
@@ -84,13 +96,13 @@ async function make(state: ChangeState, id: TaskId, change: Change): Promise<Tas
 }
 
 /** What this node knows may be behind what was decided elsewhere a moment ago. */
-async function draftSurely(context: EngineContext, task: LiveTask, change: Change): Promise<Draft> {
+async function draftSurely(deps: EditorDeps, task: LiveTask, change: Change): Promise<Draft> {
   try {
     return change.draft(task.working);
   } catch (error) {
     const isRefusal = error instanceof BlanketError;
-    if (!isRefusal || isOnlyVoter(context.options.nodeId, task.working)) throw error;
-    await context.decisions.decide(task, { command: { kind: "read" } });
+    if (!isRefusal || isOnlyVoter(deps.options.nodeId, task.working)) throw error;
+    await deps.decisions.decide(task, { command: { kind: "read" } });
     return change.draft(task.working);
   }
 }
@@ -110,11 +122,11 @@ function pausing(paused: boolean): Change {
 }
 
 function editing(
-  context: EngineContext,
+  deps: EditorDeps,
   edit: TaskEdit,
   revisions: readonly number[] | undefined,
 ): Change {
-  const tooLate = (record: TaskRecord): BlanketError => locked(context, record);
+  const tooLate = (record: TaskRecord): BlanketError => locked(deps, record);
   return {
     action: "edited",
     tooLate,
@@ -125,27 +137,27 @@ function editing(
         throw changedMeanwhile(record, "was changed since you looked");
       }
       const spec = editSpec(record.decided.spec, edit);
-      const content = { hash: specHash(context.ports.hash, spec), spec };
+      const content = { hash: specHash(deps.ports.hash, spec), spec };
       return { value, content, paused: value.paused };
     },
-    prepare: ({ content }, record) => prepare(context, record, content.spec, edit),
+    prepare: ({ content }, record) => prepare(deps, record, content.spec, edit),
   };
 }
 
 /** It could run as it is to be, and a majority of its voters has its uploads. */
 async function prepare(
-  context: EngineContext,
+  deps: EditorDeps,
   record: TaskRecord,
   spec: TaskSpec,
   edit: TaskEdit,
 ): Promise<void> {
   if (edit.environment !== undefined) {
     const { type, environment, tags, files, submittedBy } = spec;
-    await checkedSpec(context, { type, environment, tags, files }, submittedBy);
+    await checkedSpec(deps, { type, environment, tags, files }, submittedBy);
   }
   refuseTooLarge(spec);
   const { files = [] } = edit;
-  if (await replicateBlobs(context, votersOf(record), files)) return;
+  if (await replicateBlobs(deps, votersOf(record), files)) return;
   const { id } = record;
   throw new BlanketError(
     "TASK_UNDECIDED",
@@ -155,7 +167,7 @@ async function prepare(
 }
 
 /** A task is locked when it is executed, not when it is added. */
-function locked({ members }: EngineContext, record: TaskRecord): BlanketError {
+function locked({ members }: EditorDeps, record: TaskRecord): BlanketError {
   const { value } = record.decided;
   const owner = value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined;
   const started = record.started[value.n];

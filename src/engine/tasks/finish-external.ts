@@ -3,12 +3,28 @@ import type { RunEnd } from "../../core/journal.ts";
 import { outcomeOf } from "../../core/retry.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
-import type { ToldEnd } from "../../ports/external-control.ts";
-import { assertReady, type EngineContext } from "../context.ts";
+import type { ToldEnd } from "../../ports/control/external-workers.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { assertReady, type Session } from "../base/session.ts";
 import { notYours } from "../execution/external-attempt.ts";
 import { noPid, type ExternalRun } from "../execution/external-run.ts";
+import type { ExternalRuns } from "../execution/external-runs.ts";
 import { storeLateOutcome } from "../execution/late-outcome.ts";
-import { findRecord } from "../replication/lookup.ts";
+import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
+import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Lookup } from "../replication/lookup.ts";
+
+interface FinishExternalDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly external: ExternalRuns;
+  readonly unrecorded: UnrecordedAttempts;
+  readonly lookup: Lookup;
+}
 
 /** How long the end of an attempt may wait for its voters before its worker is to say it again. */
 const settleMsMax = 10_000;
@@ -21,27 +37,27 @@ const settleMsMax = 10_000;
  * @throws TASK_UNDECIDED, STORE_UNAVAILABLE
  */
 export async function finishTask(
-  context: EngineContext,
+  deps: FinishExternalDeps,
   idOrPrefix: string,
   attempt: number,
   told: ToldEnd,
 ): Promise<TaskRecord> {
-  const { external } = context;
-  const record = await findRecord(context, idOrPrefix);
+  const { external } = deps;
+  const record = await deps.lookup.record(idOrPrefix);
   const { id } = record;
   const run = external.find(id, attempt);
   if (run !== undefined) external.heard(run);
-  assertReady(context);
-  const end = endOf(context, told);
+  assertReady(deps);
+  const end = endOf(deps, told);
   if (run !== undefined) {
     if (run.stand().kind === "offered") throw notBegun(run);
     run.end(end);
-  } else if (isLostHere(context, record, attempt)) {
-    await storeLateOutcome(context, id, attempt, outcomeOf(end));
+  } else if (isLostHere(deps, record, attempt)) {
+    await storeLateOutcome(deps, id, attempt, outcomeOf(end));
   } else if (!external.has(id, attempt) && !hasFinished(record, attempt)) {
-    throw notYours(context, record, attempt);
+    throw notYours(deps, record, attempt);
   }
-  return settled(context, record, attempt);
+  return settled(deps, record, attempt);
 }
 
 function notBegun({ id, attempt }: ExternalRun): BlanketError {
@@ -52,7 +68,7 @@ function notBegun({ id, attempt }: ExternalRun): BlanketError {
   );
 }
 
-function endOf({ ports }: EngineContext, { exitCode, note }: ToldEnd): RunEnd {
+function endOf({ ports }: FinishExternalDeps, { exitCode, note }: ToldEnd): RunEnd {
   return {
     cause: "exited",
     at: ports.clock.now(),
@@ -62,7 +78,7 @@ function endOf({ ports }: EngineContext, { exitCode, note }: ToldEnd): RunEnd {
 }
 
 /** Whether a worker outside of this node has begun the attempt and nobody knows how it ended. */
-function isLostHere({ options }: EngineContext, record: TaskRecord, attempt: number): boolean {
+function isLostHere({ options }: FinishExternalDeps, record: TaskRecord, attempt: number): boolean {
   const { value } = record.decided;
   const { node, pid } = record.started[attempt] ?? {};
   const state = ownState(record);
@@ -79,7 +95,7 @@ function hasFinished({ decided: { value }, ended, late }: TaskRecord, attempt: n
 
 /** The record once it is on disk that the attempt is over. @throws TASK_UNDECIDED */
 function settled(
-  { replica, ports }: EngineContext,
+  { replica, ports }: FinishExternalDeps,
   { id }: TaskRecord,
   attempt: number,
 ): Promise<TaskRecord> {

@@ -1,12 +1,23 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { hasGone } from "../../core/register/gone.ts";
 import type { ImportedTaskBody } from "../../core/task/exported-task.ts";
 import { holderOf } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import type { PackedAttempt } from "../../ports/control.ts";
-import type { EngineContext } from "../context.ts";
-import { findRecord } from "../replication/lookup.ts";
+import type { PackedAttempt } from "../../ports/control/export-import.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Lookup } from "../replication/lookup.ts";
+import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
+
+interface ImportTaskDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly replica: Replica;
+  readonly gone: GoneNumbers;
+  readonly lookup: Lookup;
+  readonly keyedSubmitter: KeyedSubmitter;
+}
 
 /** A task that was taken in, or that was there. */
 export interface TakenTask {
@@ -21,15 +32,15 @@ export interface TakenTask {
  * @throws TASK_GONE, UPLOAD_INVALID, NODE_SYNCING, STORE_UNAVAILABLE
  */
 export function importTask(
-  context: EngineContext,
+  deps: ImportTaskDeps,
   { record, nodes }: ImportedTaskBody,
   archives: AsyncIterable<PackedAttempt>,
 ): Promise<TakenTask> {
-  const { ports, replica, options, keyLocks } = context;
+  const { ports, replica, options, keyedSubmitter } = deps;
   const { id } = record;
-  return keyLocks.run(id, async () => {
+  return keyedSubmitter.withKeyLock(id, async () => {
     const known =
-      (await knownRecord(context, record)) ?? (await unpackResults(context, record, archives));
+      (await knownRecord(deps, record)) ?? (await unpackResults(deps, record, archives));
     if (known !== undefined) return { record: known, created: false };
     const imported = { at: ports.clock.now(), node: options.nodeId, names: nodes };
     const taken = { ...record, imported };
@@ -45,11 +56,11 @@ export function importTask(
 }
 
 async function knownRecord(
-  context: EngineContext,
+  deps: ImportTaskDeps,
   { id, origin, boot, seq }: TaskRecord,
 ): Promise<TaskRecord | undefined> {
-  const isGone = hasGone(context.gone.get(origin) ?? {}, boot, seq);
-  if (isGone || context.replica.removed.has(id)) {
+  const isGone = deps.gone.has({ origin, boot, seq });
+  if (isGone || deps.replica.removed.has(id)) {
     throw new BlanketError(
       "TASK_GONE",
       `${id} was removed from this cluster, and what was removed does not come back; import it into another one.`,
@@ -57,7 +68,7 @@ async function knownRecord(
     );
   }
   try {
-    return await findRecord(context, id);
+    return await deps.lookup.record(id);
   } catch (error) {
     if (error instanceof BlanketError && error.code === "TASK_UNKNOWN") return undefined;
     throw error;
@@ -69,11 +80,11 @@ async function knownRecord(
  * made elsewhere meanwhile is returned, and keeps the place.
  */
 async function unpackResults(
-  context: EngineContext,
+  deps: ImportTaskDeps,
   record: TaskRecord,
   archives: AsyncIterable<PackedAttempt>,
 ): Promise<TaskRecord | undefined> {
-  const { files } = context.ports;
+  const { files } = deps.ports;
   const { id } = record;
   // An import that was not stored has left some.
   await files.remove(id);
@@ -82,17 +93,17 @@ async function unpackResults(
       await files.prepare({ id, attempt, files: [], include: [], includeFrom: "/" });
       await files.unpack(id, bytes);
     }
-    const made = await knownRecord(context, record);
-    if (made !== undefined) await clearPlace(context, id);
+    const made = await knownRecord(deps, record);
+    if (made !== undefined) await clearPlace(deps, id);
     return made;
   } catch (error) {
-    await clearPlace(context, id);
+    await clearPlace(deps, id);
     throw error;
   }
 }
 
 /** What the key has made meanwhile may have its files there. */
-async function clearPlace({ ports, replica, options }: EngineContext, id: TaskId): Promise<void> {
+async function clearPlace({ ports, replica, options }: ImportTaskDeps, id: TaskId): Promise<void> {
   const made = replica.live(id)?.working ?? (await replica.fetch(id));
   if (made === undefined || holderOf(made) !== options.nodeId) await ports.files.remove(id);
 }

@@ -2,21 +2,32 @@ import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { EngineContext } from "../context.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { Decisions } from "../consensus/decisions.ts";
+import type { Votes } from "../consensus/votes.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Members } from "../membership/members.ts";
 import { heldReason } from "../query/held-reason.ts";
-import type { LiveTask } from "../replica/replica.ts";
-import {
-  decideChange,
-  gone,
-  illegal,
-  liveTask,
-  recordOf,
-  refusePending,
-  type ChangeState,
-} from "./change-task.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
+import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
+import { decideChange, gone, illegal, liveTask, recordOf, refusePending } from "./change-task.ts";
+
+interface TaskActionsDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly votes: Votes;
+  readonly decisions: Decisions;
+  readonly runs: Runs;
+  readonly picker: Picker;
+  readonly keyedSubmitter: KeyedSubmitter;
+}
 
 /** What users do to a task that is there already. Each resolves once it is decided and stored. */
 export interface TaskActions {
@@ -41,50 +52,49 @@ export interface TaskActions {
   closed(id: TaskId, signal?: AbortSignal): Promise<TaskRecord>;
 }
 
-interface State extends ChangeState {
-  readonly runs: Runs;
-}
-
 /** Between TERM and KILL for what is dropped: its type may be gone, or not be here. */
 const givenUpGraceMs = 10_000;
 
-export function createTaskActions(context: EngineContext, picker: Picker, runs: Runs): TaskActions {
-  const state: State = { context, picker, runs };
+export function createTaskActions(deps: TaskActionsDeps): TaskActions {
   return {
     cancel: async (id, isForced = false) =>
-      isForced && isHeld(context, id) ? giveUp(state, id) : cancel(state, id),
-    replace: (id, make) => replace(state, id, make),
-    remove: (id, isForced = false) => remove(state, id, isForced),
-    expire: (task) => expire(state, task),
-    closed: (id, signal) => closed(state, id, signal),
+      isForced && isHeld(deps, id) ? giveUp(deps, id) : cancel(deps, id),
+    replace: (id, make) => replace(deps, id, make),
+    remove: (id, isForced = false) => remove(deps, id, isForced),
+    expire: (task) => expire(deps, task),
+    closed: (id, signal) => closed(deps, id, signal),
   };
 }
 
 async function cancel(
-  state: State,
+  deps: TaskActionsDeps,
   id: TaskId,
   action: "cancelled" | "removed" = "cancelled",
 ): Promise<TaskRecord> {
-  const task = await liveTask(state.context, id, action);
+  const task = await liveTask(deps, id, action);
   const before = task.working.decided.value;
   // Where nothing can be decided, that is said once more.
-  const isHeldHere = isHeld(state.context, id);
+  const isHeldHere = isHeld(deps, id);
   if (before.phase !== "CLAIMED" || !before.stop || isHeldHere) {
-    const at = state.context.ports.clock.now();
-    await decideChange(state, task, { kind: "cancel", at }, action);
+    const at = deps.ports.clock.now();
+    await decideChange(deps, task, { kind: "cancel", at }, action);
   }
   const { value } = task.working.decided;
-  if (value.phase !== "CLAIMED") return closed(state, id);
-  if (value.owner === state.context.options.nodeId) state.runs.stop(id, value.n);
-  return closedUnlessAway(state, task, value.owner);
+  if (value.phase !== "CLAIMED") return closed(deps, id);
+  if (value.owner === deps.options.nodeId) deps.runs.stop(id, value.n);
+  return closedUnlessAway(deps, task, value.owner);
 }
 
 /**
  * An owner that is away ends the task once it is back, and one that can't store the end, or have it
  * decided, tells it later: whoever asked is not kept waiting.
  */
-async function closedUnlessAway(state: State, task: LiveTask, owner: NodeId): Promise<TaskRecord> {
-  const { members, replica } = state.context;
+async function closedUnlessAway(
+  deps: TaskActionsDeps,
+  task: LiveTask,
+  owner: NodeId,
+): Promise<TaskRecord> {
+  const { members, replica } = deps;
   const { id } = task;
   const away = new AbortController();
   const look = (): void => {
@@ -95,43 +105,41 @@ async function closedUnlessAway(state: State, task: LiveTask, owner: NodeId): Pr
   const stops = [members.onChange(look), replica.watch(id, look)];
   look();
   try {
-    return await closed(state, id, away.signal);
+    return await closed(deps, id, away.signal);
   } finally {
     for (const stop of stops) stop();
   }
 }
 
-function isHeld(context: EngineContext, id: TaskId): boolean {
-  if (context.pendingSubmissions.has(id)) return true;
-  const task = context.replica.live(id);
-  return task !== undefined && heldReason(context, task.working) !== undefined;
+function isHeld(deps: TaskActionsDeps, id: TaskId): boolean {
+  if (deps.pendingSubmissions.has(id)) return true;
+  const task = deps.replica.live(id);
+  return task !== undefined && heldReason(deps, task.working) !== undefined;
 }
 
 async function replace<T extends object>(
-  state: State,
+  deps: TaskActionsDeps,
   id: TaskId,
   make: (given: TaskRecord) => Promise<T>,
 ): Promise<T> {
-  const { context } = state;
-  const inPlace = await withPending(context, id, async (draft) => {
+  const inPlace = await withPending(deps, id, async (draft) => {
     // It is on this node alone, and must not be lost where the other one can't be made.
     const made = await make(draft);
-    await dropPending(context, draft);
+    await dropPending(deps, draft);
     return made;
   });
-  return inPlace ?? make(await giveUp(state, id));
+  return inPlace ?? make(await giveUp(deps, id));
 }
 
 /** By its voters where these can decide; else by this node's word, which all others take over. */
-async function giveUp(state: State, id: TaskId): Promise<TaskRecord> {
-  const { context } = state;
-  const { replica, decisions, ports } = context;
-  const pending = await withPending(context, id, (draft) => dropPending(context, draft));
+async function giveUp(deps: TaskActionsDeps, id: TaskId): Promise<TaskRecord> {
+  const { replica, decisions, ports } = deps;
+  const pending = await withPending(deps, id, (draft) => dropPending(deps, draft));
   if (pending !== undefined) return pending;
   const task = replica.live(id);
-  if (task === undefined) return recordOf(state.context, id);
-  if (!isHeld(context, id)) throw illegal(task.working, "given up");
-  endWhatRuns(state, task);
+  if (task === undefined) return recordOf(deps, id);
+  if (!isHeld(deps, id)) throw illegal(task.working, "given up");
+  endWhatRuns(deps, task);
   const { value } = task.working.decided;
   const outcome = { kind: "lost", at: ports.clock.now(), reason: givenUpReason } as const;
   const result =
@@ -142,22 +150,21 @@ async function giveUp(state: State, id: TaskId): Promise<TaskRecord> {
         })
       : undefined;
   if (result?.kind === "decided" && result.applied) return result.record;
-  state.picker.withdraw(id);
+  deps.picker.withdraw(id);
   const record = { ...task.working, forced: true };
   await replica.commit(task, record);
   return record;
 }
 
-async function remove(state: State, id: TaskId, isForced: boolean): Promise<TaskRecord> {
-  const { context } = state;
-  const { replica, ports, members } = context;
-  if (!isForced) refusePending(context, id, "removed");
-  const pending = await withPending(context, id, (draft) => dropPending(context, draft));
+async function remove(deps: TaskActionsDeps, id: TaskId, isForced: boolean): Promise<TaskRecord> {
+  const { replica, ports, members } = deps;
+  if (!isForced) refusePending(deps, id, "removed");
+  const pending = await withPending(deps, id, (draft) => dropPending(deps, draft));
   if (pending !== undefined) return pending;
   const task = replica.live(id);
-  const reason = task === undefined ? undefined : heldReason(context, task.working);
-  if (task !== undefined && isForced && reason !== undefined) endWhatRuns(state, task);
-  else if (task !== undefined) await cancelUnlessClosed(state, id);
+  const reason = task === undefined ? undefined : heldReason(deps, task.working);
+  if (task !== undefined && isForced && reason !== undefined) endWhatRuns(deps, task);
+  else if (task !== undefined) await cancelUnlessClosed(deps, id);
   const found = await replica.revive(id);
   if (found === undefined) throw gone(id);
   const { value } = found.working.decided;
@@ -180,19 +187,19 @@ async function remove(state: State, id: TaskId, isForced: boolean): Promise<Task
  * have another task elsewhere, which nobody asked to give up.
  */
 async function withPending<T>(
-  context: EngineContext,
+  deps: TaskActionsDeps,
   id: TaskId,
   work: (draft: TaskRecord) => Promise<T>,
 ): Promise<T | undefined> {
-  const { keyLocks, pendingSubmissions } = context;
+  const { keyedSubmitter, pendingSubmissions } = deps;
   if (!pendingSubmissions.has(id)) return undefined;
-  return keyLocks.run(id, async () =>
-    pendingSubmissions.has(id) ? work(await recordOf(context, id)) : undefined,
+  return keyedSubmitter.withKeyLock(id, async () =>
+    pendingSubmissions.has(id) ? work(await recordOf(deps, id)) : undefined,
   );
 }
 
 async function dropPending(
-  { pendingSubmissions, ports }: EngineContext,
+  { pendingSubmissions, ports }: TaskActionsDeps,
   draft: TaskRecord,
 ): Promise<TaskRecord> {
   await ports.store.write(pendingSubmissions.drop(draft.id));
@@ -200,30 +207,30 @@ async function dropPending(
 }
 
 /** Also what an earlier identity of this node started. */
-function endWhatRuns({ context: { ports } }: State, { id, working }: LiveTask): void {
+function endWhatRuns({ ports }: TaskActionsDeps, { id, working }: LiveTask): void {
   const { value } = working.decided;
   if (value.phase === "CLAIMED") ports.runner.stop(id, value.n, givenUpGraceMs);
 }
 
-function expire(state: State, task: LiveTask): void {
-  const { clock, log } = state.context.ports;
+function expire(deps: TaskActionsDeps, task: LiveTask): void {
+  const { clock, log } = deps.ports;
   const { rev } = task.working.decided.value;
   const command = { kind: "expire", at: clock.now(), rev } as const;
-  decideChange(state, task, command, "expired").catch((error: unknown) => {
+  decideChange(deps, task, command, "expired").catch((error: unknown) => {
     log.warn("a task could not be expired", { task: task.id, error });
-    state.picker.postpone(task.id);
+    deps.picker.postpone(task.id);
   });
 }
 
-function closed(state: State, id: TaskId, signal?: AbortSignal): Promise<TaskRecord> {
-  const { replica } = state.context;
+function closed(deps: TaskActionsDeps, id: TaskId, signal?: AbortSignal): Promise<TaskRecord> {
+  const { replica } = deps;
   return new Promise((resolve, reject) => {
     const end = (outcome: Promise<TaskRecord>): void => {
       stopWatching();
       signal?.removeEventListener("abort", stopWaiting);
       outcome.then(resolve, reject);
     };
-    const stopWaiting = (): void => end(recordOf(state.context, id));
+    const stopWaiting = (): void => end(recordOf(deps, id));
     const stopWatching = replica.watch(id, (record) => {
       if (isOver(record)) end(Promise.resolve(record));
     });
@@ -238,11 +245,11 @@ function isOver({ decided, forced }: TaskRecord): boolean {
   return decided.value.phase === "CLOSED" || forced;
 }
 
-async function cancelUnlessClosed(state: State, id: TaskId): Promise<void> {
+async function cancelUnlessClosed(deps: TaskActionsDeps, id: TaskId): Promise<void> {
   try {
-    await cancel(state, id, "removed");
+    await cancel(deps, id, "removed");
   } catch (error) {
-    const hasEnded = state.context.replica.live(id) === undefined;
+    const hasEnded = deps.replica.live(id) === undefined;
     if (!(error instanceof BlanketError && error.code === "TRANSITION_ILLEGAL" && hasEnded)) {
       throw error;
     }

@@ -15,7 +15,7 @@ import type { NodeView } from "../../../src/core/membership/node-view.ts";
 import type { Why } from "../../../src/core/placement/explanation.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { WorkerView } from "../../../src/core/worker.ts";
-import type { Assignment } from "../../../src/ports/external-control.ts";
+import type { Assignment } from "../../../src/ports/control/external-workers.ts";
 import { startRest, type Rest } from "../../support/rest.ts";
 
 let rest: Rest;

@@ -7,7 +7,7 @@ import { setImmediate } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { limits } from "../../../src/core/limits.ts";
-import type { Control } from "../../../src/ports/control.ts";
+import type { Control } from "../../../src/ports/control/control.ts";
 import { serveRest, startRest, type Rest } from "../../support/rest.ts";
 import { shownTask } from "../../support/shown.ts";
 

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 
 import { AssignmentAnswer } from "../../../src/contract/routes/external.ts";
 import { limits } from "../../../src/core/limits.ts";
-import type { Assignment } from "../../../src/ports/external-control.ts";
+import type { Assignment } from "../../../src/ports/control/external-workers.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startRest, type Rest } from "../../support/rest.ts";
 import { shownTask } from "../../support/shown.ts";

@@ -8,7 +8,7 @@ import type { IncomingMessage } from "node:http";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { BlanketError } from "../../../src/core/errors.ts";
-import type { LogEvent } from "../../../src/ports/control.ts";
+import type { LogEvent } from "../../../src/ports/control/logs.ts";
 import type { ResultNode } from "../../../src/ports/files.ts";
 import { eventually } from "../../support/eventually.ts";
 import { readAll, startRest, type Rest } from "../../support/rest.ts";

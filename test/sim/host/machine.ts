@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 
 import type { NodeId } from "../../../src/core/ids.ts";
 import { createEngine, type EndReason, type Engine } from "../../../src/engine/engine.ts";
-import type { Control } from "../../../src/ports/control.ts";
+import type { Control } from "../../../src/ports/control/control.ts";
 import type { Log } from "../../../src/ports/log.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import { createMemoryFiles, type MemoryFiles } from "../../doubles/memory-files.ts";

@@ -31,7 +31,7 @@ export const recordBugs: Bugs = {
     what: "a failed write still updates the digest, so nodes that differ look equal (F20)",
     changes: [
       {
-        file: "src/engine/create-context.ts",
+        file: "src/engine/node-services.ts",
         text: "const trie = createDigestTrie();",
         fault: `const trie = createDigestTrie();
   const { commit } = replica;
@@ -42,9 +42,9 @@ export const recordBugs: Bugs = {
       },
       // A second defence hides it: after a failed write all memory is dropped, digests included.
       {
-        file: "src/engine/engine.ts",
-        text: "of [gone, trie, ",
-        fault: "of [gone, ",
+        file: "src/engine/node-services.ts",
+        text: "lifecycle.add({ reset: trie.clear });",
+        fault: "",
       },
     ],
   },

@@ -44,12 +44,12 @@ export const registerBugs: Bugs = {
     changes: [
       {
         file: "src/engine/recovery/failover.ts",
-        text: "  await context.decisions.decide(task, { command });",
+        text: "  await deps.decisions.decide(task, { command });",
         fault: `  const { working } = task;
   const { value, spec } = working.decided;
   const chain = [...working.chain, { voters: command.to, init: value }];
   const moved = { ...working, chain, decided: { epoch: chain.length - 1, value, spec } };
-  await context.votes.withOwed(moved, (more) => context.replica.commit(task, moved, { more }));`,
+  await deps.votes.withOwed(moved, (more) => deps.replica.commit(task, moved, { more }));`,
       },
     ],
   },

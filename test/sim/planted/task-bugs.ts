@@ -7,14 +7,14 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/submission/submit-keyed.ts",
-        text: "const now = keyVoters(context);\n  if (now === undefined) throw",
-        fault: `const now = { epoch: 0, voters: context.members.votersFor(id, new Set()) };
+        text: "const now = deps.keySpace.voters();\n  if (now === undefined) throw",
+        fault: `const now = { epoch: 0, voters: deps.members.votersFor(id, new Set()) };
   if (now === undefined) throw`,
       },
       {
         file: "src/engine/consensus/key-space.ts",
-        text: "return now.voters.includes(context.options.nodeId) && sameData(now.voters, voters);",
-        fault: "return voters.includes(context.options.nodeId);",
+        text: "return now.voters.includes(options.nodeId) && sameData(now.voters, voters);",
+        fault: "return voters.includes(options.nodeId);",
       },
     ],
   },
@@ -23,9 +23,9 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/submission/submit-keyed.ts",
-        text: 'const claim = await claimKey(context, now, draft);\n  if (claim.kind === "settled") {',
-        fault: `await context.votes.withOwed(draft, (more) =>
-    context.replica.commit(context.replica.begin(draft), draft, { more }),
+        text: 'const claim = await deps.claimKey(now, draft);\n  if (claim.kind === "settled") {',
+        fault: `await deps.votes.withOwed(draft, (more) =>
+    deps.replica.commit(deps.replica.begin(draft), draft, { more }),
   );
   const claim = { kind: "settled", record: draft };
   if (claim.kind === "settled") {`,
@@ -48,7 +48,7 @@ export const taskBugs: Bugs = {
     what: "an abandoned task gets no tombstone (F4)",
     changes: [
       {
-        file: "src/engine/retention/collect.ts",
+        file: "src/engine/replica/gone-numbers.ts",
         text: "const value = addGone(gone.get(origin) ?? {}, boot, seq);",
         fault: "const value = gone.get(origin) ?? {}; void [boot, seq];",
       },
@@ -192,11 +192,11 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/tasks/edit.ts",
-        text: "const decided = decide(context, task, { command, content }, change.action);",
+        text: "const decided = decide(deps, task, { command, content }, change.action);",
         fault: `const [seq, rev, specHash] = [value.seq + 1, value.rev + 1, content.hash];
     const edited = { epoch: 0, value: { ...value, seq, rev, specHash }, spec: content.spec };
     const record = { ...task.working, decided: edited };
-    const decided = context.replica.commit(task, record).then(() => ({ applied: true, record }));`,
+    const decided = deps.replica.commit(task, record).then(() => ({ applied: true, record }));`,
       },
     ],
   },
@@ -217,9 +217,9 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/execution/runs.ts",
-        text: "if (run?.worker !== undefined) context.workers.release(run.worker, id);",
+        text: "if (run?.worker !== undefined) deps.workers.release(run.worker, id);",
         fault:
-          "if (run?.worker !== undefined && run.launched) context.workers.release(run.worker, id);",
+          "if (run?.worker !== undefined && run.launched) deps.workers.release(run.worker, id);",
       },
     ],
   },

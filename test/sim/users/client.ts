@@ -1,5 +1,5 @@
 import { BlanketError } from "../../../src/core/errors.ts";
-import type { Control } from "../../../src/ports/control.ts";
+import type { Control } from "../../../src/ports/control/control.ts";
 import type { Machine } from "../host/machine.ts";
 import { Finding } from "../judge/finding.ts";
 import type { World } from "../world.ts";

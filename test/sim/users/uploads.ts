@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 
 import type { FileReference } from "../../../src/core/task/spec.ts";
 import type { Submission } from "../../../src/core/task/submission.ts";
-import type { Control } from "../../../src/ports/control.ts";
+import type { Control } from "../../../src/ports/control/control.ts";
 
 /** The file that goes with an order, and has its name as content. */
 export function fileOf(order: string): FileReference {

@@ -1,6 +1,6 @@
 import type { TaskId } from "../../../src/core/ids.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
-import type { Control } from "../../../src/ports/control.ts";
+import type { Control } from "../../../src/ports/control/control.ts";
 import type { Machine } from "../host/machine.ts";
 import type { World } from "../world.ts";
 import { createClient, type Client } from "./client.ts";

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../../src/core/errors.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { EnginePorts } from "../../../src/engine/base/ports.ts";
-import type { Control } from "../../../src/ports/control.ts";
+import type { Control } from "../../../src/ports/control/control.ts";
 import { endFaults } from "../../doubles/faulty-level.ts";
 import { createChance, type Chance } from "../chance.ts";
 import { createEngineWorld, type EngineWorld } from "../engine-world.ts";

@@ -7,13 +7,14 @@ import {
   NewTokenBody,
   removeAccessToken,
 } from "../../../contract/routes/access.ts";
+import type { AccessControl } from "../../../ports/control/access.ts";
 import { readJsonBody } from "../body.ts";
 import { refuseAnybody, submitterOf } from "../callers.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { createBodyCheck } from "../validation.ts";
 
 /** Who may ask: access tokens. */
-export function serveAccess(app: FastifyInstance, { control }: RouteDeps): void {
+export function serveAccess(app: FastifyInstance, { control }: RouteDeps<AccessControl>): void {
   serve(app, listAccessTokens, (_request, reply) => reply.send(control.accessTokens()));
   const checkBody = createBodyCheck(NewTokenBody);
   serve(app, createAccessToken, async (request, reply) => {

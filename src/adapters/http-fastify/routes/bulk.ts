@@ -9,7 +9,7 @@ import { limits } from "../../../core/limits.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
 import { actionStates, type BulkAction } from "../../../core/task/bulk-action.ts";
 import type { TaskFilter, TaskPage } from "../../../core/task/filter.ts";
-import type { Control } from "../../../ports/control.ts";
+import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
@@ -21,7 +21,7 @@ type Failure = Static<(typeof changeTasks.answers)[200]>["failures"][number];
 const example = '{"action": "cancel", "filter": {"types": "render"}}';
 
 /** `POST /task/bulk`. */
-export function serveBulk(app: FastifyInstance, deps: RouteDeps): void {
+export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): void {
   const { control } = deps;
   const checkBody = createBodyCheck(BulkBody);
   serve(app, changeTasks, async (request) => {
@@ -43,7 +43,7 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps): void {
   });
 }
 
-type Change = (control: Control, id: string, submittedBy: string) => Promise<unknown>;
+type Change = (control: TaskControl, id: string, submittedBy: string) => Promise<unknown>;
 
 const changes: Readonly<Record<BulkAction, Change>> = {
   cancel: (control, id) => control.cancel(id),
@@ -79,7 +79,7 @@ function emptyFilter(field: string): BlanketError {
 }
 
 async function idsOf(
-  control: Control,
+  control: TaskControl,
   filter: TaskFilter,
   { limit, newestFirst }: TaskPage,
 ): Promise<readonly string[]> {

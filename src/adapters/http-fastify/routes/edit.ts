@@ -14,6 +14,8 @@ import {
 import { BlanketError } from "../../../core/errors.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import type { SubmitControl } from "../../../ports/control/submit.ts";
+import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
 import { sendFile } from "../file-answer.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
@@ -21,10 +23,12 @@ import { serve, type RouteDeps } from "../serve.ts";
 import { readUpload, storeUpload } from "../upload.ts";
 import { createBodyCheck } from "../validation.ts";
 
+type Deps = RouteDeps<TaskControl & Pick<SubmitControl, "upload">>;
+
 const example = '{"environment": {"NAME": "value"}}';
 
 /** What may be changed of a task until it is claimed. */
-export async function serveEdits(app: FastifyInstance, deps: RouteDeps): Promise<void> {
+export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void> {
   const { control } = deps;
 
   async function edit(

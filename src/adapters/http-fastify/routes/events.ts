@@ -5,12 +5,15 @@ import { formatEventPosition, parseEventPosition } from "../../../contract/rest/
 import { followEvents } from "../../../contract/routes/events.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import type { EventPosition } from "../../../core/events/position.ts";
-import type { EventItem } from "../../../ports/control.ts";
+import type { EventItem, EventControl } from "../../../ports/control/events.ts";
 import { formatEvent, sendEvents } from "../event-stream.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 /** `GET /events`. */
-export function serveEvents(app: FastifyInstance, { control, holds }: RouteDeps): void {
+export function serveEvents(
+  app: FastifyInstance,
+  { control, holds }: RouteDeps<EventControl>,
+): void {
   serve(app, followEvents, async ({ query, headers }, reply) => {
     const names = parseEventNames(query.types);
     const behind = positionIn(headers["last-event-id"]);

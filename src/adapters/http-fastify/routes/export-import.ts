@@ -6,7 +6,7 @@ import { attemptOfArchive, parseImportedTaskBody } from "../../../contract/rest/
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
 import { exportTasks, importTask, listArchived } from "../../../contract/routes/export-import.ts";
 import type { ImportedTaskBody, ExportedTask } from "../../../core/task/exported-task.ts";
-import type { PackedAttempt } from "../../../ports/control.ts";
+import type { PackedAttempt, ExportControl } from "../../../ports/control/export-import.ts";
 import { readJsonBody } from "../body.ts";
 import { refuseAnybody } from "../callers.ts";
 import { refuseStopping } from "../hooks.ts";
@@ -18,7 +18,7 @@ const example = "a line of GET /task/export";
 /** Ended tasks on their way to another cluster, and from one. */
 export function serveExportImport(
   app: FastifyInstance,
-  { control, holds, stopping }: RouteDeps,
+  { control, holds, stopping }: RouteDeps<ExportControl>,
 ): void {
   serve(app, exportTasks, (request, reply) => {
     refuseAnybody(request);

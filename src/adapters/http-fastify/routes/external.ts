@@ -11,7 +11,7 @@ import {
   runTask,
 } from "../../../contract/routes/external.ts";
 import { BlanketError } from "../../../core/errors.ts";
-import type { ToldEnd } from "../../../ports/external-control.ts";
+import type { ToldEnd, ExternalControl } from "../../../ports/control/external-workers.ts";
 import { readJsonBody } from "../body.ts";
 import { checkNote } from "../note.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
@@ -20,7 +20,10 @@ import { createBodyCheck } from "../validation.ts";
 import { parseWait } from "../wait.ts";
 
 /** What workers that are no part of a node ask for and tell. */
-export async function serveExternalWorkers(app: FastifyInstance, deps: RouteDeps): Promise<void> {
+export async function serveExternalWorkers(
+  app: FastifyInstance,
+  deps: RouteDeps<ExternalControl>,
+): Promise<void> {
   const { control, clock, holds } = deps;
 
   serve(app, claimTask, async ({ params, query }, reply) => {

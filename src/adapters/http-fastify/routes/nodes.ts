@@ -9,11 +9,12 @@ import {
   removeNode,
   uncordonNode,
 } from "../../../contract/routes/nodes.ts";
+import type { NodeControl } from "../../../ports/control/nodes.ts";
 import { refuseAnybody } from "../callers.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 /** The members of the cluster, and how to become one. */
-export function serveNodes(app: FastifyInstance, { control }: RouteDeps): void {
+export function serveNodes(app: FastifyInstance, { control }: RouteDeps<NodeControl>): void {
   serve(app, listNodes, () => control.nodes());
   serve(app, findNode, ({ params }) => control.node(params.id));
   serve(app, cordonNode, ({ params }) => control.cordon(params.id, true));

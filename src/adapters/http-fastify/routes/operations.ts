@@ -9,11 +9,14 @@ import {
   showVersion,
 } from "../../../contract/routes/operations.ts";
 import { BlanketError } from "../../../core/errors.ts";
-import type { NodeStatus } from "../../../ports/control.ts";
+import type { NodeStatus, StatusControl } from "../../../ports/control/status.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 /** What those who run a node ask. */
-export function serveOperations(app: FastifyInstance, { control, metrics }: RouteDeps): void {
+export function serveOperations(
+  app: FastifyInstance,
+  { control, metrics }: RouteDeps<StatusControl>,
+): void {
   serve(app, showVersion, (_request, reply) => reply.send(control.version()));
   serve(app, showConfig, (_request, reply) => reply.send(control.config()));
   serve(app, showStatus, (_request, reply) => reply.send(control.status()));

@@ -13,7 +13,7 @@ import {
 import { BlanketError } from "../../../core/errors.ts";
 import { rfc3339 } from "../../../core/rfc3339.ts";
 import type { LogStream } from "../../../core/task/results.ts";
-import type { LogEvent, LogPosition } from "../../../ports/control.ts";
+import type { LogEvent, LogPosition, LogControl } from "../../../ports/control/logs.ts";
 import type { ResultNode } from "../../../ports/files.ts";
 import { formatLogEvent, heartbeat, sendEvents } from "../event-stream.ts";
 import { plainText, sendArchive, sendFile } from "../file-answer.ts";
@@ -22,7 +22,7 @@ import { serve, type RouteDeps } from "../serve.ts";
 const tailDefault = 100;
 
 /** What tasks wrote: logs and results. */
-export function serveOutput(app: FastifyInstance, deps: RouteDeps): void {
+export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): void {
   const { control } = deps;
   serveFollow(app, deps);
 
@@ -69,7 +69,7 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps): void {
   serve(app, listResults, showPath);
 }
 
-function serveFollow(app: FastifyInstance, { control, holds }: RouteDeps): void {
+function serveFollow(app: FastifyInstance, { control, holds }: RouteDeps<LogControl>): void {
   serve(app, followLog, async ({ params, query, headers }, reply) => {
     const choice = query.stream ?? "both";
     const from = startOf(headers["last-event-id"], choice);

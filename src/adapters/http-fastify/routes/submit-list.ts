@@ -6,9 +6,10 @@ import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import type { SubmitControl } from "../../../ports/control/submit.ts";
 import { submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
-import { type RequestOf, type RouteDeps } from "../serve.ts";
+import type { RequestOf, RouteDeps } from "../serve.ts";
 
 /**
  * Submits the tasks of a list, each as if it had come alone: one that is refused does not hold up
@@ -18,7 +19,7 @@ import { type RequestOf, type RouteDeps } from "../serve.ts";
 export async function submitList(
   request: RequestOf<typeof submitTask>,
   reply: FastifyReply,
-  deps: RouteDeps,
+  deps: RouteDeps<SubmitControl>,
   bodies: readonly unknown[],
 ): Promise<readonly object[]> {
   refuseForList(request, bodies.length);

@@ -9,6 +9,8 @@ import { limits } from "../../../core/limits.ts";
 import { isFinal } from "../../../core/task/state.ts";
 import type { Submission } from "../../../core/task/submission.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import type { SubmitControl } from "../../../ports/control/submit.ts";
+import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { audit } from "../audit.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
@@ -17,10 +19,12 @@ import { readUpload } from "../upload.ts";
 import { parseWait } from "../wait.ts";
 import { submitList, submittedStatus } from "./submit-list.ts";
 
+type Deps = RouteDeps<SubmitControl & Pick<TaskControl, "wait">>;
+
 const example = '{"type": "bash_task"}';
 
 /** `POST /task/`. */
-export function serveSubmit(app: FastifyInstance, deps: RouteDeps): void {
+export function serveSubmit(app: FastifyInstance, deps: Deps): void {
   const { control } = deps;
   const wait = createWait(deps);
 
@@ -42,7 +46,7 @@ export function serveSubmit(app: FastifyInstance, deps: RouteDeps): void {
 
 async function readSubmission(
   request: RequestOf<typeof submitTask>,
-  deps: RouteDeps,
+  deps: Deps,
   body: unknown,
 ): Promise<Submission> {
   const header = request.headers["idempotency-key"];
@@ -56,7 +60,7 @@ async function readSubmission(
 }
 
 /** Holds an answer until its task has ended, the time has passed, or nobody waits any more. */
-function createWait({ control, clock, holds, stopping }: RouteDeps) {
+function createWait({ control, clock, holds, stopping }: Deps) {
   let waits = 0;
 
   return async (task: TaskView, waitMs: number, reply: FastifyReply): Promise<TaskView> => {

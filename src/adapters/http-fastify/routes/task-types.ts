@@ -1,11 +1,11 @@
 import type { FastifyInstance } from "fastify";
 
 import { findTaskType, listTaskTypes } from "../../../contract/routes/task-types.ts";
-import type { ClusterType } from "../../../ports/control.ts";
+import type { ClusterType, TypeControl } from "../../../ports/control/task-types.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 /** Task types. */
-export function serveTaskTypes(app: FastifyInstance, { control }: RouteDeps): void {
+export function serveTaskTypes(app: FastifyInstance, { control }: RouteDeps<TypeControl>): void {
   serve(app, listTaskTypes, async () => (await control.types()).map(answerOf));
   serve(app, findTaskType, async ({ params }) => answerOf(await control.type(params.name)));
 }

@@ -18,6 +18,7 @@ import {
 } from "../../../contract/routes/tasks.ts";
 import { checkCheckpoint } from "../../../contract/schema/text-checks.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
 import { checkNote } from "../note.ts";
@@ -26,7 +27,7 @@ import { createBodyCheck } from "../validation.ts";
 import { withRevision } from "./edit.ts";
 
 /** Tasks but their submission and output. */
-export function serveTasks(app: FastifyInstance, { control }: RouteDeps): void {
+export function serveTasks(app: FastifyInstance, { control }: RouteDeps<TaskControl>): void {
   serve(app, listTasks, async ({ query, url }, reply) => {
     const { filter, page, count } = parseTaskQuery(query);
     if (!count) {

@@ -18,16 +18,20 @@ import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
 import type { WorkerView } from "../../../core/worker.ts";
 import type { Clock } from "../../../ports/clock.ts";
+import type { ExternalControl } from "../../../ports/control/external-workers.ts";
+import type { WorkerControl } from "../../../ports/control/workers.ts";
 import { readJsonBody } from "../body.ts";
 import { formatEvent, heartbeat, sendEvents } from "../event-stream.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { createBodyCheck } from "../validation.ts";
 
+type Deps = RouteDeps<WorkerControl & Pick<ExternalControl, "addExternalWorkers">>;
+
 /** How often a connection that holds workers is tried. */
 const heartbeatMs = 5_000;
 
 /** Workers: the slots of nodes. */
-export function serveWorkers(app: FastifyInstance, deps: RouteDeps): void {
+export function serveWorkers(app: FastifyInstance, deps: Deps): void {
   const { control } = deps;
   serve(app, listWorkers, () => control.workers());
   serve(app, findWorker, ({ params }) => control.worker(params.id));
@@ -81,7 +85,7 @@ interface WantedWorkers {
 
 /** Answers with workers that live as long as the answer's connection. */
 async function holdWorkers(
-  { control, clock, holds }: RouteDeps,
+  { control, clock, holds }: Deps,
   { tags, count, node }: WantedWorkers,
   reply: FastifyReply,
 ): Promise<FastifyReply> {

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vit
 import { eventNames, type EventName } from "../../../../src/core/events/event.ts";
 import type { EventPosition } from "../../../../src/core/events/position.ts";
 import { limits } from "../../../../src/core/limits.ts";
-import type { EventItem } from "../../../../src/ports/control.ts";
+import type { EventItem } from "../../../../src/ports/control/events.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 
 let world: EngineWorld;

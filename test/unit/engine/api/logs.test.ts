@@ -6,7 +6,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { limits } from "../../../../src/core/limits.ts";
-import type { LogEvent } from "../../../../src/ports/control.ts";
+import type { LogEvent } from "../../../../src/ports/control/logs.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 
 let world: EngineWorld;

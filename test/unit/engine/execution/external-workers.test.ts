@@ -6,8 +6,8 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
-import type { Control } from "../../../../src/ports/control.ts";
-import type { Assignment } from "../../../../src/ports/external-control.ts";
+import type { Control } from "../../../../src/ports/control/control.ts";
+import type { Assignment } from "../../../../src/ports/control/external-workers.ts";
 import { diskFull, endFaults, setFault } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 

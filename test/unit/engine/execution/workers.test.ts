@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { limits } from "../../../../src/core/limits.ts";
 import type { WorkerView } from "../../../../src/core/worker.ts";
-import type { Control } from "../../../../src/ports/control.ts";
+import type { Control } from "../../../../src/ports/control/control.ts";
 import { diskFull, endFaults, failAfterBatch, setFault } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 

@@ -10,7 +10,7 @@ import type { TaskId } from "../../../../src/core/ids.ts";
 import { limits } from "../../../../src/core/limits.ts";
 import type { TaskState } from "../../../../src/core/task/state.ts";
 import { readLogEvents, type LogReading } from "../../../../src/engine/logs/reader.ts";
-import type { LogEvent } from "../../../../src/ports/control.ts";
+import type { LogEvent } from "../../../../src/ports/control/logs.ts";
 import { createManualClock } from "../../../doubles/manual-clock.ts";
 import { createMemoryFiles } from "../../../doubles/memory-files.ts";
 

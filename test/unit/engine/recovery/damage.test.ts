@@ -181,7 +181,7 @@ describe("a node with a new identity on an old disk", () => {
     for (const { id } of [running, waiting]) {
       expect(await world.find(id)).toMatchObject({
         state: "HELD",
-        reason: expect.stringContaining("away"),
+        reason: expect.stringContaining("unreachable"),
       });
       await expect(world.engine.control.cancel(id)).rejects.toMatchObject(refusal);
       await expect(world.engine.control.remove(id)).rejects.toMatchObject(refusal);

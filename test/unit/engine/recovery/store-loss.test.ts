@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { BlanketError } from "../../../../src/core/errors.ts";
 import type { EnginePorts } from "../../../../src/engine/base/ports.ts";
-import type { Control } from "../../../../src/ports/control.ts";
+import type { Control } from "../../../../src/ports/control/control.ts";
 import type { Runner } from "../../../../src/ports/runner.ts";
 import type { Store } from "../../../../src/ports/store.ts";
 import { diskFull, endFaults, failAfterBatch, setFault } from "../../../doubles/faulty-level.ts";

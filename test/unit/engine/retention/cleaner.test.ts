@@ -14,7 +14,7 @@ import { hasGone } from "../../../../src/core/register/gone.ts";
 import type { TableName } from "../../../../src/core/stored-tables.ts";
 import type { EnginePorts } from "../../../../src/engine/base/ports.ts";
 import { keySpaceId } from "../../../../src/engine/consensus/key-space.ts";
-import type { Control } from "../../../../src/ports/control.ts";
+import type { Control } from "../../../../src/ports/control/control.ts";
 import type { Store, StoreOperation } from "../../../../src/ports/store.ts";
 import { diskFull, endFaults, setFault } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";

@@ -8,7 +8,8 @@ import type { ArchiveEntry } from "../../../../src/archive/entry.ts";
 import { packArchive } from "../../../../src/archive/pack.ts";
 import type { TaskId } from "../../../../src/core/ids.ts";
 import type { ExportedTask } from "../../../../src/core/task/exported-task.ts";
-import type { PackedAttempt, Submitted } from "../../../../src/ports/control.ts";
+import type { PackedAttempt } from "../../../../src/ports/control/export-import.ts";
+import type { Submitted } from "../../../../src/ports/control/submit.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 async function exported(key: string): Promise<ExportedTask> {

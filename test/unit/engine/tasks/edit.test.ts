@@ -6,7 +6,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { TaskView } from "../../../../src/core/task/task-view.ts";
-import type { Control } from "../../../../src/ports/control.ts";
+import type { Control } from "../../../../src/ports/control/control.ts";
 import { endFaults } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import type { NodeId } from "../../../../src/core/ids.ts";
 import { limits } from "../../../../src/core/limits.ts";
 import type { ExportedTask } from "../../../../src/core/task/exported-task.ts";
-import type { PackedAttempt } from "../../../../src/ports/control.ts";
+import type { PackedAttempt } from "../../../../src/ports/control/export-import.ts";
 import { diskFull, endFaults, setFault } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 

@@ -6,7 +6,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { NodeId } from "../../../../src/core/ids.ts";
-import type { Control } from "../../../../src/ports/control.ts";
+import type { Control } from "../../../../src/ports/control/control.ts";
 import { damage, endFaults } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 

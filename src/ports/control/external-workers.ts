@@ -1,6 +1,6 @@
-import type { LogStream } from "../core/task/results.ts";
-import type { TaskView } from "../core/task/task-view.ts";
-import type { WorkerView } from "../core/worker.ts";
+import type { LogStream } from "../../core/task/results.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import type { WorkerView } from "../../core/worker.ts";
 
 /** A task that an external worker is to run, with all that it needs for that. */
 export interface Assignment {

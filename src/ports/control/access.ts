@@ -1,9 +1,9 @@
-import type { Bearer } from "../core/access/caller.ts";
-import type { NewToken } from "../core/access/new-token.ts";
-import type { TokenView, ToldNodes } from "../core/access/token-view.ts";
+import type { Bearer } from "../../core/access/caller.ts";
+import type { NewToken } from "../../core/access/new-token.ts";
+import type { TokenView, ToldNodes } from "../../core/access/token-view.ts";
 
 /** Who may ask a node: the part of what users can ask that is about access tokens. */
-export interface Access {
+export interface AccessControl {
   /**
    * Whom the word in a request stands for; undefined where it is none, or no longer.
    * @throws NODE_SYNCING while it may be one that this node has not heard of yet

@@ -1,0 +1,40 @@
+import type { ExportControl } from "../../ports/control/export-import.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { assertLoaded, assertReady, type Session } from "../base/session.ts";
+import type { Members } from "../membership/members.ts";
+import { archivedTasks } from "../query/archived-tasks.ts";
+import { exportTasks } from "../query/export-tasks.ts";
+import type { TaskPresenter } from "../query/task-view.ts";
+import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Lookup } from "../replication/lookup.ts";
+import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
+import { importTask } from "../tasks/import-task.ts";
+
+interface ExportApiDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly gone: GoneNumbers;
+  readonly members: Members;
+  readonly presenter: TaskPresenter;
+  readonly lookup: Lookup;
+  readonly keyedSubmitter: KeyedSubmitter;
+}
+
+export function createExportApi(deps: ExportApiDeps): ExportControl {
+  const { ports, presenter } = deps;
+  return {
+    archived: (filter, limit, signal) => archivedTasks(ports.files, filter, limit, signal),
+    export(filter) {
+      assertLoaded(deps);
+      return exportTasks(deps, filter);
+    },
+    async import(task, archives) {
+      assertReady(deps);
+      const { record, created } = await importTask(deps, task, archives);
+      return { task: presenter.show(record), created, warnings: [] };
+    },
+  };
+}

@@ -1,0 +1,61 @@
+import type { SeenMember } from "../../core/membership/view.ts";
+import type { PeerGaugeName } from "../../ports/metrics.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Votes } from "../consensus/votes.ts";
+import type { Runs } from "../execution/runs.ts";
+import type { Workers } from "../execution/workers.ts";
+import { clockOffsetMs } from "../membership/cluster-time.ts";
+import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { AntiEntropy } from "../replication/anti-entropy.ts";
+import type { Broadcast } from "../replication/broadcast.ts";
+
+interface GaugesDeps {
+  readonly ports: EnginePorts;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly votes: Votes;
+  readonly workers: Workers;
+  readonly runs: Runs;
+  readonly antiEntropy: AntiEntropy;
+  readonly broadcast: Broadcast;
+}
+
+export function declareGauges({ ports, replica, votes, workers, runs }: GaugesDeps): void {
+  const { metrics, host } = ports;
+  metrics.gauge("tasks_open", () => replica.rows.bucket("open").length);
+  metrics.gauge("tasks_running", () => runs.count());
+  metrics.gauge("tasks_known", () => replica.rows.size());
+  metrics.gauge("tasks_voted_on", () => votes.count());
+  metrics.gauge("slots_total", () => workers.total());
+  metrics.gauge("slots_free", () => workers.free());
+  metrics.gauge("loop_delay_seconds", () => host().loopDelayMs.p99 / 1_000);
+}
+
+/** Lets metrics show how this node sees each of the others that are there. */
+export function declarePeerGauges({ ports, members, antiEntropy, broadcast }: GaugesDeps): void {
+  const { metrics, clock } = ports;
+
+  function declare(name: PeerGaugeName, msOf: (seen: SeenMember) => number | undefined): void {
+    metrics.peerGauge(name, () => {
+      const values = new Map<string, number>();
+      for (const id of members.others()) {
+        const seen = members.find(id);
+        const ms = seen === undefined ? undefined : msOf(seen);
+        if (ms !== undefined) values.set(members.nameOf(id), ms / 1_000);
+      }
+      return values;
+    });
+  }
+
+  const sinceMs = (at: number | undefined) =>
+    at === undefined ? undefined : clock.monotonic() - at;
+  declare("peer_rtt_seconds", ({ rttMs }) => rttMs);
+  declare("peer_lag_seconds", ({ member }) => sinceMs(antiEntropy.differsSince(member.id)) ?? 0);
+  declare("peer_last_in_sync_seconds", ({ member }) => sinceMs(antiEntropy.equalAt(member.id)));
+  declare("peer_clock_offset_seconds", (seen) => clockOffsetMs(clock, seen));
+  metrics.peerGauge(
+    "peer_missed_frames",
+    () => new Map(members.others().map((id) => [members.nameOf(id), broadcast.gaps(id)])),
+  );
+}

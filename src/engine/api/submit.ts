@@ -1,0 +1,28 @@
+import type { SubmitControl } from "../../ports/control/submit.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { assertReady, type Session } from "../base/session.ts";
+import type { TaskPresenter } from "../query/task-view.ts";
+import type { Submitter } from "../submission/submit.ts";
+
+interface SubmitApiDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly presenter: TaskPresenter;
+  readonly submitter: Submitter;
+}
+
+export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
+  const { ports, options, submitter, presenter } = deps;
+  return {
+    async submit(submission, submittedBy) {
+      assertReady(deps);
+      const { record, created, warnings } = await submitter.submit(submission, submittedBy);
+      return { task: presenter.show(record), created, warnings };
+    },
+    upload(chunks) {
+      assertReady(deps);
+      return ports.files.storeBlob(chunks, options.uploadBytesMax);
+    },
+  };
+}

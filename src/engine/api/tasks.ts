@@ -1,0 +1,119 @@
+import { BlanketError } from "../../core/errors.ts";
+import type { TaskId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { NodeControl } from "../../ports/control/nodes.ts";
+import type { TaskControl } from "../../ports/control/tasks.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { assertReady, assertLoaded, type Session } from "../base/session.ts";
+import { heardOf, notYours, refuseEnding } from "../execution/external-attempt.ts";
+import type { ExternalRuns } from "../execution/external-runs.ts";
+import { isWithKeeper, type Runs } from "../execution/runs.ts";
+import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
+import type { Workers } from "../execution/workers.ts";
+import { openUpload } from "../files/open-upload.ts";
+import type { Members } from "../membership/members.ts";
+import type { Listing } from "../query/listing.ts";
+import type { TaskPresenter } from "../query/task-view.ts";
+import type { Lookup } from "../replication/lookup.ts";
+import type { Submitter } from "../submission/submit.ts";
+import type { Checkpoints } from "../tasks/checkpoint.ts";
+import type { Editor } from "../tasks/edit.ts";
+import type { TaskActions } from "../tasks/task-actions.ts";
+import { explainTask } from "./explain.ts";
+
+interface TaskApiDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly members: Members;
+  readonly workers: Workers;
+  readonly external: ExternalRuns;
+  readonly unrecorded: UnrecordedAttempts;
+  readonly runs: Runs;
+  readonly presenter: TaskPresenter;
+  readonly listing: Listing;
+  readonly lookup: Lookup;
+  readonly submitter: Submitter;
+  readonly editor: Editor;
+  readonly taskActions: TaskActions;
+  readonly checkpoints: Checkpoints;
+  readonly nodeApi: NodeControl;
+}
+
+export function createTaskApi(deps: TaskApiDeps): TaskControl {
+  const { presenter, taskActions, editor, listing, runs } = deps;
+
+  /** For what changes a task: refused while nothing can be stored. */
+  async function change(idOrPrefix: string, act: (id: TaskId) => Promise<TaskRecord>) {
+    assertReady(deps);
+    return presenter.show(await act(await deps.lookup.id(idOrPrefix)));
+  }
+
+  return {
+    async list(filter, page) {
+      assertLoaded(deps);
+      return presenter.showAll(await listing.page(filter, page));
+    },
+    async count(filter) {
+      assertLoaded(deps);
+      return listing.count(filter);
+    },
+    find: async (idOrPrefix) => presenter.show(await deps.lookup.record(idOrPrefix)),
+    why: async (idOrPrefix) => explainTask(deps, await deps.lookup.record(idOrPrefix)),
+    async wait(id, signal) {
+      assertLoaded(deps);
+      return presenter.show(await taskActions.closed(id, signal));
+    },
+    cancel: async (idOrPrefix, isForced) =>
+      change(idOrPrefix, (id) => taskActions.cancel(id, isForced)),
+    remove: async (idOrPrefix, isForced) =>
+      change(idOrPrefix, (id) => taskActions.remove(id, isForced)),
+    edit: async (idOrPrefix, edit, revisions) =>
+      change(idOrPrefix, (id) => editor.edit(id, edit, revisions)),
+    taskFile: async (idOrPrefix, path) =>
+      openUpload(deps, await deps.lookup.record(idOrPrefix), path),
+    pause: async (idOrPrefix) => change(idOrPrefix, (id) => editor.setPaused(id, true)),
+    resume: async (idOrPrefix) => change(idOrPrefix, (id) => editor.setPaused(id, false)),
+    async retry(idOrPrefix, submittedBy, isForced = false) {
+      assertReady(deps);
+      const found = await deps.lookup.record(idOrPrefix);
+      const isOver = found.decided.value.phase === "CLOSED" || found.forced;
+      const make = async (of: TaskRecord) =>
+        presenter.show((await deps.submitter.retry(of, submittedBy)).record);
+      if (isOver) return make(found);
+      if (isForced) return taskActions.replace(found.id, make);
+      throw illegal(found, presenter, "has not ended and can't be retried; cancel it first");
+    },
+    async progress(idOrPrefix, percent, note, attempt) {
+      const record = await deps.lookup.record(idOrPrefix);
+      if (attempt !== undefined) fence(deps, record, attempt);
+      const state = presenter.stateOf(record);
+      // A command may say something before its keeper has said that it runs.
+      if (state !== "RUNNING" && !runs.ofTask(record.id).some(isWithKeeper)) {
+        throw illegal(record, presenter, `is ${state}; only a running task has progress`);
+      }
+      runs.progress.set(record.id, { percent, note });
+      return presenter.show(record);
+    },
+    async checkpoint(idOrPrefix, text, attempt) {
+      const record = await deps.lookup.record(idOrPrefix);
+      return presenter.show(await deps.checkpoints.save(record, text, attempt));
+    },
+  };
+}
+
+/** A process of an attempt that is over must not speak for the one that followed. */
+function fence(deps: TaskApiDeps, record: TaskRecord, attempt: number): void {
+  if (record.decided.value.n !== attempt) throw notYours(deps, record, attempt);
+  if (deps.external.has(record.id, attempt)) {
+    refuseEnding(heardOf(deps, record, attempt));
+  }
+}
+
+function illegal(record: TaskRecord, presenter: TaskPresenter, why: string): BlanketError {
+  const { id } = record;
+  return new BlanketError("TRANSITION_ILLEGAL", `${id} ${why}.`, {
+    id,
+    state: presenter.stateOf(record),
+  });
+}

@@ -1,0 +1,107 @@
+import { BlanketError } from "../../core/errors.ts";
+import type { Store } from "../../ports/store.ts";
+import type { ServedAt, EngineOptions } from "./ports.ts";
+
+/**
+ * - `loading`: the store is being read
+ * - `ready`: normal operation
+ * - `storeless`: the store has failed and is being reopened; nothing can change
+ * - `stopping`: running attempts are completed, and no new work is accepted
+ */
+export type Phase = "loading" | "ready" | "storeless" | "stopping";
+
+/** The state of this run of the node that every module depends on. */
+export interface Session {
+  phase: Phase;
+  /** Why writes fail, while they do. */
+  storeProblem: string | undefined;
+  /** Increases at each start. With `seq` it numbers this node's tasks uniquely. */
+  boot: number;
+  /** Tasks created since this start. */
+  seq: number;
+  /** Secret from which task tokens are derived. */
+  tokenKey: string;
+  /** Set once REST listens. */
+  served: ServedAt | undefined;
+  isCordoned: boolean;
+  /** The node has joined but not finished its first sync, so an unknown task may exist. */
+  isSyncing: boolean;
+  /** Recovery has accounted for every attempt that may have been running. */
+  isRecovered: boolean;
+}
+
+interface SessionDeps {
+  readonly session: Session;
+  readonly options: Pick<EngineOptions, "name">;
+}
+
+export function createSession(): Session {
+  return {
+    phase: "loading",
+    storeProblem: undefined,
+    boot: 0,
+    seq: 0,
+    tokenKey: "",
+    served: undefined,
+    isCordoned: false,
+    isSyncing: false,
+    isRecovered: false,
+  };
+}
+
+/** Whether outcomes can be recorded. If not, the keeper reports them again later. */
+export function canSettle({ phase }: Session): boolean {
+  return phase === "ready" || phase === "stopping";
+}
+
+/** The address that started tasks call back; undefined while no task may start. */
+export function startsFrom({ phase, isRecovered, served }: Session): ServedAt | undefined {
+  return phase === "ready" && isRecovered ? served : undefined;
+}
+
+/** @throws STORE_UNAVAILABLE, NODE_STOPPING */
+export function assertReady({ session, options }: SessionDeps): void {
+  if (session.phase === "ready") return;
+  if (session.phase === "stopping") {
+    throw new BlanketError("NODE_STOPPING", `${options.name} is stopping; start it again first.`);
+  }
+  throw storeUnavailable(options, session);
+}
+
+/** Reads would miss records that are not loaded yet. @throws STORE_UNAVAILABLE */
+export function assertLoaded({ session, options }: SessionDeps): void {
+  if (session.phase === "loading") throw storeUnavailable(options, session);
+}
+
+/** @throws STORE_UNAVAILABLE */
+export function assertWritable({ session, options }: SessionDeps): void {
+  if (!canSettle(session)) throw storeUnavailable(options, session);
+}
+
+/**
+ * Refuses writes while memory and disk may differ, so that a change decided before a store failure
+ * cannot overwrite what recovery finds.
+ */
+export function gateWrites(store: Store, deps: SessionDeps): Store {
+  return {
+    ...store,
+    async write(operations) {
+      assertWritable(deps);
+      await store.write(operations);
+    },
+  };
+}
+
+export function storeUnavailable(
+  { name }: SessionDeps["options"],
+  { storeProblem }: Session,
+): BlanketError {
+  return new BlanketError(
+    "STORE_UNAVAILABLE",
+    `${name} can't store anything now: ${storeProblem?.replace(/\.$/, "") ?? "it is starting"}; running tasks go on, try again in a while.`,
+  );
+}
+
+export function errorMessage(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,56 @@
+import { createBulkHandler } from "./peer-api/bulk-requests.ts";
+import { createCluster } from "./peer-api/cluster.ts";
+import { createLocalStatus } from "./peer-api/local-status.ts";
+import { createNodeRequestHandler } from "./peer-api/node-requests.ts";
+import { endCancelled, onRemoteChange } from "./peer-api/on-remote-change.ts";
+import { createRequestHandler } from "./peer-api/task-requests.ts";
+import { createFailover } from "./recovery/failover.ts";
+import { createAntiEntropy } from "./replication/anti-entropy.ts";
+import { createBroadcast } from "./replication/broadcast.ts";
+import { createDraftResolver } from "./replication/drafts.ts";
+import { createKeySpaceRepair } from "./submission/key-space-repair.ts";
+import type { TaskServices } from "./task-services.ts";
+
+/** The services that exchange tasks with other nodes, added to those that they are built on. */
+export type ClusterServices = ReturnType<typeof createClusterServices>;
+
+export function createClusterServices(tasks: TaskServices) {
+  const { replica, runs, feed } = tasks;
+  const localStatus = createLocalStatus(tasks);
+  const antiEntropy = createAntiEntropy(tasks, localStatus.markSynced);
+  const broadcast = createBroadcast(tasks, {
+    missed: antiEntropy.soon,
+    unstored: () => endCancelled(tasks),
+    progress({ id, percent, note }) {
+      // Progress that arrives after the task's end would never be freed.
+      const phase = replica.live(id)?.working.decided.value.phase;
+      if (phase === undefined || phase === "CLOSED") return;
+      runs.progress.hear(id, { percent, note });
+      feed.progressed(id, { percent, note });
+    },
+  });
+
+  const react = onRemoteChange(tasks);
+  replica.onPublished((change) => {
+    broadcast.onPublished(change);
+    const { id, decided, removed } = change.record;
+    if (decided.value.phase !== "CLAIMED" || removed) runs.progress.forget(id);
+    // The code that makes a local change also acts on it.
+    if (change.source !== "local") react(change.record);
+  });
+
+  const services = { ...tasks, localStatus, antiEntropy, broadcast };
+  const failover = createFailover({
+    ...tasks,
+    draftResolver: createDraftResolver(tasks),
+    keySpaceRepair: createKeySpaceRepair(services),
+  });
+  const handleNodeRequest = createNodeRequestHandler(services);
+  const cluster = createCluster({
+    ...services,
+    failover,
+    handleRequest: createRequestHandler({ ...tasks, handleNodeRequest }),
+    handleBulkRequest: createBulkHandler(tasks),
+  });
+  return { ...services, cluster };
+}

@@ -1,0 +1,44 @@
+import type { Control } from "../ports/control/control.ts";
+import { createAccessApi } from "./api/access.ts";
+import { createEventApi } from "./api/events.ts";
+import { createExportApi } from "./api/export-import.ts";
+import { createExternalWorkerApi } from "./api/external-workers.ts";
+import { createLogApi } from "./api/logs.ts";
+import { createNodeApi } from "./api/nodes.ts";
+import { createStatusApi } from "./api/status.ts";
+import { createSubmitApi } from "./api/submit.ts";
+import { createTypeApi } from "./api/task-types.ts";
+import { createTaskApi } from "./api/tasks.ts";
+import { createWorkerApi } from "./api/workers.ts";
+import { createStreamSlots } from "./base/stream-slots.ts";
+import type { ClusterServices } from "./cluster-services.ts";
+import { createExternalPoll } from "./dispatch/external-poll.ts";
+import { createListing } from "./query/listing.ts";
+
+/** Builds the API that REST calls, one part for each resource. */
+export function createControl(services: ClusterServices): Control {
+  const { ports, replica, members, presenter } = services;
+  const streaming = { ...services, streamSlots: createStreamSlots() };
+  const nodeApi = createNodeApi(services);
+  const workerApi = createWorkerApi(services);
+  const externalPoll = createExternalPoll(services);
+  const listing = createListing({
+    replica,
+    store: ports.store,
+    stateOf: presenter.stateOf,
+    nameOf: members.nameOf,
+  });
+  return {
+    ...createSubmitApi(services),
+    ...createTaskApi({ ...services, listing, nodeApi }),
+    ...createLogApi(streaming),
+    ...createExportApi(services),
+    ...createEventApi(streaming),
+    ...createTypeApi(services),
+    ...workerApi,
+    ...createExternalWorkerApi({ ...services, externalPoll, workerApi }),
+    ...nodeApi,
+    ...createAccessApi(services),
+    ...createStatusApi(services),
+  };
+}

@@ -1,0 +1,165 @@
+import type { DisownedReason } from "../core/membership/state.ts";
+import { recordDigest } from "../core/reconcile/digest.ts";
+import { createDigestTrie } from "../core/reconcile/trie.ts";
+import type { TaskRecord } from "../core/task/record.ts";
+import { createTokens } from "./access/tokens.ts";
+import { createLifecycle, type Lifecycle } from "./base/lifecycle.ts";
+import type { EnginePorts, EngineOptions } from "./base/ports.ts";
+import { createSession, gateWrites, type Session, assertWritable } from "./base/session.ts";
+import { type Decisions, createDecisions } from "./consensus/decisions.ts";
+import { createKeySpace } from "./consensus/key-space.ts";
+import { createLeases } from "./consensus/leases.ts";
+import { type Votes, createVotes } from "./consensus/votes.ts";
+import { type Feed, createFeed } from "./events/feed.ts";
+import { createExternalRuns } from "./execution/external-runs.ts";
+import { routeRunner } from "./execution/route-runner.ts";
+import { createWorkers } from "./execution/workers.ts";
+import { createMembers, type Members } from "./membership/members.ts";
+import { createMembershipLoop, type Announce } from "./membership/membership-loop.ts";
+import { createRpc } from "./membership/rpc.ts";
+import { createLocalMember, type LocalMember } from "./peer-api/local-member.ts";
+import { createGoneNumbers, type GoneNumbers } from "./replica/gone-numbers.ts";
+import {
+  createPendingSubmissions,
+  type PendingSubmissions,
+} from "./replica/pending-submissions.ts";
+import { createQuarantine } from "./replica/quarantine.ts";
+import { createReplica, type Replica } from "./replica/replica.ts";
+
+/** The services of the modules `base` to `access`: this node's records, peers and votes. */
+export type NodeServices = ReturnType<typeof createNodeServices>;
+
+/** Calls from these services up into later modules. */
+export interface NodeCallbacks {
+  /** The cluster no longer accepts this node's identity. */
+  disowned(reason: DisownedReason): void;
+  /** Deletes a key's expired task before this node votes on the key's next one. */
+  dropExpiredKey(next: TaskRecord): Promise<void>;
+}
+
+export function createNodeServices(
+  given: EnginePorts,
+  options: EngineOptions,
+  callbacks: NodeCallbacks,
+) {
+  const session = createSession();
+  const lifecycle = createLifecycle();
+  const external = createExternalRuns(given.clock);
+  const ports: EnginePorts = {
+    ...given,
+    runner: routeRunner(given.runner, external),
+    store: gateWrites(given.store, { session, options }),
+  };
+  const replica = lifecycle.add(createReplica(ports.store));
+  const trie = createDigestTrie();
+  lifecycle.add({ reset: trie.clear });
+  const local = {
+    ports,
+    options,
+    session,
+    lifecycle,
+    external,
+    replica,
+    trie,
+    gone: lifecycle.add(createGoneNumbers()),
+    quarantine: createQuarantine(ports),
+    pendingSubmissions: lifecycle.add(createPendingSubmissions(ports.store, replica)),
+    tokens: lifecycle.add(createTokens(ports)),
+    workers: lifecycle.add(createWorkers(options.name)),
+  };
+  const localMember = createLocalMember(local, () => feed.ring.next() - 1);
+  const cluster = createMembershipServices(ports, options, localMember, callbacks);
+  const { members } = cluster;
+  const consensus = createConsensusServices({ ...local, members }, callbacks);
+  const feed: Feed = createFeed({
+    self: options.nodeId,
+    clock: ports.clock,
+    isSyncing: () => session.isSyncing,
+    members,
+  });
+
+  replica.onPublished(({ record, before }) => {
+    trie.put(record.id, recordDigest(record));
+    feed.onPublished({ record, before });
+    if (record.decided.value.phase === "CLOSED") consensus.votes.release(record.id);
+  });
+  return { ...local, ...cluster, ...consensus, localMember, feed };
+}
+
+function createMembershipServices(
+  ports: EnginePorts,
+  { nodeId: self, version }: EngineOptions,
+  { facts, vitals }: LocalMember,
+  { disowned }: NodeCallbacks,
+) {
+  const { clock, hash, network } = ports;
+  const softwareVersion = version.version;
+  const membership = createMembershipLoop({ ports, self, softwareVersion, vitals, disowned });
+  const members = createMembers({
+    self,
+    clock,
+    hash,
+    rpc: createRpc(clock, network),
+    version: membership.version,
+    onChange: membership.onChange,
+    membership: membership.state,
+  });
+  const announce: Announce = () => membership.step({ kind: "describe", facts: facts() });
+  return { membership, members, announce };
+}
+
+interface ConsensusDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly lifecycle: Lifecycle;
+  readonly replica: Replica;
+  readonly gone: GoneNumbers;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+}
+
+function createConsensusServices(deps: ConsensusDeps, { dropExpiredKey }: NodeCallbacks) {
+  const { ports, options, session, lifecycle, replica, gone, members } = deps;
+  const { clock, random, store, log } = ports;
+  const self = options.nodeId;
+
+  const leases = createLeases({
+    ports,
+    self,
+    members,
+    vote: (id, epoch) => votes.get(id, epoch),
+    // A quorum read brings a voter that lags up to date.
+    repair(task) {
+      if (decisions.isBusy(task.id)) return;
+      decisions
+        .decide(task, { command: { kind: "read" } })
+        .catch((error: unknown) => log.warn("a quorum read failed", { task: task.id, error }));
+    },
+  });
+  const votes: Votes = createVotes({
+    self,
+    store,
+    clock,
+    replica,
+    gone,
+    leases,
+    dropExpiredKey,
+    assertWritable: () => assertWritable(deps),
+    isPending: deps.pendingSubmissions.has,
+    isKeyVoter: (voters) => keySpace.isVoter(voters),
+  });
+  const boot = (): number => session.boot;
+  const decisions: Decisions = createDecisions({
+    self,
+    boot,
+    clock,
+    random,
+    replica,
+    votes,
+    members,
+  });
+  const keySpace = createKeySpace({ ...deps, votes });
+  for (const service of [votes, leases, decisions]) lifecycle.add(service);
+  return { leases, votes, decisions, keySpace };
+}

@@ -1,0 +1,34 @@
+import { hexOf } from "../../core/ids.ts";
+import type { Store } from "../../ports/store.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { KeySpace } from "../consensus/key-space.ts";
+import type { Workers } from "../execution/workers.ts";
+
+interface LoadSessionDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly keySpace: KeySpace;
+  readonly workers: Workers;
+}
+
+/** What must be on disk before anything else: the boot number never repeats. */
+export async function loadSession(
+  { ports: { random }, session, workers, options, keySpace }: LoadSessionDeps,
+  store: Store,
+): Promise<void> {
+  session.boot = Number((await store.get("meta", "boot")) ?? 0) + 1;
+  const keys = ["tokenKey", "workerNumber", "cordoned", "synced", "keysSealed"];
+  const [kept, workerNumber, cordoned, synced, sealed] = await store.getMany("meta", keys);
+  keySpace.loadSealed(Number(sealed ?? -1));
+  workers.numberFrom(Number(workerNumber ?? 0));
+  session.tokenKey = typeof kept === "string" ? kept : hexOf(random.bytes(32));
+  session.isCordoned = cordoned === 1;
+  // Who joins for the first time has everything to learn.
+  session.isSyncing = synced !== 1 && options.seeds.length > 0;
+  await store.write([
+    { kind: "put", table: "meta", key: "boot", value: session.boot },
+    { kind: "put", table: "meta", key: "tokenKey", value: session.tokenKey },
+  ]);
+}

@@ -1,0 +1,96 @@
+import type { TaskId } from "../core/ids.ts";
+import type { Progress } from "../core/task/to-view.ts";
+import { createClaimer } from "./dispatch/claimer.ts";
+import { createCompleter } from "./dispatch/complete.ts";
+import { createLocalWorkers } from "./dispatch/local-workers.ts";
+import { type Picker, createPicker } from "./dispatch/picker.ts";
+import { createLogLimits } from "./execution/log-limits.ts";
+import { type Runs, createRuns } from "./execution/runs.ts";
+import { createUnrecordedAttempts } from "./execution/unrecorded-attempts.ts";
+import type { NodeServices } from "./node-services.ts";
+import { createTaskPresenter } from "./query/task-view.ts";
+import type { LiveTask } from "./replica/replica.ts";
+import { createLookup } from "./replication/lookup.ts";
+import { createMerger } from "./replication/merge-records.ts";
+import { createCleaner } from "./retention/cleaner.ts";
+import { createCollector } from "./retention/collect.ts";
+import { createExpiredKeys } from "./retention/expired-keys.ts";
+import { createClaimKey } from "./submission/claim-key.ts";
+import { createCreator } from "./submission/create.ts";
+import { createKeyedSubmitter } from "./submission/submit-keyed.ts";
+import { createSubmitter } from "./submission/submit.ts";
+import { createCheckpoints } from "./tasks/checkpoint.ts";
+import { createEditor } from "./tasks/edit.ts";
+import { type TaskActions, createTaskActions } from "./tasks/task-actions.ts";
+
+/** The services of the modules `execution` to `tasks`, added to those that they are built on. */
+export type TaskServices = ReturnType<typeof createTaskServices>;
+
+/** Calls from these services up into later modules. */
+export interface TaskCallbacks {
+  /** A task on this node has reported its progress. */
+  progressed(id: TaskId, progress: Progress): void;
+}
+
+export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks) {
+  const { lifecycle } = node;
+  const running = createDispatchServices(node, callbacks, (task) => taskActions.expire(task));
+
+  const retention = { ...running, collector: createCollector(running) };
+  const expiredKeys = createExpiredKeys(retention);
+  const cleaner = lifecycle.add(createCleaner(retention));
+  lifecycle.add(createLogLimits(running));
+
+  const replication = {
+    ...retention,
+    expiredKeys,
+    merger: createMerger({ ...retention, expiredKeys }),
+  };
+  const keyedSubmitter = lifecycle.add(
+    createKeyedSubmitter({ ...replication, claimKey: createClaimKey(replication) }),
+  );
+  const taskActions: TaskActions = createTaskActions({ ...running, keyedSubmitter });
+
+  return {
+    ...replication,
+    cleaner,
+    keyedSubmitter,
+    taskActions,
+    lookup: createLookup(replication),
+    submitter: createSubmitter({ ...running, keyedSubmitter, creator: createCreator(running) }),
+    editor: createEditor(running),
+    checkpoints: createCheckpoints(replication),
+  };
+}
+
+/** These form a loop: a pick starts a run, and its completion frees the worker for the next pick. */
+function createDispatchServices(
+  node: NodeServices,
+  { progressed }: TaskCallbacks,
+  expire: (task: LiveTask) => void,
+) {
+  const { lifecycle } = node;
+  const unrecorded = lifecycle.add(createUnrecordedAttempts());
+  const runs: Runs = createRuns(node, {
+    over: (id, attempt, end) => completer.ended(id, attempt, end),
+    unstarted: (id, attempt) => completer.unstarted(id, attempt),
+    incomplete: (id, attempt) => completer.incomplete(id, attempt),
+    progressed,
+  });
+  const execution = { ...node, unrecorded, runs: lifecycle.add(runs) };
+
+  const picker: Picker = createPicker(execution, {
+    take: (task, worker) => claimer.take(task, worker),
+    expire,
+  });
+  const dispatch = { ...execution, picker: lifecycle.add(picker) };
+  const claimer = createClaimer(dispatch);
+  const completer = createCompleter(dispatch);
+
+  return {
+    ...dispatch,
+    completer,
+    presenter: createTaskPresenter(execution),
+    localWorkers: createLocalWorkers(dispatch),
+  };
+}

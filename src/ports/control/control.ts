@@ -1,0 +1,30 @@
+import type { AccessControl } from "./access.ts";
+import type { EventControl } from "./events.ts";
+import type { ExportControl } from "./export-import.ts";
+import type { ExternalControl } from "./external-workers.ts";
+import type { LogControl } from "./logs.ts";
+import type { NodeControl } from "./nodes.ts";
+import type { StatusControl } from "./status.ts";
+import type { SubmitControl } from "./submit.ts";
+import type { TypeControl } from "./task-types.ts";
+import type { TaskControl } from "./tasks.ts";
+import type { WorkerControl } from "./workers.ts";
+
+/**
+ * Everything that users can ask of a node. REST is a thin layer over it, and each group of routes
+ * takes only its own parts. An id given as a `string` may be a unique prefix. Every method may throw
+ * STORE_UNAVAILABLE or NODE_STOPPING.
+ */
+export interface Control
+  extends
+    SubmitControl,
+    TaskControl,
+    LogControl,
+    ExportControl,
+    EventControl,
+    TypeControl,
+    WorkerControl,
+    ExternalControl,
+    NodeControl,
+    AccessControl,
+    StatusControl {}
