@@ -8,6 +8,7 @@ import { createLogLimits } from "./execution/log-limits.ts";
 import { type Runs, createRuns } from "./execution/runs.ts";
 import { createUnrecordedAttempts } from "./execution/unrecorded-attempts.ts";
 import type { NodeServices } from "./node-services.ts";
+import { createStartGate } from "./query/start-gate.ts";
 import { createTaskPresenter } from "./query/task-view.ts";
 import type { LiveTask } from "./replica/replica.ts";
 import { createLookup } from "./replication/lookup.ts";
@@ -77,7 +78,8 @@ function createDispatchServices(
     incomplete: (id, attempt) => completer.incomplete(id, attempt),
     progressed,
   });
-  const execution = { ...node, unrecorded, runs: lifecycle.add(runs) };
+  const startGate = createStartGate({ ...node, unrecorded });
+  const execution = { ...node, unrecorded, startGate, runs: lifecycle.add(runs) };
 
   const picker: Picker = createPicker(execution, {
     take: (task, worker) => claimer.take(task, worker),

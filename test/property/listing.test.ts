@@ -235,8 +235,7 @@ function createWorld(lives: readonly Life[]) {
     return taskState(task, {
       now: noon,
       time: () => noon,
-      votersAnswer: answers,
-      ownerAnswers: answers,
+      heldReason: answers ? undefined : "no quorum",
     });
   };
   const nameOf = (node: NodeId): string => names.get(node) ?? node;

@@ -53,5 +53,5 @@ function namesFor(
 
 /** Who answers now and who does not is no event of the task. */
 function stateAt(record: TaskRecord, now: number): TaskState {
-  return taskState(record, { now, time: () => now, votersAnswer: true, ownerAnswers: true });
+  return taskState(record, { now, time: () => now });
 }

@@ -21,13 +21,16 @@ export function claimableAt(record: TaskRecord, time: Clocks["time"]): number {
 }
 
 /** Milliseconds until an open task may be claimed; 0 means now. */
-export function claimableInMs(record: TaskRecord, { now, time }: Clocks): number {
+export function claimableInMs(record: Pick<TaskRecord, "decided">, { now, time }: Clocks): number {
   const notBeforeInMs = (record.decided.spec.notBefore ?? 0) - now;
   const nextAt = nextAttemptAt(record, time);
   return Math.max(0, notBeforeInMs, nextAt === undefined ? 0 : nextAt - time());
 }
 
-function nextAttemptAt({ decided }: TaskRecord, time: Clocks["time"]): number | undefined {
+function nextAttemptAt(
+  { decided }: Pick<TaskRecord, "decided">,
+  time: Clocks["time"],
+): number | undefined {
   const { value, spec } = decided;
   if (value.phase !== "OPEN" || value.notBefore === undefined) return undefined;
   const latest = time() + delayMsMaxAfter(spec.retry, value.ended ?? 1) + clockOffMsMax;

@@ -80,14 +80,3 @@ export interface TaskRecord {
 export function votersOf({ chain }: TaskRecord): readonly NodeId[] {
   return chain.at(-1)?.voters ?? [];
 }
-
-/** Marks a record that is not a task. No task type file can have this name. */
-export const noType = "";
-
-/**
- * False for the key-space record and for record kinds from later versions. Those are stored,
- * digested and replicated like tasks, but never listed or run (docs/protocol.md).
- */
-export function isTask({ decided }: Pick<TaskRecord, "decided">): boolean {
-  return decided.spec.type !== noType;
-}

@@ -1,5 +1,5 @@
-import type { Value } from "../register/value.ts";
-import { claimableInMs, type Clocks } from "./claimable-at.ts";
+import { type StartFacts, startBlocker } from "../placement/start-blocker.ts";
+import type { Value, OpenValue } from "../register/value.ts";
 import type { TaskRecord } from "./record.ts";
 
 /** The task states that users see, in lifecycle order (docs/concepts.md). */
@@ -35,45 +35,41 @@ export function isFinal(state: TaskState): boolean {
   return finalStates.has(state);
 }
 
-/** The local conditions that affect a task's state, in addition to its register value. */
-export interface Surroundings extends Clocks {
-  /** A quorum of the voters has responded within the last 5 s. */
-  readonly votersAnswer: boolean;
-  /** The owner is alive and can store the outcome of its attempt. */
-  readonly ownerAnswers: boolean;
-}
-
 /**
  * The state from the record alone, assuming that all nodes are reachable and all delays have
  * passed. It is exact for closed tasks, and is used in error messages about rejected changes.
  */
 export function ownState(record: TaskRecord): TaskState {
-  const late = { now: Infinity, time: () => Infinity };
-  return taskState(record, { ...late, votersAnswer: true, ownerAnswers: true });
+  return taskState(record, { now: Infinity, time: () => Infinity });
 }
 
 /** The displayed state. It is derived from the decided value and never stored. */
-export function taskState(record: TaskRecord, surroundings: Surroundings): TaskState {
+export function taskState(record: TaskRecord, facts: StartFacts): TaskState {
   const { value } = record.decided;
   // An operator gave the task up. It shows as LOST until its voters decide the real outcome.
   if (record.forced && value.phase !== "CLOSED") return "LOST";
-  return valueState(value, record, surroundings);
+  return valueState(value, record, facts);
 }
 
-function valueState(value: Value, record: TaskRecord, surroundings: Surroundings): TaskState {
+function valueState(value: Value, record: TaskRecord, facts: StartFacts): TaskState {
   switch (value.phase) {
     case "OPEN":
-      if (value.paused) return "PAUSED";
-      if (!surroundings.votersAnswer) return "HELD";
-      return claimableInMs(record, surroundings) > 0 ? "SCHEDULED" : "WAITING";
+      return openState(value, record, facts);
     case "CLAIMED":
-      if (!surroundings.ownerAnswers) return "HELD";
+      if (facts.heldReason !== undefined) return "HELD";
       return record.started[value.n] === undefined ? "CLAIMED" : "RUNNING";
     case "CLOSED":
       return closedState(value, record);
     case "MOVED":
-      return valueState(value.carry, record, surroundings);
+      return valueState(value.carry, record, facts);
   }
+}
+
+function openState(value: OpenValue, record: TaskRecord, facts: StartFacts): TaskState {
+  const blocker = startBlocker({ ...record, decided: { ...record.decided, value } }, facts);
+  if (blocker?.kind === "held") return "HELD";
+  if (value.paused) return "PAUSED";
+  return blocker?.kind === "delayed" ? "SCHEDULED" : "WAITING";
 }
 
 function closedState(value: Extract<Value, { phase: "CLOSED" }>, record: TaskRecord): TaskState {

@@ -1,7 +1,8 @@
 import { sameData } from "../../core/compare.ts";
 import { taskIdOf, type Hash, type NodeId, type TaskId } from "../../core/ids.ts";
 import { initialValue } from "../../core/register/value.ts";
-import { noType, votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { noType } from "../../core/task/kind.ts";
+import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { noRetry, specHash, type TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";

@@ -5,18 +5,15 @@ import {
   type ReadyQueues,
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
-import { claimableInMs } from "../../core/task/claimable-at.ts";
-import { isTask, type TaskRecord } from "../../core/task/record.ts";
+import type { StartBlocker } from "../../core/placement/start-blocker.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { startsFrom, type Session } from "../base/session.ts";
 import { createTimerQueue, type TimerQueue } from "../base/timer-queue.ts";
-import type { Votes } from "../consensus/votes.ts";
-import { hasExpired, typeFault } from "../execution/attempt-plan.ts";
-import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
+import { typeFault } from "../execution/attempt-plan.ts";
 import type { SlotGroup, Worker, Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
-import { heldReason } from "../query/held-reason.ts";
-import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { StartGate } from "../query/start-gate.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { createClaimOrder, type ClaimOrder } from "./claim-order.ts";
 
@@ -25,11 +22,9 @@ interface PickerDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
-  readonly pendingSubmissions: PendingSubmissions;
   readonly members: Members;
-  readonly votes: Votes;
   readonly workers: Workers;
-  readonly unrecorded: UnrecordedAttempts;
+  readonly startGate: StartGate;
 }
 
 /** Brings claimable tasks and free workers together. */
@@ -114,25 +109,42 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
 }
 
 function reconsider(state: State, id: TaskId): void {
-  const { deps, callbacks, timers, waiting, held, queues } = state;
+  const { deps, waiting, queues } = state;
   const task = deps.replica.live(id);
   if (task?.published === undefined) return;
   const { working } = task;
-  const { value, spec } = working.decided;
-  if (value.phase !== "OPEN" || working.forced || !isTask(working)) return;
-  if (deps.unrecorded.has(id)) return;
-  if (heldReason(deps, working) !== undefined) return void held.add(id);
-  const now = deps.ports.clock.now();
-  if (hasExpired(spec, now)) return callbacks.expire(task);
-  if (spec.expires !== undefined) timers.at(spec.expires, id);
-  if (value.paused) return;
-  const waitMs = claimableInMs(working, { now, time: deps.members.time });
-  if (waitMs > 0) return timers.at(now + waitMs, id);
+  const blocker = deps.startGate.blocker(working);
+  if (blocker !== undefined) return waitFor(state, task, blocker);
+  watchExpiry(state, task);
   if (waiting.has(id)) return;
   const entry = waitingTask(working);
   waiting.set(id, entry);
   queues.add(entry);
   pick(state);
+}
+
+/** Arranges for a blocked task to be reconsidered when its blocker may have gone. */
+function waitFor(state: State, task: LiveTask, blocker: StartBlocker): void {
+  switch (blocker.kind) {
+    // A change of the record, or the end of its recovery, brings these back.
+    case "not-open":
+    case "recovering":
+      return;
+    case "paused":
+      return watchExpiry(state, task);
+    case "held":
+      return void state.held.add(task.id);
+    case "expired":
+      return state.callbacks.expire(task);
+    case "delayed":
+      watchExpiry(state, task);
+      return state.timers.at(state.deps.ports.clock.now() + blocker.waitMs, task.id);
+  }
+}
+
+function watchExpiry({ timers }: State, { id, working }: LiveTask): void {
+  const { expires } = working.decided.spec;
+  if (expires !== undefined) timers.at(expires, id);
 }
 
 function withdraw({ waiting, held, queues, timers, claimOrder }: State, id: TaskId): void {
@@ -173,11 +185,10 @@ function pickFor(state: State, group: SlotGroup, worker: Worker): boolean {
     withdraw(state, waiting.id);
     const task = deps.replica.live(waiting.id);
     if (task === undefined) continue;
-    const { spec } = task.working.decided;
-    // Timers may be late, most of all where the clock was set: the time is looked at once more. So
-    // is what it needs, which an edit may have changed a moment ago.
-    if (hasExpired(spec, deps.ports.clock.now())) callbacks.expire(task);
-    else if (accepts(spec) && callbacks.take(task, worker)) return true;
+    // Check again: timers can fire late, and an edit may just have changed what the task needs.
+    const blocker = deps.startGate.blocker(task.working);
+    if (blocker !== undefined) waitFor(state, task, blocker);
+    else if (accepts(task.working.decided.spec) && callbacks.take(task, worker)) return true;
     else state.timers.at(deps.ports.clock.now() + claimAgainMs, task.id);
   }
   return false;

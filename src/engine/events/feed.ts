@@ -4,7 +4,7 @@ import { createEventRing, type EventRing } from "../../core/events/ring.ts";
 import { taskEvents } from "../../core/events/task-events.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { isTask } from "../../core/task/record.ts";
+import { traitsOf } from "../../core/task/kind.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Members } from "../membership/members.ts";
@@ -60,7 +60,7 @@ export function createFeed({ self, clock, isSyncing, members }: FeedDeps): Feed 
   return {
     ring,
     onPublished({ record, before }) {
-      if (isSyncing() || !isTask(record)) return;
+      if (isSyncing() || !traitsOf(record).emitsEvents) return;
       add(taskEvents(before, record, clock.now(), members.nameOf));
     },
     progressed: (id, { percent, note }) =>

@@ -4,7 +4,7 @@ import type { TypeFault } from "../../core/placement/why.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { votersOf } from "../../core/task/record.ts";
-import type { FileReference, TaskSpec } from "../../core/task/spec.ts";
+import type { FileReference } from "../../core/task/spec.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, startsFrom, type Session } from "../base/session.ts";
@@ -119,11 +119,6 @@ function isWanted({ session, replica }: AttemptPlanDeps, task: LiveTask): boolea
   const { value } = task.working.decided;
   const isClaimed = value.phase === "CLAIMED" && !value.stop;
   return session.phase === "ready" && replica.live(task.id) === task && isClaimed;
-}
-
-/** Whether the time in which it may be claimed is over. */
-export function hasExpired({ expires }: TaskSpec, now: number): boolean {
-  return expires !== undefined && expires <= now;
 }
 
 /** Whether and why tasks of this type can't be run here now. */

@@ -5,28 +5,25 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { holderOf } from "../../core/task/holder.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import { taskState, type TaskState } from "../../core/task/state.ts";
+import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { toTaskView } from "../../core/task/to-view.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
-import type { Votes } from "../consensus/votes.ts";
 import type { Runs } from "../execution/runs.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
-import type { PendingSubmissions } from "../replica/pending-submissions.ts";
-import { heldReason } from "./held-reason.ts";
+import type { StartGate } from "./start-gate.ts";
 
 interface PresenterDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
-  readonly pendingSubmissions: PendingSubmissions;
   readonly members: Members;
-  readonly votes: Votes;
   readonly workers: Workers;
   readonly runs: Runs;
+  readonly startGate: StartGate;
 }
 
 /** Tasks as users see them: records with what is known around them. */
@@ -42,7 +39,7 @@ type TypeLookup = (name: string) => TypeEntry | undefined;
 export function createTaskPresenter(deps: PresenterDeps): TaskPresenter {
   const { ports } = deps;
   return {
-    stateOf: (record) => stateOf(deps, record),
+    stateOf: deps.startGate.stateOf,
     show: (record) => show(deps, record, ports.types.lookup),
     showAll(records) {
       const seen = new Map<string, TypeEntry | undefined>();
@@ -57,7 +54,7 @@ export function createTaskPresenter(deps: PresenterDeps): TaskPresenter {
 
 function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): TaskView {
   const { spec } = record.decided;
-  const state = stateOf(deps, record);
+  const state = deps.startGate.stateOf(record);
   const entry = lookup(spec.type);
   return toTaskView(record, {
     state,
@@ -91,19 +88,8 @@ function directoryOf({ members, options }: PresenterDeps, record: TaskRecord): s
   return results === undefined ? "" : `${results}/${record.id}`;
 }
 
-function stateOf(deps: PresenterDeps, record: TaskRecord): TaskState {
-  const { phase } = record.decided.value;
-  const isHeld = phase !== "CLOSED" && heldReason(deps, record) !== undefined;
-  return taskState(record, {
-    now: deps.ports.clock.now(),
-    time: deps.members.time,
-    votersAnswer: !isHeld,
-    ownerAnswers: !isHeld,
-  });
-}
-
 function reasonFor(deps: PresenterDeps, record: TaskRecord, state: TaskState): string | null {
-  if (state === "HELD") return heldReason(deps, record) ?? null;
+  if (state === "HELD") return deps.startGate.heldReason(record) ?? null;
   const { spec, value } = record.decided;
   if (state === "LOST" && value.phase !== "CLOSED") return givenUpReason;
   if (state === "SCHEDULED") return value.n > 0 ? whyBetween(deps, record) : null;

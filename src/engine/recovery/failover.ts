@@ -1,8 +1,9 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
+import { traitsOf } from "../../core/task/kind.ts";
 import { givenUpReason, ownerAwayMs } from "../../core/task/lost-owner.ts";
-import { isTask, votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
@@ -79,7 +80,8 @@ function tick(state: State): void {
       state.rest = replica.liveTasks()[Symbol.iterator]();
       return;
     }
-    if (task.published === undefined || busy.has(task.id) || !isTask(task.working)) continue;
+    if (task.published === undefined || busy.has(task.id) || !traitsOf(task.working).failsOver)
+      continue;
     const care = careFor(state, task);
     if (care === undefined) continue;
     busy.add(task.id);

@@ -1,5 +1,5 @@
 import { sleep } from "../../core/sleep.ts";
-import { isTask } from "../../core/task/record.ts";
+import { traitsOf } from "../../core/task/kind.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import type { Decisions } from "../consensus/decisions.ts";
@@ -54,7 +54,7 @@ function isOwnToGive(
   { options, pendingSubmissions }: HandoffDeps,
   { id, working }: LiveTask,
 ): boolean {
-  if (working.decided.value.phase !== "OPEN" || !isTask(working)) return false;
+  if (working.decided.value.phase !== "OPEN" || !traitsOf(working).isHandedOff) return false;
   return isOnlyVoter(options.nodeId, working) && !pendingSubmissions.has(id) && !working.removed;
 }
 

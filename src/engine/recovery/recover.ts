@@ -3,7 +3,8 @@ import type { JournalEntry } from "../../core/journal.ts";
 import { recordDigest } from "../../core/reconcile/digest.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
-import { isTask, type TaskRecord } from "../../core/task/record.ts";
+import { traitsOf } from "../../core/task/kind.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import type { Tokens } from "../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
@@ -131,7 +132,7 @@ async function readTasks(deps: RecoverDeps): Promise<void> {
       replica.hide(value);
       continue;
     }
-    if (isTask(value)) replica.rows.load(key as TaskId, value);
+    if (traitsOf(value).isListed) replica.rows.load(key as TaskId, value);
     if (value.decided.value.phase !== "CLOSED") live.push(value);
   }
   replica.rows.loaded();

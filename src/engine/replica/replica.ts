@@ -1,7 +1,8 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { newestAttempts } from "../../core/task/attempts.ts";
-import { isTask, type TaskRecord } from "../../core/task/record.ts";
+import { traitsOf } from "../../core/task/kind.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import type { Store, StoreOperation } from "../../ports/store.ts";
 import { resolveId } from "./resolve-id.ts";
 import { createTaskIndex, type Row, type TaskIndex } from "./task-index.ts";
@@ -256,7 +257,7 @@ function withStarts(record: TaskRecord, published: TaskRecord | undefined): Task
 function publish(state: State, task: LiveTask, record: TaskRecord): void {
   const { rows, watchers } = state;
   task.published = record;
-  if (!isTask(record)) return watchers.notify(record);
+  if (!traitsOf(record).isListed) return watchers.notify(record);
   rows.put(record);
   if (record.decided.value.phase === "CLOSED") rest(state, task);
   watchers.notify(record);

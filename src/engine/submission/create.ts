@@ -12,16 +12,12 @@ import { otherVoters } from "../consensus/other-voters.ts";
 import { replicateCreate, type CreateResult } from "../consensus/replicate-create.ts";
 import type { Votes } from "../consensus/votes.ts";
 import type { Picker } from "../dispatch/picker.ts";
-import {
-  hasExpired,
-  makeDirectory,
-  planAttempt,
-  type AttemptPlan,
-} from "../execution/attempt-plan.ts";
+import { makeDirectory, planAttempt, type AttemptPlan } from "../execution/attempt-plan.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Workers } from "../execution/workers.ts";
 import { holdFiles } from "../files/replicate-blobs.ts";
 import type { Members } from "../membership/members.ts";
+import type { StartGate } from "../query/start-gate.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 
@@ -36,6 +32,7 @@ interface CreatorDeps {
   readonly decisions: Decisions;
   readonly workers: Workers;
   readonly runs: Runs;
+  readonly startGate: StartGate;
   readonly picker: Picker;
 }
 
@@ -116,7 +113,8 @@ function begin(state: State, wanted: Omit<NewTask, "createdAt" | "fast">): Try {
   const { id, spec } = wanted;
   assertReady(deps);
   const createdAt = ports.clock.now();
-  const isOpen = spec.notBefore === undefined && !hasExpired(spec, createdAt);
+  // A start time must be checked against a quorum's clocks, and the fast path skips that phase.
+  const isOpen = spec.notBefore === undefined && deps.startGate.blockerOfNew(spec) === undefined;
   const free = isOpen ? picker.freeWorkerFor(spec) : undefined;
   const runner = free === undefined ? members.runnerFor(id, spec) : options.nodeId;
   const worker = mayClaimAtOnce(wanted) ? free : undefined;

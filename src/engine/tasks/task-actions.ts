@@ -3,13 +3,11 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import type { Session } from "../base/session.ts";
 import type { Decisions } from "../consensus/decisions.ts";
-import type { Votes } from "../consensus/votes.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Members } from "../membership/members.ts";
-import { heldReason } from "../query/held-reason.ts";
+import type { StartGate } from "../query/start-gate.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
@@ -18,13 +16,12 @@ import { decideChange, gone, illegal, liveTask, recordOf, refusePending } from "
 interface TaskActionsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
-  readonly session: Session;
   readonly replica: Replica;
   readonly pendingSubmissions: PendingSubmissions;
   readonly members: Members;
-  readonly votes: Votes;
   readonly decisions: Decisions;
   readonly runs: Runs;
+  readonly startGate: StartGate;
   readonly picker: Picker;
   readonly keyedSubmitter: KeyedSubmitter;
 }
@@ -114,7 +111,7 @@ async function closedUnlessAway(
 function isHeld(deps: TaskActionsDeps, id: TaskId): boolean {
   if (deps.pendingSubmissions.has(id)) return true;
   const task = deps.replica.live(id);
-  return task !== undefined && heldReason(deps, task.working) !== undefined;
+  return task !== undefined && deps.startGate.heldReason(task.working) !== undefined;
 }
 
 async function replace<T extends object>(
@@ -162,7 +159,7 @@ async function remove(deps: TaskActionsDeps, id: TaskId, isForced: boolean): Pro
   const pending = await withPending(deps, id, (draft) => dropPending(deps, draft));
   if (pending !== undefined) return pending;
   const task = replica.live(id);
-  const reason = task === undefined ? undefined : heldReason(deps, task.working);
+  const reason = task === undefined ? undefined : deps.startGate.heldReason(task.working);
   if (task !== undefined && isForced && reason !== undefined) endWhatRuns(deps, task);
   else if (task !== undefined) await cancelUnlessClosed(deps, id);
   const found = await replica.revive(id);

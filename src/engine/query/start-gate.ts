@@ -1,24 +1,62 @@
-import type { Value } from "../../core/register/value.ts";
+import {
+  type StartBlocker,
+  type StartFacts,
+  startBlocker,
+} from "../../core/placement/start-blocker.ts";
+import { type Value, initialValue } from "../../core/register/value.ts";
 import { whyLeased, whyOwnerAway } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { EngineOptions } from "../base/ports.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import { type TaskState, taskState } from "../../core/task/state.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { damagedVote } from "../consensus/decisions.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
 import type { Votes } from "../consensus/votes.ts";
+import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 
-interface HeldReasonDeps {
+interface StartGateDeps {
+  readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
   readonly pendingSubmissions: PendingSubmissions;
   readonly members: Members;
   readonly votes: Votes;
+  readonly unrecorded: UnrecordedAttempts;
+}
+
+/** Gathers what this node knows about a task, for the pure rules of `startBlocker`. */
+export interface StartGate {
+  blocker(record: TaskRecord): StartBlocker | undefined;
+  /** For a task that is about to be created, and has no votes yet. */
+  blockerOfNew(spec: TaskSpec): StartBlocker | undefined;
+  heldReason(record: TaskRecord): string | undefined;
+  stateOf(record: TaskRecord): TaskState;
+}
+
+export function createStartGate(deps: StartGateDeps): StartGate {
+  const { ports, members, unrecorded } = deps;
+  const common = (): StartFacts => ({ now: ports.clock.now(), time: members.time });
+  const factsOf = (record: TaskRecord): StartFacts => ({
+    ...common(),
+    heldReason: record.decided.value.phase === "CLOSED" ? undefined : heldReason(deps, record),
+    isRecovering: unrecorded.has(record.id),
+  });
+  return {
+    blocker: (record) => startBlocker(record, factsOf(record)),
+    blockerOfNew(spec) {
+      const decided = { epoch: 0, value: initialValue(""), spec };
+      return startBlocker({ decided, seq: 1, forced: false }, common());
+    },
+    heldReason: (record) => heldReason(deps, record),
+    stateOf: (record) => taskState(record, factsOf(record)),
+  };
 }
 
 /** Why nothing can be decided about a task now, its end included; undefined where all is well. */
-export function heldReason(deps: HeldReasonDeps, record: TaskRecord): string | undefined {
+function heldReason(deps: StartGateDeps, record: TaskRecord): string | undefined {
   const { members, votes, options, pendingSubmissions } = deps;
   const pending = pendingSubmissions.reasonFor(record.id);
   if (pending !== undefined) return pending;
@@ -34,7 +72,7 @@ export function heldReason(deps: HeldReasonDeps, record: TaskRecord): string | u
 
 /** `undecided` is why its voters can't decide, if they can't. */
 function whyClaimHeld(
-  { members, options, session }: HeldReasonDeps,
+  { members, options, session }: StartGateDeps,
   { decided: { spec }, ended }: TaskRecord,
   { n, owner, stop }: Extract<Value, { phase: "CLAIMED" }>,
   undecided: string | undefined,

@@ -1,0 +1,57 @@
+import type { TaskRecord } from "./record.ts";
+
+/**
+ * Not every replicated record is a task. `unknown` is a kind from a later version: it is stored and
+ * replicated, and otherwise left to the nodes that understand it.
+ */
+export type RecordKind = "task" | "key-space" | "unknown";
+
+/** Which parts of the engine act on a kind of record. */
+export interface KindTraits {
+  /** It appears in task listings and counts. */
+  readonly isListed: boolean;
+  /** Workers claim and run it. */
+  readonly isDispatched: boolean;
+  /** Its changes appear in the event stream. */
+  readonly emitsEvents: boolean;
+  /** Failover replaces its lost voters and its lost owner. */
+  readonly failsOver: boolean;
+  /** Its only voter hands it to another node at shutdown. */
+  readonly isHandedOff: boolean;
+}
+
+const ignored: KindTraits = {
+  isListed: false,
+  isDispatched: false,
+  emitsEvents: false,
+  failsOver: false,
+  isHandedOff: false,
+};
+
+const traits: Readonly<Record<RecordKind, KindTraits>> = {
+  task: {
+    isListed: true,
+    isDispatched: true,
+    emitsEvents: true,
+    failsOver: true,
+    isHandedOff: true,
+  },
+  // The key space changes voters by its own protocol, which seals the old ones first.
+  "key-space": ignored,
+  unknown: ignored,
+};
+
+/** The `spec.type` of every record that is not a task. No task type file can have this name. */
+export const noType = "";
+
+type Identity = Pick<TaskRecord, "decided" | "seq">;
+
+export function recordKindOf({ decided, seq }: Identity): RecordKind {
+  if (decided.spec.type !== noType) return "task";
+  // Every other record is numbered from 1.
+  return seq === 0 ? "key-space" : "unknown";
+}
+
+export function traitsOf(record: Identity): KindTraits {
+  return traits[recordKindOf(record)];
+}
