@@ -1,7 +1,6 @@
 import { nodeFlags } from "../../src/cli/flags/node-flags.ts";
 import { configFileSchema } from "../../src/contract/config/config-file.ts";
 
-/** What the page needs of a key's schema. */
 interface KeySchema {
   readonly type?: string | readonly string[];
   readonly enum?: readonly string[];
@@ -11,7 +10,7 @@ interface KeySchema {
   readonly unset: string;
 }
 
-/** The table of docs/config.md: a row for each key, those inside tables after their table. */
+/** Renders the table in docs/config.md. Nested keys follow their table's row. */
 export function renderConfigKeys(): string {
   const keys = configFileSchema.properties as unknown as Readonly<Record<string, KeySchema>>;
   const rows = Object.entries(keys).flatMap(([key, schema]) => [
@@ -20,7 +19,10 @@ export function renderConfigKeys(): string {
       row(`${key}.${below}`, part, ""),
     ),
   ]);
-  const head = ["| key | value | default | also as | meaning, and why |", "|---|---|---|---|---|"];
+  const head = [
+    "| Key | Type | Default | Flag and variable | Description |",
+    "|---|---|---|---|---|",
+  ];
   return `${[...head, ...rows].join("\n")}\n`;
 }
 
@@ -28,7 +30,7 @@ function row(key: string, schema: KeySchema, others: string): string {
   return `| \`${key}\` | ${valueWords(schema)} | ${schema.unset} | ${others} | ${schema.description} |`;
 }
 
-/** The flag, where there is one, and the variable: both are called after the key. */
+/** Flag and variable names are derived from the key. Not every key has a flag. */
 function otherWays(key: string, { type }: KeySchema): string {
   if (type === "object") return "";
   const flag = key.replaceAll("_", "-");
@@ -37,14 +39,14 @@ function otherWays(key: string, { type }: KeySchema): string {
 }
 
 const words: Readonly<Record<string, string>> = {
-  string: "text",
-  integer: "whole number",
+  string: "string",
+  integer: "integer",
   boolean: "`true` or `false`",
   object: "table",
 };
 
 function valueWords({ type, enum: choices, items }: KeySchema): string {
-  if (items !== undefined) return "list of texts";
+  if (items !== undefined) return "list of strings";
   if (choices !== undefined) return choices.map((choice) => `\`"${choice}"\``).join(" or ");
   return typeof type === "string" ? (words[type] ?? type) : "[duration](task-types.md#keys)";
 }

@@ -2,9 +2,9 @@ import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 
 /**
- * Makes a directory and those above it that are missing; false where it was there, or a file is.
- * One try at each level: under /proc, `mkdir` with `recursive` tries for ever, and on a read-only
- * disk it gives a wrong reason.
+ * Creates a directory and any missing parents. Returns false if the path already exists. Avoids
+ * recursive `mkdir`, which loops forever under /proc and reports the wrong error on a read-only
+ * file system.
  */
 export async function makeDirectory(path: string, mode = 0o777): Promise<boolean> {
   try {
@@ -19,7 +19,7 @@ export async function makeDirectory(path: string, mode = 0o777): Promise<boolean
   return true;
 }
 
-const denied = "this user may not write there";
+const denied = "permission denied";
 const inTheWay = "a file is in the way";
 
 const reasons: Readonly<Record<string, string>> = {
@@ -28,15 +28,15 @@ const reasons: Readonly<Record<string, string>> = {
   EEXIST: inTheWay,
   ENOTDIR: inTheWay,
   EISDIR: "a directory is in the way",
-  EROFS: "its disk is read-only",
-  ENOSPC: "its disk is full",
-  ENOENT: "it can't be made there",
+  EROFS: "the file system is read-only",
+  ENOSPC: "the disk is full",
+  ENOENT: "it cannot be created there",
 };
 
-/** Why nothing can be written at a place, as a phrase. */
+/** Describes a write error as a phrase for use in a longer message. */
 export function whyUnusable(error: unknown): string {
   const code = codeOf(error);
-  return reasons[code] ?? `it fails with ${code}`;
+  return reasons[code] ?? `the operation failed with ${code}`;
 }
 
 function codeOf(error: unknown): string {

@@ -5,13 +5,13 @@ import { constants, createGunzip } from "node:zlib";
 import { BlanketError } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
 
-/** The lines of a text that comes in pieces, without the empty ones. @throws UPLOAD_INVALID */
+/** Splits a byte stream into lines, skipping empty ones. @throws UPLOAD_INVALID */
 export async function* readLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const rest = yield* endedLines(chunks);
   if (rest !== "") yield rest;
 }
 
-/** Returns what stands behind the end of the last line. */
+/** Yields the complete lines, and returns the text after the last newline. */
 async function* endedLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, string> {
   const decoder = new TextDecoder();
   let rest = "";
@@ -25,15 +25,15 @@ async function* endedLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<st
 }
 
 /**
- * The lines of a file, also of a gzipped one (`.gz`). There a crash may have torn the last piece:
- * the lines that were whole before it count.
+ * Reads the lines of a plain or gzipped (`.gz`) file. A crash may have truncated a gzipped file, so
+ * its incomplete last line is ignored.
  */
 export async function* readLinesOf(path: string): AsyncGenerator<string> {
   const file = createReadStream(path);
   if (!path.endsWith(".gz")) return yield* readLines(file as AsyncIterable<Uint8Array>);
-  // With this flush a torn end is no error, which could cost lines that are not read yet.
+  // With Z_SYNC_FLUSH, truncation is not an error. An error would discard unread lines.
   const unzipped = createGunzip({ finishFlush: constants.Z_SYNC_FLUSH });
-  // What fails is told to whoever reads.
+  // Errors reach the reader through `unzipped`.
   pipeline(file, unzipped, () => undefined);
   yield* endedLines(unzipped as AsyncIterable<Uint8Array>);
 }
@@ -41,6 +41,6 @@ export async function* readLinesOf(path: string): AsyncGenerator<string> {
 function tooLong(): BlanketError {
   return new BlanketError(
     "UPLOAD_INVALID",
-    "this is no list of tasks: a line is longer than any; name what `blanket export` has written.",
+    "the input is not a task export (a line is too long); use the output of `blanket export`.",
   );
 }

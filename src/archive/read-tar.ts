@@ -1,27 +1,27 @@
 import { createTaker, type Taker } from "./taker.ts";
 import { blockBytes, padding } from "./tar-header.ts";
 
-/** An entry as an archive has it: nothing of it is checked. */
+/** A raw tar entry. Its name and link target have not been validated. */
 export interface TarEntry {
   readonly kind: "file" | "directory" | "link" | "other";
   readonly name: string;
-  /** Where a link points. */
+  /** Link target. */
   readonly target: string;
   readonly isExecutable: boolean;
-  /** To be read before the next entry is asked for; what is not read is skipped. */
+  /** Read this before requesting the next entry. Unread content is skipped. */
   readonly content: AsyncIterable<Uint8Array>;
 }
 
-/** Long names and the like, which come before the entry that they are of. */
+/** Overrides from an extended header, which apply to the next entry. */
 type Extension = Readonly<Partial<Record<"path" | "linkpath" | "size", string>>>;
 
-/** An extension is a few paths; more is an attempt to fill the memory. */
+/** An extended header holds a few paths. The limit prevents memory exhaustion. */
 const extensionBytesMax = 256 * 1024;
 
-/** Types without content, whatever their size says. */
+/** Type flags of entries that have no content, regardless of their size field. */
 const emptyTypes = "123456";
 
-/** @throws where the bytes end too early, or are no tar */
+/** @throws if the input is truncated or is not a tar file */
 export async function* readTar(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry> {
   const taker = createTaker(bytes);
   try {
@@ -32,7 +32,7 @@ export async function* readTar(bytes: AsyncIterable<Uint8Array>): AsyncGenerator
       const typeFlag = readHeader(header);
       const size = extension.size === undefined ? sizeIn(header) : Number(extension.size);
       const sizeBytes = emptyTypes.includes(typeFlag) ? 0 : size;
-      if (!Number.isSafeInteger(sizeBytes) || sizeBytes < 0) throw new Error("it has no size");
+      if (!Number.isSafeInteger(sizeBytes) || sizeBytes < 0) throw new Error("invalid entry size");
       if ("xLK".includes(typeFlag)) {
         extension = { ...extension, ...(await readExtension(taker, typeFlag, sizeBytes)) };
         continue;
@@ -48,10 +48,10 @@ export async function* readTar(bytes: AsyncIterable<Uint8Array>): AsyncGenerator
   }
 }
 
-/** The type, where the checksum is right. */
+/** Verifies the checksum and returns the type flag. */
 function readHeader(header: Buffer): string {
   const sum = header.reduce((all, byte, at) => all + (at >= 148 && at < 156 ? 32 : byte), 0);
-  if (sum !== octalIn(header, 148, 8)) throw new Error("a checksum is wrong");
+  if (sum !== octalIn(header, 148, 8)) throw new Error("invalid header checksum");
   return String.fromCharCode(header[156] || 48);
 }
 
@@ -78,13 +78,13 @@ const kinds: Readonly<Record<string, TarEntry["kind"]>> = {
   "5": "directory",
 };
 
-/** `x` is the standard's form, `L` and `K` are GNU's for a long name and a long target. */
+/** `x` is a pax header. `L` and `K` are GNU's long name and long link target. */
 async function readExtension(
   taker: Taker,
   typeFlag: string,
   sizeBytes: number,
 ): Promise<Extension> {
-  if (sizeBytes > extensionBytesMax) throw new Error("a name is too long");
+  if (sizeBytes > extensionBytesMax) throw new Error("extended header is too large");
   const content = Buffer.from(await taker.exactly(sizeBytes));
   await taker.exactly(padding(sizeBytes).length);
   if (typeFlag !== "x") {
@@ -93,7 +93,7 @@ async function readExtension(
   const found: Record<string, string> = {};
   for (let at = 0; at < content.length;) {
     const length = Number.parseInt(content.toString("latin1", at, at + 20), 10);
-    if (!(length > 0)) throw new Error("an extended header is damaged");
+    if (!(length > 0)) throw new Error("invalid extended header");
     const [key = "", ...value] = content.toString("utf8", at, at + length - 1).split("=");
     found[key.slice(key.indexOf(" ") + 1)] = value.join("=");
     at += length;
@@ -134,7 +134,7 @@ function octalIn(header: Buffer, start: number, length: number): number {
   return text === "" ? 0 : Number.parseInt(text, 8);
 }
 
-/** Sizes past 8 GiB are binary in GNU's form, with the highest bit set. */
+/** GNU tar stores sizes above 8 GiB in binary, with the highest bit set. */
 function sizeIn(header: Buffer): number {
   return (header[124] ?? 0) < 0x80 ? octalIn(header, 124, 12) : header.readUIntBE(130, 6);
 }

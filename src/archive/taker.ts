@@ -1,9 +1,9 @@
-/** Bytes of a stream, as many at a time as their reader wants. Both throw where it ends before. */
+/** Reads a byte stream in pieces. `exactly` and `upTo` throw if the stream ends early. */
 export interface Taker {
   exactly(bytes: number): Promise<Uint8Array>;
-  /** At least one byte and at most so many: what is there. */
+  /** Returns between 1 and `bytesMax` bytes. */
   upTo(bytesMax: number): Promise<Uint8Array>;
-  /** Reads to the end, so that whoever checks the whole stream has seen all of it. */
+  /** Drains the stream, so that a checksum over all of it is verified. */
   rest(): Promise<void>;
   close(): Promise<void>;
 }
@@ -15,7 +15,7 @@ export function createTaker(source: AsyncIterable<Uint8Array>): Taker {
   async function upTo(bytesMax: number): Promise<Uint8Array> {
     while (there.length === 0) {
       const next = await iterator.next();
-      if (next.done === true) throw new Error("it ends too early");
+      if (next.done === true) throw new Error("unexpected end of file");
       there = next.value;
     }
     const taken = there.subarray(0, bytesMax);

@@ -8,18 +8,17 @@ import { limits } from "../core/limits.ts";
 import { innerLinkTarget } from "./inner-link.ts";
 import { readTar, type TarEntry } from "./read-tar.ts";
 
-/** What came out of an archive. */
 export interface Unpacked {
   readonly files: number;
   readonly bytes: number;
-  /** Entries that were not made: they lead outside, are devices and the like, or repeat others. */
+  /** Skipped entries: paths that escape the directory, special files and duplicates. */
   readonly leftOut: number;
 }
 
 interface State {
   /** Absolute. */
   readonly directory: string;
-  /** Made last: nothing is ever written through a link. */
+  /** Links are created last, so that nothing is ever written through one. */
   readonly links: Map<string, string>;
   files: number;
   bytes: number;
@@ -27,10 +26,10 @@ interface State {
 }
 
 /**
- * Unpacks a tar.gz into a directory that is new or empty, and that nobody else writes to. Whatever
- * the archive says, nothing is made outside of it, no link in it leads out, and no file gets
- * special rights. Where it throws, a part of the files is there.
- * @throws UPLOAD_INVALID where the archive breaks off or is none
+ * Unpacks a tar.gz into a new or empty directory that has no other writer. For any input, nothing
+ * is created outside the directory, no link points outside it, and no file gets special permission
+ * bits. An error leaves the files unpacked so far.
+ * @throws UPLOAD_INVALID if the archive is truncated or invalid
  */
 export async function unpackArchive(
   archive: AsyncIterable<Uint8Array>,
@@ -56,7 +55,7 @@ export async function unpackArchive(
 
 async function* entriesOf(archive: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry> {
   const unzipped = createGunzip();
-  // What fails is told to whoever reads.
+  // Errors reach the reader through `unzipped`.
   pipeline(Readable.from(archive, { objectMode: false }), unzipped, () => undefined);
   try {
     yield* readTar(unzipped as AsyncIterable<Uint8Array>);
@@ -65,15 +64,15 @@ async function* entriesOf(archive: AsyncIterable<Uint8Array>): AsyncGenerator<Ta
   }
 }
 
-/** What is wrong with the bytes themselves; whatever has another code is their source's fault. */
+/** Recognizes tar and zlib errors. An error with any other code comes from the source stream. */
 function damageOf(error: unknown): BlanketError | undefined {
   if (!(error instanceof Error)) return undefined;
   if ("code" in error && !String(error.code).startsWith("Z_")) return undefined;
-  const sentence = `the archive is none, or broke off (${error.message}); send it again.`;
+  const sentence = `the archive is truncated or is not a valid tar.gz file (${error.message}); send it again.`;
   return new BlanketError("UPLOAD_INVALID", sentence, {}, error);
 }
 
-/** False for what has no place here. */
+/** Returns false if the entry is skipped. */
 async function place(state: State, entry: TarEntry): Promise<boolean> {
   const path = innerPath(entry.name);
   if (path === undefined) return false;
@@ -95,7 +94,7 @@ async function place(state: State, entry: TarEntry): Promise<boolean> {
   }
 }
 
-/** As a path below the directory; undefined for one that leads out, or nowhere. */
+/** Normalizes an entry name. Returns undefined if it is invalid or escapes the directory. */
 function innerPath(name: string): string | undefined {
   if (name.startsWith("/") || name.includes("\0")) return undefined;
   const parts = name.split("/").filter((part) => part !== "" && part !== ".");
@@ -113,7 +112,7 @@ async function writeFile(
   try {
     let sizeBytes = 0;
     for await (const chunk of content) {
-      // Nothing but zeros, as in a sparse file, need not take room here either.
+      // Skip all-zero chunks, so that sparse files stay sparse.
       if (!isZero(chunk)) await writeAt(handle, chunk, sizeBytes);
       sizeBytes += chunk.length;
     }
@@ -138,7 +137,7 @@ async function writeAt(handle: FileHandle, chunk: Uint8Array, position: number):
   }
 }
 
-/** Never below another link: seen from where that leads, the target could be outside. */
+/** Refuses a link below another link, because its target could then resolve outside. */
 async function makeLink(state: State, path: string, target: string): Promise<boolean> {
   const { directory, links } = state;
   for (let above = posix.dirname(path); above !== "."; above = posix.dirname(above)) {
@@ -149,7 +148,7 @@ async function makeLink(state: State, path: string, target: string): Promise<boo
   return true;
 }
 
-/** An archive may name a place twice, or a file where it has a directory: the first one stays. */
+/** If two entries conflict, such as a file and a directory with one name, the first one wins. */
 async function unlessInTheWay(made: Promise<boolean>): Promise<boolean> {
   try {
     return await made;

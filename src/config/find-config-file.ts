@@ -8,11 +8,11 @@ import { readOriginalConfig } from "./read-original-config.ts";
 import { readPath } from "./read-setting.ts";
 
 /**
- * The file of `--config` or `$BLANKET_CONFIG`, else the first `blanket.toml` in the working
- * directory, the user's and the machine's. In place of it each may have the `blanket.json` of the
- * original Blanket. `note` is told of a file that was found, and of those that are left alone.
+ * Reads the file named by `--config` or `$BLANKET_CONFIG`. Otherwise reads the first
+ * `blanket.toml`, or original Blanket `blanket.json`, in the working, user or system directory.
+ * `note` receives a log message for the file that is found and for each one that is ignored.
  *
- * @throws CONFIG_INVALID where a file can't be read, or does not parse
+ * @throws CONFIG_INVALID if the file cannot be read or parsed
  */
 export function findConfigFile(
   { flags, environment }: NodeOptions,
@@ -29,7 +29,7 @@ export function findConfigFile(
       const stats = statsOf(path);
       if (stats?.isFile() !== true) return false;
       if (directory !== here || isOurs(stats, places)) return true;
-      note(`${path} belongs to another user and is left alone; to use it, name it with --config`);
+      note(`ignoring ${path} because it belongs to another user; pass it with --config to use it`);
       return false;
     };
     const toml = join(directory, "blanket.toml");
@@ -40,7 +40,7 @@ export function findConfigFile(
         ? readOriginalConfig(json, here)
         : undefined;
     if (found === undefined) continue;
-    note(`settings are read from ${found.path}`);
+    note(`loaded configuration from ${found.path}`);
     return found;
   }
   return undefined;
@@ -52,14 +52,14 @@ function readNamed(path: string, here: string): ConfigText {
 }
 
 /**
- * Of this user or of root. Anybody may put a file into /tmp, and whoever starts a node there would
- * run what it says.
+ * True if this user or root owns the file. Otherwise anyone could put a file in /tmp and run
+ * commands as the next user who starts a node there.
  */
 function isOurs({ uid }: Stats, { userId }: Places): boolean {
   return uid === 0 || uid === userId;
 }
 
-/** Undefined also where this user may not look. */
+/** Also returns undefined if permission is denied. */
 function statsOf(path: string): Stats | undefined {
   try {
     return statSync(path, { throwIfNoEntry: false });

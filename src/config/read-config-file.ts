@@ -5,25 +5,24 @@ import { parse, TomlError } from "smol-toml";
 import { BlanketError } from "../core/errors.ts";
 import { readText } from "./read-text.ts";
 
-/** What a file says. */
 export interface ConfigText {
   readonly path: string;
-  /** Where relative paths in it begin. */
+  /** Base directory for relative paths. */
   readonly directory: string;
-  /** Not checked yet: the schema takes long to load, and commands need two keys of it. */
+  /** Not validated yet: the schema is slow to load, and client commands need only two keys. */
   readonly values: Readonly<Record<string, unknown>>;
-  /** For the log: what in it has no meaning. */
+  /** Log messages about ignored keys. */
   readonly notes: readonly string[];
 }
 
 /**
  * Reads a TOML file.
  *
- * @throws CONFIG_INVALID with file, line and column where it does not parse
+ * @throws CONFIG_INVALID with the file, line and column of a syntax error
  */
 export function readConfigFile(path: string): ConfigText {
   const sentence = (why: string): string =>
-    `the file ${path} ${why}; name another with BLANKET_CONFIG or a node's --config, or /dev/null for none: every setting has a default.`;
+    `the configuration file ${path} ${why}; choose another with BLANKET_CONFIG or \`blanket node --config\`, or use /dev/null for the defaults.`;
   const values = parseToml(path, readText(path, sentence));
   return { path, directory: dirname(path), values, notes: [] };
 }
@@ -34,7 +33,7 @@ function parseToml(path: string, text: string): ConfigText["values"] {
   } catch (cause) {
     if (!(cause instanceof TomlError)) throw cause;
     const { line, column } = cause;
-    // The library shows the place in a drawing below its sentence.
+    // The lines after the first are an excerpt of the file.
     const [why = ""] = cause.message.split("\n");
     throw new BlanketError(
       "CONFIG_INVALID",

@@ -6,7 +6,7 @@ import type { ConfigText } from "./read-config-file.ts";
 
 type Table = Readonly<Record<string, unknown>>;
 
-/** All that stands at the top of the original's file, in whichever version. */
+/** Top-level keys in any version of the original Blanket's configuration. */
 const originalKeys = new Set(
   "port database logLevel tasks workers timeMultiplier mcp scheduler reaper storage restart auth".split(
     " ",
@@ -14,9 +14,9 @@ const originalKeys = new Set(
 );
 
 /**
- * The settings in a `blanket.json` of the original Blanket. Undefined for any other file of that
- * name, since people upload such ones: those are no mistake, whatever is in them. Paths begin at
- * the working directory, as they did.
+ * Reads the original Blanket's `blanket.json`. Returns undefined, without an error, for any other
+ * file with that name, because users upload such files with tasks. As in the original, paths are
+ * relative to the working directory.
  */
 export function readOriginalConfig(path: string, here: string): ConfigText | undefined {
   const document = parseTable(path);
@@ -34,11 +34,13 @@ export function readOriginalConfig(path: string, here: string): ConfigText | und
   };
   const notes = leavesOf(document)
     .filter((key) => !known.includes(key))
-    .map((key) => `${path}: ${key} of the original Blanket means nothing here and is left out`);
+    .map(
+      (key) => `${path}: ignoring ${key}, a setting of the original Blanket that is not supported`,
+    );
   return { path, directory: here, values, notes };
 }
 
-/** Empty where it is none, can't be read, or is too large for a configuration. */
+/** Returns an empty table if the file is unreadable, too large or not a JSON object. */
 function parseTable(path: string): Table {
   try {
     if (statSync(path).size > limits.originalConfigBytesMax) return {};
@@ -53,14 +55,14 @@ function tableOf(value: unknown): Table {
   return isTable ? (value as Table) : {};
 }
 
-/** On loopback alone: the original listened everywhere, which is for the user to say here. */
+/** A bare port means loopback. The original listened on all interfaces, which is opt-in here. */
 function portOf(port: unknown): string | undefined {
   const number = typeof port === "string" && port !== "" ? Number(port) : port;
   const isPort = Number.isInteger(number) && Number(number) >= 0 && Number(number) <= 65_535;
   return isPort ? String(number) : undefined;
 }
 
-/** Older versions had one directory. */
+/** Older versions had a single `typesPath`. */
 function typesOf(tasks: unknown): string[] | undefined {
   const { typesPaths, typesPath } = tableOf(tasks);
   const paths: unknown[] = [typesPaths ?? typesPath].flat();
@@ -68,7 +70,7 @@ function typesOf(tasks: unknown): string[] | undefined {
   return isNamed && paths.length > 0 ? paths.map(String) : undefined;
 }
 
-/** The paths of all values, as `tasks.resultsPath`. */
+/** The dotted path of each value, such as `tasks.resultsPath`. */
 function leavesOf(table: Table): readonly string[] {
   return Object.entries(table).flatMap(([key, value]) => {
     const below = leavesOf(tableOf(value));

@@ -6,22 +6,22 @@ import { BlanketError } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
 
 /**
- * Readers of single settings from text. `named` is how the user gave it (`--http`, `BLANKET_HTTP`,
- * `http in node.toml`). All throw CONFIG_INVALID.
+ * Parsers for single settings. `named` is the setting as the user wrote it (`--http`,
+ * `BLANKET_HTTP`, `http in node.toml`). All of them throw CONFIG_INVALID.
  */
 
 const namePattern = /^[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/;
 
-/** A node's name: it stands in tags, worker ids and host names. */
+/** A node name is restricted because it appears in tags, worker ids and host names. */
 export function readName(text: string, named: string): string {
   if (namePattern.test(text)) return text;
   throw invalid(
     named,
-    `${shown(text)}, which can't be a node's name; use up to 63 letters, digits, dots and dashes, such as rabbit`,
+    `${shown(text)}, which is not a valid node name; use up to 63 letters, digits, dots and dashes, such as rabbit`,
   );
 }
 
-/** `HOST:PORT`, `[IPV6]:PORT`, or a port of this machine alone. */
+/** Accepts `HOST:PORT`, `[IPV6]:PORT`, or a bare port, which means 127.0.0.1. */
 export function readAddress(text: string, named: string): { host: string; port: number } {
   const match = /^(?:(?<host>\[[^\]]+\]|[^:[\]]+):)?(?<port>\d{1,5})$/.exec(text.trim());
   const host = (match?.groups?.["host"] ?? "127.0.0.1").replace(/^\[(.*)\]$/, "$1");
@@ -32,53 +32,49 @@ export function readAddress(text: string, named: string): { host: string; port: 
   }
   throw invalid(
     named,
-    `${shown(text)}, which is no address to listen at; write HOST:PORT, such as 127.0.0.1:8773`,
+    `${shown(text)}, which is not a valid listen address; use HOST:PORT, such as 127.0.0.1:8773`,
   );
 }
 
-/** A path, made absolute: relative ones begin at `directory`. */
+/** Resolves the path against `directory`. */
 export function readPath(text: string, named: string, directory: string): string {
   if (text !== "" && !text.includes("\0")) return resolve(directory, text);
-  throw invalid(named, "no path; name a file or directory, or leave it out");
+  throw invalid(named, "not a valid path; give a file or directory, or omit the setting");
 }
 
-/** The module of the store: a path is made absolute, a package's name stays. */
+/** Resolves a relative path, and leaves a package name unchanged. */
 export function readStoreModule(name: string, directory: string): string {
   return /^\.{1,2}\//.test(name) ? resolve(directory, name) : name;
 }
 
-/** How many tasks may run at once. */
 export function readSlots(text: string, named: string): number {
   const slots = Number(text);
   if (/^\d+$/.test(text.trim()) && slots <= limits.slotsMax) return slots;
   throw invalid(
     named,
-    `${shown(text)}; write a whole number from 0 (takes no work) to ${limits.slotsMax}`,
+    `${shown(text)}; use an integer from 0 (run no tasks) to ${limits.slotsMax}`,
   );
 }
 
-/** A size in bytes. */
 export function readBytes(text: string, named: string): number {
   const bytes = Number(text);
   if (/^\d+$/.test(text.trim()) && bytes > 0 && Number.isSafeInteger(bytes)) return bytes;
-  throw invalid(named, `${shown(text)}; write a whole number of bytes from 1 on`);
+  throw invalid(named, `${shown(text)}; use a positive integer (bytes)`);
 }
 
-/** What logs may take. */
 export function readLogBytes(text: string, named: string): number {
   const bytes = readBytes(text, named);
   if (bytes >= limits.logBytesMaxMin) return bytes;
-  throw invalid(named, `${shown(text)}; logs need ${limits.logBytesMaxMin} bytes at least`);
+  throw invalid(named, `${shown(text)}; use at least ${limits.logBytesMaxMin} bytes`);
 }
 
-/** How many requests a second; 0 is no limit. */
+/** Requests per second. */
 export function readRate(text: string, named: string): number {
   const rate = Number(text);
   if (/^\d+$/.test(text.trim()) && Number.isSafeInteger(rate)) return rate;
-  throw invalid(named, `${shown(text)}; write a whole number, or 0 for no limit`);
+  throw invalid(named, `${shown(text)}; use a positive integer, or 0 for no limit`);
 }
 
-/** Tags, checked one by one. */
 export function readTags(given: string | readonly string[], named: string): readonly string[] {
   try {
     return parseTags(given);
@@ -88,24 +84,22 @@ export function readTags(given: string | readonly string[], named: string): read
   }
 }
 
-/** Names with commas between them. */
 export function readNames(text: string): readonly string[] {
   return splitCommas(text);
 }
 
-/** Yes or no, as people write them in environments. */
 export function readSwitch(text: string, named: string): boolean {
   const word = text.trim().toLowerCase();
   if (["1", "true", "yes", "on"].includes(word)) return true;
   if (["0", "false", "no", "off"].includes(word)) return false;
-  throw invalid(named, `${shown(text)}; write true or false`);
+  throw invalid(named, `${shown(text)}; use true or false`);
 }
 
 function shown(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text);
 }
 
-/** Always CONFIG_INVALID; `rest` goes on after "is". */
+/** `rest` completes the sentence "<named> is". */
 function invalid(named: string, rest: string): BlanketError {
   return new BlanketError("CONFIG_INVALID", `${named} is ${rest}.`, { setting: named });
 }

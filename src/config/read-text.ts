@@ -3,8 +3,9 @@ import { readFileSync } from "node:fs";
 import { BlanketError } from "../core/errors.ts";
 
 /**
- * The text of a file that the configuration names. `sentence` makes the error's from why it can't
- * be read, such as "is not there". @throws CONFIG_INVALID
+ * Reads a file named in the configuration. `sentence` builds the error message from a phrase such
+ * as "does not exist".
+ * @throws CONFIG_INVALID
  */
 export function readText(
   path: string,
@@ -15,7 +16,7 @@ export function readText(
     return readFileSync(path, "utf8");
   } catch (cause) {
     const code = cause instanceof Error && "code" in cause ? String(cause.code) : "error";
-    const why = code === "ENOENT" ? "is not there" : `can't be read (${code})`;
+    const why = code === "ENOENT" ? "does not exist" : `cannot be read (${code})`;
     throw new BlanketError(
       "CONFIG_INVALID",
       sentence(why),

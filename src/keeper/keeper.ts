@@ -18,26 +18,25 @@ import { start, voidRun } from "./start.ts";
 import { createTerminator } from "./terminator.ts";
 import { createTombstones } from "./tombstones.ts";
 
-/** Starts each attempt at most once, sees to its end, and remembers until that is acknowledged. */
+/** Starts each attempt at most once, supervises it, and keeps its outcome until acknowledged. */
 export interface Keeper {
-  /** Does what the daemon said. What it is answered goes out with the next `turn`. */
+  /** Handles a daemon message. Any response is sent by the next `turn`. */
   take(line: RunLine): void;
-  /** Writes and tells what has come about: once for all that happened at a time. */
+  /** Flushes the journal, then sends pending reports. Call it once per batch of events. */
   turn(): void;
-  /** Whether anything may be alive. */
+  /** True if any run may still have live processes. */
   isBusy(): boolean;
 }
 
-/** What a daemon says about a run. */
 export type RunLine = Exclude<DaemonLine, { kind: "hello" }>;
 
 export interface KeeperDeps {
   readonly spawner: Spawner;
-  /** What earlier keepers of this directory wrote. */
+  /** The journal left by earlier keepers of this data directory. */
   readonly past: Past;
   readonly openJournal: (allLines: () => readonly JournalLine[]) => Journal;
   readonly report: (line: KeeperLine) => void;
-  /** Sends what was told, once the journal has it. */
+  /** Sends pending reports. Called after the journal has been flushed. */
   readonly send: () => void;
 }
 
@@ -103,7 +102,8 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
       turn();
     },
   );
-  // Nobody sees how these end; but that they end, and that they end in time.
+  // Inherited runs are not our children, so their exit status is lost. Still enforce their timeouts
+  // and leases, and detect when they end.
   for (const run of table.liveByNonce.values()) {
     const { timeoutMs } = run;
     if (timeoutMs > 0) limitTime(run, Math.max(0, timeoutMs - ranMs(run, options.startTicks)));
@@ -113,7 +113,7 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
   return { take: (line) => take(state, line), turn, isBusy: () => table.liveByNonce.size > 0 };
 }
 
-/** How long a run goes on that began before this keeper. The clock may have been set meanwhile. */
+/** Elapsed time of an inherited run. Uses ticks because the wall clock may have been changed. */
 function ranMs({ startTicks }: Run, keeperStartTicks: number): number {
   const beforeTicks = keeperStartTicks - (startTicks ?? keeperStartTicks);
   return beforeTicks * msPerTick + performance.now();
@@ -143,18 +143,18 @@ function take(state: KeeperState, line: RunLine): void {
   }
 }
 
-/** Written down, so that a keeper that comes later does not end it too soon. */
+/** Journals the lease, so that a later keeper does not kill the run too early. */
 function extend({ leases, journal }: KeeperState, run: Run | undefined, untilMs: number): void {
   if (run === undefined || run.phase === "over") return;
   leases.extend(run, untilMs);
   journal.append(leaseLine(run));
 }
 
-/** One that is not known never starts from now on. */
+/** Voids an unknown attempt, so that it can never start after this response. */
 function factsFor(state: KeeperState, name: RunName, run: Run | undefined): RunFacts {
   if (run !== undefined) return factsOf(run);
   if (state.tombstones.has(name)) return { kind: "vanished", pid: 0, startedAt: 0 };
   return factsOf(voidRun(state, name, unasked));
 }
 
-const unasked = "It had not been started when its daemon asked for it.";
+const unasked = "The attempt had not started when the node asked for its status.";

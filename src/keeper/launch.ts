@@ -9,23 +9,22 @@ import {
   stdoutLog,
 } from "./process/spawner.ts";
 
-/** What became of an attempt to start a command. */
 export type LaunchResult =
   | Extract<SpawnResult, { kind: "spawned" }>
-  /** It can't be started, now or later; `exitCode` is what a shell would say: 126 or 127. */
+  /** A permanent failure. `exitCode` is what a shell would return: 126 or 127. */
   | { readonly kind: "unstartable"; readonly exitCode: number; readonly reason: string }
-  /** This machine is short of something just now; it was not started. */
+  /** A temporary resource shortage. The command was not started. */
   | { readonly kind: "short"; readonly reason: string };
 
-/** As shells have it (POSIX, Shell Command Language, 2.8.2). */
+/** Shell exit codes (POSIX, Shell Command Language, 2.8.2). */
 export const notRunnable = 126;
 export const notFound = 127;
 
 const shortages: ReadonlySet<string> = new Set(["EAGAIN", "ENOMEM", "EMFILE", "ENFILE"]);
-/** Of the disk, where the directory or a log is to be made. */
+/** Errors from creating the directory or a log file. */
 const diskShortages: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT", "EROFS"]);
 
-/** Starts a command, making its directory if that is missing, and says why where it can't. */
+/** Starts a command, creating its directory if it is missing. */
 export function launch(
   spawner: Spawner,
   command: Command,
@@ -34,7 +33,8 @@ export function launch(
   const { argv, environment, directory } = command;
   const texts = [...argv, ...Object.keys(environment), ...Object.values(environment), directory];
   if (texts.some((text) => text.includes("\0"))) {
-    const reason = "Its command or environment holds a NUL byte, which no program can be given.";
+    const reason =
+      "The command or environment contains a NUL byte, which cannot be passed to a program.";
     return done({ kind: "unstartable", exitCode: notRunnable, reason });
   }
   spawner.start(command, (first) => {
@@ -65,40 +65,46 @@ function codeOf(act: () => void): string | undefined {
   }
 }
 
-/** One errno stands for directory, log files and program alike: looks again at each, in order. */
+/** The errno may come from the directory, a log file or the program, so check each in turn. */
 function explain({ argv, environment, directory }: Command, code: string): LaunchResult {
   if (shortages.has(code)) {
-    return { kind: "short", reason: `This machine can start no more processes now (${code}).` };
+    return {
+      kind: "short",
+      reason: `This machine cannot start more processes right now (${code}).`,
+    };
   }
   if (diskShortages.has(code)) {
-    return { kind: "short", reason: `${directory} can't be written now (${code}).` };
+    return { kind: "short", reason: `Cannot write to ${directory} right now (${code}).` };
   }
   const atDirectory = codeOf(() => accessSync(directory, constants.X_OK));
   if (atDirectory !== undefined || !isDirectory(directory)) {
-    return refused(
-      notRunnable,
-      `The directory ${directory} can't be used (${atDirectory ?? code}).`,
-    );
+    return refused(notRunnable, `Cannot use the directory ${directory} (${atDirectory ?? code}).`);
   }
   for (const name of [stdoutLog, stderrLog]) {
     const path = join(directory, name);
     const atLog = codeOf(() => closeSync(openSync(path, "a", 0o644)));
-    if (atLog !== undefined) return refused(notRunnable, `${path} can't be written (${atLog}).`);
+    if (atLog !== undefined) return refused(notRunnable, `Cannot write to ${path} (${atLog}).`);
   }
   const program = argv[0] ?? "";
   switch (code) {
     case "ENOENT":
       return program.includes("/")
-        ? refused(notFound, `${program}, or the interpreter in its first line, does not exist.`)
-        : refused(notFound, `${program} was not found on the PATH ${pathOf(environment)}.`);
+        ? refused(
+            notFound,
+            `${program} does not exist, or the interpreter in its #! line does not.`,
+          )
+        : refused(notFound, `${program} was not found in PATH (${pathOf(environment)}).`);
     case "EACCES":
       return refused(notRunnable, `${program} is not an executable file (EACCES).`);
     case "ENOEXEC":
-      return refused(notRunnable, `${program} is no program and has no #! line (ENOEXEC).`);
+      return refused(
+        notRunnable,
+        `${program} is not a valid executable and has no #! line (ENOEXEC).`,
+      );
     case "E2BIG":
-      return refused(notRunnable, "Its arguments and environment are too long (E2BIG).");
+      return refused(notRunnable, "The arguments and environment are too long (E2BIG).");
   }
-  return refused(notRunnable, `${program} can't be started (${code}).`);
+  return refused(notRunnable, `Cannot start ${program} (${code}).`);
 }
 
 function refused(exitCode: number, reason: string): LaunchResult {
@@ -106,5 +112,5 @@ function refused(exitCode: number, reason: string): LaunchResult {
 }
 
 function pathOf(environment: Readonly<Record<string, string>>): string {
-  return environment["PATH"] ?? "(none is set)";
+  return environment["PATH"] ?? "not set";
 }

@@ -3,27 +3,27 @@ import { uptime } from "node:os";
 import { extendedLease } from "../contract/keeper/protocol.ts";
 import { setLongTimeout, nothing } from "./timer.ts";
 
-/** Something that may live until a time, in milliseconds since the kernel started, or for ever. */
+/** `leaseUntilMs` is in milliseconds since boot. Undefined means no lease. */
 interface Leased {
   leaseUntilMs: number | undefined;
 }
 
-/** Sees to it that nothing outlives its lease, whether a daemon lives or not. */
+/** Enforces leases, with or without a connected daemon. */
 export interface Leases<T extends Leased> {
   isOver(leaseUntilMs: number | undefined): boolean;
-  /** From now on it is watched, as long as it is there. */
+  /** Watches the lease for as long as `all()` includes it. */
   keep(one: T): void;
-  /** Lets it live until then. A lease that is over stays so, even where nobody has noticed yet. */
+  /** An expired lease cannot be extended, even if the expiry has not been acted on yet. */
   extend(one: T, untilMs: number): void;
 }
 
 /**
- * Timers stand still while the machine sleeps, and so does what is leased. The clock that does not
- * is read this often: that long a run may go on after its lease, or after the machine woke up.
+ * Timers stop during suspend, so poll the boot clock, which does not. A run can outlive its lease,
+ * or a resume, by up to this long.
  */
 const lookMs = 100;
 
-/** Calls `lapsed` with those of `all()` whose lease is over, at each look until they are gone. */
+/** Calls `lapsed` with the expired members of `all()` at every check until they are gone. */
 export function createLeases<T extends Leased>(
   all: () => Iterable<T>,
   lapsed: (ones: readonly T[]) => void,
@@ -36,7 +36,7 @@ export function createLeases<T extends Leased>(
     return leaseUntilMs !== undefined && leaseUntilMs <= sinceBootMs();
   }
 
-  function diagnoseDisconnect(delayMs: number): void {
+  function scheduleCheck(delayMs: number): void {
     isLooking = true;
     cancel();
     cancel = setLongTimeout(delayMs, look);
@@ -48,15 +48,15 @@ export function createLeases<T extends Leased>(
     const over: T[] = [];
     for (const one of all()) {
       if (one.leaseUntilMs === undefined) continue;
-      if (!isLooking) diagnoseDisconnect(lookMs);
+      if (!isLooking) scheduleCheck(lookMs);
       if (one.leaseUntilMs <= now) over.push(one);
     }
     if (over.length > 0) lapsed(over);
   }
 
   function keep({ leaseUntilMs }: T): void {
-    if (isOver(leaseUntilMs)) diagnoseDisconnect(0);
-    else if (leaseUntilMs !== undefined && !isLooking) diagnoseDisconnect(lookMs);
+    if (isOver(leaseUntilMs)) scheduleCheck(0);
+    else if (leaseUntilMs !== undefined && !isLooking) scheduleCheck(lookMs);
   }
 
   return {

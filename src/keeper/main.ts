@@ -17,13 +17,13 @@ import { createKeeperServer } from "./server.ts";
 import { setLongTimeout } from "./timer.ts";
 
 /**
- * The keeper's program: `main.ts [--connected] [--fork] DATA-DIRECTORY`. With `--connected` file
- * descriptor 3 is a socket to the daemon that started it; `--fork` leaves koffi alone.
+ * The keeper's entry point: `main.ts [--connected] [--fork] DATA-DIRECTORY`. With `--connected`,
+ * file descriptor 3 is a socket to the daemon that started it. `--fork` disables koffi.
  */
 
-/** The exit code that says: another keeper of this data directory lives. */
+/** Exit code when another keeper is running for this data directory. */
 const anotherLives = 75;
-/** How long it waits for a daemon when it has nothing to do. */
+/** How long an idle keeper waits for a daemon before it exits. */
 const lingerMs = 3_000;
 
 const { values: flags, positionals } = parseArgs({
@@ -41,7 +41,7 @@ async function main(directory: string): Promise<void> {
   const kernelBootId = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
   const past = readJournal(join(directory, "journal"));
   if (isWriterAlive(past, kernelBootId)) process.exit(anotherLives);
-  if (past.damaged > 0) say(`${past.damaged} lines of its journal can't be read and are left out.`);
+  if (past.damaged > 0) say(`Skipped ${past.damaged} unreadable journal lines.`);
 
   let cancelEnd: (() => void) | undefined;
   const endWhenIdle = (): void => {
@@ -89,7 +89,7 @@ async function main(directory: string): Promise<void> {
   keeper.turn();
 }
 
-/** Whether the keeper that wrote this journal is still there. A pid alone proves nothing. */
+/** Compares boot id and start time too, because pids are reused. */
 function isWriterAlive({ keeper }: Past, kernelBootId: string): boolean {
   if (keeper === undefined || keeper.kernelBootId !== kernelBootId) return false;
   const writer = readProcess(keeper.pid);
@@ -97,8 +97,8 @@ function isWriterAlive({ keeper }: Past, kernelBootId: string): boolean {
 }
 
 /**
- * A socket's name holds 107 bytes, and data directories may lie deeper: the kernel reaches this one
- * through the open directory. Only its owner may connect.
+ * A socket path is limited to 107 bytes and the data directory's path may be longer, so bind
+ * through the open directory. Only the owner may connect.
  */
 function listen(server: Server, directory: string): void {
   const open = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
@@ -114,7 +114,7 @@ function end(directory: string): void {
   process.exit(0);
 }
 
-/** Its error output is a file beside its journal. */
+/** Standard error is the file `keeper/log`. */
 function say(text: string): void {
   process.stderr.write(`${new Date().toISOString()} ${text}\n`);
 }

@@ -5,8 +5,8 @@ import type { RunTable } from "./run-table.ts";
 import { type Run, runFromPast } from "./run.ts";
 
 /**
- * Takes in what earlier keepers of this data directory wrote. Those of their runs that may still be
- * alive come back in `liveByNonce`: nobody will see how they end, but that they end.
+ * Restores the runs of earlier keepers from the journal. Runs that may still be alive go into
+ * `liveByNonce`. The keeper can detect when they end, but not their exit status.
  */
 export function restoreRuns({ byKey, liveByNonce }: RunTable, past: Past, bootId: string): void {
   for (const from of past.runs.values()) {
@@ -18,12 +18,12 @@ export function restoreRuns({ byKey, liveByNonce }: RunTable, past: Past, bootId
       liveByNonce.set(run.nonce, run);
     } else {
       run.phase = "over";
-      run.end = { cause: "lost", at: Date.now(), reason: "This machine was started anew." };
+      run.end = { cause: "lost", at: Date.now(), reason: "The machine was rebooted." };
     }
   }
 }
 
-/** Its keeper died between the start and the writing down of the pid. */
+/** Finds a run's process by nonce, because its keeper died before it journaled the pid. */
 function findCommand(run: Run): void {
   const leaders = listProcesses()
     .processes.filter((process) => isLive(process) && process.pid === process.group)

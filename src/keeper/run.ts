@@ -5,41 +5,40 @@ import { readProcess } from "./process/processes.ts";
 import type { ChildExit } from "./process/spawner.ts";
 import { nothing } from "./timer.ts";
 
-/** An attempt that the keeper knows of: what it holds in memory is what its journal says. */
+/** The in-memory state of an attempt, mirrored by the journal. */
 export interface Run extends RunName {
   readonly key: string;
   readonly nonce: string;
   readonly timeoutMs: number;
   readonly killGraceMs: number;
-  /** Unix milliseconds at which it was asked for. */
+  /** When the start was requested, in Unix milliseconds. */
   readonly askedAt: number;
-  /** Whether this keeper started it: its exit will be seen. Else a keeper that died did. */
+  /** True if this keeper started it and will see its exit status. False for an inherited run. */
   readonly isChild: boolean;
   phase: "starting" | "running" | "over";
-  /** 0 where it is not known, or was not started. */
+  /** 0 if unknown or not started. */
   pid: number;
   session: number;
-  /** Not looked up for runs that end at once. */
+  /** Not looked up for runs that end immediately. */
   startTicks: number | undefined;
   startedAt: number;
-  /** Journal and daemon know that it was started, and as which process. */
+  /** The pid has been journaled and reported. */
   isIntroduced: boolean;
-  /** The command itself has ended; for a stray without saying how. */
+  /** Set when the command's own process has exited. */
   exit: ChildExit | undefined;
-  /** Why it is being ended, if it is. */
   stopCause: "stopped" | "timedout" | "lapsed" | undefined;
-  /** What is alive at this time of `performance.now()` gets KILL. */
+  /** Deadline for SIGKILL, in `performance.now()` time. */
   killAtMs: number;
-  /** Processes of other users, that the keeper may not end. */
+  /** Pids of other users' processes, which the keeper is not permitted to signal. */
   readonly beyondReach: Set<number>;
   end: RunEnd | undefined;
-  /** Set when it was never started, and never will be. */
+  /** The reason why the attempt never started and never will. */
   voided: string | undefined;
-  /** Its end needs not be remembered. */
+  /** The outcome can be forgotten as soon as the run ends. */
   isAcknowledged: boolean;
-  /** When its timeout is over, by `performance.now()`. */
+  /** Timeout deadline, in `performance.now()` time. */
   dueAtMs: number;
-  /** When its lease is over, in milliseconds since the kernel started; undefined without one. */
+  /** Lease expiry in milliseconds since boot, or undefined if there is no lease. */
   leaseUntilMs: number | undefined;
   cancelSweep: () => void;
 }
@@ -49,7 +48,6 @@ export type RunInit = Pick<
   "id" | "attempt" | "nonce" | "timeoutMs" | "killGraceMs" | "askedAt" | "isChild" | "leaseUntilMs"
 >;
 
-/** A run of which nothing has happened yet. */
 export function createRun(init: RunInit): Run {
   return {
     ...init,
@@ -72,7 +70,6 @@ export function createRun(init: RunInit): Run {
   };
 }
 
-/** An attempt from the journal of an earlier keeper. */
 export function runFromPast(past: PastRun): Run {
   const { id, attempt, start, lease, voided } = past;
   const { nonce = "", timeoutMs = 0, killGraceMs = 0, at: askedAt = 0 } = start ?? {};
@@ -92,7 +89,7 @@ export function runFromPast(past: PastRun): Run {
   return run;
 }
 
-/** When its process began, looked up once: what is older is none of its own. */
+/** Cached start time of the command. Older processes cannot belong to this run. */
 export function startTicksOf(run: Run): number | undefined {
   run.startTicks ??= readProcess(run.pid)?.startTicks;
   return run.startTicks;
@@ -113,7 +110,7 @@ function takeProcess(run: Run, { process, exit }: PastRun): void {
   }
 }
 
-/** What is to be said of it to one who asks. */
+/** The response to an inquiry. */
 export function factsOf({ pid, startedAt, end, voided }: Run): RunFacts {
   if (voided !== undefined) return { kind: "voided" };
   if (end === undefined) return { kind: "running", pid, startedAt };
@@ -121,20 +118,21 @@ export function factsOf({ pid, startedAt, end, voided }: Run): RunFacts {
   return { kind: "ended", pid, startedAt, end };
 }
 
-/** How it ended, now that nothing of it is alive. */
+/** The outcome. Call this only when all of the run's processes are gone. */
 export function endOf({ stopCause, isChild, exit, beyondReach }: Run, at: number): RunEnd {
   const cause = stopCause ?? (isChild ? "exited" : "lost");
   const reasons: string[] = [];
-  if (cause === "lost") reasons.push("Its keeper was killed, so nobody saw its end.");
-  if (cause === "lapsed") reasons.push("Its node was cut off: the lease of this attempt ended.");
+  if (cause === "lost") reasons.push("The keeper was killed, so the exit status is unknown.");
+  if (cause === "lapsed")
+    reasons.push("The attempt's lease expired because its node was cut off from the cluster.");
   if (beyondReach.size > 0) {
     const pids = [...beyondReach].join(", ");
-    reasons.push(`Processes of another user could not be ended: ${pids}.`);
+    reasons.push(`Could not kill processes that belong to another user: ${pids}.`);
   }
   return { cause, at, ...exit, ...(reasons.length === 0 ? {} : { reason: reasons.join(" ") }) };
 }
 
-/** All that a journal needs to hold of it. */
+/** The journal lines needed to restore this run. */
 export function linesOf(run: Run): JournalLine[] {
   const { id, attempt, pid, startedAt } = run;
   if (run.voided !== undefined) return [{ kind: "void", id, attempt, reason: run.voided }];

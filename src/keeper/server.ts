@@ -10,22 +10,22 @@ import {
 } from "../contract/keeper/protocol.ts";
 import { limits } from "../core/limits.ts";
 
-/** Where daemons connect. The latest to say hello is the daemon; the one before is let go. */
+/** Accepts daemon connections. The last daemon to send a hello replaces the previous one. */
 export interface KeeperServer {
   readonly server: Server;
-  /** Takes in a connection that came another way. */
+  /** Adopts a connection that did not come through `server`. */
   welcome(socket: Socket): void;
   report(line: KeeperLine): void;
-  /** Sends what was told since. Without a daemon it is dropped: the next one asks. */
+  /** Sends pending reports. Without a daemon they are dropped, and the next daemon inquires. */
   send(): void;
   hasDaemon(): boolean;
 }
 
 export interface ServerEvents {
   take(line: Exclude<DaemonLine, { kind: "hello" }>): void;
-  /** All that came at once has been taken. */
+  /** Called after each batch of messages. */
   turn(): void;
-  /** A daemon came or went. */
+  /** A daemon connected or disconnected. */
   changed(): void;
   say(sentence: string): void;
 }
@@ -47,8 +47,8 @@ export function createKeeperServer(hello: KeeperHello, events: ServerEvents): Ke
   function take(socket: Socket, text: string): void {
     const line = parseDaemonLine(text);
     if (line.kind === "hello") return become(socket);
-    if (line.kind === "unknown") return ignore(`of an unknown kind, ${line.name}`);
-    if (line.kind === "malformed") return ignore(`that can't be read: ${line.reason}`);
+    if (line.kind === "unknown") return ignore(`has the unknown kind ${line.name}`);
+    if (line.kind === "malformed") return ignore(`is malformed: ${line.reason}`);
     if (socket === daemon) events.take(line);
   }
 
@@ -56,7 +56,7 @@ export function createKeeperServer(hello: KeeperHello, events: ServerEvents): Ke
     const split = createLineSplitter(
       (line) => take(socket, line),
       () => {
-        events.say("A daemon sent a line that is too long, and was let go.");
+        events.say("Disconnected a node that sent a line that is too long.");
         socket.destroy();
       },
       limits.keeperLineCharactersMax,
@@ -66,7 +66,9 @@ export function createKeeperServer(hello: KeeperHello, events: ServerEvents): Ke
       split(piece);
       events.turn();
     });
-    socket.on("error", (error) => events.say(`A daemon's connection broke: ${error.message}.`));
+    socket.on("error", (error) =>
+      events.say(`The connection to the node failed: ${error.message}.`),
+    );
     socket.on("close", () => {
       if (daemon !== socket) return;
       daemon = undefined;
@@ -92,12 +94,12 @@ export function createKeeperServer(hello: KeeperHello, events: ServerEvents): Ke
   };
 }
 
-/** Counts all, and says so at 1, 10, 100 …: the log must not grow with what is ignored. */
+/** Logs only the 1st, 10th, 100th, … ignored line, to keep the log small. */
 function createIgnoring(say: (sentence: string) => void): (what: string) => void {
   let ignored = 0;
   return (what) => {
     ignored += 1;
     if (!/^10*$/.test(String(ignored))) return;
-    say(`Ignored ${ignored} lines of daemons so far, the last ${what}.`);
+    say(`Ignored ${ignored} lines from the node so far; the last one ${what}.`);
   };
 }

@@ -8,20 +8,20 @@ import { nonceVariable } from "./process/processes.ts";
 import { finish, forget } from "./report.ts";
 import { createRun, linesOf, type Run } from "./run.ts";
 
-/** Starts an attempt that is not known. Written down first, so that it never starts twice. */
+/** Starts a new attempt. It is journaled first, so that it can never start twice. */
 export function start(state: KeeperState, line: StartLine): void {
   const { table, journal, spawner, nonce, report, turn } = state;
   const { id, attempt, argv, environment, directory, leaseUntilMs } = line;
   if (state.tombstones.has(line)) {
-    const reason = "It was started before, and its end was acknowledged.";
+    const reason = "The attempt already ran, and its outcome was acknowledged.";
     return report({ kind: "ended", id, attempt, end: { cause: "lost", at: Date.now(), reason } });
   }
   if (table.byKey.size >= limits.keeperRunsMax) {
-    const reason = "The keeper holds too many ends that nobody has taken note of.";
+    const reason = "The keeper holds too many unacknowledged outcomes.";
     return forget(state, refuse(state, line, reason));
   }
   if (state.leases.isOver(leaseUntilMs)) {
-    refuse(state, line, "The lease of this attempt ended before it could be started.");
+    refuse(state, line, "The attempt's lease expired before it could start.");
     return;
   }
   const run = createRun({
@@ -39,7 +39,7 @@ export function start(state: KeeperState, line: StartLine): void {
   for (const fact of linesOf(run)) journal.append(fact);
   const problem = journal.flush();
   if (problem !== undefined) {
-    refuse(state, line, `The keeper can't write its journal: ${problem}.`);
+    refuse(state, line, `The keeper cannot write its journal: ${problem}.`);
     return;
   }
   let isLater = false;
@@ -51,7 +51,7 @@ export function start(state: KeeperState, line: StartLine): void {
   isLater = true;
 }
 
-/** From now on the attempt never starts. */
+/** Ensures that the attempt never starts. */
 export function voidRun(state: KeeperState, { id, attempt }: RunName, reason: string): Run {
   const { table, journal } = state;
   const key = runKey({ id, attempt });

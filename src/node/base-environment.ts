@@ -1,17 +1,17 @@
 import { fileURLToPath } from "node:url";
 
-/** What of the node's own environment every task gets (CONTRACT section 5). */
+/** Variables that every task inherits from the node. See docs/config.md. */
 const passed = ["PATH", "HOME", "USER", "LOGNAME", "SHELL", "LANG", "LC_*", "TZ", "TMPDIR"];
 
-/** Beside `src` and `dist` alike. */
+/** The same relative path works from `src` and `dist`. */
 const launcherDirectory = fileURLToPath(new URL("../../bin", import.meta.url));
-/** Where programs are looked for by those who have no PATH. */
+/** Used if the node has no PATH. */
 const pathDefault = "/usr/local/bin:/usr/bin:/bin";
 
 /**
- * The allow-listed part of an environment; a trailing `*` matches any rest of a name. Everything
- * else stays with the daemon, so that its secrets never reach a task by accident. `blanket` is
- * found last on PATH, however the node was started.
+ * Filters the environment by an allowlist, so that the node's secrets never reach a task by
+ * accident. A trailing `*` matches any suffix. The directory of `blanket` is appended to PATH, so
+ * tasks can run it however the node was started.
  */
 export function baseEnvironment(
   environment: Readonly<Record<string, string | undefined>>,

@@ -15,12 +15,12 @@ import {
 import { BlanketError } from "../core/errors.ts";
 import { sha256 } from "./sha256.ts";
 
-/** What `cluster.json` says; undefined where there is none. @throws STORE_UNREADABLE */
+/** Returns undefined if `cluster.json` does not exist. @throws STORE_UNREADABLE */
 export async function readClusterFile(path: string): Promise<KeptCluster | undefined> {
   let text: string;
   try {
     text = await readFile(path, "utf8");
-    // A copy that was put back may be open to others.
+    // A file restored from a backup may be readable by other users.
     await chmod(path, 0o600);
   } catch (error) {
     if (errnoOf(error) === "ENOENT") return undefined;
@@ -30,14 +30,12 @@ export async function readClusterFile(path: string): Promise<KeptCluster | undef
   if (kept !== undefined) return kept;
   throw new BlanketError(
     "STORE_UNREADABLE",
-    `${path} does not hold a cluster; put the right file back, or delete it and join anew.`,
+    `${path} is not a valid cluster file; restore it, or delete it and join the cluster again.`,
     { path },
   );
 }
 
-/**
- * Readable by its owner alone, and on disk as a whole or not at all. @throws STORE_UNREADABLE
- */
+/** Writes atomically, with mode 0600. @throws STORE_UNREADABLE */
 export async function writeClusterFile(path: string, cluster: KeptCluster): Promise<void> {
   try {
     await writeSynced(path, formatClusterFile(cluster));

@@ -15,9 +15,9 @@ import { hasTasks } from "./has-tasks.ts";
 import { sha256 } from "./sha256.ts";
 
 /**
- * The cluster of a data directory: the one that is to be joined, else the one that it is in, else a
- * new one. It stands in `cluster.json`, so that the next start needs no flags. A store that holds
- * tasks stays in its cluster; where that file was lost, it can go back there.
+ * Chooses the node's cluster: the one to join, else the current one, else a new one. The result is
+ * saved in `cluster.json`, so the next start needs no flags. A store that holds tasks cannot join
+ * another cluster, but can rejoin its own if that file was lost.
  * @throws CLUSTER_FOREIGN, CONFIG_INVALID for addresses without a secret, STORE_UNREADABLE
  */
 export async function claimCluster(
@@ -38,7 +38,7 @@ export async function claimCluster(
   const before = inside ?? kept?.id;
   const holdsTasks = before !== claimed.id && (await hasTasks(store));
   if (known !== undefined && holdsTasks && claimed.id !== lost) throw foreign(dataDirectory);
-  // The store first: a file that names a cluster is never beside a store that knows of none.
+  // Write the store first, so the file never names a cluster that the store does not know.
   if (inside !== claimed.id) {
     await enterCluster({ log, store }, { before, now: claimed.id, lost, holdsTasks });
   }
@@ -51,23 +51,23 @@ async function enterCluster(
   cluster: {
     readonly before: string | number | undefined;
     readonly now: string;
-    /** The one that the tasks are from, where its secret was lost before. */
+    /** The cluster that the tasks came from, if its secret was lost earlier. */
     readonly lost: string | number | undefined;
     readonly holdsTasks: boolean;
   },
 ): Promise<void> {
   const { before, now, lost, holdsTasks } = cluster;
   const isChanged = before !== undefined && before !== now;
-  if (isChanged) log.warn("this node changes its cluster", { before, now });
+  if (isChanged) log.warn("this node is switching to another cluster", { before, now });
   const operations: StoreOperation[] = [{ kind: "put", table: "meta", key: "cluster", value: now }];
-  // Tasks that come along need the votes on them, and the members who have the others.
+  // If tasks are kept, also keep their votes and the members that hold the other votes.
   if (isChanged && holdsTasks) {
     operations.push({ kind: "put", table: "meta", key: "lostCluster", value: lost ?? before });
   } else if (isChanged) operations.push(...(await formerCluster(store)));
   await store.write(operations);
 }
 
-/** Which tables are a cluster's; the others are the node's own, wherever it is. */
+/** True for tables that belong to the cluster. The others belong to the node. */
 const isOfCluster: Readonly<Record<TableName, boolean>> = {
   meta: false,
   task: true,
@@ -81,9 +81,9 @@ const isOfCluster: Readonly<Record<TableName, boolean>> = {
   token: true,
 };
 
-/** What a store without tasks still knows of the cluster that it leaves. */
+/** Deletions that clear the previous cluster's data from a store without tasks. */
 async function formerCluster(store: Store): Promise<readonly StoreOperation[]> {
-  // Without `storeId` the node has a new identity: the old one has voted there, and forgets it.
+  // Deleting `storeId` forces a new identity, because the old one's votes are being erased.
   const keys = ["synced", "keysSealed", "name", "storeId", "lostCluster"];
   const deletions: StoreOperation[] = keys.map((key) => {
     return { kind: "delete", table: "meta", key };
@@ -95,7 +95,7 @@ async function formerCluster(store: Store): Promise<readonly StoreOperation[]> {
   return deletions;
 }
 
-/** Seeds from before count on where it is the same cluster. */
+/** Keeps the saved seeds if the cluster is unchanged. */
 function withSeeds(
   cluster: Cluster,
   addresses: readonly string[],
@@ -105,17 +105,17 @@ function withSeeds(
   return { ...cluster, seeds: [...new Set([...addresses, ...more])].slice(0, limits.seedsMax) };
 }
 
-/** The word that lets other machines join; `addresses` are multiaddrs of members. */
+/** `addresses` are multiaddrs of members. */
 export function joinToken({ secret }: Cluster, addresses: readonly string[]): string {
   return formatJoinToken(sha256, { secret, addresses: reachableAddresses(addresses) });
 }
 
-/** For a cluster of its own. @throws CONFIG_INVALID where others were to be joined */
+/** Creates the secret of a new cluster. @throws CONFIG_INVALID if `--join` gave addresses */
 function newSecret(addresses: readonly string[]): Uint8Array {
   if (addresses.length === 0) return getRandomValues(new Uint8Array(32));
   throw new BlanketError(
     "CONFIG_INVALID",
-    "--join names a node and no secret; use the token that `blanket token` prints there, or give the secret with --secret-file.",
+    "--join has an address but no cluster secret; use the join token that `blanket token` prints on that node, or pass the secret with --secret-file.",
     { setting: "--join" },
   );
 }
@@ -123,7 +123,7 @@ function newSecret(addresses: readonly string[]): Uint8Array {
 function foreign(dataDirectory: string): BlanketError {
   return new BlanketError(
     "CLUSTER_FOREIGN",
-    `${dataDirectory} holds tasks of another cluster; leave out --join and the secret to go on there, or name a new directory with --data to join.`,
+    `${dataDirectory} holds tasks of another cluster; omit --join and the secret to stay in that cluster, or use a new --data directory to join this one.`,
     { dataDirectory },
   );
 }

@@ -7,11 +7,11 @@ import type { Log } from "../ports/log.ts";
 import type { Store } from "../ports/store.ts";
 
 /**
- * The node's identity. Key and database live and die together: where the database was made by
- * another identity (restored from a copy, or a key file taken elsewhere), is a new one, has lost
- * synced records, or can't be asked whose it is or how often it was started, since that record is
- * damaged, a new identity is minted, since one that voted and forgot must never vote again. History
- * is kept; open tasks whose only voter was the old identity are HELD.
+ * Loads the node's identity, or creates a new one if the database may be missing its votes: a node
+ * that forgot a vote must never vote again. That is the case if the database is new, belongs to
+ * another identity (a restored backup or a moved key file), has lost synced records, or has a
+ * damaged store id or boot counter. History is kept, and open tasks whose only voter was the old
+ * identity become HELD.
  */
 export async function claimIdentity(
   deps: { readonly log: Log; readonly store: Store },
@@ -24,7 +24,7 @@ export async function claimIdentity(
   if (inside === found.storeId && !corrupted && damaged === 0) return found;
   const identity = found.minted ? found : await mintIdentity({ log }, { dataDirectory });
   if (!found.minted) {
-    log.warn("this node's key and its database do not belong together: it has a new identity", {
+    log.warn("the database is new, damaged or does not match the node key; using a new identity", {
       node: identity.nodeId,
       before: found.nodeId,
     });
@@ -32,7 +32,7 @@ export async function claimIdentity(
   await store.write([
     { kind: "put", table: "meta", key: "storeId", value: identity.storeId },
     { kind: "delete", table: "meta", key: "corrupted" },
-    // Numbers of starts are an identity's own.
+    // The boot counter belongs to the old identity.
     { kind: "delete", table: "meta", key: "boot" },
   ]);
   return identity;

@@ -5,13 +5,13 @@ import { BlanketError } from "../core/errors.ts";
 import type { NodeId } from "../core/ids.ts";
 import { quoteWord } from "../core/task-type/template.ts";
 
-/** Leaves room for a port in a node's name, which has at most 63 characters. */
+/** Leaves room for a port suffix within the 63-character limit on node names. */
 const nameBytesMax = 56;
 
 /**
- * Adds to the refusal of a port or data directory that is in use the command that starts a second
- * node: addresses that were asked for and are free stay, directory and name are called after its
- * port.
+ * Extends a "port or data directory in use" error with a command that starts a second node. The
+ * command keeps the requested addresses that are free, and appends the HTTP port to the data
+ * directory and the name.
  */
 export async function withSecondNode(error: unknown, config: NodeConfig): Promise<unknown> {
   if (!(error instanceof BlanketError)) return error;
@@ -21,7 +21,7 @@ export async function withSecondNode(error: unknown, config: NodeConfig): Promis
   const details = { ...error.details, command };
   return new BlanketError(
     error.code,
-    `${why}; for a second one run \`${command}\`.`,
+    `${why}; to start a second node, run \`${command}\`.`,
     details,
     error,
   );
@@ -30,10 +30,10 @@ export async function withSecondNode(error: unknown, config: NodeConfig): Promis
 function whyTaken({ code, details }: BlanketError, config: NodeConfig): string | undefined {
   if (code === "PORT_TAKEN") {
     const at = `${String(details["host"])}:${String(details["port"])}`;
-    return `something listens at ${at} already, maybe another node`;
+    return `${at} is already in use, possibly by another node`;
   }
   return code === "STORE_LOCKED"
-    ? `the data directory ${config.dataDirectory} is in use, most likely by a node that runs already`
+    ? `the data directory ${config.dataDirectory} is in use, probably by a running node`
     : undefined;
 }
 
@@ -48,7 +48,7 @@ async function secondNode(config: NodeConfig): Promise<string> {
   return commandOf(config, places, `-${port}`, `-${port}`);
 }
 
-/** The command that starts the same node under a name that no other has. */
+/** The command that starts the same node under a unique name. */
 export function renamedNode(config: NodeConfig, id: NodeId): string {
   const places = [config.http, ...config.listen.map(peerAddressOf)] as const;
   return commandOf(config, places, "", `-${id.slice(-4).toLowerCase()}`);
@@ -75,7 +75,7 @@ function commandOf(
 
 const plainPath = /^[\w./+-]+$/;
 
-/** The port if nobody listens there, else one near it; 0 (any) if none is free. */
+/** Returns `wanted` if it is free, else a nearby free port, else 0 (any port). */
 async function freePort(host: string, wanted: number): Promise<number> {
   for (let port = wanted; port <= Math.min(wanted + 100, 65_535); port += 10) {
     if ((await whyNot(host, port)) === undefined) return port;

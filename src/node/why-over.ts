@@ -7,8 +7,9 @@ import type { EndReason } from "../engine/engine.ts";
 import type { Store } from "../ports/store.ts";
 import { renamedNode } from "./second-node.ts";
 
-/** Which of the two it was, the others can't always tell. */
-const copied = "its disk was set back to an older copy, or another node runs on a copy of it";
+/** Peers cannot always distinguish a rollback from a clone. */
+const copied =
+  "its data directory was restored from an older copy, or another node is running on a copy of it";
 
 const disownedReasons: Readonly<Record<DisownedReason, string>> = {
   retired: "an operator removed it from the cluster",
@@ -16,7 +17,7 @@ const disownedReasons: Readonly<Record<DisownedReason, string>> = {
   cloned: copied,
 };
 
-/** Why a node has to end that was started, as its user is told. */
+/** The error to show when a running node has to shut down. */
 export async function whyOver(
   { store }: { readonly store: Store },
   config: NodeConfig,
@@ -28,22 +29,22 @@ export async function whyOver(
     case "name-taken":
       return new BlanketError(
         "NAME_TAKEN",
-        `another node of this cluster is called ${name}; to join beside it run \`${renamedNode(config, id)}\`.`,
+        `another node in this cluster is already named ${name}; to join under a different name, run \`${renamedNode(config, id)}\`.`,
         { name },
       );
     case "cluster-full":
       return new BlanketError(
         "CLUSTER_FULL",
-        `the cluster has ${limits.membersMax} members, which is the most; remove one that is gone with \`blanket rm node\`, and start ${name} again.`,
+        `the cluster already has the maximum of ${limits.membersMax} members; remove an unused node with \`blanket rm node\`, then start ${name} again.`,
       );
     case "retired":
     case "rolled-back":
     case "cloned":
-      // The next start mints a new identity, as after the loss of records.
+      // Forces a new identity at the next start, as after data loss.
       await store.write([{ kind: "put", table: "meta", key: "corrupted", value: 1 }]);
       return new BlanketError(
         "IDENTITY_OVER",
-        `${name} can't go on: ${disownedReasons[reason]}. Start it again, and it joins under a new identity.`,
+        `${name} must stop: ${disownedReasons[reason]}. Start it again to join with a new identity.`,
       );
   }
 }

@@ -260,7 +260,7 @@ describe("a control stream", () => {
       stream.send(frameHeader(limits.frameBytesMax + 1));
     }
     await eventually("all are counted", () => peer.network.status().refusedFrames === 4);
-    const said = log.entries.filter(({ message }) => message.startsWith("a frame was refused"));
+    const said = log.entries.filter(({ message }) => message.startsWith("rejected a frame"));
     expect(said).toHaveLength(2);
   });
 

@@ -128,7 +128,7 @@ describe("a stored record", () => {
     const store = await open(directory);
     await expect(store.get("task", taskIdAt(1))).rejects.toMatchObject({
       code: "RECORD_DAMAGED",
-      message: expect.stringContaining("a newer Blanket wrote it (version 2)"),
+      message: expect.stringContaining("(record version 2)"),
     });
     expect(await numbersIn(store)).toStrictEqual([0, undefined, 2]);
     await store.close();
@@ -326,7 +326,7 @@ describe("opening", () => {
     await behindItsBack(directory, (raw) => raw.put("meta!schema", schema));
     await expect(open(directory)).rejects.toMatchObject({
       code: "STORE_NEWER",
-      message: expect.stringMatching(/layout 1, there it is 2/),
+      message: expect.stringMatching(/supports schema 1, and the database's is 2/),
       details: { found: 2, known: 1 },
     });
   });
@@ -366,7 +366,7 @@ describe("opening", () => {
     await writeFile(join(directory, "CURRENT"), "garbage");
     await expect(open(directory)).rejects.toMatchObject({
       code: "STORE_UNREADABLE",
-      message: expect.stringMatching(/Corruption.*restore them from a copy/),
+      message: expect.stringMatching(/Corruption.*restore them from a backup/),
     });
   });
 
@@ -381,8 +381,8 @@ describe("opening", () => {
   });
 
   it.each([
-    ["no-such-module-of-ours", "can't be loaded"],
-    ["node:path", "exports no abstract-level database class"],
+    ["no-such-module-of-ours", "Cannot load the store module"],
+    ["node:path", "does not export an abstract-level database class"],
   ])("refuses the module %s", async (module, reason) => {
     const directory = await tempDirectory();
     const opening = openLevelStore({ log: createSilentLog() }, { directory, module });

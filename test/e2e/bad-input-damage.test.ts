@@ -98,10 +98,14 @@ describe("a flipped byte", () => {
     await damage(`task!${id}`);
     node = await node.restart();
     expect(await idsOf("")).toEqual(sorted([ended[0], ended[2], ...waiting]));
-    const refusal = { status: 500, code: "RECORD_DAMAGED", says: "can't be believed" } as const;
+    const refusal = { status: 500, code: "RECORD_DAMAGED", says: "is damaged" } as const;
     await expectRefused(await node.request("GET", `/task/${id}`), refusal);
     await expectRefused(await node.request("PUT", `/task/${id.slice(0, 13)}/retry`), refusal);
-    expectFailed(await createCli(node.url).blanket("show", id), 1, "its checksum fails; check the");
+    expectFailed(
+      await createCli(node.url).blanket("show", id),
+      1,
+      "its checksum does not match; check the",
+    );
     const exported = await createCli(node.url).blanket("export", "-");
     expect(exported.out.trim().split("\n")).toHaveLength(2);
     expect([exported.code, exported.err]).toEqual([1, expect.stringContaining("may be missing")]);
@@ -174,7 +178,7 @@ describe("a flipped byte", () => {
     await node.kill("SIGTERM");
     await damage("meta!storeId", "meta!boot", "meta!tokenKey");
     node = await node.restart();
-    expect(node.output()).toContain("it has a new identity");
+    expect(node.output()).toContain("using a new identity");
     expect(await idsOf("?states=SUCCESS")).toEqual(sorted(ended));
     expect(await idsOf("?states=HELD")).toEqual(sorted(waiting));
     const { id } = await node.submit(bashTask("echo after"));

@@ -62,7 +62,7 @@ describe("an address", () => {
   it("that is taken: nothing is made, and the printed command works", async () => {
     const data = join(await tempDirectory(), "data");
     const ended = await cli.blanket("node", "--data", data, "--http", `127.0.0.1:${node.port}`);
-    expectFailed(ended, 2, `something listens at 127.0.0.1:${node.port} already`);
+    expectFailed(ended, 2, `127.0.0.1:${node.port} is already in use`);
     expect(existsSync(data)).toBe(false);
     await runPrinted(ended.err, await tempDirectory());
   });
@@ -71,7 +71,7 @@ describe("an address", () => {
     const port = await listening(createServer());
     const data = join(await tempDirectory(), "data");
     const taken = await cli.blanket("node", "--data", data, "--http", String(port));
-    expectFailed(taken, 2, `something listens at 127.0.0.1:${port} already`);
+    expectFailed(taken, 2, `127.0.0.1:${port} is already in use`);
     const foreign = await cli.blanket("node", "--data", data, "--http", "192.0.2.1:9");
     expectFailed(foreign, 2, "nothing can listen at 192.0.2.1:9");
     expect(existsSync(data)).toBe(false);
@@ -100,7 +100,7 @@ describe("a data directory", () => {
     expectFailed(
       await start(data),
       2,
-      /was written by a newer Blanket .*; start that version, or name another --data directory/,
+      /was written by a newer version of Blanket .*; run the newer version, or choose another directory/,
     );
     expect(ownFiles(data)).toEqual(before);
   });
@@ -109,17 +109,17 @@ describe("a data directory", () => {
     const data = await tempDirectory();
     mkdirSync(join(data, "store"));
     await changeStore(data, (store) => store.put("greeting", Buffer.from("hello")));
-    expectFailed(await start(data), 2, "was not made by Blanket; name another --data directory");
+    expectFailed(await start(data), 2, "was not created by Blanket; choose another directory");
     expect(existsSync(join(data, "node.key"))).toBe(false);
   });
 
   it("with damaged files is refused", async () => {
     const data = await closedData();
     writeFileSync(join(data, "store", "CURRENT"), "garbage");
-    expectFailed(await start(data), 2, /can't be opened .*restore them from a copy/);
+    expectFailed(await start(data), 2, /Cannot open the database .*restore them from a backup/);
     const other = await closedData();
     writeFileSync(join(other, "node.key"), "garbage");
-    expectFailed(await start(other), 2, "node.key does not hold the node's key; put the right");
+    expectFailed(await start(other), 2, "node.key does not contain a valid node key; restore");
   });
 
   it("that is a file, or below one, is refused", async () => {
@@ -129,7 +129,7 @@ describe("a data directory", () => {
       expectFailed(
         await start(path),
         2,
-        `the data directory ${path} can't be used: a file is in the way; name another with --data`,
+        `cannot use the data directory ${path}: a file is in the way; choose another with --data`,
       );
     }
   });
@@ -138,7 +138,7 @@ describe("a data directory", () => {
     expectFailed(
       await start("/proc/blanket/data"),
       2,
-      /the data directory \/proc\/blanket\/data can't be used.*; name another with --data/,
+      /cannot use the data directory \/proc\/blanket\/data.*; choose another with --data/,
     );
   });
 
@@ -150,7 +150,7 @@ describe("a data directory", () => {
     onTestFinished(() => void child.kill("SIGKILL"));
     expect(await ended).toMatchObject({
       code: 1,
-      err: expect.stringContaining("failed (IO error: Input/output error); the disk fails"),
+      err: expect.stringContaining("failed (IO error: Input/output error); check the kernel log"),
     });
   });
 
@@ -166,7 +166,7 @@ describe("a data directory", () => {
       expectFailed(
         { code: ended.status, out: ended.stdout, err: ended.stderr },
         2,
-        `the data directory ${path} can't be used: this user may not write there; name another with --data`,
+        `cannot use the data directory ${path}: permission denied; choose another with --data`,
       );
     }
     chmodSync(closed, 0o700);
@@ -180,7 +180,7 @@ describe("a configuration", () => {
     ["slots = 2\nslotz = 3", "slotz is not a key: did you mean slots?"],
     ["slots = -1", "slots"],
     ["upload_bytes_max = 0", "upload_bytes_max"],
-    ['http = "nowhere"', "which is no address to listen at; write HOST:PORT"],
+    ['http = "nowhere"', "which is not a valid listen address; use HOST:PORT"],
   ])("%j is refused and nothing is made", async (text, says) => {
     const place = await tempDirectory();
     writeFileSync(join(place, "node.toml"), `${text}\n`);

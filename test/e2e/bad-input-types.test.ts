@@ -214,7 +214,7 @@ describe("a type whose file changes between submit and start", () => {
     const task = await submitted("parts");
     rmSync(join(types, "part.txt"));
     const ended = await runs(task, "ERROR");
-    expect(ended.reason).toContain("files_to_include names part.txt, which is not in");
+    expect(ended.reason).toContain("files_to_include lists part.txt, which does not exist in");
   });
 });
 

@@ -44,7 +44,7 @@ test("one that was set back to before its last starts ends, and comes back as an
   }
   expect(await (await startOn(copy)).ended).toMatchObject({
     code: 1,
-    err: expect.stringContaining("its disk was set back to an older copy, or"),
+    err: expect.stringContaining("was restored from an older copy, or"),
   });
   await startOn(copy);
   await eventually("it is there as another node", async () => {

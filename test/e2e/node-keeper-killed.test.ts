@@ -50,12 +50,12 @@ describe("a keeper that is killed", () => {
     expect(await node.reaches(lost.id, "LOST")).toMatchObject({
       attempt: 1,
       exitCode: null,
-      reason: expect.stringMatching(/keeper was killed, so nobody saw its end/i) as string,
+      reason: expect.stringMatching(/keeper was killed, so the exit status is unknown/i) as string,
     });
     expect(await node.reaches(rerun.id, "SUCCESS")).toMatchObject({ attempt: 2, exitCode: 0 });
     expect((await node.task(rerun.id)).attempts[0]).toMatchObject({
       attempt: 1,
-      reason: expect.stringContaining("nobody saw its end") as string,
+      reason: expect.stringContaining("the exit status is unknown") as string,
     });
     expect(await node.reaches(skipped.id, "SKIPPED")).toMatchObject({ attempt: 1 });
     expect(startsOf(lost, rerun, skipped, next)).toEqual([1, 2, 1, 1]);

@@ -72,7 +72,9 @@ describe("a database that another process has open", () => {
     await eventually("it has the store open", () => owner.lines().length > 0);
     await expect(openStore(directory)).rejects.toMatchObject({
       code: "STORE_LOCKED",
-      message: expect.stringMatching(/in use by another process.*name another --data directory/),
+      message: expect.stringMatching(
+        /in use by another process.*choose another directory with --data/,
+      ),
     });
     await owner.kill();
     const store = await openStore(directory);

@@ -31,7 +31,7 @@ it.skipIf(!canMount())("a node on a read-only disk says so and ends", async () =
   for (const directory of [node.dataDirectory, join(disk, "new")]) {
     const http = `127.0.0.1:${node.port}`;
     const ended = await createCli(node.url).blanket("node", "--data", directory, "--http", http);
-    expectFailed(ended, 2, "its disk is read-only; name another with --data");
+    expectFailed(ended, 2, "the file system is read-only; choose another with --data");
   }
   execFileSync("mount", ["-o", "remount,rw", disk]);
   const next = await node.restart();

@@ -228,7 +228,8 @@ const truths: Partial<Record<TaskState, (seen: Seen) => boolean>> = {
   SKIPPED: ({ plan }) => plan.onLost === "skip",
   // A cancelled task that was lost is not run again, whatever its type says of lost ones.
   LOST: ({ task, plan, wasCancelled }) =>
-    (plan.onLost === "hold" || wasCancelled) && /nobody/i.test(task.reason ?? ""),
+    (plan.onLost === "hold" || wasCancelled) &&
+    /nobody|exit status is unknown/i.test(task.reason ?? ""),
 };
 
 function allEnded(): Promise<readonly TaskView[]> {

@@ -109,7 +109,7 @@ const stored = constantFrom(...tables).chain((table) =>
     bytes: storedBytes(table, key, value),
   })),
 );
-const damaged = { kind: "damaged", why: "its checksum fails" };
+const damaged = { kind: "damaged", why: "its checksum does not match" };
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 2_000) };
 
 describe("a stored record", () => {

@@ -13,9 +13,10 @@ import { hasHole, holeAt, isHoleMark } from "./log-holes.ts";
 import { openResult } from "./open-result.ts";
 
 /**
- * Everything below a task's directory, by name, directories before what is in them. Links that stay
- * in it are links there too; others are left out, and so are pipes, sockets and devices, and what
- * goes away meanwhile. A line says what was cut out of a log, which could be terabytes of zeros.
+ * Lists a task's directory recursively, sorted by name, each directory before its contents. Links
+ * that stay inside the directory are kept. Other links, pipes, sockets, devices and files that
+ * disappear during the walk are skipped. A log's hole, which could be terabytes of zeros, is
+ * replaced by one line that says how much was dropped.
  */
 export async function* archiveEntries(root: string, below = ""): AsyncGenerator<ArchiveEntry> {
   for (const name of await namesIn(join(root, below))) {
@@ -45,7 +46,7 @@ function tooMany(directory: string): BlanketError {
   const { archiveNamesMax } = limits;
   return new BlanketError(
     "UPLOAD_TOO_LARGE",
-    `${directory} holds more than ${archiveNamesMax} files, too many to pack; fetch them one by one.`,
+    `${directory} contains more than ${archiveNamesMax} files, which is too many to pack; download them individually.`,
     { directory, archiveNamesMax },
   );
 }
@@ -70,9 +71,9 @@ async function entryAt(
     const target = innerLinkTarget(root, path, await readlink(join(root, path)).catch(() => "/"));
     return target === undefined ? undefined : { kind: "link", path, target };
   }
-  // A log is packed without its hole, and the offsets that were noted are wrong then.
+  // Logs are packed without their holes, which invalidates the recorded offsets.
   if (path === logOrderName && hasHole(root)) return undefined;
-  // Opened as whatever REST gives out: a directory on the way may be a link by now.
+  // Use the same checks as a download: a parent directory may have become a link by now.
   const hole = holeAt(root, path);
   const file = found.isFile() ? await openResult(root, path) : undefined;
   if (file?.kind !== "file") return undefined;

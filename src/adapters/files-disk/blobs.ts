@@ -9,7 +9,7 @@ import type { StoredBlob } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import { diskFault, errnoOf } from "./fault.ts";
 
-/** Uploads on disk under their hash: `<2 hex>/<sha256>`, and `incoming/` while they come in. */
+/** Content-addressed uploads: `<2 hex>/<sha256>`, or `incoming/` while they are being received. */
 export interface Blobs {
   pathOf(sha256: string): string;
   store(chunks: AsyncIterable<Uint8Array>, bytesMax: number): Promise<StoredBlob>;
@@ -18,7 +18,7 @@ export interface Blobs {
   prune(isNeeded: (sha256: string) => boolean): Promise<void>;
 }
 
-/** How long an upload waits for the submission that names it. */
+/** How long an upload is kept before a submission must refer to it. */
 const graceMs = 3_600_000;
 const blobName = /^[0-9a-f]{64}$/;
 
@@ -27,7 +27,7 @@ export function createBlobs(
   directory: string,
 ): Blobs {
   const incoming = join(directory, "incoming");
-  /** Blobs stored by this process with the monotonic time: no jump of the wall clock ages them. */
+  /** Monotonic time at which this process stored each blob, so a clock jump cannot expire it. */
   const recent = new Map<string, number>();
 
   function pathOf(sha256: string): string {
@@ -67,7 +67,7 @@ export function createBlobs(
     return found !== undefined && found.isFile() && clock.now() - found.mtimeMs > graceMs;
   }
 
-  /** In one turn with the look at `recent`: the same content may have come in again meanwhile. */
+  /** Synchronous, so that the same content cannot be uploaded again between check and unlink. */
   function discard(below: string, file: string): void {
     if (recent.has(file)) return;
     try {
@@ -78,7 +78,7 @@ export function createBlobs(
   }
 
   function warn(path: string, error: unknown): void {
-    log.warn("an upload that nobody needs could not be deleted", { path, errno: errnoOf(error) });
+    log.warn("failed to delete an unused upload", { path, errno: errnoOf(error) });
   }
 
   return {
@@ -108,7 +108,7 @@ async function receive(
     if (sizeBytes > bytesMax) {
       throw new BlanketError(
         "UPLOAD_TOO_LARGE",
-        `an uploaded file has at most ${bytesMax} bytes; put larger content where tasks can fetch it.`,
+        `the uploaded file exceeds the limit of ${bytesMax} bytes; raise upload_bytes_max, or have the task download the file itself.`,
         { bytesMax },
       );
     }
@@ -136,8 +136,8 @@ async function openNew(path: string): Promise<FileHandle> {
 }
 
 /**
- * Puts a synced file under its final name, for good. Content that is there already is replaced by
- * itself, which makes it young again without a gap in which it could be pruned.
+ * Durably renames a synced file to its final name. An existing copy is overwritten, which refreshes
+ * its modification time and leaves no gap in which it could be pruned.
  */
 async function moveIn(from: string, to: string): Promise<void> {
   const made = await mkdir(dirname(to), { recursive: true });

@@ -16,9 +16,8 @@ import { placeFiles, placeResult } from "./place-files.ts";
 import { createTaskDirectories } from "./task-directories.ts";
 
 /**
- * Files on the local disk: `blobs/` holds uploads, `results/` the directories in which tasks run,
- * `attempts/` the number of the present attempt where it is not the first, and `archive/` what is
- * kept of tasks that have left.
+ * Files on the local disk. `blobs/` holds uploads, `results/` the tasks' working directories,
+ * `attempts/` the current attempt number of retried tasks, and `archive/` archived tasks.
  */
 export function createDiskFiles(
   { log, clock }: { readonly log: Log; readonly clock: Clock },
@@ -31,7 +30,7 @@ export function createDiskFiles(
     const path = directories.pathOf(plan.id);
     try {
       if (!isNew) {
-        log.debug("the directory of an attempt that never started is made anew", { task: plan.id });
+        log.debug("recreating the directory of an attempt that never started", { task: plan.id });
         await directories.remake(plan.id);
       }
       await placeFiles(path, plan, blobs.pathOf);
@@ -65,14 +64,14 @@ export function createDiskFiles(
     async readLog(id, stream, offset, bytesMax, attempt) {
       const directory = directories.pathOf(id, attempt);
       const bytes = await readPart(logPath(directory, stream), offset, bytesMax);
-      // Looked for afterwards: it may have been made while the bytes were read.
+      // Check for a hole after the read, because it may have been punched during the read.
       const hole = readHole(directory, stream);
       if (hole === undefined || offset >= hole.to) return bytes;
       return bytes.subarray(0, Math.max(0, hole.from - offset));
     },
     logHole: async (id, stream, attempt) => readHole(directories.pathOf(id, attempt), stream),
     async trimLogs(id, bytesMax, attempt) {
-      // Short logs are looked at without a wait, and many in a row would hold up the loop.
+      // Short logs are checked synchronously, so many calls in a row would block the event loop.
       await nextTurn();
       await trimLogs(directories.pathOf(id, attempt), bytesMax);
     },

@@ -11,8 +11,8 @@ import { logPath, sizeOf } from "./logs.ts";
 const logStreams = ["stdout", "stderr"] as const;
 
 /**
- * Where the hole of a log is stands beside it, in the text of a symbolic link: made in one step,
- * and carried along wherever the directory goes. A task may put anything there; it only harms its
+ * The byte range of a log's hole is stored as the target of a symbolic link next to the log. A link
+ * is created atomically and moves with the directory. A task that tampers with it only damages its
  * own log.
  */
 function markPath(directory: string, stream: LogStream): string {
@@ -24,7 +24,7 @@ export function readHole(directory: string, stream: LogStream): LogHole | undefi
   return hole === undefined || isStale(directory, stream, hole) ? undefined : hole;
 }
 
-/** The hole of what is at this path in a task's directory; most things are no log. */
+/** Returns the hole if `path`, relative to the task's directory, is a log that has one. */
 export function holeAt(directory: string, path: string): LogHole | undefined {
   const stream = logStreams.find((one) => logPath(directory, one) === `${directory}/${path}`);
   return stream === undefined ? undefined : readHole(directory, stream);
@@ -38,7 +38,7 @@ export function isHoleMark(directory: string, path: string): boolean {
   return logStreams.some((stream) => markPath(directory, stream) === `${directory}/${path}`);
 }
 
-/** Its task has emptied the log since: no hole ends behind the end of a log. */
+/** A hole that ends past the end of the log means that the task has truncated the log. */
 function isStale(directory: string, stream: LogStream, { to }: LogHole): boolean {
   return to > sizeOf(logPath(directory, stream));
 }
@@ -46,20 +46,21 @@ function isStale(directory: string, stream: LogStream, { to }: LogHole): boolean
 function readMark(directory: string, stream: LogStream): LogHole | undefined {
   try {
     const path = markPath(directory, stream);
-    // Most logs have none, and an error costs more than a look.
+    // Most logs have no hole, and an lstat is cheaper than an exception.
     if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return undefined;
     const text = readlinkSync(path);
     const [, from, to] = /^(\d{1,15})-(\d{1,15})$/.exec(text) ?? [];
     return Number(from) < Number(to) ? { from: Number(from), to: Number(to) } : undefined;
   } catch {
-    // What can't be read is none.
+    // Treat an unreadable marker as absent.
     return undefined;
   }
 }
 
 /**
- * Frees the middle of logs that take more than `bytesMax` together; each may take what the other
- * leaves, and half of it in any case. @throws STORE_UNAVAILABLE where the disk can't free a part
+ * Drops the middle of the logs if together they exceed `bytesMax`. Each log may use the space that
+ * the other does not, and always at least half.
+ * @throws STORE_UNAVAILABLE if the file system cannot punch holes
  */
 export async function trimLogs(directory: string, bytesMax: number): Promise<void> {
   for (const stream of logStreams) await dropStaleMark(directory, stream);
@@ -71,7 +72,7 @@ export async function trimLogs(directory: string, bytesMax: number): Promise<voi
   await trimLog(directory, "stderr", Math.max(bytesMax / 2, bytesMax - (out ?? 0)));
 }
 
-/** Before the log grows past it, and hides there what was written anew. */
+/** Must run before the log grows past the stale hole, which would then hide new output. */
 async function dropStaleMark(directory: string, stream: LogStream): Promise<void> {
   const hole = readMark(directory, stream);
   if (hole !== undefined && isStale(directory, stream, hole)) await rm(markPath(directory, stream));
@@ -83,7 +84,7 @@ async function trimLog(directory: string, stream: LogStream, bytesMax: number): 
   const hole = holeFor(sizeOf(path), before, bytesMax);
   if (hole === undefined) return;
   try {
-    // Said first: who reads zeros finds out why.
+    // Write the marker first, so a reader that sees zeros also sees the hole.
     await mark(markPath(directory, stream), hole);
     await free(path, { from: before?.to ?? hole.from, to: hole.to });
   } catch (error) {
@@ -101,8 +102,8 @@ async function mark(path: string, { from, to }: LogHole): Promise<void> {
 }
 
 /**
- * Node has no call for it, and a process of its own is seldom needed. It gets the open file, which
- * is no link: a task may exchange its log for one at any moment.
+ * Node has no fallocate binding, and this is rare enough to run the program instead. It receives
+ * the open file, not the path, because a task can replace its log with a link at any time.
  */
 async function free(path: string, { from, to }: LogHole): Promise<void> {
   const handle = await open(path, constants.O_RDWR | constants.O_NOFOLLOW);
@@ -112,7 +113,7 @@ async function free(path: string, { from, to }: LogHole): Promise<void> {
       stdio: [handle.fd, "ignore", "ignore"],
     });
     const [code] = (await once(child, "exit")) as [number | null];
-    if (code !== 0) throw new Error(`fallocate ended with ${code}`);
+    if (code !== 0) throw new Error(`fallocate exited with code ${code}`);
   } finally {
     await handle.close();
   }

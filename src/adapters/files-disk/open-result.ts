@@ -8,17 +8,16 @@ import type { DirectoryEntry } from "../../core/task/results.ts";
 import type { ResultNode } from "../../ports/files.ts";
 import { diskFault, isAbsence } from "./fault.ts";
 
-/** One read of a result file. */
 const chunkBytes = 256 * 1024;
-/** Entries of a listing that are looked at side by side. */
+/** Number of directory entries that are stat-ed concurrently. */
 const looksAtOnce = 64;
-/** Never through a link in the last part, and never waiting for the writer of a pipe. */
+/** Do not follow a link in the last path component, and do not block on a named pipe. */
 const openFlags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /**
- * What is at `path` below `directory`. Links are followed as long as they stay in the directory:
- * the path is resolved first, and what was opened is checked again, because a task can exchange a
- * directory for a link at any moment, its own one included.
+ * Opens `path` under `directory`, following only links that stay inside it. The path is resolved
+ * first and the opened file is checked again, because a task can replace any directory, including
+ * its own, with a link at any time.
  */
 export async function openResult(directory: string, path: string): Promise<ResultNode | undefined> {
   if (path.includes("\0") || path.startsWith("/") || path.split("/").includes(".."))
@@ -43,7 +42,7 @@ function isWithin(root: string, target: string): boolean {
   return target === root || target.startsWith(`${root}/`);
 }
 
-/** Where there is no /proc, the resolved path that was opened has to do. */
+/** Without /proc, the check made before opening has to suffice. */
 async function isStillWithin(root: string, handle: FileHandle): Promise<boolean> {
   const target = await readlink(`/proc/self/fd/${handle.fd}`).catch(() => undefined);
   return target === undefined || isWithin(root, target);
@@ -70,8 +69,8 @@ interface Opened {
 }
 
 /**
- * Opens the file again, since a node that nobody reads must hold nothing open, and makes sure that
- * it is the same one.
+ * Reopens the file, so that an unread `ResultNode` holds no descriptor, and verifies that it is
+ * still the same file.
  */
 async function* readFrom(
   { root, target, found }: Opened,
@@ -102,7 +101,7 @@ async function* readFrom(
 function changed(path: string, cause?: unknown): BlanketError {
   return new BlanketError(
     "FILE_UNKNOWN",
-    `${path} was changed while it was being read; ask for it again.`,
+    `${path} changed while it was being read; request it again.`,
     { path },
     cause,
   );
@@ -126,7 +125,7 @@ async function listing(root: string, directory: string): Promise<ResultNode> {
   return { kind: "directory", entries, ...(isCut ? { isCut } : {}) };
 }
 
-/** Undefined for what `openResult` would not open either. */
+/** Returns undefined for entries that `openResult` would refuse. */
 async function entryAt(
   root: string,
   directory: string,

@@ -25,13 +25,13 @@ import { logPath, sizeOf } from "./logs.ts";
 interface Watched {
   readonly directory: string;
   seen: LogSizes;
-  /** Stderr has grown since the last note: one is due when stdout goes on. */
+  /** Stderr has grown since the last entry, so an entry is due when stdout next grows. */
   isStderrLast: boolean;
 }
 
 const lookEveryMs = 100;
 const empty: LogSizes = { stdout: 0, stderr: 0 };
-/** A task may put a link or a pipe in the place of the notes: neither is followed or waited for. */
+/** A task can replace the file with a link or a pipe: do not follow it or block on it. */
 const openFlags =
   constants.O_RDWR |
   constants.O_APPEND |
@@ -40,8 +40,8 @@ const openFlags =
   constants.O_NONBLOCK;
 
 /**
- * Notes the order in which the logs in a directory grow, until what is returned for it is called.
- * One timer serves all, and none runs while there are none.
+ * Records the order in which a directory's two logs grow, until the returned function is called.
+ * All directories share one timer, which runs only while there is something to watch.
  */
 export function createOrderNotes(clock: Clock, log: Log): (directory: string) => () => void {
   const all = new Set<Watched>();
@@ -51,7 +51,10 @@ export function createOrderNotes(clock: Clock, log: Log): (directory: string) =>
     try {
       look(watched);
     } catch (error) {
-      log.debug("the order of logs was not noted", { directory: watched.directory, error });
+      log.debug("failed to record the order of stdout and stderr", {
+        directory: watched.directory,
+        error,
+      });
     }
   }
 
@@ -87,7 +90,7 @@ function look(watched: Watched): void {
   else if (isDue) note(path, seen);
 }
 
-/** Synchronous: the last note is there before anybody hears of the end, or moves the directory. */
+/** Synchronous, so the last entry is written before the end is reported or the directory moved. */
 function note(path: string, sizes: LogSizes): void {
   const fd = openSync(path, openFlags);
   try {

@@ -7,16 +7,16 @@ import { limits } from "../../core/limits.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import { diskFault, errnoOf, isAbsence } from "./fault.ts";
 
-/** Destination in the task's directory, with the file that is copied there. */
+/** Maps a destination in the task's directory to its source file. */
 type Placement = Map<string, string>;
 
-/** Copies go on side by side, up to this many: the pool of file operations has four threads. */
+/** Matches the four threads of libuv's pool. */
 const copiesAtOnce = 4;
 
 /**
- * Copies includes and uploads into `directory`, which is new and empty: no link can be in the way,
- * and none is made. Copies, because a task may write to its files. An upload wins over an include
- * of the same name: it is nearer to the one who asked.
+ * Copies includes and uploads into `directory`. The directory must be new and empty, so that no
+ * link can redirect a write. Files are copied, not linked, because a task may modify them. An
+ * upload overrides an include with the same name.
  */
 export async function placeFiles(
   directory: string,
@@ -35,7 +35,7 @@ export async function placeFiles(
   }
 }
 
-/** Copies an upload to its place among the results of a task that runs. */
+/** Copies an upload into the directory of a running task. */
 export async function placeResult(directory: string, path: string, source: string): Promise<void> {
   await copy(source, directory, contained(path));
 }
@@ -55,30 +55,30 @@ function copyFault(error: unknown, source: string, path: string): BlanketError {
     new BlanketError("FILE_UNKNOWN", `${path} ${why}.`, { path, source }, error);
   switch (errnoOf(error)) {
     case "ENOENT":
-      return refused("is not on this node any more; submit the task with it again");
+      return refused("is no longer on this node; submit the task with the file again");
     case "EEXIST":
     case "ENOTDIR":
     case "EISDIR":
-      return refused("is to be a file and a directory at once; rename one of the two");
+      return refused("is used as both a file and a directory; rename one of them");
   }
   return diskFault(error, source);
 }
 
-/** `..` and absolute paths were refused long before; nothing may depend on that. */
+/** Defense in depth: submission already rejects `..` and absolute paths. */
 function contained(path: string): string {
   const normal = posix.normalize(path);
   const isOut = normal === ".." || normal.startsWith("../") || normal.startsWith("/");
   if (!isOut && normal !== "." && !path.includes("\0")) return normal;
   throw new BlanketError(
     "FILE_UNKNOWN",
-    `${JSON.stringify(path)} is no place in the task's directory; use a relative path below it.`,
+    `${JSON.stringify(path)} is not a path inside the task's directory; use a relative path without "..".`,
     { path },
   );
 }
 
 /**
- * Directories below the fixed part of the pattern are kept: `lib/*` puts `lib/a/b.py` at `a/b.py`.
- * A pattern with `**` names each file itself; any other takes a directory with all that is in it.
+ * Preserves directories below the fixed part of the pattern: `lib/*` copies `lib/a/b.py` to
+ * `a/b.py`. A pattern with `**` matches files one by one; other patterns copy directories whole.
  */
 async function include(
   placement: Placement,
@@ -97,12 +97,12 @@ async function include(
   if (found > 0 || hasWildcard(pattern)) return;
   throw new BlanketError(
     "FILE_UNKNOWN",
-    `files_to_include names ${pattern}, which is not in ${from}; put it there.`,
+    `files_to_include lists ${pattern}, which does not exist in ${from}; add the file or fix the path.`,
     { pattern, from },
   );
 }
 
-/** Devices, sockets and the like are left out, and links to directories: they may form circles. */
+/** Skips special files, and links to directories because they can form cycles. */
 async function includeAt(
   placement: Placement,
   source: string,
@@ -126,7 +126,7 @@ function addFile(placement: Placement, path: string, source: string): void {
   if (placement.size <= limits.includeFilesMax) return;
   throw new BlanketError(
     "FILE_UNKNOWN",
-    `files_to_include names more than ${limits.includeFilesMax} files; pack them into one archive.`,
+    `files_to_include matches more than ${limits.includeFilesMax} files; pack them into one tarball.`,
     { includeFilesMax: limits.includeFilesMax },
   );
 }
@@ -146,7 +146,7 @@ function hasWildcard(pattern: string): boolean {
   return wildcard.test(pattern);
 }
 
-/** The leading directories of a pattern that have no wildcard, without its last part. */
+/** The pattern's leading directories that contain no wildcard, excluding its last component. */
 function fixedPart(pattern: string): string {
   const parts = pattern.split("/");
   const firstWild = parts.findIndex(hasWildcard);

@@ -20,23 +20,21 @@ import { removeOrMove, removeTree } from "./remove-tree.ts";
 import { usedBelow } from "./used-below.ts";
 
 /**
- * Where tasks run: `results/<id>` for the present attempt, `results/<id>@<n>` for earlier ones.
- * Which attempt is the present one stands in `attempts/<id>`, a symbolic link whose text is the
- * number: it is made in one step and has no content that a power cut could lose. Without it, the
- * first is.
+ * Working directories: `results/<id>` for the current attempt, `results/<id>@<n>` for earlier ones.
+ * The current attempt number is the target of the symbolic link `attempts/<id>`, which is created
+ * atomically and has no content that a power cut could lose. No link means attempt 1.
  */
 export interface TaskDirectories {
   pathOf(id: TaskId, attempt?: number): string;
   /**
-   * Makes an empty directory for an attempt. False where one of this very attempt is there, from
-   * before a crash.
+   * Creates an empty directory. Returns false if this attempt already has one from before a crash.
    */
   make(plan: AttemptPlan): Promise<boolean>;
-  /** Makes the directory anew; only for an attempt that was never started. */
+  /** Deletes and recreates the directory. Only valid for an attempt that never started. */
   remake(id: TaskId): Promise<void>;
   remove(id: TaskId): Promise<void>;
   ids(): Promise<readonly TaskId[]>;
-  /** Bytes on the disk below the directories of all attempts. */
+  /** Disk usage of all attempts. */
   usedBytes(id: TaskId): Promise<number>;
 }
 
@@ -58,16 +56,16 @@ export function createTaskDirectories(dataDirectory: string): TaskDirectories {
     }
   }
 
-  /** Of the present attempt, and of all that may have been before it. */
+  /** The directories of the current attempt and of every possible earlier one. */
   function pathsOf(id: TaskId): readonly string[] {
     const earlier = Array.from({ length: presentAttempt(id) - 1 }, (_, index) => index + 1);
     return [presentPath(id), ...earlier.map((attempt) => earlierPath(id, attempt))];
   }
 
-  /** Moves what an earlier attempt left, then says whose directory comes next: in this order. */
+  /** Order matters: move the previous attempt's directory before updating the link. */
   async function makeRoom({ id, attempt, unstarted = [] }: AttemptPlan): Promise<void> {
     const present = presentAttempt(id);
-    assert(present <= attempt, `${id} has come to attempt ${present} before ${attempt}`);
+    assert(present <= attempt, `cannot prepare attempt ${attempt} of ${id} after ${present}`);
     if (present === attempt) return;
     await putAside(presentPath(id), earlierPath(id, present), unstarted.includes(present));
     const mark = join(attempts, id);
@@ -111,7 +109,7 @@ export function createTaskDirectories(dataDirectory: string): TaskDirectories {
   };
 }
 
-/** Returns where those are now that could not be deleted. */
+/** Returns the new paths of the directories that had to be moved aside instead. */
 async function removeEach(paths: readonly string[]): Promise<readonly string[]> {
   const left: string[] = [];
   for (const path of paths) {
@@ -122,13 +120,13 @@ async function removeEach(paths: readonly string[]): Promise<readonly string[]> 
 }
 
 function notDeleted(paths: readonly string[]): BlanketError {
-  const sentence = `${paths.join(", ")}: files of another user are left there, which the node may not delete; remove them as root.`;
+  const sentence = `cannot delete ${paths.join(", ")}: some files belong to another user; remove them as root.`;
   return new BlanketError("STORE_UNAVAILABLE", sentence, { paths });
 }
 
-/** Of an attempt that never ran nothing is kept. */
+/** The directory of an attempt that never ran is deleted instead. */
 async function putAside(path: string, aside: string, isUnstarted: boolean): Promise<void> {
-  // Its node may have died before it stored the start; the log was there by then.
+  // The node may have crashed before it stored the start, but the log file exists by then.
   const hasRun = !isUnstarted || existsSync(logPath(path, "stdout"));
   if (!hasRun) await removeTree(path);
   else if (existsSync(path)) renameSync(path, aside);
@@ -142,10 +140,7 @@ async function taskIdsIn(results: string): Promise<readonly TaskId[]> {
   return names.filter((name) => isTaskId(name));
 }
 
-/**
- * In a thread of its own: beside a synced write a file system lets even a `mkdir` wait, and the
- * loop must not wait with it.
- */
+/** Asynchronous because even `mkdir` can block behind another thread's fsync. */
 async function makeNew(path: string): Promise<boolean> {
   try {
     await make(path);

@@ -3,10 +3,7 @@ import { open, rename, rm } from "node:fs/promises";
 
 import { BlanketError } from "../../core/errors.ts";
 
-/**
- * Writes a file that its owner alone may read, on disk as a whole or not at all; it has its name
- * for good once the directory is synced, too.
- */
+/** Atomically writes a file with mode 0600. The rename is durable only after `syncDirectory`. */
 export async function writeSynced(path: string, content: Uint8Array | string): Promise<void> {
   const beside = `${path}.new`;
   await rm(beside, { force: true });
@@ -20,7 +17,7 @@ export async function writeSynced(path: string, content: Uint8Array | string): P
   await rename(beside, path);
 }
 
-/** Makes names and their absence in a directory outlive a power cut. */
+/** Makes renames and deletions in the directory survive a power cut. */
 export async function syncDirectory(path: string): Promise<void> {
   const handle = await open(path, constants.O_RDONLY);
   try {
@@ -30,18 +27,17 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/** To be thrown where a file of the data directory can't be `done` ("read", "written"). */
+/** `done` is a past participle, such as "read" or "written". */
 export function unusable(path: string, done: string, error: unknown): BlanketError {
   const errno = errnoOf(error);
   return new BlanketError(
     "STORE_UNREADABLE",
-    `${path} can't be ${done} (${errno}); run the node as the user that owns it, or name another data directory with --data.`,
+    `${path} cannot be ${done} (${errno}); run the node as the user that owns it, or choose another data directory with --data.`,
     { path, errno },
     error,
   );
 }
 
-/** The system's name of an error, such as `ENOENT`. */
 export function errnoOf(error: unknown): string {
   return error instanceof Error && "code" in error ? String(error.code) : "error";
 }

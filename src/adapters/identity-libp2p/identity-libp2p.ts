@@ -9,14 +9,13 @@ import { errnoOf, syncDirectory, unusable, writeSynced } from "./data-file.ts";
 import { publicKeyIn } from "./key-file.ts";
 import { peerIdText } from "./peer-id-text.ts";
 
-/** Who a node is, and which database it belongs to. */
 export interface Identity {
   readonly nodeId: NodeId;
-  /** The same stands in the database: key and database live and die together. */
+  /** Also stored in the database, to detect a key and a database that do not belong together. */
   readonly storeId: string;
-  /** It was made just now. */
+  /** True if the identity was created by this call. */
   readonly minted: boolean;
-  /** The private key as libp2p's protobuf. */
+  /** Path of the private key, in libp2p's protobuf format. */
   readonly keyPath: string;
 }
 
@@ -24,9 +23,9 @@ type Deps = { readonly log: Log };
 type Place = { readonly dataDirectory: string };
 
 /**
- * The identity in a data directory; a new one where there is none, or where only half of one was
- * written before a crash.
- * @throws STORE_UNREADABLE where a file is there and is not what it should be
+ * Loads the identity from a data directory. Creates one if there is none, or if a crash left only
+ * one of its two files.
+ * @throws STORE_UNREADABLE if a file exists but is invalid
  */
 export async function loadIdentity({ log }: Deps, { dataDirectory }: Place): Promise<Identity> {
   const { keyPath, storeIdPath } = pathsIn(dataDirectory);
@@ -34,28 +33,28 @@ export async function loadIdentity({ log }: Deps, { dataDirectory }: Place): Pro
   const stored = await readIfThere(storeIdPath);
   if (key === undefined || stored === undefined) return mintIdentity({ log }, { dataDirectory });
   const publicKey = publicKeyIn(key);
-  if (publicKey === undefined) throw notWhatItShouldBe(keyPath, "the node's key");
+  if (publicKey === undefined) throw notWhatItShouldBe(keyPath, "a valid node key");
   const storeId = stored.toString("latin1").trim();
-  if (!/^[0-9a-f]{32}$/.test(storeId)) throw notWhatItShouldBe(storeIdPath, "a store id");
+  if (!/^[0-9a-f]{32}$/.test(storeId)) throw notWhatItShouldBe(storeIdPath, "a valid store id");
   await closeToOthers(log, keyPath);
   return { nodeId: peerIdText(publicKey) as NodeId, storeId, minted: false, keyPath };
 }
 
 /**
- * Makes a new identity in the place of whatever is there. The store id goes first and comes last:
- * without it nothing is there, so a crash in between can't leave a new key beside an old database.
- * @throws STORE_UNREADABLE where it can't be written
+ * Replaces the identity. The store id is deleted first and written last. Without it the identity
+ * counts as absent, so a crash cannot pair a new key with an old database.
+ * @throws STORE_UNREADABLE if the files cannot be written
  */
 export async function mintIdentity({ log }: Deps, { dataDirectory }: Place): Promise<Identity> {
   const { keyPath, storeIdPath } = pathsIn(dataDirectory);
-  // Loaded here alone: it costs 35 ms, and a node is born once.
+  // Imported lazily: loading takes 35 ms and is needed only for a new identity.
   const { generateKeyPair, privateKeyToProtobuf } = await import("@libp2p/crypto/keys");
   const { peerIdFromPrivateKey } = await import("@libp2p/peer-id");
   const privateKey = await generateKeyPair("Ed25519");
   const nodeId = peerIdText(privateKey.publicKey.raw) as NodeId;
   assert(
     nodeId === peerIdFromPrivateKey(privateKey).toString(),
-    "libp2p writes this node's id in another way",
+    "the computed node id differs from libp2p's peer id",
   );
   const storeId = randomBytes(16).toString("hex");
   try {
@@ -68,7 +67,7 @@ export async function mintIdentity({ log }: Deps, { dataDirectory }: Place): Pro
   } catch (error) {
     throw unusable(dataDirectory, "written", error);
   }
-  log.info("this node has a new identity", { node: nodeId });
+  log.info("created a new node identity", { node: nodeId });
   return { nodeId, storeId, minted: true, keyPath };
 }
 
@@ -90,16 +89,18 @@ async function closeToOthers(log: Log, keyPath: string): Promise<void> {
     const { mode } = await stat(keyPath);
     if ((mode & 0o077) === 0) return;
     await chmod(keyPath, 0o600);
-    log.warn("the node's key could be read by others; now it can't any more", { path: keyPath });
+    log.warn("the node key was accessible to other users; changed its mode to 0600", {
+      path: keyPath,
+    });
   } catch (error) {
-    throw unusable(keyPath, "closed to others", error);
+    throw unusable(keyPath, "made private", error);
   }
 }
 
 function notWhatItShouldBe(path: string, what: string): BlanketError {
   return new BlanketError(
     "STORE_UNREADABLE",
-    `${path} does not hold ${what}; put the right file back, or delete it to give the node a new identity.`,
+    `${path} does not contain ${what}; restore the file, or delete it to give the node a new identity.`,
     { path },
   );
 }

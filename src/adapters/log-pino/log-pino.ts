@@ -8,19 +8,16 @@ import { shownFields } from "./shown-fields.ts";
 import { textLine } from "./text-line.ts";
 
 export interface PinoLogOptions {
-  /** What is less important than this is left out. */
+  /** Minimum level to log. */
   readonly level: keyof Log;
-  /** Where whole lines go; standard error when absent. */
+  /** Defaults to standard error. */
   readonly destination?: LineWriter;
-  /** JSON for programs, text for people; text when absent and standard error is a terminal. */
+  /** Defaults to text when logging to a terminal, and to JSON otherwise. */
   readonly format?: "json" | "text";
 }
 
 const standardError = 2;
-/**
- * The node's log: one JSON object a line on standard error, or text for people on a terminal.
- * Secrets are hidden by the names of fields, and a line has a bounded size.
- */
+/** The node's log. Secrets are masked by field name, and the size of each line is bounded. */
 export function createPinoLog(options: PinoLogOptions): Log {
   const { level, format = preferredFormat(options) } = options;
   const destination = options.destination ?? createLineWriter(standardError, tellDropped);
@@ -36,7 +33,7 @@ export function createPinoLog(options: PinoLogOptions): Log {
   );
 
   function tellDropped(lines: number): void {
-    logger.warn({ lines }, "nobody read this log for a while, and lines were dropped");
+    logger.warn({ lines }, "dropped log lines because the reader was not keeping up");
   }
 
   return {

@@ -13,7 +13,6 @@ import type { Libp2pNode, NodeOptions } from "./libp2p-node.ts";
 import { createPeerLinks, type PeerLinks, peerOf } from "./peer-links.ts";
 import type { Refusals } from "./refusals.ts";
 
-/** What a network is made of. */
 export interface Parts {
   readonly node: Libp2pNode;
   readonly links: PeerLinks;
@@ -25,20 +24,20 @@ export interface PartsDeps {
   readonly log: Log;
   readonly random: Random;
   readonly refusals: Refusals;
-  /** Who is told now. */
+  /** Returns the current listener, which can be replaced after assembly. */
   readonly listener: () => NetworkListener;
   readonly bulk: BulkHandler;
 }
 
 const controlProtocol = `/blanket/ctl/${frameVersion}`;
 const foundDialMs = 5_000;
-/** Puts the parts together; nothing listens or dials yet. */
+/** Does not listen or dial yet. */
 export async function assemble(
   deps: PartsDeps,
   options: Omit<NodeOptions, "controlProtocol">,
 ): Promise<Parts> {
   const { clock, log, random, refusals, listener, bulk } = deps;
-  // Loaded here alone, and late: libp2p has 550 modules.
+  // Imported lazily because libp2p has 550 modules.
   const { createLibp2pNode } = await import("./libp2p-node.ts");
   const node = await createLibp2pNode(
     { ...options, controlProtocol },
@@ -49,7 +48,7 @@ export async function assemble(
       bulk(connection, stream) {
         const from = peerOf(connection);
         answerInBulk(from, stream, bulk).catch((error: unknown) => {
-          log.debug("a bulk request was not answered to its end", { from, error });
+          log.debug("failed to complete a bulk response", { from, error });
         });
       },
       refused: (address) => refusals.handshake(address),
@@ -68,7 +67,7 @@ export async function assemble(
         dialer.found(peer);
       },
       frame: (peer, bytes) => receive(deps, peer, bytes),
-      tooLong: (peer) => refusals.frame(peer, "it is over the limit"),
+      tooLong: (peer) => refusals.frame(peer, "it exceeds the size limit"),
       unopened: (peer, error) => refusals.stream(peer, error),
       disconnected: (peer) => listener().disconnected(peer, false),
       lost(peer, connection) {
@@ -93,7 +92,7 @@ export async function assemble(
   return { node, links, dialer };
 }
 
-/** Once: it is found again every few seconds while it is there. */
+/** Dials without retrying, because mDNS announces a live peer again every few seconds. */
 function dialFound(
   clock: Clock,
   node: Libp2pNode,
@@ -101,8 +100,9 @@ function dialFound(
   addresses: readonly string[],
 ): void {
   const dial = async (address: string, signal: AbortSignal): Promise<void> => {
-    // It names loopback, too, where this node itself may answer.
-    if ((await node.dial(address, signal)) !== peer) throw new Error("another node is there");
+    // The peer also announces loopback addresses, which may lead back to this node.
+    if ((await node.dial(address, signal)) !== peer)
+      throw new Error("a different node is at this address");
   };
   void raceDials(clock, addresses, dial, AbortSignal.timeout(foundDialMs));
 }

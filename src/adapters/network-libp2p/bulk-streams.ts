@@ -9,13 +9,13 @@ import { readBulk } from "./read-bulk.ts";
 
 type BulkAnswer = Awaited<ReturnType<BulkHandler>>;
 
-/** Asks over `stream`, which `signal` ends. Rejects where the other end does not answer. */
+/** Sends a bulk request. `signal` aborts the stream. Rejects if the peer does not respond. */
 export async function askInBulk(
   stream: Stream,
   head: unknown,
   signal: AbortSignal,
 ): Promise<BulkAnswer> {
-  const abort = () => stream.abort(new Error("the request was given up"));
+  const abort = () => stream.abort(new Error("the request was aborted"));
   signal.addEventListener("abort", abort);
   stream.addEventListener("close", () => signal.removeEventListener("abort", abort));
   const answer = readBulk(stream);
@@ -24,7 +24,7 @@ export async function askInBulk(
   return { head: await answer.head(), body: answer.body };
 }
 
-/** Answers what the other end asks over `stream`; rejects, and frees it, where that fails. */
+/** Serves one bulk request. On failure, aborts the stream and rejects. */
 export async function answerInBulk(
   from: NodeId,
   stream: Stream,
@@ -38,12 +38,14 @@ export async function answerInBulk(
     await pour(body, stream);
     await stream.close({ signal: gone.signal });
   } catch (error) {
-    stream.abort(new Error("it can't be answered", { cause: error }));
+    stream.abort(new Error("failed to serve the bulk request", { cause: error }));
     throw error;
   }
 }
 
-/** `onDrain` of libp2p gives its first promise for ever, and so would let everything through. */
+/**
+ * Avoids libp2p's `onDrain`, which always returns its first promise and so gives no backpressure.
+ */
 async function pour(body: AsyncIterable<Uint8Array>, stream: Stream): Promise<void> {
   const notifier = createNotifier();
   stream.addEventListener("drain", notifier.ring);

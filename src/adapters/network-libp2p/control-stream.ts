@@ -5,27 +5,27 @@ import { limits } from "../../core/limits.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { createFrameWriter } from "./frame-writer.ts";
 
-/** What a control stream tells; `ended` comes once and last. */
+/** `ended` is called exactly once, after all other callbacks. */
 export interface ControlListener {
   frame(bytes: Uint8Array): void;
-  /** A frame over the limit has come; the stream ends. */
+  /** A frame exceeded the size limit. The stream is then closed. */
   tooLong(): void;
   ended(): void;
 }
 
-/** Frames both ways over one libp2p stream, in order. */
+/** Ordered frames in both directions over one libp2p stream. */
 export interface ControlStream {
-  /** False where too much waits to be written already, or the stream has ended. */
+  /** Returns false if the send buffer is full or the stream has ended. */
   send(frame: Uint8Array): boolean;
-  /** Whether anything comes from the other end within `timeoutMs`; it is asked to speak. */
+  /** Pings the peer, and resolves to whether any data arrives within `timeoutMs`. */
   answers(timeoutMs: number): Promise<boolean>;
-  /** When something came last, on the clock's `monotonic`. */
+  /** Monotonic time at which data last arrived. */
   heardAt(): number;
   flush(): void;
   end(why: string): void;
 }
 
-/** No message is that short: an empty frame asks the other end to speak, one byte does so. */
+/** An empty frame is a ping and a one-byte frame is its reply. Real messages are longer. */
 const ask = new Uint8Array(0);
 const here = Uint8Array.of(0xc0);
 
@@ -52,7 +52,7 @@ export function createControlStream(
     }
     if (first.kind !== "too-long") return;
     listener.tooLong();
-    end("a frame over the limit came");
+    end("received a frame over the size limit");
   }
 
   function settle(isThere: boolean): void {
@@ -65,7 +65,7 @@ export function createControlStream(
   }
 
   stream.addEventListener("message", ({ data }) => receive(data.subarray()));
-  stream.addEventListener("remoteCloseWrite", () => end("the other end has closed it"));
+  stream.addEventListener("remoteCloseWrite", () => end("the peer closed the stream"));
   stream.addEventListener("close", () => {
     settle(false);
     listener.ended();
@@ -78,7 +78,7 @@ export function createControlStream(
       writer.write(ask);
       return new Promise((resolve) => {
         asking.add(resolve);
-        // Where this process was held up itself, the answer waits to be read: that comes first.
+        // If this process was stalled, the reply may be waiting in the socket: read it first.
         clock.after(timeoutMs, () => setImmediate(() => setImmediate(() => resolve(false))));
       });
     },

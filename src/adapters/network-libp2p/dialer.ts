@@ -5,16 +5,15 @@ import type { Random } from "../../ports/random.ts";
 import { raceDials } from "./dial-race.ts";
 import { retryDelayMs } from "./retry-delay.ts";
 
-/** Whom this node wants a link with, and when it dials them. */
+/** Tracks the peers that this node wants a link to, and schedules dials. */
 export interface Dialer {
   keepConnected(peer: NodeId | undefined, addresses: readonly string[]): void;
   abandon(peer: NodeId): void;
-  /** Where the peer is sought. */
   addressesOf(peer: NodeId): readonly string[];
-  /** Who has last answered for each seed; null where nobody has yet. */
+  /** For each seed, the node last reached at its address, or null if none has been. */
   seeds(): readonly (NodeId | null)[];
   found(peer: NodeId): void;
-  /** The link is gone. `isThere`: nothing speaks against dialling the peer at once. */
+  /** Reports a lost link. `isThere` means that the peer may be redialed without backoff. */
   lost(peer: NodeId, isThere: boolean): void;
   stop(): void;
 }
@@ -23,7 +22,7 @@ interface DialerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly self: string;
-  /** Gives who answers, maybe this node itself. A link with them comes of itself, or not. */
+  /** Returns the id of the node at the address, possibly our own. A link may or may not follow. */
   readonly dial: (address: string, signal: AbortSignal) => Promise<NodeId>;
   readonly isLinked: (peer: NodeId) => boolean;
 }
@@ -32,29 +31,29 @@ interface DialerState extends DialerDeps {
   readonly targets: Map<string, Target>;
 }
 
-/** Somebody who is dialled until there is a link, and again when it is lost. */
+/** A peer or seed that is dialed until it is linked, and again when the link is lost. */
 interface Target {
   readonly key: string;
-  /** Undefined for a seed: then whoever answered last is meant. */
+  /** Undefined for a seed, which stands for the node in `answeredBy`. */
   readonly peer: NodeId | undefined;
   answeredBy: NodeId | undefined;
   addresses: readonly string[];
-  /** Since the last link. */
+  /** Failed dials since the last link. */
   failures: number;
   dialling: AbortController | undefined;
   stopWaiting: () => void;
 }
 
-/** Of two nodes that lost each other, the one with the higher id leaves it to the other to dial. */
+/** After a disconnect, the node with the higher id waits this long for the other one to dial. */
 const patienceMs = 10_000;
-/** A link follows its connection at once, or something is wrong. */
+/** Redial if a successful dial has not produced a link within this time. */
 const linkDueMs = 10_000;
-/** One that was missing is back: maybe all are, and then they are dialled at this pace. */
+/** When one missing peer returns, a partition may have healed: redial the rest at this pace. */
 const healingEveryMs = 200;
 
 /**
- * Dials whom it is told to seek, and never gives up: a node that was cut off finds back by itself,
- * and so does half of a cluster, without a storm.
+ * Retries forever, with backoff and jitter, so that an isolated node or a partitioned cluster
+ * reconnects by itself without a storm of dials.
  */
 export function createDialer(deps: DialerDeps): Dialer {
   const state: DialerState = { ...deps, targets: new Map() };
@@ -112,7 +111,7 @@ function keepConnected(
   void attempt(state, target);
 }
 
-/** A peer that is sought by its id is not sought as a seed as well. */
+/** A target with the peer's id takes precedence over seeds that lead to the same peer. */
 function targetsFor({ targets }: DialerState, peer: NodeId): readonly Target[] {
   const own = targets.get(peer);
   if (own !== undefined) return [own];
@@ -161,13 +160,13 @@ async function reach(
   signal: AbortSignal,
 ): Promise<NodeId> {
   const { dial, self } = state;
-  if (!isMissing(state, target)) throw new Error("there is a link by now");
+  if (!isMissing(state, target)) throw new Error("the peer is already connected");
   const answered = await dial(address, signal);
   if (answered === self) {
     target.addresses = target.addresses.filter((each) => each !== address);
   }
   if (answered === self || answered !== (target.peer ?? answered)) {
-    throw new Error("somebody else answers there");
+    throw new Error("a different node is at this address");
   }
   return answered;
 }
@@ -182,7 +181,7 @@ function found(state: DialerState, peer: NodeId): void {
   const targets = targetsFor(state, peer);
   const wasMissing = targets.some(({ failures }) => failures > 0);
   for (const target of targets) {
-    // A dial under way goes on: cut off, it would look like a refused handshake at its other end.
+    // Let a dial in progress finish: the peer would count an aborted one as a failed handshake.
     target.stopWaiting();
     target.dialling = undefined;
     target.failures = 0;

@@ -3,15 +3,14 @@ import type { Stream } from "@libp2p/interface";
 import { frameHeader } from "../../contract/wire/framing.ts";
 import { limits } from "../../core/limits.ts";
 
-/** Writes frames to one libp2p stream. */
 export interface FrameWriter {
-  /** False where too much waits to be written already. */
+  /** Returns false if the send buffer is full. */
   write(frame: Uint8Array): boolean;
-  /** Hands over what was written in this turn of the event loop; else that is done at its end. */
+  /** Sends buffered frames now instead of at the end of this event loop turn. */
   flush(): void;
 }
 
-/** The frames of one turn go together: each write is encrypted, sent and acknowledged alone. */
+/** Batches the frames of one turn, because each write is encrypted and sent separately. */
 export function createFrameWriter(stream: Stream): FrameWriter {
   let waiting: Uint8Array[] = [];
   let waitingBytes = 0;
@@ -24,7 +23,7 @@ export function createFrameWriter(stream: Stream): FrameWriter {
     try {
       stream.send(Buffer.concat(frames));
     } catch (error) {
-      stream.abort(new Error("it can't be written", { cause: error }));
+      stream.abort(new Error("failed to write to the stream", { cause: error }));
     }
   }
 

@@ -15,32 +15,31 @@ import { updateWindowRarely } from "./rare-window-updates.ts";
 import { silentLogger } from "./silent-logger.ts";
 import { watchedNoise } from "./watched-noise.ts";
 
-/** What a libp2p node tells of, and what it asks. */
 export interface NodeListener {
-  /** Whether there is a link: then a dial that ends at this peer makes no other connection. */
+  /** If true, a dial that reaches this peer does not open a second connection. */
   isLinked(peer: NodeId): boolean;
   connection(connection: Connection): void;
-  /** The other end has opened a control stream. */
+  /** The peer opened a control stream. */
   control(connection: Connection, stream: Stream): void;
-  /** The other end asks for something in bulk. */
+  /** The peer opened a bulk stream. */
   bulk(connection: Connection, stream: Stream): void;
-  /** Somebody at this address was refused: it has no secret, or another one. */
+  /** A handshake with this address failed, usually because of a missing or wrong secret. */
   refused(address: string): void;
-  /** A node of this cluster is in the local network, linked or not. */
+  /** mDNS found a node of this cluster, which may already be linked. */
   found(peer: NodeId, addresses: readonly string[]): void;
 }
 
-/** The part of libp2p that Blanket needs. Importing this file loads all of it: it comes late. */
+/** The part of libp2p that Blanket uses. Import this file lazily: it loads all of libp2p. */
 export interface Libp2pNode {
   readonly id: NodeId;
   /** @throws PORT_TAKEN, CONFIG_INVALID */
   start(): Promise<void>;
   stop(): Promise<void>;
-  /** Where it listens, wildcards written out, without its id. */
+  /** Listen addresses, with wildcards expanded and without the peer id. */
   listening(): readonly string[];
   /**
-   * Gives who answers there, maybe this node itself, and connects to it unless it is linked.
-   * @throws what libp2p throws
+   * Returns the id of the node at the address, possibly our own, and connects unless it is linked.
+   * @throws libp2p's errors
    */
   dial(address: string, signal: AbortSignal): Promise<NodeId>;
   openControl(connection: Connection): Promise<Stream>;
@@ -48,17 +47,17 @@ export interface Libp2pNode {
 }
 
 export interface NodeOptions {
-  /** libp2p's protobuf of it. */
+  /** In libp2p's protobuf format. */
   readonly privateKey: Uint8Array;
   readonly secret: Uint8Array;
   readonly listen: readonly string[];
   readonly mdns: boolean;
-  /** Its name has the version of what is said over it. */
+  /** Includes the wire protocol version. */
   readonly controlProtocol: string;
 }
 
 const bulkProtocol = "/blanket/bulk/1";
-/** Opening a stream takes one round trip; a connection that needs longer is taken for dead. */
+/** Opening a stream takes one round trip. A connection that is slower than this counts as dead. */
 const openTimeoutMs = 5_000;
 
 export async function createLibp2pNode(
@@ -70,7 +69,7 @@ export async function createLibp2pNode(
     privateKey: privateKeyFromProtobuf(privateKey),
     addresses: { listen: [...listen] },
     transports: [tcp({ maxConnections: limits.peerConnectionsMax, backlog: 128 })],
-    // Who does not know the secret has another prologue, and no handshake completes.
+    // The Noise prologue is derived from the secret, so a handshake fails without the secret.
     connectionEncrypters: [
       watchedNoise(createHash("sha256").update("blanket/1\0").update(secret).digest(), (address) =>
         listener.refused(address),
@@ -102,7 +101,7 @@ export async function createLibp2pNode(
         (stream, connection) => {
           listener.bulk(connection, stream);
         },
-        // Twice as many: a stream is closed at one end a moment before it is at the other.
+        // Allow twice as many inbound, because one end closes a stream slightly before the other.
         { maxInboundStreams: 2 * limits.bulkStreamsMax, maxOutboundStreams: limits.bulkStreamsMax },
       );
       try {
@@ -124,7 +123,7 @@ export async function createLibp2pNode(
 
 async function dial(node: Libp2p, address: string, signal: AbortSignal): Promise<NodeId> {
   try {
-    // Without `force` libp2p would answer with a connection it has, which may be a dead one.
+    // Without `force`, libp2p returns an existing connection, which may be dead.
     const connection = await node.dial(multiaddr(address), { signal, force: true });
     return connection.remotePeer.toString() as NodeId;
   } catch (error) {
@@ -136,7 +135,7 @@ async function dial(node: Libp2p, address: string, signal: AbortSignal): Promise
   }
 }
 
-/** Ends a dial before its other end takes it for a connection, which would replace the link. */
+/** Aborts a redundant dial before the peer accepts it and replaces the existing link with it. */
 function letGoOfLinked(listener: NodeListener, peerId: PeerId): boolean {
   const peer = peerId.toString() as NodeId;
   if (listener.isLinked(peer)) throw new LinkedAlready(peer);
@@ -147,29 +146,29 @@ class LinkedAlready extends Error {
   readonly peer: NodeId;
 
   constructor(peer: NodeId) {
-    super("there is a link to who answers there");
+    super("the node at this address is already connected");
     this.peer = peer;
   }
 }
 
 const streamSettings = {
-  // Keeps a silent connection from being closed after two minutes.
+  // Prevents an idle connection from being closed after two minutes.
   keepAliveInterval: 15_000,
   maxInboundStreams: 4 * limits.bulkStreamsMax,
   maxOutboundStreams: 4 * limits.bulkStreamsMax,
-  // What a paused reader is sent all the same; libp2p resets a stream at 4 MiB of it.
+  // Bounds the data buffered for a paused reader. libp2p resets a stream at 4 MiB.
   streamOptions: { maxStreamWindowSize: 1024 * 1024 },
 };
 
 /**
- * libp2p's own limits suit a public network: five connections a second from one machine, few at a
- * time. Whom to dial again, and when, is decided here (`seeker.ts`).
+ * libp2p's defaults suit a public network: five connections a second per host, and few pending at
+ * once. Its reconnection is disabled because `dialer.ts` does that.
  */
 const connectionSettings = {
   maxConnections: limits.peerConnectionsMax,
   inboundConnectionThreshold: 200,
   maxIncomingPendingConnections: 200,
-  // A handshake costs 30 to 70 ms of processor time: more at once would all be late.
+  // A handshake takes 30 to 70 ms of CPU, so more parallel dials would all time out.
   maxParallelDials: 16,
   maxDialQueueLength: 2_000,
   addressDialTimeout: 5_000,

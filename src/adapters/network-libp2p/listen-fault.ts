@@ -3,7 +3,7 @@ import { createServer } from "node:net";
 import { BlanketError } from "../../core/errors.ts";
 
 /**
- * Why libp2p could not listen, which it says in many words and no code.
+ * Finds out why libp2p could not listen. Its own error has no code.
  * @returns PORT_TAKEN or CONFIG_INVALID
  */
 export async function listenFault(
@@ -21,7 +21,7 @@ export async function listenFault(
 function portTaken(address: string, cause: unknown): BlanketError {
   return new BlanketError(
     "PORT_TAKEN",
-    `something listens at ${address} already, maybe another node; choose another port with --listen.`,
+    `${address} is already in use, possibly by another node; choose another port with --listen.`,
     { address },
     cause,
   );
@@ -30,13 +30,13 @@ function portTaken(address: string, cause: unknown): BlanketError {
 function notHere(address: string, code: string, cause: unknown): BlanketError {
   return new BlanketError(
     "CONFIG_INVALID",
-    `no other node can be listened to at ${address} (${code}); use an address of this machine, such as /ip4/0.0.0.0/tcp/8774.`,
+    `cannot listen for peers on ${address} (${code}); use an address of this machine, such as /ip4/0.0.0.0/tcp/8774.`,
     { address },
     cause,
   );
 }
 
-/** The system's code for it; undefined where one can listen. */
+/** Tries to listen on the address. Returns the errno name, or undefined on success. */
 function whyNot(address: string): Promise<string | undefined> {
   const [, , host = "", , port] = address.split("/");
   return new Promise((resolve) => {

@@ -20,15 +20,15 @@ export interface Libp2pDeps {
 }
 
 export interface Libp2pOptions {
-  /** libp2p's protobuf of the node's key: what its file `node.key` holds. */
+  /** The contents of `node.key`, in libp2p's protobuf format. */
   readonly privateKey: Uint8Array;
-  /** The cluster's, 32 random bytes: without it no handshake completes. */
+  /** The cluster secret, 32 random bytes. */
   readonly secret: Uint8Array;
   /** Multiaddrs. */
   readonly listen: readonly string[];
-  /** Multiaddrs to be told to others, in place of what this machine knows of itself. */
+  /** Multiaddrs to announce to peers instead of the listen addresses. */
   readonly advertise: readonly string[];
-  /** Finds the cluster's nodes in the local network. */
+  /** Discover cluster members on the local network. */
   readonly mdns: boolean;
 }
 
@@ -43,7 +43,7 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
 
   async function begin(): Promise<void> {
     try {
-      // There before it listens: who comes at once is answered.
+      // Set `parts` before listening, so that the first inbound connection can be served.
       parts = await assemble({ ...deps, refusals, listener: () => listener, bulk }, options);
       await parts.node.start();
     } catch (error) {
@@ -88,7 +88,7 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
       if (link === undefined) return false;
       const frame = encode(message);
       if (frame.length <= limits.frameBytesMax) return link.stream.send(frame);
-      refusals.frame(to, "it is too large to be sent");
+      refusals.frame(to, "it is too large to send");
       return false;
     },
     request: (to, head, signal) => ask(parts, to, head, signal),
@@ -108,10 +108,10 @@ const silentListener: NetworkListener = {
 };
 
 function answerNothing(): Promise<never> {
-  return Promise.reject(new Error("nobody answers bulk requests"));
+  return Promise.reject(new Error("no bulk request handler is registered"));
 }
 
-/** News go to all in a row, and are encoded once. */
+/** A broadcast sends the same message to each peer in turn, so encode it only once. */
 function rememberLast(encode: (message: PeerMessage) => Uint8Array) {
   let last: PeerMessage | undefined;
   let frame: Uint8Array;
@@ -122,7 +122,7 @@ function rememberLast(encode: (message: PeerMessage) => Uint8Array) {
   };
 }
 
-/** Only nodes on the same machine can use those. */
+/** Loopback addresses only help nodes on the same machine. */
 function loopbackLast(a: string, b: string): number {
   return Number(isLoopback(a)) - Number(isLoopback(b));
 }
@@ -150,7 +150,7 @@ async function ask(
 function unreachable(peer: NodeId, cause?: unknown): BlanketError {
   return new BlanketError(
     "PEER_UNREACHABLE",
-    `the node ${peer} can't be asked now; see \`blanket ls nodes\`, and try again.`,
+    `node ${peer} is unreachable; check \`blanket ls nodes\` and try again.`,
     { peer },
     cause,
   );

@@ -5,35 +5,34 @@ import { sleep } from "../../core/sleep.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { type ControlStream, createControlStream } from "./control-stream.ts";
 
-/** What becomes of the links to others. */
 export interface LinkListener {
   connected(peer: NodeId): void;
   frame(peer: NodeId, bytes: Uint8Array): void;
-  /** The peer sent a frame over the limit. */
+  /** The peer sent a frame over the size limit. */
   tooLong(peer: NodeId): void;
-  /** The connection lives, but the peer takes no control stream on it. */
+  /** The connection is open, but the peer rejected the control stream. */
   unopened(peer: NodeId, error: unknown): void;
-  /** The control stream is gone. */
+  /** The control stream closed. */
   disconnected(peer: NodeId): void;
-  /** The connection on which it was is gone, and there is no other. */
+  /** The link's connection closed and has not been replaced. */
   lost(peer: NodeId, connection: Connection): void;
 }
 
-/** A peer's one connection with the control stream on it. */
+/** The single connection to a peer, and its control stream. */
 export interface Link {
   readonly connection: Connection;
   readonly stream: ControlStream;
 }
 
 export interface PeerLinks {
-  /** A new connection, whoever dialled. */
+  /** Reports a new connection, inbound or outbound. */
   opened(connection: Connection): void;
-  /** The other end has opened a control stream. */
+  /** The peer opened a control stream. */
   accepted(connection: Connection, stream: Stream): void;
   get(peer: NodeId): Link | undefined;
   peers(): readonly NodeId[];
   drop(peer: NodeId): void;
-  /** Closes all, after what waits to be written. */
+  /** Flushes pending writes and closes all links. */
   close(): Promise<void>;
 }
 
@@ -48,38 +47,38 @@ interface LinkState extends LinkDeps {
   readonly links: Map<NodeId, Link>;
   /** The connections on which this node opens the control stream. */
   readonly chosen: Map<NodeId, Chosen>;
-  /** Connections that have carried a link, and whose end is waited for. */
+  /** Connections that have carried a link and already have a close listener. */
   readonly used: WeakSet<Connection>;
 }
 
 interface Chosen {
   readonly connection: Connection;
-  /** On the clock's `monotonic`. */
+  /** Monotonic time. */
   readonly since: number;
-  /** Undefined where it can't be opened. */
+  /** Resolves to undefined if the stream cannot be opened. */
   readonly stream: Promise<ControlStream | undefined>;
 }
 
-/** How long a link may be silent before the other end is asked to speak, and then to answer. */
+/** A link that is idle for `silenceMs` is pinged, and must reply within `answerMs`. */
 const silenceMs = 10_000;
 const answerMs = 5_000;
-/** The time to answer where another connection waits to take its place. */
+/** Ping timeout when another connection is waiting to replace this one. */
 const rivalAnswerMs = 1_000;
-/** Longer than the handshakes take of two nodes that dial each other, also where both are busy. */
+/** Longer than the handshakes of two busy nodes that dial each other simultaneously. */
 const rivalsDueMs = 10_000;
-/** A stream that ends at once, again and again, must not keep both nodes busy. */
+/** Prevents a busy loop if the stream keeps closing immediately. */
 const reopenMs = 100;
-/** Longer than the other end needs to find out that an older connection is dead. */
+/** Longer than the peer needs to detect that an older connection is dead. */
 const controlDueMs = 10_000;
 
 /**
- * Keeps one connection and one control stream a pair of nodes, though both may dial at once, and
- * though one of them may hold on to a connection that the other has lost. The node with the lower
- * id decides alone: it opens the control stream on the first connection, and closes those that come
- * soon after unless the first one is dead. The other node takes what is opened last.
+ * Keeps one connection and one control stream per pair of nodes, even if both dial at once or one
+ * still holds a connection that the other has lost. The node with the lower id decides. It opens
+ * the control stream on the first connection and, unless that connection is dead, closes any that
+ * arrive soon after. The other node uses the most recently opened stream.
  *
- * Much later nobody dials who has a link: that is another process with the same key, from a copied
- * disk. It takes the place of the first one, so that the two are told of each other.
+ * A linked peer never dials again, so a much later connection comes from a second process with the
+ * same key (a copied disk). It replaces the first connection, so that the duplicate is detected.
  */
 export function createPeerLinks(deps: LinkDeps): PeerLinks {
   const state: LinkState = { ...deps, links: new Map(), chosen: new Map(), used: new WeakSet() };
@@ -92,13 +91,14 @@ export function createPeerLinks(deps: LinkDeps): PeerLinks {
     },
     accepted(connection, stream) {
       const peer = peerOf(connection);
-      if (self < peer) stream.abort(new Error("the node with the lower id opens this"));
+      if (self < peer)
+        stream.abort(new Error("only the node with the lower id may open the control stream"));
       else carry(state, peer, connection, stream);
     },
     get: (peer) => links.get(peer),
     peers: () => [...links.keys()],
     drop(peer) {
-      const reason = new Error("this node wants no link any more");
+      const reason = new Error("this node dropped the link");
       chosen.get(peer)?.connection.abort(reason);
       links.get(peer)?.connection.abort(reason);
     },
@@ -112,7 +112,6 @@ export function createPeerLinks(deps: LinkDeps): PeerLinks {
   };
 }
 
-/** Who is at the other end. */
 export function peerOf(connection: Connection): NodeId {
   return connection.remotePeer.toString() as NodeId;
 }
@@ -123,8 +122,8 @@ async function choose(state: LinkState, peer: NodeId, connection: Connection): P
     const stream = await held.stream;
     const isNew = clock.monotonic() - held.since < rivalsDueMs;
     if (isNew && (await stream?.answers(rivalAnswerMs))) return close(connection);
-    held.connection.abort(new Error("another one has come in its place"));
-    // Where two came at once, the other one may be in its place by now.
+    held.connection.abort(new Error("replaced by a newer connection"));
+    // If two connections arrived at once, the other one may already have replaced `held`.
     if (chosen.get(peer) === held) chosen.delete(peer);
   }
   connection.addEventListener("close", () => {
@@ -149,7 +148,7 @@ async function opened(
     return carry(state, peer, connection, await state.openControl(connection));
   } catch (error) {
     if (connection.status === "open") state.listener.unopened(peer, error);
-    connection.abort(new Error("it takes no control stream", { cause: error }));
+    connection.abort(new Error("the peer rejected the control stream", { cause: error }));
     return undefined;
   }
 }
@@ -163,9 +162,9 @@ function carry(
   const { clock, listener, links } = state;
   const held = links.get(peer);
   if (held !== undefined && held.connection !== connection) {
-    held.connection.abort(new Error("the other end has chosen another one"));
+    held.connection.abort(new Error("the peer chose another connection"));
   }
-  held?.stream.end("the other end has opened another one");
+  held?.stream.end("the peer opened another control stream");
   if (stream.status !== "open") {
     controlMissing(state, peer, connection);
     return undefined;
@@ -189,7 +188,7 @@ function ended(state: LinkState, peer: NodeId, connection: Connection): void {
   if (connection.status === "open") controlMissing(state, peer, connection);
 }
 
-/** Word of a stream's end may come before that of its connection's, or after it. */
+/** A stream's close event can arrive before or after its connection's. */
 function awaitEnd({ used, links, listener }: LinkState, peer: NodeId, connection: Connection) {
   if (used.has(connection)) return;
   used.add(connection);
@@ -199,7 +198,7 @@ function awaitEnd({ used, links, listener }: LinkState, peer: NodeId, connection
   });
 }
 
-/** The connection lives, but has no control stream. */
+/** Handles an open connection that has no control stream. */
 function controlMissing(state: LinkState, peer: NodeId, connection: Connection): void {
   if (state.self < peer) return openAfter(reopenMs, state, peer, connection);
   state.clock.after(controlDueMs, () => {
@@ -207,7 +206,7 @@ function controlMissing(state: LinkState, peer: NodeId, connection: Connection):
   });
 }
 
-/** A connection whose other end has vanished without a word would stay open for many minutes. */
+/** Without pings, a connection to a vanished peer would stay open for many minutes. */
 function watch(state: LinkState, peer: NodeId, link: Link): void {
   const { clock, links } = state;
   clock.after(silenceMs, () => {
@@ -217,7 +216,7 @@ function watch(state: LinkState, peer: NodeId, link: Link): void {
   async function askIfSilent(): Promise<void> {
     const isSilent = clock.monotonic() - link.stream.heardAt() >= silenceMs;
     if (isSilent && !(await link.stream.answers(answerMs))) {
-      link.connection.abort(new Error("its other end is silent"));
+      link.connection.abort(new Error("the peer did not respond to a ping"));
     } else {
       watch(state, peer, link);
     }
@@ -228,6 +227,6 @@ async function close(connection: Connection): Promise<void> {
   try {
     await connection.close();
   } catch (error) {
-    connection.abort(new Error("it does not close", { cause: error }));
+    connection.abort(new Error("failed to close the connection", { cause: error }));
   }
 }

@@ -6,17 +6,17 @@ import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { createNotifier } from "./notifier.ts";
 
-/** One side of a bulk stream as it is read: a head, then bytes to the end. */
+/** The reading side of a bulk stream: one head frame, then the body. */
 export interface BulkReader {
-  /** Rejects where the stream ends first, or says something else. */
+  /** Rejects if the stream ends early or the head is invalid. */
   head(): Promise<unknown>;
-  /** Throws where the stream ends before it is complete. */
+  /** Throws if the stream is cut off. */
   readonly body: AsyncIterable<Uint8Array>;
 }
 
 /**
- * Reads a libp2p stream as fast as it is asked to, and no faster: libp2p's own iterator takes in
- * whatever comes, and ends in the same way whether the other end had finished or had died.
+ * Reads a libp2p stream with backpressure. libp2p's own iterator buffers without limit, and does
+ * not distinguish a finished peer from a dead one.
  */
 export function readBulk(stream: Stream): BulkReader {
   const pieces: Uint8Array[] = [];
@@ -26,7 +26,7 @@ export function readBulk(stream: Stream): BulkReader {
   stream.addEventListener("message", ({ data }) => {
     if (data.byteLength > 0) pieces.push(data.subarray());
     notifier.ring();
-    // Not at once: a stream that is paused within its own `resume` goes on taking in.
+    // Deferred, because pausing a stream from inside its own `resume` has no effect.
     queueMicrotask(pauseUnlessRead);
   });
   stream.addEventListener("remoteCloseWrite", () => {
@@ -39,7 +39,7 @@ export function readBulk(stream: Stream): BulkReader {
     if (pieces.length > 0 && stream.readStatus === "readable") stream.pause();
   }
 
-  /** Undefined at the end. */
+  /** Returns undefined at the end of the stream. */
   async function nextPiece(): Promise<Uint8Array | undefined> {
     for (;;) {
       const piece = pieces.shift();
@@ -72,25 +72,22 @@ export function readBulk(stream: Stream): BulkReader {
         yield piece;
       }
     } finally {
-      if (!isComplete) stream.abort(new Error("nobody reads the rest"));
+      if (!isComplete) stream.abort(new Error("the reader stopped before the end of the stream"));
     }
   }
 
   return { head, body: body() };
 }
 
-/** What has come already can be read, even where the connection is gone and nobody can be told. */
+/** Buffered data stays readable even if `resume` throws because the connection is gone. */
 function resume(stream: Stream): void {
   try {
     stream.resume();
   } catch (error) {
-    stream.abort(new Error("it can't be resumed", { cause: error }));
+    stream.abort(new Error("failed to resume the stream", { cause: error }));
   }
 }
 
 function brokenOff(): BlanketError {
-  return new BlanketError(
-    "PEER_UNREACHABLE",
-    "the other node broke off before it had said everything; try again.",
-  );
+  return new BlanketError("PEER_UNREACHABLE", "the other node's response was cut off; try again.");
 }

@@ -8,19 +8,19 @@ interface RefusalsDeps {
   readonly metrics: Metrics;
 }
 
-/** What was refused so far, and from whom it was said in the log already. */
+/** Counts rejected frames and handshakes, and logs each cause once per peer. */
 export interface Refusals {
-  /** A frame of this node that came, or was to go, the other way. */
+  /** An inbound or outbound frame was rejected. */
   frame(peer: NodeId, why: string): void;
-  /** So many things that only a newer version knows. */
+  /** `count` messages or deltas need a newer version. */
   newer(peer: NodeId, count: number): void;
-  /** A peer took no control stream. */
+  /** The peer rejected the control stream. */
   stream(peer: string, error: unknown): void;
   handshake(address: string): void;
   counts(): Pick<NetworkStatus, "refusedFrames" | "refusedOf" | "refusedHandshakes">;
 }
 
-/** Who never stops trying fills no log; past this many names they are said anew. */
+/** Bounds the set of causes already logged. When it is full, it is cleared. */
 const namesMax = 1_000;
 
 export function createRefusals({ log, metrics }: RefusalsDeps): Refusals {
@@ -39,7 +39,7 @@ export function createRefusals({ log, metrics }: RefusalsDeps): Refusals {
   function refuse(peer: NodeId, why: string, count: number): void {
     refusedFrames += count;
     refusedOf.set(peer, (refusedOf.get(peer) ?? 0) + count);
-    if (isNew(`${peer} ${why}`)) log.warn(`a frame was refused: ${why}`, { peer });
+    if (isNew(`${peer} ${why}`)) log.warn(`rejected a frame: ${why}`, { peer });
   }
 
   return {
@@ -49,19 +49,22 @@ export function createRefusals({ log, metrics }: RefusalsDeps): Refusals {
     },
     newer(peer, count) {
       metrics.count("frames_newer_total", [], count);
-      refuse(peer, "it says something that this version does not know", count);
+      refuse(peer, "it contains data that this version does not understand", count);
     },
     stream(peer, error) {
       if (!isNew(peer)) return;
-      log.warn("another node takes no messages; it may run another version", { peer, error });
+      log.warn("peer rejected the control stream; it may run an incompatible version", {
+        peer,
+        error,
+      });
     },
     handshake(address) {
       refusedHandshakes += 1;
       metrics.count("handshakes_refused_total");
-      // Whoever dials has another port each time.
+      // Ignore the port, which changes with each dial.
       const host = address.split("/").slice(0, 3).join("/");
       if (!isNew(host)) return;
-      log.warn("no handshake with this address: it may not have the cluster's secret", { host });
+      log.warn("handshake failed; the peer may not have this cluster's secret", { host });
     },
     counts: () => ({
       refusedFrames,

@@ -4,17 +4,13 @@ import type { HeldRun } from "./held-runs.ts";
 import { createKeeperLink, type LinkOptions } from "./keeper-link.ts";
 import type { RunnerState } from "./runner-state.ts";
 
-/** After a keeper that could not be started, while runs wait for news. */
+/** Delay before trying to start a keeper again while runs are waiting for one. */
 const retryMs = 5_000;
-/**
- * A keeper that dies sooner may do so again: the next one is started after a pause that doubles.
- */
+/** A keeper that dies sooner than this may be in a crash loop: restart with exponential backoff. */
 const hastyLossMs = 1_000;
 const firstPauseMs = 50;
 
-/**
- * A keeper that lives is reached before anything else; one that must be started comes up meanwhile.
- */
+/** Waits for the connection to an existing keeper. A new keeper starts in the background. */
 export async function start(state: RunnerState, options: LinkOptions): Promise<void> {
   if (state.link !== undefined) return;
   state.link = createKeeperLink({ clock: state.clock, log: state.log }, options, {
@@ -30,7 +26,7 @@ export async function start(state: RunnerState, options: LinkOptions): Promise<v
   }
 }
 
-/** Lets go of the keeper, and of everything that was waited for. */
+/** Disconnects from the keeper, drops all tracked runs and rejects pending inquiries. */
 export async function disconnect(state: RunnerState): Promise<void> {
   const { link } = state;
   state.link = undefined;
@@ -39,14 +35,15 @@ export async function disconnect(state: RunnerState): Promise<void> {
   state.unsettled.clear();
   state.isRecovered = false;
   state.inquiries.fail(
-    new BlanketError("KEEPER_UNAVAILABLE", "The node has let go of its keeper; start it again."),
+    new BlanketError(
+      "KEEPER_UNAVAILABLE",
+      "The node has disconnected from its keeper; restart the node.",
+    ),
   );
   await link?.close();
 }
 
-/**
- * There must be a keeper: whoever waits for one is served when it is there, or told that none is.
- */
+/** Connects to a keeper, starting one if needed. Pending requests are then sent, or failed. */
 export function ensure(state: RunnerState): void {
   const { link } = state;
   if (link === undefined || link.hello() !== undefined || state.isEnsuring) return;
@@ -65,7 +62,7 @@ export function ensure(state: RunnerState): void {
   );
 }
 
-/** What was asked of no keeper yet is said now; what was asked of another one is asked after. */
+/** Sends queued requests, and asks about the runs that were sent to a previous keeper. */
 function opened(state: RunnerState): void {
   const { link, held, inquiries } = state;
   for (const { id, attempt } of inquiries.open()) link?.say({ kind: "inquire", id, attempt });
@@ -77,7 +74,7 @@ function opened(state: RunnerState): void {
   if (state.isRecovered) sayRecovered(state);
 }
 
-/** Another keeper knows of the run what its journal says, which may be less than was said. */
+/** A new keeper knows only what is in the journal, which may lack the latest stop or lease. */
 function sayAgain({ link }: RunnerState, run: HeldRun): void {
   const { id, attempt, stopGraceMs, leaseUntilMs } = run;
   link?.say({ kind: "inquire", id, attempt });
@@ -86,8 +83,8 @@ function sayAgain({ link }: RunnerState, run: HeldRun): void {
 }
 
 /**
- * Has the keeper start it. Not a leased run where the keeper is of the first version, which would
- * let it outlive its lease: that keeper goes if it has nothing else, or the run is voided.
+ * Sends the start request. A keeper without lease support would let a leased run outlive its lease,
+ * so that keeper is replaced if it has no other runs. Otherwise the run is voided.
  */
 export function sayStart(state: RunnerState, run: HeldRun): void {
   const { link, held, clock } = state;
@@ -101,14 +98,12 @@ export function sayStart(state: RunnerState, run: HeldRun): void {
     link?.renew();
     ensure(state);
   } else {
-    const reason = "its keeper is of an earlier version, and can't end what is leased";
+    const reason = "the keeper is an older version that cannot enforce leases";
     clock.after(0, () => held.take({ kind: "voided", id, attempt, reason }));
   }
 }
 
-/**
- * What an earlier daemon, or a message to an earlier keeper, failed to acknowledge is forgotten.
- */
+/** Lets the keeper forget ended runs whose acknowledgement was lost in a crash. */
 export function sayRecovered({ link, held, inquiries, unsettled }: RunnerState): void {
   const open = [...held.all(), ...inquiries.open(), ...unsettled.values()];
   link?.say({ kind: "recovered", open: open.map(({ id, attempt }) => ({ id, attempt })) });
@@ -124,9 +119,11 @@ function failed(state: RunnerState, error: BlanketError): void {
   if (held.count() > 0) clock.after(retryMs, () => ensure(state));
 }
 
-/** The keeper is gone. Its journal knows more: the next one reads it. */
+/** The next keeper recovers the runs from the journal. */
 function lost(state: RunnerState, afterMs: number): void {
-  state.log.warn("the keeper is gone; what it ran goes on, and is looked for", { afterMs });
+  state.log.warn("lost the keeper; its tasks keep running and a new keeper will look for them", {
+    afterMs,
+  });
   state.hastyLosses = afterMs > hastyLossMs ? 0 : state.hastyLosses + 1;
   if (state.hastyLosses === 0) return ensure(state);
   const pauseMs = Math.min(firstPauseMs * 2 ** state.hastyLosses, retryMs);

@@ -2,7 +2,7 @@ import { keyOf } from "./held-runs.ts";
 import type { RunnerState } from "./runner-state.ts";
 import type { SaidLine } from "./session.ts";
 
-/** Takes in what the keeper says, in order. */
+/** Handles the keeper's messages in order. */
 export function handleMessage(state: RunnerState, line: SaidLine): void {
   if (state.inbox !== undefined) {
     state.inbox.push(line);
@@ -19,7 +19,7 @@ export function handleMessage(state: RunnerState, line: SaidLine): void {
     const run = { id, attempt, request: undefined, isStartedTold: true };
     state.held.hold({ ...run, stopGraceMs, leaseUntilMs });
   }
-  // Whoever asked goes on first: the run's end must not reach the listener before the answer.
+  // Buffer later messages, so the caller sees this response before the run's end is reported.
   state.inbox = [];
   setImmediate(() => {
     const lines = state.inbox ?? [];
@@ -28,15 +28,17 @@ export function handleMessage(state: RunnerState, line: SaidLine): void {
   });
 }
 
-/** The keeper must not forget what was told until that is stored. */
+/** The keeper must remember a reported outcome until the node has stored it. */
 function noteEnd({ unsettled }: RunnerState, line: Exclude<SaidLine, { kind: "replaced" }>): void {
   const { id, attempt } = line;
   const runs = line.kind === "started" || (line.kind === "facts" && line.facts.kind === "running");
   if (!runs) unsettled.set(keyOf(id, attempt), { id, attempt });
 }
 
-/** Two daemons on one keeper would take it from each other for ever. */
+/** Do not reconnect: two daemons would keep taking the keeper from each other. */
 function replaced(state: RunnerState): void {
-  state.log.error("another daemon has taken over the keeper; this one starts no more tasks");
+  state.log.error(
+    "another node process has taken over the keeper; this node will not start any more tasks",
+  );
   void state.link?.close();
 }

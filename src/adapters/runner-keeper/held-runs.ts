@@ -3,27 +3,27 @@ import type { RunFacts } from "../../core/journal.ts";
 import type { RunnerListener, RunRequest } from "../../ports/runner.ts";
 import type { SaidLine } from "./session.ts";
 
-/** A run whose end the daemon waits for. */
+/** A run that the daemon is waiting on. */
 export interface HeldRun {
   readonly id: TaskId;
   readonly attempt: number;
-  /** Until it has been said to a keeper. */
+  /** Cleared once the request has been sent to a keeper. */
   request: RunRequest | undefined;
   isStartedTold: boolean;
-  /** It is to be stopped, with this grace; said again to a keeper that comes later. */
+  /** Set if a stop was requested. Sent again to a replacement keeper. */
   stopGraceMs: number | undefined;
-  /** When its lease is over, in milliseconds since the kernel started; also said again. */
+  /** Lease expiry in milliseconds since boot. Sent again to a replacement keeper. */
   leaseUntilMs: number | undefined;
 }
 
-/** What a daemon waits to hear, and the telling of it: each fact once, `started` before `ended`. */
+/** Tracks runs and reports each event to the listener once, `started` before `ended`. */
 export interface HeldRuns {
   hold(run: HeldRun): void;
   find(id: TaskId, attempt: number): HeldRun | undefined;
   all(): readonly HeldRun[];
   drop(run: HeldRun): void;
   count(): number;
-  /** Takes in a fact of the keeper; what nobody waits for is ignored. */
+  /** Messages about untracked runs are ignored. */
   take(line: Exclude<SaidLine, { kind: "replaced" }>): void;
 }
 
@@ -40,17 +40,19 @@ export function createHeldRuns(listener: () => RunnerListener): HeldRuns {
     runs.delete(keyOf(run.id, run.attempt));
   }
 
-  /** The answer about a run that another keeper, or another connection, was asked to start. */
+  /**
+   * Handles the status of a run that was requested from another keeper or over another connection.
+   */
   function learn(run: HeldRun, facts: RunFacts): void {
     const { id, attempt } = run;
     if (facts.kind === "voided") {
       drop(run);
-      return listener().voided(id, attempt, "its keeper was killed before it started this");
+      return listener().voided(id, attempt, "the keeper was killed before it started this attempt");
     }
     if (facts.pid > 0) started(run, facts.pid, facts.startedAt);
     if (facts.kind === "running") return;
     drop(run);
-    const reason = "its keeper was killed, so nobody saw its end";
+    const reason = "the keeper was killed, so the exit status is unknown";
     const lost = { cause: "lost", at: facts.startedAt, reason } as const;
     listener().ended(id, attempt, facts.kind === "ended" ? facts.end : lost);
   }

@@ -18,26 +18,26 @@ import {
 } from "./keeper-socket.ts";
 import { type KeeperSession, openSession, type SaidLine } from "./session.ts";
 
-/** The way to the keeper: there is one, or one is made. */
 export interface KeeperLink {
-  /** Undefined while there is no keeper to talk to. */
+  /** Undefined while disconnected. */
   hello(): KeeperHello | undefined;
   /**
-   * Connects to the keeper that lives. Where there is none, starts one if `mayStart`, else gives
-   * false. Calls during an attempt share it. @throws KEEPER_UNAVAILABLE
+   * Connects to the running keeper. If there is none, starts one if `mayStart`, and otherwise
+   * returns false. Concurrent calls share one attempt.
+   * @throws KEEPER_UNAVAILABLE
    */
   open(mayStart: boolean): Promise<boolean>;
-  /** Says it to the keeper; nothing happens without one. */
+  /** Does nothing while disconnected. */
   say(line: DaemonLine): void;
-  /** Lets go of a keeper that keeps no leases: `open` waits for its end, and starts another. */
+  /** Drops a keeper without lease support. `open` then waits for its exit and starts another. */
   renew(): void;
-  /** Lets go, for good. */
+  /** Disconnects permanently. */
   close(): Promise<void>;
 }
 
 export interface LinkEvents {
   line(line: SaidLine): void;
-  /** The keeper went away by itself, `afterMs` after it was reached. */
+  /** The connection was lost unexpectedly, `afterMs` after it was made. */
   lost(afterMs: number): void;
 }
 
@@ -45,11 +45,11 @@ export interface LinkOptions extends KeeperProgram {
   readonly dataDirectory: string;
 }
 
-/** An old keeper answers at once; a new one has to load first, on a machine that may be busy. */
+/** A running keeper responds at once. A new one must load first, possibly on a busy machine. */
 const helloWithinMs = { old: 5_000, new: 15_000 } as const;
-/** The exit code of a keeper that found another one. */
+/** Exit code of a keeper that found another keeper running. */
 const anotherLives = 75;
-/** Tries to reach or start a keeper, and the pauses between: one may be ending just now. */
+/** Delays between connection attempts. A keeper may be exiting just as we connect. */
 const pausesMs = [50, 200, 1_000, 2_000];
 const closeWithinMs = 1_000;
 
@@ -60,10 +60,10 @@ interface LinkState {
   readonly events: LinkEvents;
   open: { readonly session: KeeperSession; readonly hello: KeeperHello } | undefined;
   opening: Promise<boolean> | undefined;
-  /** Talked to, but not yet or no longer of use. */
+  /** A session that has not completed the hello exchange. */
   pending: KeeperSession | undefined;
   isClosed: boolean;
-  /** A keeper must keep leases. */
+  /** Reject keepers without lease support. */
   mustLease: boolean;
 }
 
@@ -86,7 +86,8 @@ export function createKeeperLink(
   return {
     hello: () => state.open?.hello,
     async open(mayStart) {
-      if (state.isClosed) throw unavailable(options.dataDirectory, "another daemon has it");
+      if (state.isClosed)
+        throw unavailable(options.dataDirectory, "another node process has taken it over");
       if (state.open !== undefined) return true;
       state.opening ??= reach(state, mayStart).finally(() => {
         state.opening = undefined;
@@ -136,7 +137,9 @@ async function tryOnce(state: LinkState, mayStart: boolean): Promise<Way> {
     const started = startKeeper(options, options.dataDirectory);
     const session = openSession(started.socket, log);
     const early = started.ended.then((code): never => {
-      throw new Error(code === anotherLives ? "another keeper lives" : `it ended with ${code}`);
+      throw new Error(
+        code === anotherLives ? "another keeper is running" : `it exited with code ${code}`,
+      );
     });
     early.catch(() => undefined);
     return await Promise.race([greet(state, session, "new", true), early]);
@@ -146,8 +149,8 @@ async function tryOnce(state: LinkState, mayStart: boolean): Promise<Way> {
 }
 
 /**
- * Waits for the keeper's hello. One of another protocol can't be talked to: it ends when it runs
- * empty, and whoever needs a keeper waits for that.
+ * Waits for the keeper's hello. An incompatible keeper exits when its last run ends, and with
+ * `mayWait` this waits for that.
  */
 async function greet(
   state: LinkState,
@@ -158,7 +161,7 @@ async function greet(
   const { clock, log } = state;
   state.pending = session;
   const withinMs = helloWithinMs[age];
-  const silence = new Error(`it said nothing for ${withinMs / 1000} s`);
+  const silence = new Error(`it did not respond within ${withinMs / 1000} s`);
   const cancel = clock.after(withinMs, () => session.destroy(silence));
   try {
     const hello = await session.hello;
@@ -168,13 +171,13 @@ async function greet(
         return { kind: "absent" };
       }
       const { version: keeperVersion, pid } = hello;
-      const message = "a keeper of another version holds the runs; waiting until it has none";
+      const message = "a keeper of another version is still running tasks; waiting for them to end";
       log.warn(message, { keeperVersion, pid });
       cancel();
       await session.closed;
-      throw new Error("a keeper of another version has ended");
+      throw new Error("a keeper of another version has exited");
     }
-    if (state.isClosed) throw new Error("it is not wanted any more");
+    if (state.isClosed) throw new Error("the node is disconnecting");
     session.say({ kind: "hello", protocol: keeperProtocol, version });
     enter(state, session, hello);
     return { kind: "open" };
@@ -211,7 +214,7 @@ function unavailable(dataDirectory: string, cause: unknown): BlanketError {
   const why = cause instanceof Error ? cause.message : String(cause);
   return new BlanketError(
     "KEEPER_UNAVAILABLE",
-    `The keeper, which starts tasks, can't be reached or started: ${why}. ` +
+    `Cannot reach or start the keeper, the process that runs tasks: ${why}. ` +
       `See ${keeperDirectory(dataDirectory)}/log.`,
     { dataDirectory },
     cause,

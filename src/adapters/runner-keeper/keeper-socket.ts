@@ -3,16 +3,16 @@ import { closeSync, constants, openSync, statSync } from "node:fs";
 import { createConnection, type Socket } from "node:net";
 import { join } from "node:path";
 
-/** Ways to a keeper: the socket of one that lives, or a new one with a socket in its hands. */
+/** Connects to a running keeper's socket, or starts a keeper with a connected socket. */
 
-/** The longest name that fits a socket's address together with its closing zero byte: unix(7). */
+/** Longest socket path, excluding the terminating NUL: unix(7). */
 const socketPathBytesMax = 107;
-/** What the keeper has to say is little; past this its log begins anew. */
+/** A larger keeper log is truncated when the next keeper starts. */
 const logBytesMax = 1024 * 1024;
 /**
- * A keeper holds little and lives long. One thread and a small young generation keep its memory
- * small, it collects garbage when it is idle, and a bound makes a leak show itself as an end, which
- * costs outcomes but no node.
+ * The keeper is small and long-lived. One thread and a small young generation keep its memory low,
+ * and it collects garbage when idle. The heap limit turns a leak into a keeper crash, which loses
+ * outcomes but does not take down the node.
  */
 const nodeFlags = [
   "--single-threaded",
@@ -22,19 +22,18 @@ const nodeFlags = [
 ];
 
 export interface KeeperProgram {
-  /** Absolute path of Node. */
+  /** Absolute path. */
   readonly nodeBinary: string;
-  /** Absolute path of `src/keeper/main.ts`, or of what it is compiled to. */
+  /** Absolute path of `src/keeper/main.ts` or its compiled form. */
   readonly keeperEntry: string;
   readonly keeperFlags: readonly string[];
 }
 
-/** The files of a data directory's keeper. */
 export function keeperDirectory(dataDirectory: string): string {
   return join(dataDirectory, "keeper");
 }
 
-/** Connects to the keeper that listens; undefined where nobody does. */
+/** Returns undefined if no keeper is listening. */
 export function connectToKeeper(directory: string): Promise<Socket | undefined> {
   const path = join(directory, "socket");
   if (Buffer.byteLength(path) <= socketPathBytesMax) return connect(path);
@@ -57,15 +56,14 @@ function connect(path: string): Promise<Socket | undefined> {
   });
 }
 
-/** A keeper that was started, and how it went if it ended early. */
 export interface StartedKeeper {
   readonly socket: Socket;
-  /** Resolves with the exit code, 0 for a signal's end. Rejects where it could not be started. */
+  /** Resolves with the exit code, or 0 if killed by a signal. Rejects if the spawn failed. */
   readonly ended: Promise<number>;
 }
 
 /**
- * Starts a keeper in a session of its own, with the other end of the socket as its first daemon.
+ * Starts a keeper in its own session, already connected to this daemon through file descriptor 3.
  */
 export function startKeeper(
   { nodeBinary, keeperEntry, keeperFlags }: KeeperProgram,
@@ -76,14 +74,14 @@ export function startKeeper(
     const child = spawn(
       nodeBinary,
       [...nodeFlags, keeperEntry, "--connected", ...keeperFlags, dataDirectory],
-      // Nothing of the daemon's environment: the keeper needs none, and could show it to others.
+      // The keeper needs no environment, and could leak the daemon's to other processes.
       { cwd: "/", env: {}, detached: true, stdio: ["ignore", "ignore", log, "pipe"] },
     );
-    // With no file left to open Node makes none, and says why a moment later.
+    // On EMFILE, Node leaves `stdio` undefined and emits the error later.
     const streams: typeof child.stdio | undefined = child.stdio;
     if (streams === undefined) {
       child.once("error", () => undefined);
-      throw new Error("this process can open no more files");
+      throw new Error("too many open files");
     }
     child.unref();
     const ended = new Promise<number>((resolve, reject) => {

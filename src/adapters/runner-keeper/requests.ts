@@ -9,7 +9,7 @@ import { ensure, sayStart } from "./connect.ts";
 import { type HeldRun, keyOf } from "./held-runs.ts";
 import type { RunnerState } from "./runner-state.ts";
 
-/** Says it to the keeper, or keeps it until there is one. */
+/** Sends the request to the keeper, or queues it until one is connected. */
 export function launch(
   state: RunnerState,
   { timeoutMs, killGraceMs, leaseMs, ...given }: RunRequest,
@@ -22,7 +22,7 @@ export function launch(
   };
   const { id, attempt } = request;
   if (charactersOf(request) > charactersMax) {
-    const reason = "Its arguments and environment are too long for any program.";
+    const reason = "The arguments and environment are too long.";
     return end(state, request, { cause: "unstartable", at: clock.now(), exitCode: 126, reason });
   }
   const run: HeldRun = {
@@ -38,7 +38,7 @@ export function launch(
   else sayStart(state, run);
 }
 
-/** However much JSON has to escape of them, the line stays within what the keeper reads. */
+/** Keeps the line within the keeper's limit even if JSON has to escape every character. */
 const charactersMax = limits.keeperLineCharactersMax / 8;
 
 function charactersOf({ argv, environment, directory }: RunRequest): number {
@@ -48,13 +48,13 @@ function charactersOf({ argv, environment, directory }: RunRequest): number {
   return characters;
 }
 
-/** Has it ended; what no keeper was told yet is over without one. */
+/** A run that has not been sent to a keeper yet is ended locally. */
 export function stop(state: RunnerState, { id, attempt }: RunName, graceMs: number): void {
   const { held, link, clock } = state;
   const run = held.find(id, attempt);
   if (run?.request !== undefined) {
     held.drop(run);
-    const reason = "it was stopped before it started";
+    const reason = "the attempt was stopped before it started";
     return end(state, run, { cause: "stopped", at: clock.now(), reason });
   }
   const grace = Math.ceil(graceMs);
@@ -62,7 +62,7 @@ export function stop(state: RunnerState, { id, attempt }: RunName, graceMs: numb
   link?.say({ kind: "stop", id, attempt, graceMs: grace });
 }
 
-/** Leases it from now on; a keeper that comes later is told too. */
+/** Also remembers the lease, for a replacement keeper. */
 export function extend({ held, link }: RunnerState, { id, attempt }: RunName, leaseMs: number) {
   const untilMs = leaseEnd(leaseMs);
   const run = held.find(id, attempt);
@@ -70,17 +70,17 @@ export function extend({ held, link }: RunnerState, { id, attempt }: RunName, le
   link?.say({ kind: "extend", id, attempt, untilMs });
 }
 
-/** On the clock that the keeper reads too, and that goes on while the machine sleeps. */
+/** Uses time since boot, which the keeper shares and which advances during suspend. */
 function leaseEnd(leaseMs: number): number {
   return leaseMs > 0 ? Math.floor(uptime() * 1_000 + leaseMs) : 0;
 }
 
-/** Tells an end that needed no keeper, but not before the caller has returned. */
+/** Reports an outcome that needed no keeper, after the caller has returned. */
 function end({ clock, listener }: RunnerState, { id, attempt }: RunName, how: RunEnd): void {
   clock.after(0, () => listener.ended(id, attempt, how));
 }
 
-/** Lets the keeper forget it, now or when there is one. */
+/** Lets the keeper forget the run. Queued while no keeper is connected. */
 export function acknowledge(state: RunnerState, { id, attempt }: RunName): void {
   const { link, acknowledged, held, unsettled } = state;
   const run = held.find(id, attempt);

@@ -11,29 +11,28 @@ import {
 import { limits } from "../../core/limits.ts";
 import type { Log } from "../../ports/log.ts";
 
-/** What a keeper says after its hello. */
+/** Any keeper message except the initial hello. */
 export type SaidLine = Exclude<KeeperLine, { kind: "hello" }>;
 
-/** Lines to and from one keeper. */
+/** A line-based connection to one keeper. */
 export interface KeeperSession {
-  /** The keeper's first line; rejects when the connection closes before. */
+  /** The keeper's first message. Rejects if the connection closes before it arrives. */
   readonly hello: Promise<KeeperHello>;
-  /** Resolves when the connection is gone. */
   readonly closed: Promise<void>;
-  /** Writes with everything else that is said during this turn of the event loop. */
+  /** Lines are batched and written in a microtask. */
   say(line: DaemonLine): void;
-  /** From now on `onLine` is called for each line after the hello. */
+  /** Calls `onLine` for each line after the hello, including those already received. */
   listen(onLine: (line: SaidLine) => void): void;
-  /** Writes what was said, then closes. */
+  /** Flushes, then closes. */
   end(): void;
-  /** Closes at once, for this reason where there is one. */
+  /** Closes without flushing. */
   destroy(reason?: Error): void;
 }
 
 export function openSession(socket: Socket, log: Log): KeeperSession {
   const hello = Promise.withResolvers<KeeperHello>();
   const closed = Promise.withResolvers<void>();
-  // Whoever waits for it learns of the failure; where nobody does, it is none.
+  // Avoids an unhandled rejection if nobody awaits the hello.
   hello.promise.catch(() => undefined);
   let early: SaidLine[] = [];
   let onLine = (line: SaidLine): void => void early.push(line);
@@ -48,7 +47,8 @@ export function openSession(socket: Socket, log: Log): KeeperSession {
       case "unknown":
       case "malformed":
         ignored += 1;
-        if (ignored === 1) log.warn("the keeper says what this version does not know", { line });
+        if (ignored === 1)
+          log.warn("ignored a keeper message that this version does not understand", { line });
         return;
       case "started":
       case "ended":
@@ -74,7 +74,7 @@ export function openSession(socket: Socket, log: Log): KeeperSession {
     cause = error;
   });
   socket.on("close", () => {
-    hello.reject(cause ?? new Error("it closed the connection without a word"));
+    hello.reject(cause ?? new Error("it closed the connection without responding"));
     closed.resolve();
   });
   return {

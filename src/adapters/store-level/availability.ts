@@ -4,20 +4,20 @@ import { isCorruption, operationFailure } from "./failure.ts";
 
 type State =
   | { readonly kind: "open" }
-  /** Nothing is taken; `reason` is what callers get. */
+  /** Calls are rejected with `reason`. */
   | { readonly kind: "failed" | "reopening" | "closed"; readonly reason: BlanketError };
 
-/** Whether the database may be used now, and what is known to be wrong with it. */
+/** Tracks whether the database is usable, and its known faults. */
 export interface Availability {
   /** @throws STORE_UNAVAILABLE */
   assertOpen(): void;
-  /** Makes the store unusable, unless it is so already; returns what to throw. */
+  /** Marks an open store as failed. Returns the error to throw. */
   fail(error: unknown): BlanketError;
-  /** Takes a block that can't be read for lost records; throws what is no such error. */
+  /** Records an unreadable block as data loss. Any other error fails the store and is thrown. */
   noteCorruption(error: unknown): void;
-  /** From now on nothing is taken. */
+  /** Rejects all calls until `reopened`. */
   beginReopening(): void;
-  /** An end of `reopening`; either does nothing where the store has been closed meanwhile. */
+  /** This and `reopeningFailed` leave the state unchanged if the store was closed meanwhile. */
   reopened(isCorrupted: boolean): void;
   reopeningFailed(error: unknown): BlanketError;
   close(): void;
@@ -56,11 +56,11 @@ export function createAvailability(
     fail,
     noteCorruption(error) {
       if (!isCorruption(error)) throw fail(error);
-      if (!corrupted) log.error("a part of the database can't be read", { directory, error });
+      if (!corrupted) log.error("part of the database is unreadable", { directory, error });
       corrupted = true;
     },
     beginReopening() {
-      state = { kind: "reopening", reason: refusal(directory, "being opened again") };
+      state = { kind: "reopening", reason: refusal(directory, "being reopened") };
     },
     reopened(isCorrupted) {
       corrupted ||= isCorrupted;
@@ -85,7 +85,7 @@ export function createAvailability(
 function refusal(directory: string, what: string): BlanketError {
   return new BlanketError(
     "STORE_UNAVAILABLE",
-    `The database in ${directory} is ${what}; try again when the node says that it is ready.`,
+    `The database in ${directory} is ${what}; try again when the node is ready.`,
     { directory },
   );
 }

@@ -4,11 +4,11 @@ import type { Metrics } from "../../ports/metrics.ts";
 import type { DatabaseOperation } from "./database.ts";
 import { keyOf } from "./keys.ts";
 
-/** The damaged records that were met and not written anew since. */
+/** Damaged records that have been seen and not yet overwritten. */
 export interface DamageList {
-  /** Tells the listeners, the log and the metrics, once for each record. */
+  /** Notifies the listeners, the log and the metrics once per record. */
   add(table: TableName, key: string, why: string): void;
-  /** These were written or deleted: nothing is wrong with them any more. */
+  /** Removes the records that these operations overwrote or deleted. */
   mend(operations: readonly DatabaseOperation[]): void;
   onDamaged(listener: (table: TableName, key: string) => void): void;
   size(): number;
@@ -22,7 +22,11 @@ export function createDamageList(log: Log, metrics: Metrics | undefined): Damage
       const databaseKey = keyOf(table, key);
       if (damaged.has(databaseKey)) return;
       damaged.add(databaseKey);
-      log.error("a stored record is damaged and counts as absent", { table, record: key, why });
+      log.error("a stored record is damaged and is treated as missing", {
+        table,
+        record: key,
+        why,
+      });
       metrics?.count("records_damaged_total");
       for (const listener of listeners) listener(table, key);
     },

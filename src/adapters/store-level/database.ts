@@ -3,20 +3,20 @@ import { pathToFileURL } from "node:url";
 
 import { BlanketError } from "../../core/errors.ts";
 
-/** One operation of a batch, as abstract-level takes it. */
+/** A batch operation in abstract-level's format. */
 export type DatabaseOperation =
   | { readonly type: "put"; readonly key: string; readonly value: Uint8Array }
   | { readonly type: "del"; readonly key: string };
 
 export interface DatabaseIterator {
-  /** Up to `size` entries; none at the end. */
+  /** Returns up to `size` entries, or none at the end. */
   nextv(size: number): Promise<[string, Uint8Array][]>;
   close(): Promise<void>;
 }
 
-/** The part of an abstract-level database that the store needs; text keys, binary values. */
+/** The part of abstract-level that the store uses, with string keys and binary values. */
 export interface Database {
-  /** Where it is on disk; absent in a database that lives in memory or elsewhere. */
+  /** Undefined if the database is not on the local disk. */
   readonly location?: string;
   open(): Promise<void>;
   close(): Promise<void>;
@@ -24,7 +24,7 @@ export interface Database {
   getMany(keys: string[]): Promise<(Uint8Array | undefined)[]>;
   batch(operations: DatabaseOperation[], options: { readonly sync: boolean }): Promise<void>;
   iterator(options: DatabaseIteratorOptions): DatabaseIterator;
-  /** LevelDB's: merges the tables that have keys in this range. */
+  /** LevelDB only. */
   compactRange?(start: string, end: string): Promise<void>;
 }
 
@@ -32,9 +32,9 @@ export interface DatabaseIteratorOptions {
   readonly gte?: string;
   readonly gt?: string;
   readonly lt?: string;
-  /** -1 is all. */
+  /** -1 means no limit. */
   readonly limit: number;
-  /** How much classic-level reads ahead of one `nextv`; others ignore it. */
+  /** Read-ahead per `nextv` in classic-level. Other modules ignore it. */
   readonly highWaterMarkBytes: number;
 }
 
@@ -43,21 +43,21 @@ interface DatabaseConstructor {
     location: string,
     options: { readonly keyEncoding: "utf8"; readonly valueEncoding: "buffer" },
   ): Database;
-  /** LevelDB's. */
+  /** LevelDB only. */
   repair?(location: string): Promise<void>;
 }
 
 export interface DatabaseModule {
   make(location: string): Database;
-  /** Leaves out what can't be read of a closed database; nothing where the module can't do that. */
+  /** Discards the unreadable parts of a closed database, if the module supports that. */
   repair(location: string): Promise<void>;
 }
 
 /**
- * What makes a database of the module `name`: `level`, another abstract-level package, or the
- * path of a module. Its class is the first export that looks like one; it is given
- * (location, options), which memory-level takes too. Open what it makes at once: abstract-level
- * opens by itself otherwise, in the next microtask.
+ * Loads `level`, another abstract-level package, or a module by path, and uses its first export
+ * that looks like a database class. The constructor receives (location, options), which
+ * memory-level accepts too. Open the result of `make` immediately, or abstract-level opens it by
+ * itself in the next microtask.
  * @throws CONFIG_INVALID
  */
 export async function loadDatabaseModule(name: string): Promise<DatabaseModule> {
@@ -65,7 +65,7 @@ export async function loadDatabaseModule(name: string): Promise<DatabaseModule> 
   if (Constructor === undefined) {
     throw new BlanketError(
       "CONFIG_INVALID",
-      `The store module ${name} exports no abstract-level database class; name one that does, or leave the setting out for level.`,
+      `The store module ${name} does not export an abstract-level database class; set store_module to one that does, or unset it to use LevelDB.`,
       { module: name },
     );
   }
@@ -77,7 +77,7 @@ export async function loadDatabaseModule(name: string): Promise<DatabaseModule> 
 
 async function importModule(name: string): Promise<object> {
   try {
-    // Written out, so that tools see which package is needed.
+    // A literal import, so that build tools can see the dependency.
     if (name === "level") return await import("level");
     const isPath = name.startsWith(".") || name.startsWith("/");
     return (await import(isPath ? pathToFileURL(resolve(name)).href : name)) as object;
@@ -85,7 +85,7 @@ async function importModule(name: string): Promise<object> {
     const reason = error instanceof Error ? error.message : String(error);
     throw new BlanketError(
       "CONFIG_INVALID",
-      `The store module ${name} can't be loaded (${reason}); install it beside Blanket or name it by its path.`,
+      `Cannot load the store module ${name} (${reason}); install it next to Blanket, or set store_module to its path.`,
       { module: name },
       error,
     );

@@ -1,6 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 
-/** LevelDB gives the C library's sentence instead of the number. */
+/** LevelDB reports the `strerror` text instead of the errno. */
 const errnoOfSentence: readonly (readonly [sentence: string, errno: string])[] = [
   ["No space left on device", "ENOSPC"],
   ["Disk quota exceeded", "EDQUOT"],
@@ -17,36 +17,34 @@ const errnoOfSentence: readonly (readonly [sentence: string, errno: string])[] =
 ];
 
 const adviceOfErrno: ReadonlyMap<string, string> = new Map([
-  ["ENOSPC", "the disk is full: free some space"],
-  ["EDQUOT", "the disk quota is used up: free some space"],
-  ["EIO", "the disk fails: look at the kernel's log"],
-  ["EROFS", "the disk is mounted read-only"],
-  ["EACCES", "give this user the right to read and write it, or name another --data directory"],
-  ["EPERM", "give this user the right to read and write it, or name another --data directory"],
-  ["EMFILE", "too many files are open: raise `ulimit -n`"],
-  ["EEXIST", "a file is in the way: name another --data directory"],
-  ["ENOTDIR", "a file is in the way: name another --data directory"],
+  ["ENOSPC", "the disk is full, so free some space"],
+  ["EDQUOT", "the disk quota is exceeded, so free some space"],
+  ["EIO", "check the kernel log for disk errors"],
+  ["EROFS", "remount the file system as writable"],
+  ["EACCES", "give this user read and write access, or choose another directory with --data"],
+  ["EPERM", "give this user read and write access, or choose another directory with --data"],
+  ["EMFILE", "raise the open file limit with `ulimit -n`"],
+  ["EEXIST", "a file is in the way, so choose another directory with --data"],
+  ["ENOTDIR", "a file is in the way, so choose another directory with --data"],
 ]);
 
 const corruptAdvice =
-  "its files are damaged or of another program: restore them from a copy, or move them away to start empty";
+  "its files are damaged or belong to another program, so restore them from a backup, or move them away to start with an empty database";
 
 const unreadableAdvice =
-  "a part of its files can't be read: restart the node, which goes on without that part";
+  "some of its data is unreadable, so restart the node to continue without that data";
 
-const otherAdvice = "mend what this names, or name another --data directory";
+const otherAdvice = "fix the cause, or choose another directory with --data";
 
-/** Whether the database itself says that its files are damaged. */
 export function isCorruption(error: unknown): boolean {
   return rootOf(error).code === "LEVEL_CORRUPTION";
 }
 
-/** Whether files of the database are damaged or missing, as a repair that broke off leaves them. */
+/** True if database files are damaged or missing, as they are after an interrupted repair. */
 export function isIncomplete(error: unknown): boolean {
   return isCorruption(error) || errnoOf(error) === "ENOENT";
 }
 
-/** Why the database in `directory` could not be opened at the start. */
 export function openFailure(directory: string, error: unknown): BlanketError {
   const { code, message } = rootOf(error);
   if (code === "LEVEL_LOCKED") return lockedFailure(directory, error);
@@ -54,23 +52,23 @@ export function openFailure(directory: string, error: unknown): BlanketError {
   const advice = adviceOf(errno, error, corruptAdvice);
   return new BlanketError(
     "STORE_UNREADABLE",
-    `The database in ${directory} can't be opened (${message}); ${advice}.`,
+    `Cannot open the database in ${directory} (${message}); ${advice}.`,
     { directory, errno },
     error,
   );
 }
 
-/** `cause` is absent where this very process has it open. */
+/** `cause` is undefined if this process itself holds the database. */
 export function lockedFailure(directory: string, cause?: unknown): BlanketError {
   return new BlanketError(
     "STORE_LOCKED",
-    `The database in ${directory} is in use by another process, most likely a node that runs already; stop that, or name another --data directory.`,
+    `The database in ${directory} is in use by another process, probably a running node; stop that process, or choose another directory with --data.`,
     { directory },
     cause,
   );
 }
 
-/** Why nothing can be stored or read any more, until the database is opened again. */
+/** The error that all reads and writes get until the database is reopened. */
 export function operationFailure(directory: string, error: unknown): BlanketError {
   const errno = errnoOf(error);
   const advice = adviceOf(errno, error, unreadableAdvice);
@@ -87,14 +85,14 @@ function adviceOf(errno: string | null, error: unknown, ifCorrupt: string): stri
   return known ?? (isCorruption(error) ? ifCorrupt : otherAdvice);
 }
 
-/** The name of the system's error number (`ENOSPC`), where one is behind the error. */
+/** The errno name, such as `ENOSPC`, or null if the cause is not a system error. */
 function errnoOf(error: unknown): string | null {
   const { code, message } = rootOf(error);
   if (code !== undefined && /^E[A-Z0-9]+$/.test(code)) return code;
   return errnoOfSentence.find(([sentence]) => message.includes(sentence))?.[1] ?? null;
 }
 
-/** abstract-level wraps what made an opening fail; the innermost error says it. */
+/** abstract-level wraps open errors, so use the innermost cause. */
 function rootOf(error: unknown): { readonly code: string | undefined; readonly message: string } {
   let root = error;
   while (root instanceof Error && root.cause !== undefined) root = root.cause;

@@ -3,20 +3,19 @@ import type { Store } from "../../ports/store.ts";
 import type { Availability } from "./availability.ts";
 import type { Database } from "./database.ts";
 
-/** An opened database and what its store has to know of it. */
 export interface OpenedDatabase {
   readonly database: Database;
   readonly directory: string;
   readonly driver: string;
-  /** Synced records were lost. */
+  /** True if synced records were lost. */
   readonly isCorrupted: boolean;
-  /** Opens it again after a close; whether synced records were lost. @throws BlanketError */
+  /** Reopens after a close. Returns whether synced records were lost. @throws BlanketError */
   open(): Promise<boolean>;
-  /** Lets another store have the directory. */
+  /** Lets another store in this process open the directory. */
   release(): void;
 }
 
-/** Opening again and closing; both let what was asked for before be `settled` first. */
+/** Both operations wait for pending writes (`settled`) first. */
 export function createLifecycle(
   log: Log,
   opened: OpenedDatabase,
@@ -44,9 +43,9 @@ export function createLifecycle(
     availability.close();
     await reopening?.catch(() => undefined);
     await settled();
-    // What was promised is on disk: there is nothing that a caller could do about an error now.
+    // Every acknowledged write is on disk, so the caller has nothing to do about an error here.
     await database.close().catch((error: unknown) => {
-      log.warn("the database did not close well", { directory, error });
+      log.warn("failed to close the database", { directory, error });
     });
     opened.release();
   }

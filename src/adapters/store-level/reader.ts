@@ -11,7 +11,7 @@ import { recordIn } from "./stored-record.ts";
 
 type Reader = Pick<Store, "get" | "getMany" | "scan">;
 
-/** What is under a key; `damaged` has been reported. */
+/** A `damaged` result has already been added to the damage list. */
 type Found<T extends TableName> =
   | { readonly kind: "record"; readonly value: StoreTables[T] }
   | { readonly kind: "absent" }
@@ -24,9 +24,8 @@ interface ReaderParts {
 }
 
 /**
- * Reads records and believes none whose checksum fails. A block of a table that LevelDB can't read
- * is taken for damage and not for a failing disk: opening again would not help, and everything else
- * is still there.
+ * Reads records and verifies their checksums. An unreadable LevelDB block counts as damage, not as
+ * a disk failure: reopening would not help, and the other records are still readable.
  */
 export function createReader(parts: ReaderParts): Reader {
   const { database, availability, damages } = parts;
@@ -64,7 +63,7 @@ async function find<T extends TableName>(
     stored = await database.get(keyOf(table, key));
   } catch (error) {
     availability.noteCorruption(error);
-    const why = "the database can't read it";
+    const why = "the database cannot read it";
     damages.add(table, key, why);
     return { kind: "damaged", why };
   }
@@ -83,7 +82,7 @@ async function findMany<T extends TableName>(
     stored = await database.getMany(keys.map((key) => keyOf(table, key)));
   } catch (error) {
     availability.noteCorruption(error);
-    // One unreadable key fails the whole call of the database; asked alone, only itself.
+    // One unreadable key fails the whole call, so read the keys one by one.
     return Promise.all(keys.map((key) => find(parts, table, key)));
   }
   return keys.map((key, index) => understand(damages, table, key, stored[index]));
@@ -120,7 +119,7 @@ function understand<T extends TableName>(
 function damagedError(table: TableName, key: string, why: string): BlanketError {
   return new BlanketError(
     "RECORD_DAMAGED",
-    `The record ${key} of the table ${table} can't be believed: ${why}; check the disk, and make anew what is missed.`,
+    `Record ${key} in table ${table} is damaged: ${why}; check the disk, and recreate the missing data.`,
     { table, key, why },
   );
 }

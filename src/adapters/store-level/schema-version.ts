@@ -4,17 +4,17 @@ import type { Database } from "./database.ts";
 import { seal, unseal } from "./envelope.ts";
 import { isTableKey, keyOf } from "./keys.ts";
 
-/** Of the layout as a whole: prefixes, envelope, and how this very number is stored. */
+/** Covers the whole layout: key prefixes, the envelope, and how this number is stored. */
 const schemaVersion = 1;
 
 const schemaKey = keyOf("meta", "schema");
 const corruptedKey = keyOf("meta", "corrupted");
 
-/** What an opened database says of itself; `lost` where its first record, the schema's, is gone. */
+/** `lost` means that the database has records but no schema record. */
 type SchemaFinding = "fresh" | "known" | "lost";
 
 /**
- * Reads the number of the layout and writes it into an empty database.
+ * Checks the schema version, and writes it if it is missing.
  * @throws STORE_NEWER, STORE_UNREADABLE
  */
 export async function checkSchemaVersion(
@@ -25,13 +25,13 @@ export async function checkSchemaVersion(
   if (found === schemaVersion) return "known";
   const first = await firstKey(database);
   if (first !== undefined && !isTableKey(first)) throw foreign(directory);
-  // First: with its schema back, a database says no more that it has lost anything.
+  // Mark first: once the schema record is back, nothing else shows that records were lost.
   if (first !== undefined) await markCorrupted(database);
   await putMeta(database, schemaKey, schemaVersion);
   return first === undefined ? "fresh" : "lost";
 }
 
-/** Whether an earlier opening found that synced records were lost. */
+/** True if an earlier open found that synced records were lost. */
 export async function isMarkedCorrupted(database: Database): Promise<boolean> {
   return (await database.get(corruptedKey)) !== undefined;
 }
@@ -40,7 +40,7 @@ export async function markCorrupted(database: Database): Promise<void> {
   await putMeta(database, corruptedKey, 1);
 }
 
-/** Undefined where the record is missing or damaged. @throws STORE_NEWER */
+/** Returns undefined if the record is missing or damaged. @throws STORE_NEWER */
 async function readSchemaVersion(
   database: Database,
   directory: string,
@@ -73,7 +73,7 @@ async function firstKey(database: Database): Promise<string | undefined> {
 function newer(directory: string, found: string | number): BlanketError {
   return new BlanketError(
     "STORE_NEWER",
-    `The database in ${directory} was written by a newer Blanket (this one knows layout ${schemaVersion}, there it is ${found}); start that version, or name another --data directory.`,
+    `The database in ${directory} was written by a newer version of Blanket (this version supports schema ${schemaVersion}, and the database's is ${found}); run the newer version, or choose another directory with --data.`,
     { directory, found, known: schemaVersion },
   );
 }
@@ -81,7 +81,7 @@ function newer(directory: string, found: string | number): BlanketError {
 function foreign(directory: string): BlanketError {
   return new BlanketError(
     "STORE_UNREADABLE",
-    `The database in ${directory} was not made by Blanket; name another --data directory.`,
+    `The database in ${directory} was not created by Blanket; choose another directory with --data.`,
     { directory, errno: null },
   );
 }

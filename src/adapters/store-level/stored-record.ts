@@ -3,12 +3,11 @@ import type { StoreTables, TableName } from "../../core/stored-tables.ts";
 import { seal, unseal } from "./envelope.ts";
 import { keyOf } from "./keys.ts";
 
-/** A record found under its key, or why it is not believed. */
 export type FoundRecord<T extends TableName> =
   | { readonly kind: "record"; readonly value: StoreTables[T] }
   | { readonly kind: "damaged"; readonly why: string };
 
-/** The bytes to store under `keyOf(table, key)`. @throws INTERNAL for a record that is none */
+/** The bytes to store under `keyOf(table, key)`. @throws INTERNAL if the record is invalid */
 export function storedBytes<T extends TableName>(
   table: T,
   key: string,
@@ -23,14 +22,17 @@ export function recordIn<T extends TableName>(
   stored: Uint8Array,
 ): FoundRecord<T> {
   const payload = unseal(keyOf(table, key), stored);
-  if (payload === undefined) return { kind: "damaged", why: "its checksum fails" };
+  if (payload === undefined) return { kind: "damaged", why: "its checksum does not match" };
   const decoded = decodeRecord(table, payload);
   switch (decoded.kind) {
     case "record":
       return decoded;
     case "newer":
-      return { kind: "damaged", why: `a newer Blanket wrote it (version ${decoded.version})` };
+      return {
+        kind: "damaged",
+        why: `it was written by a newer version of Blanket (record version ${decoded.version})`,
+      };
     case "malformed":
-      return { kind: "damaged", why: "it is not what its table holds" };
+      return { kind: "damaged", why: "it does not match the table's schema" };
   }
 }

@@ -7,15 +7,13 @@ import type { TypeProblem } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { locateKeys, placeProblem } from "./locate-keys.ts";
 
-/** The content of a type file, without where and when it was read. */
 export type LoadedType = Omit<TypeEntry, "configFile" | "loadedAt">;
 
-/** A file that cannot be read at all. */
 export function unreadableType(name: string, message: string): LoadedType {
   return { name, digest: "", document: null, problems: [{ message }] };
 }
 
-/** Reads the bytes of a type file; whatever is wrong with them becomes a problem with its place. */
+/** Parses a type file. Errors are returned as problems with line numbers, not thrown. */
 export function loadType(name: string, bytes: Uint8Array): LoadedType {
   const digest = createHash("sha256").update(bytes).digest("hex");
   const text = decode(bytes);
@@ -32,17 +30,17 @@ export function loadType(name: string, bytes: Uint8Array): LoadedType {
   return { name, digest, document, problems };
 }
 
-/** The text with Unix line ends, so that a file edited on Windows gives the same command. */
+/** Normalizes line endings, so that a file edited on Windows yields the same command. */
 function decode(bytes: Uint8Array): string | TypeProblem {
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytes).replaceAll("\r\n", "\n");
   } catch {
     const line = bytes.subarray(0, firstBadByte(bytes)).filter((byte) => byte === 0x0a).length + 1;
-    return { message: "it is not UTF-8 text: save it in that encoding.", line };
+    return { message: "it is not valid UTF-8: save the file as UTF-8.", line };
   }
 }
 
-/** The first byte that is not UTF-8, found by halving: a prefix is bad once it holds a bad byte. */
+/** Finds the first invalid UTF-8 byte by binary search over prefixes. */
 function firstBadByte(bytes: Uint8Array): number {
   let good = 0;
   let bad = bytes.length;
@@ -78,7 +76,7 @@ function parseText(text: string): Parsed {
   }
 }
 
-/** The library's first line without its preamble: the excerpt below it repeats the file. */
+/** Keeps only the first line of the parser's message. The rest is an excerpt of the file. */
 function syntaxMessage(message: string): string {
   const [first = ""] = message.split("\n");
   return `it is not valid TOML: ${first.replace(/^Invalid TOML document: /, "")}.`;
@@ -88,7 +86,7 @@ function jsonTable(table: object): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(table).map(([key, value]) => [key, jsonValue(value)]));
 }
 
-/** TOML values that JSON lacks (dates, nan, inf) become their text. */
+/** Converts TOML values that JSON lacks (dates, nan, inf) to strings. */
 function jsonValue(value: unknown): unknown {
   if (value instanceof TomlDate) return value.toISOString();
   if (typeof value === "number" && !Number.isFinite(value)) return String(value);

@@ -3,13 +3,12 @@ import { closeSync, constants, fstatSync, openSync, readSync, statSync } from "n
 import { limits } from "../../core/limits.ts";
 import { errorCode, unreadableMessage } from "./file-errors.ts";
 
-/** What changes whenever a file's content may have changed. */
+/** File metadata that changes whenever the content may have changed. */
 export type Stamp =
   | { readonly kind: "stamp"; readonly text: string; readonly changedAt: number }
   | { readonly kind: "unreadable"; readonly message: string }
   | { readonly kind: "absent" };
 
-/** One look at a file without opening it. */
 export function stampOf(path: string): Stamp {
   try {
     const stats = statSync(path, { bigint: true, throwIfNoEntry: false });
@@ -22,20 +21,22 @@ export function stampOf(path: string): Stamp {
   }
 }
 
-/** What opening a type file gave. */
 export type TypeFile =
   | { readonly kind: "bytes"; readonly bytes: Uint8Array }
   | { readonly kind: "unreadable"; readonly message: string }
   | { readonly kind: "absent" };
 
-/** Reads a type file that may be anything, may change and may vanish while it is looked at. */
+/** The path may be any kind of file, and may change or disappear during the read. */
 export function readTypeFile(path: string): TypeFile {
   let descriptor: number | undefined;
   try {
     // Without O_NONBLOCK, opening a named pipe would wait for a writer.
     descriptor = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
     if (fstatSync(descriptor).isFile()) return readBounded(descriptor);
-    return { kind: "unreadable", message: "it is not a regular file: put a TOML file here." };
+    return {
+      kind: "unreadable",
+      message: "it is not a regular file: replace it with a TOML file.",
+    };
   } catch (error) {
     return absentOrUnreadable(error);
   } finally {
@@ -51,7 +52,7 @@ function readBounded(descriptor: number): TypeFile {
     if (read === 0) return { kind: "bytes", bytes: buffer.slice(0, size) };
     size += read;
   }
-  const message = `it is larger than ${limits.typeFileBytesMax / 1024} KiB: put long commands into scripts and name them in files_to_include.`;
+  const message = `it is larger than ${limits.typeFileBytesMax / 1024} KiB: move long commands into scripts and list them in files_to_include.`;
   return { kind: "unreadable", message };
 }
 

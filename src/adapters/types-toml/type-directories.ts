@@ -6,20 +6,19 @@ import { errorCode, unreadableMessage } from "./file-errors.ts";
 
 const extension = ".toml";
 
-/** A type file's name without `.toml`, and the first directory that has it. */
+/** A type file's name without `.toml`, and the first directory that contains it. */
 export interface ListedFile {
   readonly stem: string;
   readonly directory: string;
 }
 
-/** The file of a type in a directory. */
 export function typeFileName(stem: string): string {
   return stem + extension;
 }
 
 /**
- * Lists the type files of some directories; a missing directory has none. Trouble is logged once,
- * and again only after it has changed.
+ * Lists the type files in the directories, skipping missing directories. Each problem is logged
+ * once, and again only if it changes.
  */
 export function createTypeDirectories(
   log: Log,
@@ -40,7 +39,7 @@ export function createTypeDirectories(
     } catch (error) {
       const code = errorCode(error);
       const why = code === "ENOENT" ? "" : unreadableMessage(code);
-      tell(directory, why && `no task types are read from ${directory}: ${why}`);
+      tell(directory, why && `cannot load task types from ${directory}: ${why}`);
       return [];
     }
   };
@@ -62,7 +61,7 @@ export function createTypeDirectories(
   };
 }
 
-/** Files that begin with a dot are those of editors. */
+/** Skips dotfiles, which are usually editors' temporary files. */
 function stemOf(file: string): string[] {
   return file.endsWith(extension) && !file.startsWith(".")
     ? [file.slice(0, -extension.length)]

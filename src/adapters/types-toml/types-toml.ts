@@ -15,15 +15,13 @@ export interface TomlTypesDeps {
 }
 
 export interface TomlTypesOptions {
-  /**
-   * Where type files are looked for; the first that has a name wins, missing ones are passed over.
-   */
+  /** Search path. The first file with a given name wins, and missing directories are skipped. */
   readonly directories: readonly string[];
 }
 
 const namesFreshMs = 1_000;
 
-/** Task types read from TOML files, each again when its file has changed. */
+/** Loads task types from TOML files, and reloads a file when it changes. */
 export function createTomlTypes({ clock, log }: TomlTypesDeps, options: TomlTypesOptions): Types {
   const directories = [...new Set(options.directories.map((directory) => resolve(directory)))];
   const list = createTypeDirectories(log, directories);
@@ -43,7 +41,7 @@ export function createTomlTypes({ clock, log }: TomlTypesDeps, options: TomlType
 
   const entryOf = (stem: string, directory: string): TypeEntry | undefined => {
     if (isTypeName(stem)) return lookup(stem);
-    const message = `its name cannot be that of a task type: ${typeNameAdvice}.`;
+    const message = `the file name is not a valid task type name: ${typeNameAdvice}.`;
     const configFile = join(directory, typeFileName(stem));
     return { ...unreadableType(stem, message), configFile, loadedAt: clock.now() };
   };

@@ -6,11 +6,10 @@ import { limits } from "../../core/limits.ts";
 import { nodeRetentionSchema } from "../schema/retention.ts";
 import { schemaProblems, type KeyWords } from "../schema/schema-problems.ts";
 
-/** What docs/config.md tells of a key, beside its type. */
+/** The text of a key's row in docs/config.md. */
 interface KeyNotes {
-  /** What it means, with its unit, and why one would say it. */
   readonly description: string;
-  /** What holds where it is left out, with the reason where that is not plain. */
+  /** The default value. */
   readonly unset: string;
 }
 
@@ -20,121 +19,124 @@ const truth = (notes: KeyNotes) => Type.Optional(Type.Boolean({ ...notes }));
 const whole = (notes: KeyNotes, bounds: { readonly minimum: number; readonly maximum?: number }) =>
   Type.Optional(Type.Integer({ ...notes, ...bounds }));
 
-/** The optional file of a node. What it leaves out has its default. */
+/** The node's configuration file. Every key is optional. */
 export const configFileSchema = Type.Object(
   {
     name: text({
-      description: "The node's name. It stands in the tag `node:NAME` and in its workers' ids.",
+      description: "The node's name. It appears in the tag `node:NAME` and in worker ids.",
       unset: "the host name up to its first dot",
     }),
     data: text({
-      description: "The data directory: tasks, results and the node's identity.",
+      description: "The directory that holds tasks, results and the node's identity.",
       unset: "`$XDG_DATA_HOME/blanket`, else `~/.local/share/blanket`",
     }),
     http: text({
       description:
-        "`HOST:PORT` of REST. A port alone is one on 127.0.0.1, port 0 any free one. Where other machines reach it, they need [access tokens](security.md#access-tokens).",
-      unset: "`127.0.0.1:8773`: nobody else asks before you say so",
+        "`HOST:PORT` of the REST API. A bare port means 127.0.0.1, and port 0 picks a free port. Requests from other machines need an [access token](security.md#access-tokens).",
+      unset: "`127.0.0.1:8773` (this machine only)",
     }),
     join: texts({
       description:
-        "Members of the cluster to join: join tokens, `HOST:PORT`, multiaddrs, or `@FILE` with any of these.",
-      unset: "nobody: at its first start the node founds a cluster",
+        "The cluster to join. Each entry is a join token, `HOST:PORT`, a multiaddr, or `@FILE` to read entries from a file.",
+      unset: "none: the first start creates a new cluster",
     }),
     secret_file: text({
       description:
-        "A file with the cluster's secret, 64 hexadecimal digits, where `join` has only addresses. `BLANKET_SECRET` is the secret itself.",
-      unset: "the one that the data directory keeps",
+        "A file that contains the cluster secret (64 hexadecimal digits). Use it if `join` lists only addresses. `BLANKET_SECRET` passes the secret directly.",
+      unset: "the secret stored in the data directory",
     }),
     listen: texts({
-      description: "`IP:PORT` or multiaddrs at which other nodes reach this one.",
-      unset: "`/ip4/0.0.0.0/tcp/8774`, since nobody gets in without the secret",
+      description:
+        "Addresses on which to listen for other nodes, as `IP:PORT` or multiaddrs. Only nodes that have the cluster secret can connect.",
+      unset: "`/ip4/0.0.0.0/tcp/8774`",
     }),
     advertise: texts({
       description:
-        "Addresses that other nodes are told, where those differ from what it listens at (NAT, containers).",
-      unset: "those that it listens at",
+        "Addresses that other nodes should dial, if they differ from `listen` (NAT, containers).",
+      unset: "the `listen` addresses",
     }),
     mdns: truth({
-      description: "Finds nodes of the same cluster on the local network, by multicast.",
+      description: "Discover nodes of the same cluster on the local network with multicast DNS.",
       unset: "`false`",
     }),
     slots: whole(
-      { description: "Tasks that run at once; 0 takes no work.", unset: "one for each CPU" },
+      {
+        description: "How many tasks can run at once. With 0, the node runs no tasks itself.",
+        unset: "the number of CPUs",
+      },
       { minimum: 0, maximum: limits.slotsMax },
     ),
     tags: texts({
-      description: "Capabilities of this machine, beside those that are detected.",
+      description: "Tags to add to the automatically detected ones.",
       unset: "none",
     }),
     types: texts({
       description:
-        "Directories of task types; the first of a name wins. In the environment they have colons between them.",
-      unset: "none beside `./task-types` and the shipped ones, which follow in any case",
+        "Directories to search for task types, before `./task-types` and the built-in types. The first file with a given name wins. Separate directories with colons in `BLANKET_TYPES`.",
+      unset: "none",
     }),
     store_module: text({
-      description: "The database: an abstract-level module, by a package's name or a path.",
-      unset: "`level`, which is LevelDB",
+      description: "The database driver: the package name or path of an abstract-level module.",
+      unset: "`level` (LevelDB)",
     }),
     host_names: texts({
       description:
-        "Names, beside its own, under which this node's REST may be asked. Others are refused, since a web page could hide behind them.",
+        "Additional host names that clients may use for the REST API. Requests for unknown names are rejected to prevent DNS rebinding.",
       unset: "none",
     }),
     pass_environment: texts({
       description:
-        "Names of the node's own variables that tasks get beside the usual ones; a trailing `*` stands for any rest.",
-      unset: "none, since they may hold secrets",
+        "Additional variables to pass from the node's environment to tasks. A trailing `*` matches any suffix. Tasks always get `PATH`, `HOME`, `USER`, `LOGNAME`, `SHELL`, `LANG`, `LC_*`, `TZ` and `TMPDIR`; the rest are withheld because they may contain secrets.",
+      unset: "none",
     }),
     upload_bytes_max: whole(
       {
-        description:
-          "The largest file that is taken with a task, in bytes: what is uploaded fills this node's disk.",
-        unset: `\`${limits.uploadBytesMax}\`, 1 GiB`,
+        description: "Maximum size of one uploaded file, in bytes.",
+        unset: `\`${limits.uploadBytesMax}\` (1 GiB)`,
       },
       { minimum: 1 },
     ),
     log_bytes_max: whole(
       {
         description:
-          "What the logs of a task may take, in bytes: the middle of longer ones is dropped while they grow.",
-        unset: `\`${limits.logBytesMax}\`, 50 MiB`,
+          "Maximum combined size of an attempt's stdout and stderr, in bytes. Beyond it, the middle of the logs is dropped as they grow.",
+        unset: `\`${limits.logBytesMax}\` (50 MiB)`,
       },
       { minimum: limits.logBytesMaxMin },
     ),
     retention: Type.Optional(nodeRetentionSchema),
     insecure: truth({
       description:
-        "Lets other machines ask without an access token: whoever reaches `http` runs commands.",
+        "Accept requests from other machines without an access token. Anyone who can reach `http` can then run commands.",
       unset: "`false`",
     }),
     read_only: truth({
-      description: "REST shows everything and changes nothing.",
+      description: "Reject REST requests that change anything.",
       unset: "`false`",
     }),
     requests_per_second_max: whole(
       {
         description:
-          "Requests that one address of another machine may send in a second; 0 is no limit.",
-        unset: "`1000`, more than any honest client sends",
+          "Rate limit for each remote address, in requests per second. 0 disables the limit.",
+        unset: "`1000`",
       },
       { minimum: 0 },
     ),
     tls_cert: text({
       description:
-        "PEM file with the certificate of REST, which then speaks HTTPS alone; read again when it changes.",
-      unset: "none: plain HTTP",
+        "TLS certificate for the REST API (PEM file). If set, the API serves only HTTPS. The file is reloaded when it changes.",
+      unset: "none (plain HTTP)",
     }),
-    tls_key: text({ description: "PEM file with the certificate's key.", unset: "none" }),
+    tls_key: text({ description: "Private key for `tls_cert` (PEM file).", unset: "none" }),
     stop_tasks: truth({
-      description: "Ends running tasks when the node stops.",
-      unset: "`false`: they outlive it, and the next start takes them over",
+      description:
+        "Stop running tasks when the node stops. By default they keep running, and the node takes them over when it restarts.",
+      unset: "`false`",
     }),
   },
   { additionalProperties: false },
 );
 
-/** A checked file, as it is written. */
 export type ConfigFile = Static<typeof configFileSchema>;
 
 const validator = Compile(configFileSchema);
@@ -146,9 +148,9 @@ const words: KeyWords = {
 };
 
 /**
- * Checks a parsed TOML document; `path` is for the sentence.
+ * Validates a parsed TOML document. `path` is used only in the error message.
  *
- * @throws CONFIG_INVALID naming file and key
+ * @throws CONFIG_INVALID naming the file and key
  */
 export function parseConfigFile(path: string, document: unknown): ConfigFile {
   if (validator.Check(document)) return document;

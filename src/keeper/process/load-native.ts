@@ -2,10 +2,10 @@ import { createForkSpawner } from "./fork-spawner.ts";
 import { createPosixSpawner, type Koffi } from "./posix-spawner.ts";
 import type { Spawner } from "./spawner.ts";
 
-/** What the keeper wants of the C library, or the next best where it can't be reached. */
+/** Operations from the C library, with fallbacks for when it cannot be loaded. */
 export interface Native {
   readonly spawner: Spawner;
-  /** Takes an open file for this process alone, until it ends; false where another one has it. */
+  /** Locks the file until this process exits. Returns false if another process holds the lock. */
   takeFile(file: number): boolean;
 }
 
@@ -13,17 +13,16 @@ export interface Native {
 const exclusively = 2;
 const withoutWaiting = 4;
 
-/** Loads koffi, or says why it does not load. */
 export async function loadNative(useFork: boolean, say: (text: string) => void): Promise<Native> {
   if (!useFork) {
     try {
       const koffi = await import("koffi");
       return { spawner: createPosixSpawner(koffi), takeFile: fileTaker(koffi) };
     } catch (error) {
-      say(`koffi does not load, so commands are started with fork: ${(error as Error).message}`);
+      say(`Cannot load koffi, so commands will be started with fork: ${(error as Error).message}`);
     }
   }
-  // Without locks it is the journal's word that tells one keeper of another.
+  // Without flock, a second keeper detects the first only through the journal.
   return { spawner: createForkSpawner(), takeFile: () => true };
 }
 

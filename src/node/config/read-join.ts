@@ -14,42 +14,42 @@ import { sha256 } from "../sha256.ts";
 import { parsePeerAddress } from "./read-peer-address.ts";
 
 /**
- * What was given for `--join`: join tokens, addresses, and `@FILE` with any of these, relative to
- * `directory`. Sentences never repeat it, since tokens are secret. @throws CONFIG_INVALID
+ * Parses `--join` values: join tokens, addresses, and `@FILE` (relative to `directory`) containing
+ * either. Errors never quote the value, because tokens are secret.
+ * @throws CONFIG_INVALID
  */
 export function readJoin(given: readonly string[], named: string, directory: string): JoinOptions {
   const words = given.flatMap((word) =>
     word.startsWith("@") ? wordsOf(readNamed(resolve(directory, word.slice(1)), named)) : [word],
   );
   if (words.length === 0)
-    throw invalid(named, "names nobody; write the token that `blanket token` prints");
+    throw invalid(named, "is empty; use the join token that `blanket token` prints");
   const tokens = words.map((word) => readWord(word, named));
   const secrets = tokens.flatMap(({ secret }) => (secret === undefined ? [] : [secret]));
   const [secret] = secrets;
   if (secret !== undefined && secrets.some((other) => !Buffer.from(other).equals(secret))) {
-    throw invalid(named, "has tokens of different clusters; a node is in one");
+    throw invalid(named, "has join tokens for different clusters; a node can join only one");
   }
   const addresses = [...new Set(tokens.flatMap((token) => token.addresses))];
   return { secret, addresses: addresses.slice(0, limits.seedsMax) };
 }
 
-/** The words of a text with spaces or line ends between them. */
 export function wordsOf(text: string): readonly string[] {
   return text.split(/\s+/).filter((word) => word !== "");
 }
 
-/** The secret in a file. @throws CONFIG_INVALID */
+/** @throws CONFIG_INVALID */
 export function readSecretFile(path: string, named: string): Uint8Array {
   return readSecret(readNamed(path, named), named);
 }
 
-/** A secret as text. @throws CONFIG_INVALID */
+/** @throws CONFIG_INVALID */
 export function readSecret(text: string, named: string): Uint8Array {
   const secret = parseSecret(text);
   if (secret !== undefined) return secret;
   throw invalid(
     named,
-    "has no secret of a cluster, 64 hexadecimal digits such as `openssl rand -hex 32` makes",
+    "does not contain a valid cluster secret; use 64 hexadecimal digits, such as the output of `openssl rand -hex 32`",
   );
 }
 
@@ -66,7 +66,7 @@ function readWord(word: string, named: string): JoinOptions | JoinToken {
   if (address !== undefined) return { secret: undefined, addresses: [address] };
   throw invalid(
     named,
-    "is neither a join token, which `blanket token` prints, nor an address such as rabbit:8774",
+    "is neither a join token nor an address; use the output of `blanket token`, or HOST:PORT such as rabbit:8774",
   );
 }
 
@@ -75,6 +75,6 @@ function invalid(named: string, rest: string): BlanketError {
 }
 
 function readNamed(path: string, named: string): string {
-  const sentence = (why: string): string => `${named} names the file ${path}, which ${why}.`;
+  const sentence = (why: string): string => `${named} refers to the file ${path}, which ${why}.`;
   return readText(path, sentence, { setting: named });
 }

@@ -8,8 +8,8 @@ const asHostAndPort = /^(?:\[(?<ipv6>[^\]]+)\]|(?<host>[^:/[\]]+)):(?<port>\d{1,
 const hostName = /^(?=.{1,253}$)[\w-]+(?:\.[\w-]+)*\.?$/;
 
 /**
- * The multiaddr of `HOST:PORT`, or of a multiaddr over TCP; undefined where it is neither. A peer
- * id at its end is dropped: whoever has the secret is let in.
+ * Converts `HOST:PORT` or a TCP multiaddr to a multiaddr, or returns undefined. A trailing peer id
+ * is dropped, because peers are authenticated by the cluster secret.
  */
 export function parsePeerAddress(text: string): string | undefined {
   const { kind, ipv6, host = ipv6, port } = partsOf(text);
@@ -26,31 +26,27 @@ function partsOf(text: string): Readonly<Record<string, string | undefined>> {
   return (asMultiaddr.exec(text) ?? asHostAndPort.exec(text))?.groups ?? {};
 }
 
-/** Addresses of this machine; port 0 is any free one. @throws CONFIG_INVALID */
+/** Port 0 picks a free port. @throws CONFIG_INVALID */
 export function readListenAddresses(texts: readonly string[], named: string): readonly string[] {
   return texts.map((text) => {
     const address = parsePeerAddress(text.replace(/^localhost:/, "127.0.0.1:"));
     if (address?.startsWith("/ip") === true) return address;
-    throw invalid(named, text, "address to listen at; write IP:PORT, such as 0.0.0.0:8774");
+    throw invalid(named, text, "listen address; use IP:PORT, such as 0.0.0.0:8774");
   });
 }
 
-/** Addresses under which others find this node. @throws CONFIG_INVALID */
+/** @throws CONFIG_INVALID */
 export function readAdvertised(texts: readonly string[], named: string): readonly string[] {
   return texts.map((text) => {
     const address = parsePeerAddress(text);
     if (address !== undefined && !address.endsWith("/tcp/0")) return address;
-    throw invalid(
-      named,
-      text,
-      "address that others can reach; write HOST:PORT, such as rabbit:8774",
-    );
+    throw invalid(named, text, "address to advertise; use HOST:PORT, such as rabbit:8774");
   });
 }
 
 function invalid(named: string, text: string, what: string): BlanketError {
   const shown = JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text);
-  return new BlanketError("CONFIG_INVALID", `${named} is ${shown}, which is no ${what}.`, {
+  return new BlanketError("CONFIG_INVALID", `${named} is ${shown}, which is not a valid ${what}.`, {
     setting: named,
   });
 }

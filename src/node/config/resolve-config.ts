@@ -26,7 +26,7 @@ import { readAdvertised, readListenAddresses } from "./read-peer-address.ts";
 type Environment = NodeOptions["environment"];
 
 /**
- * The configuration of a node: flags over environment over file over defaults.
+ * Merges the configuration. Precedence: flags, environment, file, defaults.
  *
  * @throws CONFIG_INVALID
  */
@@ -47,7 +47,7 @@ export function resolveConfig(
   if ((config.tlsCertificate === undefined) === (config.tlsKey === undefined)) return config;
   throw new BlanketError(
     "CONFIG_INVALID",
-    "a certificate and its key are given together, or neither; name both with --tls-cert and --tls-key.",
+    "TLS needs both a certificate and a key; pass both --tls-cert and --tls-key, or neither.",
   );
 }
 
@@ -87,7 +87,7 @@ function flagLayer(flags: NodeFlags, here: string): Layer {
   });
 }
 
-/** A variable that is empty is the same as one that is not set. */
+/** An empty variable counts as unset. */
 function environmentLayer(environment: Environment, here: string): Layer {
   const read = <T>(name: string, reader: (text: string, named: string) => T) =>
     given(environment[name] === "" ? undefined : environment[name], (text) => reader(text, name));

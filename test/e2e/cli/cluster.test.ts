@@ -83,7 +83,11 @@ describe("a join token", () => {
     };
     expectFailed(await start("--join", token.slice(0, -4)), 2, "--join has a damaged join token");
     expectFailed(await start("--join", "rabbit"), 2, "--join is neither a join token");
-    expectFailed(await start("--join", "rabbit:8774"), 2, "--join names a node and no secret");
+    expectFailed(
+      await start("--join", "rabbit:8774"),
+      2,
+      "--join has an address but no cluster secret",
+    );
   });
 
   test("of another cluster is refused where there are tasks: exit 5 and the choices", async () => {
@@ -93,7 +97,7 @@ describe("a join token", () => {
     await other.kill("SIGTERM");
     const args = ["--data", other.dataDirectory, "--http", String(other.port), "--join", token];
     const refused = await cli.blanket("node", ...args);
-    expectFailed(refused, 5, "holds tasks of another cluster; leave out --join");
+    expectFailed(refused, 5, "holds tasks of another cluster; omit --join");
     expect(clusterOf(other).id).not.toBe(clusterOf(node).id);
   });
 });
@@ -104,7 +108,7 @@ test("a name that another node has: exit 2, and the printed command joins under 
   const refused = await cli.blanket("node", ...args, "--join", token);
   expect(refused).toMatchObject({
     code: 2,
-    err: expect.stringContaining("blanket: another node of this cluster is called rabbit"),
+    err: expect.stringContaining("blanket: another node in this cluster is already named rabbit"),
   });
   const command = /`(blanket node [^`]+)`/.exec(refused.err)?.[1] ?? "false";
   const second = startShell(`exec ${command}`);
@@ -124,7 +128,7 @@ test("a node that has just begun keeps its name when another one comes with it",
   const refused = await cli.blanket("node", ...args, "--name", "hare", "--join", own);
   expect(refused).toMatchObject({
     code: 2,
-    err: expect.stringContaining("another node of this cluster is called hare"),
+    err: expect.stringContaining("another node in this cluster is already named hare"),
   });
   expect((await first.request("GET", "/health/ready")).status).toBe(200);
 });
@@ -137,7 +141,7 @@ test("a member that comes back under the name of another is refused, and keeps i
   const refused = await cli.blanket("node", ...args, "--name", "rabbit");
   expect(refused).toMatchObject({
     code: 2,
-    err: expect.stringContaining("another node of this cluster is called rabbit"),
+    err: expect.stringContaining("another node in this cluster is already named rabbit"),
   });
   const again = await member.restart(["--name", "hare"]);
   onTestFinished(() => again.kill("SIGKILL"));
@@ -157,7 +161,7 @@ test("a port for other nodes that is taken: exit 2, and the printed command work
     `127.0.0.1:${port}`,
   ];
   const refused = await cli.blanket("node", ...args);
-  expectFailed(refused, 2, `something listens at 127.0.0.1:${port} already, maybe another node`);
+  expectFailed(refused, 2, `127.0.0.1:${port} is already in use, possibly by another node`);
   expect(existsSync(data)).toBe(false);
   const command = /`(blanket node [^`]+)`/.exec(refused.err)?.[1] ?? "false";
   expect(command).toContain(`--listen 127.0.0.1:${port + 10} `);

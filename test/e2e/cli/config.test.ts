@@ -65,12 +65,12 @@ test("a node says the same of itself, and logs what it left out", async () => {
   environment = { BLANKET_CONFIG: path, BLANKET_SECRET: secret };
   const node = await startTestNode({ environment });
   onTestFinished(() => node.dispose());
-  expect(node.output()).toContain(`${path}: logLevel of the original Blanket means nothing here`);
+  expect(node.output()).toContain(`${path}: ignoring logLevel`);
   const shown = await (await node.request("GET", "/config/")).json();
   expect(shown).toMatchObject({ configFile: path, secret: "***" });
   const flags = ["--data", node.dataDirectory, "--http", `127.0.0.1:${node.port}`];
   const { out, err } = await config(...flags, "--json");
-  expect(err).toContain("logLevel of the original Blanket means nothing here");
+  expect(err).toContain("ignoring logLevel");
   const { typeDirectories, ...rest } = JSON.parse(out) as { typeDirectories: readonly string[] };
   expect(typeDirectories[0]).toBe(types);
   expect(shown).toMatchObject(rest);

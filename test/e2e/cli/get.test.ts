@@ -67,7 +67,7 @@ test("a place where nothing can be written is refused at once, with the reason",
     [taken, "a file is in the way"],
     [join(taken, "below"), "a file is in the way"],
     [join(taken, "frogs.tar.gz"), "a file is in the way"],
-    ["/proc/frogs", "it can't be made there"],
+    ["/proc/frogs", "it cannot be created there"],
   ] as const) {
     const said = `DIR is "${place}`;
     const ended = await cli.blanket("get", id, place);

@@ -103,7 +103,7 @@ describe.each(["posix_spawn", "fork"] as const)("commands by %s", (spawner) => {
       environment: { PATH: "/usr/bin:/bin" },
     });
     expect(without).toMatchObject({ cause: "unstartable", exitCode: 127 });
-    expect(without.reason).toBe("special was not found on the PATH /usr/bin:/bin.");
+    expect(without.reason).toBe("special was not found in PATH (/usr/bin:/bin).");
   });
 
   it("that can't be started say why, as a shell would number it", async () => {
@@ -116,17 +116,17 @@ describe.each(["posix_spawn", "fork"] as const)("commands by %s", (spawner) => {
     writeFileSync(blocked, "");
     const absent = await run("absent", "", { argv: ["/nowhere/program"] });
     expect(absent).toMatchObject({ cause: "unstartable", exitCode: 127 });
-    expect(absent.reason).toMatch(/^\/nowhere\/program, or the interpreter/);
+    expect(absent.reason).toMatch(/^\/nowhere\/program does not exist, or the interpreter/);
     const refused = await run("plain", "", { argv: [plain] });
     expect(refused).toMatchObject({ cause: "unstartable", exitCode: 126 });
     expect(refused.reason).toBe(`${plain} is not an executable file (EACCES).`);
     const nowhere = await run("nowhere", "true", { directory: join(blocked, "below") });
     expect(nowhere).toMatchObject({ cause: "unstartable", exitCode: 126 });
-    expect(nowhere.reason).toMatch(/file\/below can't be used \(ENOTDIR\)/);
+    expect(nowhere.reason).toMatch(/Cannot use the directory .*file\/below \(ENOTDIR\)/);
     const directory = keeper.directoryOf("log");
     mkdirSync(join(directory, "blanket.stdout.log"), { recursive: true });
     const noLog = await run("log", "true");
-    expect(noLog.reason).toMatch(/blanket\.stdout\.log can't be written \(EISDIR\)/);
+    expect(noLog.reason).toMatch(/Cannot write to .*blanket\.stdout\.log \(EISDIR\)/);
     const nul = await run("nul", "", { argv: ["echo", "a\0b"] });
     expect(nul.reason).toMatch(/NUL byte/);
     const long = await run("long", "", { argv: ["true", "x".repeat(200_000)] });
@@ -145,7 +145,7 @@ describe.each(["posix_spawn", "fork"] as const)("commands by %s", (spawner) => {
       if (id === "log") mkdirSync(directory);
       else renameSync(directory, join(disk, "other"));
       daemon.runner.launch(keeper.request(id, "true", { directory }));
-      expect(await daemon.voidOf(id)).toBe(`${directory} can't be written now (ENOSPC).`);
+      expect(await daemon.voidOf(id)).toBe(`Cannot write to ${directory} right now (ENOSPC).`);
     }
   });
 

@@ -119,7 +119,7 @@ describe("a daemon that comes back", () => {
     await eventually("the first is let go", () => !first.runner.status().connected);
     expect(await inquire("first")).toMatchObject({ kind: "running" });
     first.runner.launch(waiting("late", 0));
-    expect(await first.voidOf("late")).toMatch(/another daemon/);
+    expect(await first.voidOf("late")).toMatch(/another node process/);
     go();
     expect(await daemon.endOf("first")).toMatchObject({ exitCode: 5 });
     expect(witnesses()).toEqual(["first"]);
@@ -149,7 +149,7 @@ describe("an attempt that was not started", () => {
     const asked = inquire("asked");
     daemon.runner.launch(waiting("lonely", 0));
     await expect(asked).rejects.toMatchObject({ code: "KEEPER_UNAVAILABLE" });
-    expect(await daemon.voidOf("lonely")).toMatch(/^The keeper, which starts tasks, can't be/);
+    expect(await daemon.voidOf("lonely")).toMatch(/^Cannot reach or start the keeper/);
     expect(daemon.runner.status()).toMatchObject({ connected: false, keeperPid: null });
   });
 

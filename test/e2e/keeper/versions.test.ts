@@ -93,7 +93,7 @@ describe("a keeper that says nothing", () => {
         return failure !== undefined;
       });
       expect(failure).toMatchObject({ code: "KEEPER_UNAVAILABLE" });
-      expect(String(failure)).toMatch(/said nothing for 5 s/);
+      expect(String(failure)).toMatch(/did not respond within 5 s/);
     }
   });
 });
@@ -161,7 +161,7 @@ describe("a keeper of the first version, which keeps no leases", () => {
     const daemon = await open();
     daemon.runner.launch(keeper.request("free", "exit 0"));
     daemon.runner.launch(keeper.request("leased", "exit 0", leased));
-    expect(await daemon.voidOf("leased")).toMatch(/earlier version/);
+    expect(await daemon.voidOf("leased")).toMatch(/older version/);
     expect(later?.heard).toMatch(/"kind":"start","id":"free"/);
     expect(later?.heard).not.toMatch(/"id":"leased"/);
   });

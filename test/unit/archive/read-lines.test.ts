@@ -26,7 +26,7 @@ async function* pieces(text: string, length: number): AsyncGenerator<Uint8Array>
 
 test.each([1, 3, 100])("lines come whole from pieces of %i bytes", async (length) => {
   expect(await all(readLines(pieces("ä\n\nfrög\nlast", length)))).toEqual(["ä", "frög", "last"]);
-  await expect(all(readLines(pieces("x".repeat(1_000_000), 9_999)))).rejects.toThrow("longer");
+  await expect(all(readLines(pieces("x".repeat(1_000_000), 9_999)))).rejects.toThrow("too long");
 });
 
 test("a torn end costs no line before it, however slowly they are read", async () => {

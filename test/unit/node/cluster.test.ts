@@ -129,7 +129,7 @@ describe("a node that was told nothing", () => {
     writeFileSync(path(), readFileSync(path(), "utf8").replace(/"secret": "./, '"secret": "x'));
     await expect(start()).rejects.toMatchObject({
       code: "STORE_UNREADABLE",
-      message: expect.stringContaining("cluster.json does not hold a cluster; put the right file"),
+      message: expect.stringContaining("cluster.json is not a valid cluster file; restore it"),
     });
   });
 });
@@ -149,7 +149,7 @@ describe("a node that is to join", () => {
   test("is refused an address without a secret, unless it is a member already", async () => {
     await expect(start({ addresses: [otter] })).rejects.toMatchObject({
       code: "CONFIG_INVALID",
-      message: expect.stringContaining("use the token that `blanket token` prints there"),
+      message: expect.stringContaining("use the join token that `blanket token` prints"),
     });
     await start({ secret, addresses: [otter] });
     await holdTask();
@@ -196,7 +196,7 @@ describe("a node that is to join", () => {
     await holdTask();
     await expect(start({ secret })).rejects.toMatchObject({
       code: "CLUSTER_FOREIGN",
-      message: `${dataDirectory} holds tasks of another cluster; leave out --join and the secret to go on there, or name a new directory with --data to join.`,
+      message: `${dataDirectory} holds tasks of another cluster; omit --join and the secret to stay in that cluster, or use a new --data directory to join this one.`,
     });
     expect(await start()).toEqual(before);
   });

@@ -212,14 +212,14 @@ describe("what goes into a task's directory", () => {
     await files.prepare(plan({ include: [["*.csv", "."]], includeFrom: directory }));
     await expect(
       files.prepare(plan({ attempt: 2, include: [["model.bin", "."]], includeFrom: directory })),
-    ).rejects.toThrow(/files_to_include names model\.bin/);
+    ).rejects.toThrow(/files_to_include lists model\.bin/);
   });
 });
 
 describe("the disk", () => {
   it("holds nothing of an upload that was refused or broke off", async () => {
     const { files, directory } = await open();
-    await expect(files.storeBlob(chunks("123", "456"), 5)).rejects.toThrow(/at most 5 bytes/);
+    await expect(files.storeBlob(chunks("123", "456"), 5)).rejects.toThrow(/limit of 5 bytes/);
     expect(await readdir(join(directory, "blobs", "incoming"))).toStrictEqual([]);
   });
 
@@ -256,7 +256,7 @@ describe("the disk", () => {
   it.each([
     ["ENOSPC", /full; free some space/],
     ["EROFS", /read-only/],
-    ["EIO", /does not work/],
+    ["EIO", /I\/O error/],
     ["EWEIRD", /failed with EWEIRD/],
   ])("that answers %s is told with what to do about it", (errno, sentence) => {
     const cause = Object.assign(new Error("no"), { code: errno });

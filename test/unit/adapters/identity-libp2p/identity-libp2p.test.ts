@@ -91,7 +91,7 @@ describe("a damaged identity", () => {
     await writeFile(first.keyPath, key);
     await expect(load()).rejects.toMatchObject({
       code: "STORE_UNREADABLE",
-      message: expect.stringContaining("node.key does not hold the node's key"),
+      message: expect.stringContaining("node.key does not contain a valid node key"),
     });
   });
 

@@ -36,5 +36,5 @@ it("a keeper that can't be started for want of files is refused with that reason
   mkdirSync(keeperDirectory(directory));
   const command = 'ulimit -n 256; exec "$0" --input-type=module -e "$1" "$2"';
   const said = execFileSync("sh", ["-c", command, process.execPath, script, directory]);
-  expect(said.toString()).toBe("this process can open no more files");
+  expect(said.toString()).toBe("too many open files");
 });

@@ -14,13 +14,13 @@ function thrown(sentence: string, code?: string): Error {
 
 describe("a database that can't be opened", () => {
   it.each([
-    ["EACCES", "LEVEL_IO_ERROR", "IO error: /d/store/LOCK: Permission denied", "the right to read"],
-    ["EROFS", "LEVEL_IO_ERROR", "IO error: /d/store/LOCK: Read-only file system", "read-only"],
+    ["EACCES", "LEVEL_IO_ERROR", "IO error: /d/store/LOCK: Permission denied", "write access"],
+    ["EROFS", "LEVEL_IO_ERROR", "IO error: /d/store/LOCK: Read-only file system", "remount"],
     ["ENOSPC", "LEVEL_IO_ERROR", "IO error: /d/store/1.log: No space left on device", "free some"],
-    ["EIO", "LEVEL_IO_ERROR", "IO error: /d/store/1.log: Input/output error", "kernel's log"],
+    ["EIO", "LEVEL_IO_ERROR", "IO error: /d/store/1.log: Input/output error", "kernel log"],
     ["ENOTDIR", "ENOTDIR", "ENOTDIR: not a directory, mkdir '/d/store'", "a file is in the way"],
-    [null, "LEVEL_CORRUPTION", "Corruption: 1 missing files", "restore them from a copy"],
-    [null, undefined, "something else", "mend what this names"],
+    [null, "LEVEL_CORRUPTION", "Corruption: 1 missing files", "restore them from a backup"],
+    [null, undefined, "something else", "fix the cause"],
   ])("for %s says so, and what to do", (errno, code, sentence, advice) => {
     const error = thrown(sentence, code);
     const failure = openFailure("/d/store", error);
@@ -54,7 +54,7 @@ describe("a database that fails while it is open", () => {
   it("for a block that it can't read needs a restart, and nothing is to be moved away", () => {
     const error = thrown("Corruption: bad block type", "LEVEL_CORRUPTION");
     expect(operationFailure("/d/store", error).message).toContain(
-      "restart the node, which goes on without that part",
+      "restart the node to continue without that data",
     );
   });
 });

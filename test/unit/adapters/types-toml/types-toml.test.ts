@@ -257,7 +257,7 @@ describe("directories", () => {
     expect(types.all().map(({ name }) => name)).toEqual(["a"]);
     expect(types.all()).toHaveLength(1);
     expect(warnings()).toEqual([
-      `no task types are read from ${file}: it is not a directory: name the directory that holds the files.`,
+      `cannot load task types from ${file}: it is not a directory: use the directory that contains the type files.`,
     ]);
   });
 

@@ -82,7 +82,7 @@ describe("blanket.toml", () => {
     const path = write("working", "blanket.toml", 'name = "planted"\n');
     const [owner, reader] = [4711, 4712];
     if (machine.userId === 0) chownSync(path, owner, owner);
-    const left = `${path} belongs to another user and is left alone; to use it, name it with --config`;
+    const left = `ignoring ${path} because it belongs to another user; pass it with --config to use it`;
     expect(resolved({}, {}, { userId: reader })).toMatchObject({ name: "rabbit", notes: [left] });
     expect(resolved({ config: path }, {}, { userId: reader }).name).toBe("planted");
   });
@@ -90,7 +90,7 @@ describe("blanket.toml", () => {
   test("with a mistake stops the node, wherever it lies", () => {
     const path = write("system", "blanket.toml", "slot = 1\n");
     expect(() => resolved()).toThrow(`${path}: slot is not a key: did you mean slots?`);
-    expect(() => resolved({}, { BLANKET_CONFIG: "gone.toml" })).toThrow("gone.toml is not there");
+    expect(() => resolved({}, { BLANKET_CONFIG: "gone.toml" })).toThrow("gone.toml does not exist");
   });
 });
 
@@ -109,9 +109,10 @@ describe("blanket.json", () => {
     expect(http).toEqual({ host: "127.0.0.1", port: 9000 });
     expect(typeDirectories[0]).toBe(join(places.working, "types"));
     expect(notes).toEqual([
-      `settings are read from ${path}`,
+      `loaded configuration from ${path}`,
       ...["tasks.resultsPath", "logLevel", "workers.logfileNameTemplate"].map(
-        (key) => `${path}: ${key} of the original Blanket means nothing here and is left out`,
+        (key) =>
+          `${path}: ignoring ${key}, a setting of the original Blanket that is not supported`,
       ),
     ]);
   });

@@ -62,13 +62,13 @@ describe("--join", () => {
 
   test.each([
     [[token.slice(0, -3)], "has a damaged join token; copy the whole line"],
-    [["otter"], "is neither a join token, which `blanket token` prints, nor an address"],
+    [["otter"], "is neither a join token nor an address; use the output of `blanket token`"],
     [[token.slice(3)], "is neither a join token"],
     [["otter:0x"], "is neither a join token"],
     [["-"], "is neither a join token"],
-    [["@nowhere"], /^--join names the file .*nowhere, which is not there\.$/],
-    [["@empty"], "names nobody; write the token that `blanket token` prints"],
-    [[token, foreign], "has tokens of different clusters; a node is in one"],
+    [["@nowhere"], /^--join refers to the file .*nowhere, which does not exist\.$/],
+    [["@empty"], "is empty; use the join token that `blanket token` prints"],
+    [[token, foreign], "has join tokens for different clusters"],
   ])("%j is refused, and not repeated", (words, sentence) => {
     file("empty", "\n");
     const refused = () => resolved({ join: words });
@@ -92,9 +92,11 @@ describe("a secret beside the address", () => {
 
   test("that is none is refused, and not repeated", () => {
     const refused = () => resolved({}, { BLANKET_SECRET: "tiger" });
-    expect(refused).toThrow("BLANKET_SECRET has no secret of a cluster, 64 hexadecimal digits");
+    expect(refused).toThrow(
+      "BLANKET_SECRET does not contain a valid cluster secret; use 64 hexadecimal digits",
+    );
     expect(refused).not.toThrow("tiger");
-    expect(() => resolved({ secretFile: "nowhere" })).toThrow("which is not there");
+    expect(() => resolved({ secretFile: "nowhere" })).toThrow("which does not exist");
   });
 });
 

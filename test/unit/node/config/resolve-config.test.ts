@@ -194,7 +194,7 @@ describe("addresses", () => {
     (text) => {
       expect(refusal({ http: text })).toMatchObject({
         code: "CONFIG_INVALID",
-        message: `--http is ${JSON.stringify(text)}, which is no address to listen at; write HOST:PORT, such as 127.0.0.1:8773.`,
+        message: `--http is ${JSON.stringify(text)}, which is not a valid listen address; use HOST:PORT, such as 127.0.0.1:8773.`,
       });
     },
   );
@@ -222,7 +222,7 @@ describe("addresses for other nodes", () => {
     "%j is no address to listen at",
     (text) => {
       expect(refusal({ listen: [text] }).message).toBe(
-        `--listen is ${JSON.stringify(text)}, which is no address to listen at; write IP:PORT, such as 0.0.0.0:8774.`,
+        `--listen is ${JSON.stringify(text)}, which is not a valid listen address; use IP:PORT, such as 0.0.0.0:8774.`,
       );
     },
   );
@@ -235,20 +235,20 @@ describe("addresses for other nodes", () => {
     "/ip4/rabbit/tcp/1",
     "/ip6/10.0.0.1/tcp/1",
   ])("%j is none that others can reach", (text) => {
-    expect(refusal({ advertise: [text] }).message).toContain("no address that others can reach");
+    expect(refusal({ advertise: [text] }).message).toContain("not a valid address to advertise");
   });
 });
 
 describe("mistakes", () => {
   test.each<[NodeFlags, NodeOptions["environment"], string]>([
-    [{ slots: "many" }, {}, '--slots is "many"; write a whole number from 0'],
+    [{ slots: "many" }, {}, '--slots is "many"; use an integer from 0'],
     [{ slots: "2000" }, {}, "--slots is"],
-    [{ name: "a b" }, {}, "--name is \"a b\", which can't be a node's name"],
+    [{ name: "a b" }, {}, '--name is "a b", which is not a valid node name'],
     [{ tags: "a b" }, {}, '--tags: tags holds "a b"'],
-    [{ data: "" }, {}, "--data is no path"],
+    [{ data: "" }, {}, "--data is not a valid path"],
     [{}, { BLANKET_SLOTS: "-1" }, 'BLANKET_SLOTS is "-1"'],
-    [{}, { BLANKET_UPLOAD_BYTES_MAX: "1G" }, 'BLANKET_UPLOAD_BYTES_MAX is "1G"; write a whole'],
-    [{}, { BLANKET_INSECURE: "maybe" }, 'BLANKET_INSECURE is "maybe"; write true or false.'],
+    [{}, { BLANKET_UPLOAD_BYTES_MAX: "1G" }, 'BLANKET_UPLOAD_BYTES_MAX is "1G"; use a positive'],
+    [{}, { BLANKET_INSECURE: "maybe" }, 'BLANKET_INSECURE is "maybe"; use true or false.'],
   ])("%j %j is refused", (flags, environment, sentence) => {
     const error = refusal(flags, environment);
     expect(error.code).toBe("CONFIG_INVALID");
@@ -274,7 +274,7 @@ describe("mistakes", () => {
 
   test("a file that is not there is named", () => {
     expect(refusal({ config: "nowhere.toml" }).message).toContain(
-      "the file /srv/work/nowhere.toml is not there",
+      "the configuration file /srv/work/nowhere.toml does not exist",
     );
   });
 });
