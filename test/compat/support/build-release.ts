@@ -66,8 +66,8 @@ export type LockedPackages = Readonly<
 const buildTools = ["typescript", "esbuild", "@types/node"].map((name) => `node_modules/${name}`);
 
 /**
- * Whether the release can use the checkout's node_modules. Versions must match exactly: with a newer
- * storage or network library, the tests would no longer run the program that users have installed.
+ * Whether the release can use the checkout's node_modules. Versions must match exactly: with a
+ * newer storage or network library, the tests would not run the program that users have installed.
  */
 export function satisfies(installed: LockedPackages, release: LockedPackages): boolean {
   return Object.entries(release)

@@ -1,18 +1,71 @@
+import { execFile } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { inject } from "vitest";
 
+import { startTestNode, type TestNode, type TestNodeOptions } from "../../support/node.ts";
+
 /** One built version of Blanket. */
 export interface Build {
   readonly directory: string;
-  /** Its `bin/blanket`. */
   readonly launcher: string;
+  readonly version: string;
 }
 
 export const release = buildAt(inject("releaseDirectory"));
 export const current = buildAt(fileURLToPath(new URL("../../..", import.meta.url)));
 
+/** An upper bound for a busy machine. No test waits this long when it passes. */
+export const withinMs = 60_000;
+
 function buildAt(directory: string): Build {
-  return { directory, launcher: join(directory, "bin/blanket") };
+  const { version } = JSON.parse(readFileSync(join(directory, "package.json"), "utf8"));
+  return { directory, launcher: join(directory, "bin/blanket"), version };
+}
+
+export function startNode(build: Build, options: TestNodeOptions = {}): Promise<TestNode> {
+  return startTestNode({ readyWithinMs: withinMs, ...options, program: [build.launcher] });
+}
+
+export interface CliResult {
+  readonly code: number | null;
+  readonly out: string;
+  readonly err: string;
+}
+
+export function runCli(
+  build: Build,
+  args: readonly string[],
+  environment: Readonly<Record<string, string>> = {},
+): Promise<CliResult> {
+  return new Promise((resolve) => {
+    // A test that names no node must fail, not reach the developer's own node at the default URL.
+    const options = { env: { ...process.env, BLANKET_URL: "not a URL", ...environment } };
+    const child = execFile(build.launcher, args, options, (_error, out, err) =>
+      resolve({ code: child.exitCode, out, err }),
+    );
+    child.stdin?.end();
+  });
+}
+
+/** Runs a command with `--json` and returns its output. @throws unless it exits with 0 */
+export async function runCliJson<T>(...[build, args, environment]: Parameters<typeof runCli>) {
+  const { code, out, err } = await runCli(build, [...args, "--json"], environment);
+  if (code !== 0) throw new Error(`blanket ${args.join(" ")} exited with ${code}: ${err}`);
+  return JSON.parse(out) as T;
+}
+
+/** Imports an export by name from dist/, because files move between versions. */
+export async function importFrom<T>(build: Build, name: string): Promise<T> {
+  const declaration = new RegExp(`^export (const|function) ${name}\\b`, "m");
+  const files = globSync("dist/{cli,client,contract,core}/**/*.js", { cwd: build.directory })
+    .map((file) => join(build.directory, file))
+    .filter((file) => declaration.test(readFileSync(file, "utf8")));
+  const [file] = files;
+  if (file === undefined || files.length > 1) {
+    throw new Error(`Expected one export named ${name} in ${build.directory}: ${files.join(" ")}`);
+  }
+  return (await import(file))[name] as T;
 }

@@ -1,0 +1,44 @@
+import { join } from "node:path";
+
+import { expect, onTestFinished, test } from "vitest";
+
+import { tempDirectory } from "../support/temp-directory.ts";
+import { current, release, runCliJson, startNode, type Build } from "./support/builds.ts";
+import { getText, sameTask, script, submitWithFiles } from "./support/requests.ts";
+
+async function start(build: Build) {
+  const node = await startNode(build, { args: ["--name", "rabbit"] });
+  onTestFinished(() => node.dispose());
+  return node;
+}
+
+test.each([
+  ["the release's export imports into this version", release, current],
+  ["this version's export imports into the release", current, release],
+])("%s", async (_title, from, to) => {
+  const [source, target] = await Promise.all([start(from), start(to)]);
+  const command = "echo out; echo err >&2; mkdir out; cp in/data.txt out/result.txt";
+  const success = await submitWithFiles(source, script(command), { "in/data.txt": "uploaded\n" });
+  const error = await source.submit(script("echo broken; exit 3", { key: "k", priority: 2 }));
+  const tasks = [
+    await source.reaches(success.id, "SUCCESS"),
+    await source.reaches(error.id, "ERROR"),
+  ];
+
+  const backup = join(await tempDirectory(), "backup");
+  const exported = await runCliJson(from, ["export", backup, "--url", source.url]);
+  expect(exported).toMatchObject({ tasks: 2, archives: 2, incomplete: 0 });
+  const runImport = () => runCliJson(to, ["import", backup, "--url", target.url]);
+  expect(await runImport()).toMatchObject({ imported: 2, known: 0 });
+  expect(await runImport()).toMatchObject({ imported: 0, known: 2 });
+
+  for (const task of tasks) {
+    const resultDir = task.resultDir.replace(source.dataDirectory, target.dataDirectory);
+    expect(await target.task(task.id)).toMatchObject(sameTask({ ...task, resultDir }));
+  }
+  expect(await getText(target, `/task/${success.id}/log/raw`)).toBe("out\n");
+  expect(await getText(target, `/task/${success.id}/log/raw?stream=stderr`)).toBe("err\n");
+  expect(await getText(target, `/results/${success.id}/in/data.txt`)).toBe("uploaded\n");
+  expect(await getText(target, `/results/${success.id}/out/result.txt`)).toBe("uploaded\n");
+  expect(await getText(target, `/task/${error.id}/log/raw`)).toBe("broken\n");
+});

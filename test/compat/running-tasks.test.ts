@@ -1,0 +1,93 @@
+/** Tasks that the release's keeper started must survive an upgrade of the node. */
+import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { expect, onTestFinished, test } from "vitest";
+
+import { eventually } from "../support/eventually.ts";
+import { keeperPid, killKeeper, type TestNode } from "../support/node.ts";
+import { tempDirectory } from "../support/temp-directory.ts";
+import { current, release, startNode } from "./support/builds.ts";
+import { getText, sameTask, script, waitForFile } from "./support/requests.ts";
+
+/** Starts a task that prints a line, blocks until `finish()`, prints another line and exits. */
+async function startTask(node: TestNode, exitCode: number) {
+  const directory = await tempDirectory();
+  const [starts, gate] = [join(directory, "starts"), join(directory, "gate")];
+  const lines = [`echo start >> '${starts}'`, "echo before", waitForFile(gate), "echo after"];
+  const { id } = await node.submit(script([...lines, `exit ${exitCode}`].join("\n")));
+  await node.reaches(id, "RUNNING");
+  const output = (from: TestNode) => getText(from, `/task/${id}/log/raw`);
+  await eventually("the task has printed", async () => (await output(node)) === "before\n");
+  const view = await node.task(id);
+
+  return {
+    view,
+    finish: () => writeFileSync(gate, ""),
+    async expectEnded(upgraded: TestNode) {
+      const state = exitCode === 0 ? "SUCCESS" : "ERROR";
+      const ended = await upgraded.reaches(id, "SUCCESS", "ERROR", "LOST");
+      expect(ended).toMatchObject({ state, exitCode, attempt: 1, startedAt: view.startedAt });
+      expect(await output(upgraded)).toBe("before\nafter\n");
+      expect(readFileSync(starts, "utf8")).toBe("start\n");
+    },
+  };
+}
+
+/** While the node is down, only the keeper's journal shows that an exit has been recorded. */
+async function untilJournaled({ dataDirectory }: TestNode, exitCode: number): Promise<void> {
+  await eventually("the keeper has recorded the exit", () =>
+    globSync(join(dataDirectory, "keeper/**"))
+      .filter((path) => statSync(path).isFile())
+      .some((path) => readFileSync(path, "utf8").includes(`"exitCode":${exitCode}`)),
+  );
+}
+
+async function startRelease(): Promise<TestNode> {
+  const node = await startNode(release, { args: ["--slots", "3"] });
+  onTestFinished(() => node.dispose());
+  return node;
+}
+
+async function upgrade(node: TestNode): Promise<TestNode> {
+  const upgraded = await node.restart(undefined, [current.launcher]);
+  onTestFinished(() => upgraded.dispose());
+  return upgraded;
+}
+
+test.each(["SIGTERM", "SIGKILL"] as const)("the old keeper outlives a %s", async (signal) => {
+  const old = await startRelease();
+  const [endsDuring, succeeds, fails] = await Promise.all([
+    startTask(old, 7),
+    startTask(old, 0),
+    startTask(old, 9),
+  ]);
+  const keeper = keeperPid(old.dataDirectory);
+  await old.kill(signal);
+  endsDuring.finish();
+  await untilJournaled(old, 7);
+
+  const node = await upgrade(old);
+  await endsDuring.expectEnded(node);
+  for (const { view } of [succeeds, fails]) {
+    expect(await node.reaches(view.id, "RUNNING")).toMatchObject(sameTask(view));
+  }
+  const startedAfter = await startTask(node, 5);
+  expect(keeperPid(node.dataDirectory)).toBe(keeper);
+
+  for (const task of [succeeds, fails, startedAfter]) {
+    task.finish();
+    await task.expectEnded(node);
+  }
+});
+
+test("a new keeper reads the old keeper's journal", async () => {
+  const old = await startRelease();
+  const task = await startTask(old, 7);
+  await old.kill("SIGTERM");
+  task.finish();
+  await untilJournaled(old, 7);
+  await killKeeper(old.dataDirectory);
+
+  await task.expectEnded(await upgrade(old));
+});
