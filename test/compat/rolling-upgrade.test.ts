@@ -1,75 +1,109 @@
 /**
- * Goal: nodes of two versions are one cluster, and each can be replaced by the other version while
- * tasks come in: nothing is lost, nothing runs twice, and all nodes tell the same.
- * Method: an earlier state of this project is built from the history, and run beside the one of
- * now, on the data directories that the other version has left. Each node takes tasks for each. The
- * tasks write down themselves when they run. Needs a clone with its history.
+ * A cluster of the release is upgraded node by node while tasks arrive through every node. The
+ * tasks record their own runs in a file, so the count does not rely on what the nodes report.
  */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
 import { expect, onTestFinished, test } from "vitest";
 
+import type { NodeView } from "../../src/core/membership/node-view.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import { startTestCluster } from "../support/cluster.ts";
-import { untilAllEnded, untilWhole } from "../support/hosts/views.ts";
-import { createWitness } from "../support/hosts/witness.ts";
-import { expectPromisesKept, submitMany } from "../support/hosts/workload.ts";
+import { eventually } from "../support/eventually.ts";
 import type { TestNode } from "../support/node.ts";
-import { current, release } from "./support/builds.ts";
+import { tempDirectory } from "../support/temp-directory.ts";
+import { current, release, withinMs, type Build } from "./support/builds.ts";
+import { startLoad } from "./support/load.ts";
+import { call, getText, listTasks, script, waitForFile } from "./support/requests.ts";
 
-const names = ["rabbit", "otter", "badger"] as const;
-/** What each version has to understand of what the other one says, and writes. */
-const faults = ["frames_refused", "records_damaged", "records_conflicting"];
-const withinMs = 120_000;
+const names = ["rabbit", "otter", "badger"];
+const args = ["--slots", "4"];
 
-test("an upgrade under load, node by node, and one node back", async () => {
-  const [old, now] = [[release.launcher], [current.launcher]];
-  const witness = createWitness();
-  onTestFinished(() => witness.dispose());
-  const args = ["--slots", "4", "--types", witness.types];
-  const nodes: TestNode[] = [
-    ...(await startTestCluster([
-      { name: "rabbit", args, program: old },
-      { name: "otter", args, program: old },
-      { name: "badger", args, program: now },
-    ])),
-  ];
+/** The second step rolls the first node back, as an operator would after a bad upgrade. */
+const steps = [
+  { index: 0, build: current, signal: "SIGTERM" },
+  { index: 0, build: release, signal: "SIGKILL" },
+  { index: 1, build: current, signal: "SIGKILL" },
+  { index: 2, build: current, signal: "SIGTERM" },
+  { index: 0, build: current, signal: "SIGTERM" },
+] as const;
+
+test("a rolling upgrade under load runs every accepted task exactly once", async () => {
+  const directory = await tempDirectory();
+  const [runsFile, gate] = [join(directory, "runs"), join(directory, "gate")];
+  const members = names.map((name) => ({ name, args, program: [release.launcher] }));
+  const nodes = [...(await startTestCluster(members))];
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
 
-  const accepted = [...(await submitToEach(nodes, "before"))];
-  for (const [index, program, signal] of [
-    [0, now, "SIGTERM"],
-    [1, now, "SIGKILL"],
-    [2, old, "SIGKILL"],
-    [2, now, "SIGTERM"],
-  ] as const) {
-    const node = nodes[index] as TestNode;
-    const load = submitMany(nodes, 30, 3);
-    await expectUnderstood(node);
-    await node.kill(signal);
-    nodes[index] = await node.restart(args, program);
-    await untilWhole(nodes, withinMs);
-    accepted.push(...(await load), ...(await submitToEach(nodes, `${index} ${program[0]}`)));
-  }
+  // One task on each node runs through the whole upgrade.
+  const longRuns = await Promise.all(
+    nodes.map(async (node, index) => {
+      const command = `echo "$BLANKET_TASK_ID long" >> '${runsFile}'; ${waitForFile(gate)}`;
+      const { id } = await node.submit(script(command, { tags: [`node:${names[index]}`] }));
+      await node.reaches(id, "RUNNING");
+      return `${id} long`;
+    }),
+  );
 
-  const view = await untilAllEnded(nodes, withinMs);
-  expectPromisesKept(accepted, view, witness);
-  for (const node of nodes) await expectUnderstood(node);
+  const load = startLoad([...nodes], names, runsFile);
+  onTestFinished(() => load.stop());
+  await load.untilFullRound();
+  for (const { index, build, signal } of steps) {
+    const node = nodes[index] as TestNode;
+    await expectNoRejectedData(node);
+    await node.kill(signal);
+    nodes[index] = await node.restart(args, [build.launcher]);
+    await untilSeenRunning(nodes, names[index] as string, build);
+    await load.untilFullRound();
+  }
+  await load.stop();
+  writeFileSync(gate, "");
+
+  const tasks = await untilAllAgreeOnSuccess(nodes);
+  const runs = readFileSync(runsFile, "utf8").trimEnd().split("\n");
+  expect(runs).toEqual(expect.arrayContaining([...longRuns, ...load.expected.values()]));
+  // This also covers tasks whose response was lost: each ran once and is listed, or did neither.
+  const ranIds = runs.map((line) => line.slice(0, line.indexOf(" ")));
+  expect(ranIds.toSorted()).toEqual(tasks.map(({ id }) => id).toSorted());
+  for (const node of nodes) await expectNoRejectedData(node);
 });
 
-/** Each takes a task for each, and all take one with the same key. Gives the ids. */
-async function submitToEach(nodes: readonly TestNode[], key: string): Promise<readonly string[]> {
-  const pairs = nodes.flatMap((node) => names.map((name) => ({ node, tags: [`node:${name}`] })));
-  const tasks = await Promise.all(
-    pairs.map(({ node, tags }) => node.submit({ type: "hold", tags })),
-  );
-  const keyed = await Promise.all(nodes.map((node) => node.submit({ type: "hold", key })));
-  expect(new Set(keyed.map(({ id }) => id)).size).toBe(1);
-  return [...tasks, ...keyed].map(({ id }: TaskView) => id);
+async function untilSeenRunning(nodes: readonly TestNode[], name: string, { version }: Build) {
+  for (const node of nodes) {
+    const isSeen = async () => {
+      const members = await call<NodeView[]>(node, "GET", "/node/");
+      const isUpdated = members.some((one) => one.name === name && one.version === version);
+      return isUpdated && members.every(({ state }) => state === "alive");
+    };
+    await eventually(
+      `${node.url} sees all nodes alive and ${name} on ${version}`,
+      isSeen,
+      withinMs,
+    );
+  }
 }
 
-async function expectUnderstood(node: TestNode): Promise<void> {
-  const metrics = await (await node.request("GET", "/metrics")).text();
-  const counted = faults.map(
-    (name) => metrics.match(new RegExp(`^blanket_${name}_total .*$`, "m"))?.[0],
-  );
-  expect(counted).toEqual(faults.map((name) => `blanket_${name}_total 0`));
+function untilAllAgreeOnSuccess(nodes: readonly TestNode[]): Promise<readonly TaskView[]> {
+  const agreed = async () => {
+    const [first = [], ...others] = await Promise.all(nodes.map(listTasks));
+    expect(first.filter(({ state }) => state !== "SUCCESS")).toEqual([]);
+    for (const tasks of others) expect(tasks).toEqual(first);
+    return first;
+  };
+  return eventually("all nodes list the same tasks, all successful", agreed, withinMs);
+}
+
+/** These counters rise if one version cannot read the other's messages or records. */
+async function expectNoRejectedData(node: TestNode): Promise<void> {
+  const lines = (await getText(node, "/metrics")).split("\n");
+  const counters = [
+    "frames_refused",
+    "records_damaged",
+    "records_conflicting",
+    "records_quarantined",
+  ];
+  for (const name of counters.map((counter) => `blanket_${counter}_total`)) {
+    expect(lines.find((line) => line.startsWith(`${name} `))).toBe(`${name} 0`);
+  }
 }
