@@ -1,4 +1,4 @@
-/** What can be hashed: JSON without floats' surprises; `undefined` members are left out. */
+/** Hashable data: JSON whose numbers are all integers. Undefined properties are omitted. */
 export type Canonical =
   | null
   | boolean
@@ -10,13 +10,12 @@ export type Canonical =
 const encoder = new TextEncoder();
 
 /**
- * One byte string for one value, whoever computes it: object members in code-unit order of their
- * names, strings and containers with their length in front, so that no two values share bytes.
+ * A canonical encoding, identical on every node. Object keys are sorted by code unit, and strings
+ * and containers are length-prefixed, so different values never have the same bytes.
  *
- * Shapes: `n` null, `t`/`f` booleans, `i<decimal>;` safe integers, `s<code units>:<text>` strings,
+ * Formats: `n` null, `t`/`f` booleans, `i<decimal>;` safe integers, `s<code units>:<text>` strings,
  * `a<count>:…` arrays, `o<count>:(name value)…` objects.
- * @throws RangeError for a number that is not a safe integer: a fault of ours, schemas keep them
- * out.
+ * @throws RangeError if a number is not a safe integer; that is a bug, since schemas reject those
  */
 export function canonicalBytes(value: Canonical): Uint8Array {
   return encoder.encode(canonicalText(value));

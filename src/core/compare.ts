@@ -1,7 +1,7 @@
 /**
- * A total order over plain data (JSON values, with absent members): zero exactly where two values
- * say the same, whatever the order of their members. Means nothing; it is there so that all nodes
- * choose alike where two facts exclude each other, and to tell equal values.
+ * An arbitrary total order on plain data (JSON values; undefined properties count as absent). It
+ * returns zero exactly if the values are deeply equal, regardless of key order. All nodes use it to
+ * break ties between conflicting facts in the same way.
  */
 export function compareData(a: unknown, b: unknown): number {
   if (a === b) return 0;
@@ -15,7 +15,7 @@ export function compareData(a: unknown, b: unknown): number {
   return 0;
 }
 
-/** Whether two pieces of plain data say the same. */
+/** Deep equality of plain data. */
 export function sameData(a: unknown, b: unknown): boolean {
   return compareData(a, b) === 0;
 }
@@ -34,7 +34,7 @@ function compareScalars(a: string | number | boolean, b: string | number | boole
   return a > b ? 1 : 0;
 }
 
-/** Most values that are compared say the same, which is found without an order of the names. */
+/** Fast path: most compared objects are equal, and checking that needs no sort. */
 function hasSameMembers(a: Members, b: Members): boolean {
   let unmatched = 0;
   for (const name of Object.keys(b)) if (b[name] !== undefined) unmatched += 1;
@@ -46,7 +46,7 @@ function hasSameMembers(a: Members, b: Members): boolean {
   return unmatched === 0;
 }
 
-/** Members that are there, as a flat list of name and value in the order of the names. */
+/** The defined properties as a flat list of name and value, sorted by name. */
 function members(value: Members): readonly unknown[] {
   return Object.entries(value)
     .filter(([, member]) => member !== undefined)
@@ -64,7 +64,7 @@ function isScalar(value: unknown): value is string | number | boolean {
   return typeof value === "string" || typeof value === "number" || typeof value === "boolean";
 }
 
-/** Values of different kinds in one order; NaN, which no number compares to, has its own rank. */
+/** Orders values of different types. NaN has its own rank because it compares to no number. */
 function kindRank(value: unknown): number {
   if (value === undefined) return 0;
   if (value === null) return 1;

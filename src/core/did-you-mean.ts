@@ -1,6 +1,6 @@
 /**
- * The candidate that `text` was probably meant to be: the least edit distance, two neighbours
- * swapped counting as one edit, at most a third of its length; undefined where none is that close.
+ * The candidate that is closest to `text` by edit distance, with a transposition counting as one
+ * edit. Undefined if every candidate needs more edits than a third of the length of `text`.
  */
 export function didYouMean(text: string, candidates: readonly string[]): string | undefined {
   let best: string | undefined;
@@ -14,7 +14,7 @@ export function didYouMean(text: string, candidates: readonly string[]): string 
   return best;
 }
 
-/** Edit distance (optimal string alignment), or `bound` where it is at least that. */
+/** Optimal string alignment distance, capped at `bound`. */
 function editDistance(a: string, b: string, bound: number): number {
   if (Math.abs(a.length - b.length) >= bound) return bound;
   let above = Array.from({ length: b.length + 1 }, (_, column) => column);

@@ -7,13 +7,13 @@ const part = (unit: Unit) => `(?:(\\d+(?:\\.\\d+)?)\\s*${unit}\\s*)?`;
 const unitNames: readonly Unit[] = ["d", "h", "m", "s", "ms"];
 const durationPattern = new RegExp(`^(?=\\d)${unitNames.map(part).join("")}$`);
 
-/** How a duration may be written, for sentences that refuse one. */
-export const durationAdvice = 'write seconds, or a text such as "90s", "10m", "1h30m" or "2d"';
+/** Advice for error messages about an invalid duration. */
+export const durationAdvice = 'use seconds, or a string such as "90s", "10m", "1h30m" or "2d"';
 
 /**
- * Milliseconds of a duration as users write it in TOML, REST and on the command line: a number, or
- * a text that is one, is seconds; otherwise parts with the units d, h, m, s and ms, greatest first,
- * each at most once. Undefined for anything else, and past `limits.durationMsMax`.
+ * Parses a duration from TOML, REST or the command line into milliseconds. A number or a numeric
+ * string means seconds. Any other string uses the units d, h, m, s and ms, in that order and each
+ * at most once. Returns undefined for invalid input and above `limits.durationMsMax`.
  */
 export function parseDuration(given: string | number): number | undefined {
   const ms = typeof given === "number" ? given * unitsMs.s : textMs(given.trim());
@@ -31,8 +31,8 @@ function textMs(text: string): number | undefined {
 }
 
 /**
- * A duration for people, at most two units and never rounded up: `40ms`, `0.2s`, `12s`, `1m 30s`,
- * `12m`, `1h 5m`, `2d 3h`. {@link parseDuration} reads it back.
+ * Formats a duration with at most two units, rounding down: `40ms`, `0.2s`, `12s`, `1m 30s`, `12m`,
+ * `1h 5m`, `2d 3h`. {@link parseDuration} accepts the result.
  */
 export function formatDuration(durationMs: number): string {
   const ms = Math.max(0, Math.floor(durationMs));

@@ -1,7 +1,4 @@
-/**
- * What kind of failure a code is. Total maps over this union give the HTTP status (contract) and
- * the exit code (cli).
- */
+/** The category of an error code. It determines the HTTP status and the CLI's exit code. */
 export type ErrorKind =
   | "malformed"
   | "unacceptable"
@@ -21,9 +18,7 @@ export type ErrorKind =
   | "unreachable"
   | "internal";
 
-/**
- * Every error code with its kind. Append only: a retired code is never used again (BIND_INSECURE).
- */
+/** Every error code and its kind. Never reuse a retired code, such as BIND_INSECURE. */
 export const errorKinds = {
   BODY_MALFORMED: "malformed",
   FIELD_INVALID: "malformed",
@@ -85,29 +80,28 @@ export const errorKinds = {
   NODE_UNREACHABLE: "unreachable",
 } as const satisfies Record<string, ErrorKind>;
 
-/** A key of {@link errorKinds}. */
 export type ErrorCode = keyof typeof errorKinds;
 
-/** Facts for programs beside the sentence for people; JSON values only. */
+/** Machine-readable details of an error. JSON values only. */
 export type ErrorDetails = Readonly<Record<string, unknown>>;
 
 /**
- * The one error class of Blanket. `message` is one sentence that says what is wrong and what to
- * do; programs match on `code`, never on the message.
+ * Blanket's only error class. `message` is one sentence that says what is wrong and what to do
+ * next. Programs must match on `code`, never on the message.
  */
 export class BlanketError extends Error {
   readonly code: ErrorCode;
   readonly details: ErrorDetails;
 
-  constructor(code: ErrorCode, sentence: string, details: ErrorDetails = {}, cause?: unknown) {
-    super(sentence, cause === undefined ? undefined : { cause });
+  constructor(code: ErrorCode, message: string, details: ErrorDetails = {}, cause?: unknown) {
+    super(message, cause === undefined ? undefined : { cause });
     this.name = "BlanketError";
     this.code = code;
     this.details = details;
   }
 }
 
-/** Throws INTERNAL unless `condition` holds: an invariant of ours, not a caller's mistake. */
-export function assert(condition: boolean, sentence: string): asserts condition {
-  if (!condition) throw new BlanketError("INTERNAL", `This should never happen: ${sentence}.`);
+/** Throws INTERNAL unless `condition` holds. Use it for invariants, not to validate input. */
+export function assert(condition: boolean, message: string): asserts condition {
+  if (!condition) throw new BlanketError("INTERNAL", `This should never happen: ${message}.`);
 }

@@ -1,4 +1,4 @@
-/** The one platform global of core: a pure codec that every runtime has, missing from lib.es. */
+/** The only platform global that core uses. Every runtime has it, but lib.es omits it. */
 declare class TextEncoder {
   encode(text: string): Uint8Array;
 }

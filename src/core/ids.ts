@@ -1,15 +1,15 @@
 import { canonicalBytes, type Canonical } from "./canonical.ts";
 
-/** A task's id: a UUID version 8 in lower case, 36 characters. */
+/** A lower-case UUID version 8, 36 characters long. */
 export type TaskId = string & { readonly brand: "TaskId" };
-/** A node's id: the libp2p peer id of its Ed25519 key. */
+/** The libp2p peer id of the node's Ed25519 key. */
 export type NodeId = string & { readonly brand: "NodeId" };
-/** A worker's id: `<node name>-<number>`, unique on its node for ever. */
+/** `<node name>-<number>`. A node never reuses one. */
 export type WorkerId = string & { readonly brand: "WorkerId" };
-/** SHA-256, handed in so that core needs no platform. 32 bytes. */
+/** SHA-256 (32 bytes), injected so that core has no platform dependency. */
 export type Hash = (bytes: Uint8Array) => Uint8Array;
 
-/** What an id is computed from, so that any node computes the same one (CONTRACT section 3). */
+/** The inputs from which every node derives the same task id. */
 export type TaskIdSource =
   | {
       readonly kind: "origin";
@@ -19,7 +19,7 @@ export type TaskIdSource =
     }
   | { readonly kind: "key"; readonly namespace: string; readonly key: string };
 
-/** The id of a task: 122 bits of SHA-256 in the layout of RFC 9562 section 5.8 (UUID version 8). */
+/** 122 bits of SHA-256 in the layout of a UUID version 8 (RFC 9562 section 5.8). */
 export function taskIdOf(hash: Hash, source: TaskIdSource): TaskId {
   return uuidFrom(hash(canonicalBytes(sourceParts(source)))) as TaskId;
 }
@@ -46,14 +46,14 @@ function uuidFrom(digest: Uint8Array): string {
 }
 
 /**
- * The same id in memory of its own, for keeping. One that was decoded is a slice of the text of its
- * whole frame, all of which V8 keeps for as long as the slice.
+ * Copies an id for long-term storage. A decoded id is a slice of its frame's string, and V8 keeps
+ * the whole string alive for as long as the slice lives.
  */
 export function detachedId(id: TaskId): TaskId {
   return id.split("-").join("-") as TaskId;
 }
 
-/** Lower-case hexadecimal, two digits a byte. */
+/** Lower-case hexadecimal, two digits per byte. */
 export function hexOf(bytes: Uint8Array): string {
   let text = "";
   for (const byte of bytes) text += byte.toString(16).padStart(2, "0");
@@ -62,12 +62,12 @@ export function hexOf(bytes: Uint8Array): string {
 
 const taskIdPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 
-/** Whether `text` is a whole task id in canonical form. */
+/** Whether `text` is a complete task id in canonical form. */
 export function isTaskId(text: string): text is TaskId {
   return taskIdPattern.test(text);
 }
 
-/** Whether `text` could be the beginning of a task id: what `show 9ab0` may be asked with. */
+/** Whether `text` could be a prefix of a task id, as in `blanket show 9ab0`. */
 export function isTaskIdPrefix(text: string): boolean {
   return text.length > 0 && text.length <= 36 && /^[0-9a-f-]+$/.test(text);
 }

@@ -1,8 +1,8 @@
 import type { Outcome } from "./register/value.ts";
 
 /**
- * The start journal of an owner (PROTOCOL section 6): written and synced before the keeper is told
- * to start (task, attempt), so that after a crash nothing is started twice or forgotten.
+ * An entry in the owner's start journal, a write-ahead log of attempts (docs/protocol.md). It is
+ * synced before the keeper starts the attempt, so a crash neither repeats nor loses a start.
  */
 export type JournalEntry =
   | JournalStarting
@@ -10,10 +10,10 @@ export type JournalEntry =
   | { readonly kind: "exited"; readonly outcome: Outcome }
   | { readonly kind: "lost" };
 
-/** The attempt may have been started; everything needed to tell others about it later. */
+/** The attempt may have started. Holds everything needed to report the start after a crash. */
 export interface JournalStarting {
   readonly kind: "starting";
-  /** The kernel's boot id: processes do not outlive it. */
+  /** The kernel's boot id. If it has changed, the process is dead. */
   readonly kernelBootId: string;
   /** Unix milliseconds. */
   readonly startedAt: number;
@@ -22,37 +22,39 @@ export interface JournalStarting {
   readonly timeoutMs: number;
   readonly killGraceMs: number;
   readonly typeEnvironment: Readonly<Record<string, string>>;
-  /** It was given to an external worker: no process of this machine, and no keeper knows of it. */
+  /**
+   * Set if an external worker runs the attempt. No local process exists, and no keeper knows it.
+   */
   readonly external?: ExternalTerms;
 }
 
-/** How an attempt is held by a worker that runs it outside of its node. */
+/** The lease terms of an attempt that runs on an external worker. */
 export interface ExternalTerms {
-  /** A worker that is not heard of for so long is gone, and what it ran is lost. */
+  /** A worker that is silent for this long counts as gone, and its attempt is lost. */
   readonly silenceMsMax: number;
 }
 
-/** How a run ended, as the keeper saw it. */
+/** How a run ended, as the keeper observed it. */
 export interface RunEnd {
   readonly cause:
     | "exited"
     | "timedout"
     | "stopped"
     | "unstartable"
-    /** It was killed because its lease was over: its node may be cut off. */
+    /** Killed because its lease expired; its node may be partitioned. */
     | "lapsed"
     | "lost";
   /** Unix milliseconds. */
   readonly at: number;
   readonly exitCode?: number;
-  /** `SIGKILL`, `SIGSEGV` … */
+  /** A signal name such as `SIGKILL` or `SIGSEGV`. */
   readonly signal?: string;
   readonly reason?: string;
 }
 
-/** What the runner finds out about an attempt whose journal says `starting`. */
+/** The runner's findings about an attempt whose journal entry is `starting`. */
 export type RunFacts =
-  /** A keeper lives and runs it, or a process of a dead keeper is watched: an end will be told. */
+  /** Running under a keeper, or watched after its keeper died. Its end will be reported. */
   | { readonly kind: "running"; readonly pid: number; readonly startedAt: number }
   | {
       readonly kind: "ended";
@@ -60,7 +62,7 @@ export type RunFacts =
       readonly startedAt: number;
       readonly end: RunEnd;
     }
-  /** It was never started, and now never will be. */
+  /** It never started, and now never will. */
   | { readonly kind: "voided" }
-  /** It was started, its process is gone, and nobody saw the end. */
+  /** It started and its process is gone, but its exit was not observed. */
   | { readonly kind: "vanished"; readonly pid: number; readonly startedAt: number };

@@ -1,188 +1,178 @@
 /**
- * Every bound of Blanket in one place: name, value, and why that value.
- * Reaching one is always said to the caller (413, 429, a marker line), never handled by silent
- * loss.
+ * All of Blanket's limits, with the reason for each value. Reaching a limit is always reported
+ * (413, 429 or a marker line); data is never dropped silently.
  */
 export const limits = {
-  /** A task spec in canonical bytes; larger content belongs in an uploaded file. */
+  /** A task spec in canonical bytes. Larger content belongs in an uploaded file. */
   specBytesMax: 48 * 1024,
-  /** A JSON request body: a spec at its limit with generous escapes. */
+  /** A JSON request body: enough for a maximal spec with heavy escaping. */
   bodyBytesMax: 512 * 1024,
   /**
-   * A `blanket.json` that is looked at for settings of the original Blanket: those take some
-   * hundred bytes, while people upload files of that name of any size.
+   * The largest `blanket.json` that is checked for settings of the original Blanket. Such settings
+   * take a few hundred bytes, but an upload with that name can have any size.
    */
   originalConfigBytesMax: 16 * 1024,
-  /** One uploaded file, unless the node's configuration says otherwise. */
+  /** One uploaded file, unless the node's configuration overrides it. */
   uploadBytesMax: 1024 * 1024 * 1024,
-  /** Files of one task. */
+  /** Uploaded files per task. */
   uploadFilesMax: 100,
   /** A path inside a task's directory. */
   uploadPathBytesMax: 1024,
-  /** Files that one task type includes; more belong in an archive. */
+  /** Files that one task type includes. Pack more than that into an archive. */
   includeFilesMax: 10_000,
-  /** Entries of one directory among a task's results that are listed. */
+  /** Entries in the listing of one results directory. */
   resultEntriesMax: 10_000,
-  /** Names of one directory that is packed: they are put in order, and so are in memory at once. */
+  /** Entries of one directory in a tarball. They are sorted, so all are in memory at once. */
   archiveNamesMax: 1_000_000,
-  /** Symbolic links of one archive, which are kept in memory until the files are there. */
+  /** Symbolic links in one tarball. They stay in memory until its files are extracted. */
   archiveLinksMax: 100_000,
-  /** How long an archive's first byte may wait for its size to be known. */
+  /** How long a tarball download may be delayed to measure its size. */
   archiveMeasureMsMax: 1_000,
-  /** Tasks that are not closed, on this node; the next one is refused with 429. */
+  /** Unfinished tasks on this node. Further submissions get 429. */
   openTasksMax: 200_000,
-  /** Closed task records kept whole in memory; older ones are read from the store on demand. */
+  /** Closed task records cached in memory. Older ones are read from the store on demand. */
   recentRecordsMax: 2_000,
-  /** Rows of one listing when the caller names no limit, and at most. */
+  /** Default and maximum number of rows in a listing. */
   listDefault: 500,
   listMax: 10_000,
-  /** Distinct tags of one task or worker, and the length of one. */
+  /** Distinct tags per task or worker, and the length of a tag. */
   tagsMax: 64,
   tagBytesMax: 128,
-  /** A task's key, and a type's name. */
+  /** Length of an idempotency key and of a type name. */
   keyBytesMax: 512,
   typeNameBytesMax: 128,
-  /** Slots of one node. */
+  /** Slots per node. */
   slotsMax: 1_024,
   /**
-   * How long an external worker may be silent before it counts as gone: long enough for a call, and
-   * short enough that a lost task is found out about.
+   * Bounds on an external worker's lease: long enough for one request, and short enough that a lost
+   * task is eventually detected.
    */
   workerLeaseMsMin: 1_000,
   workerLeaseMsMax: 24 * 3_600_000,
-  /** Attempts that a retry policy may ask for. */
+  /** Attempts that a retry policy may specify. */
   attemptsMax: 1_000,
-  /** The newest attempts, whose details a task keeps: some 300 bytes each, in one frame. */
+  /** Newest attempts whose details are kept. At about 300 bytes each, they fit in one frame. */
   attemptsKeptMax: 100,
-  /** The last edits that a value remembers, to judge one whose fate is unknown. */
+  /** Edit operation ids that a register value keeps, to resolve edits with an unknown result. */
   opsRemembered: 8,
-  /** Addresses in one join token, and nodes that one is told to join: one that answers will do. */
+  /** Addresses in a join token, and seeds to join through. One reachable seed is enough. */
   seedsMax: 64,
-  /** Log and event streams open at once on one node. */
+  /** Concurrent log and event streams per node. */
   streamsMax: 256,
   /**
-   * Events that a node holds for readers that come back or are slow, some 250 bytes each; past it
-   * they are told that some are missing.
+   * Events buffered for slow or reconnecting readers, about 250 bytes each. A reader that falls
+   * further behind gets a `gap` event.
    */
   eventsMax: 20_000,
-  /** Other nodes that an event's id names, some 20 bytes each: its reader can go on from those. */
+  /** Other nodes named in an event id, about 20 bytes each. A reader can resume on any of them. */
   heardFromMax: 32,
   /**
-   * Tasks of one array that is submitted, and how many of them at a time: the voters have to answer
-   * for all of those within `createMsMax`.
+   * Tasks per batch submission, and how many are created concurrently. The voters must respond to
+   * all of those within `createMsMax`.
    */
   submissionsMax: 1_000,
   submittedAtOnceMax: 64,
-  /** Tasks that one request changes, and how many of them at a time: some wait for processes. */
+  /** Tasks per bulk action, and how many change concurrently; some wait for a process to exit. */
   bulkTasksMax: 10_000,
   bulkAtOnceMax: 256,
-  /** Connections to REST at once; more than streams and waits together, and few enough to hold. */
+  /** Concurrent REST connections: more than streams and waits combined, yet cheap to hold. */
   connectionsMax: 8_192,
-  /** Waits (`?wait`) open at once on one node. */
+  /** Concurrent waits (`?wait`) per node. */
   waitsMax: 4_096,
   /** One read of a log file. */
   logChunkBytes: 64 * 1024,
-  /** A log line sent as one event; a longer one is cut there and goes on in the next. */
+  /** A log line in one event. A longer line continues in the next event. */
   logLineBytesMax: 64 * 1024,
-  /** The end of one log file that is given as text. */
+  /** The tail of one log file that is returned as a string. */
   logTailBytesMax: 1024 * 1024,
-  /** Notes on the order of an attempt's two logs, some thousands; beyond it older ones thin out. */
+  /** An attempt's log order file: a few thousand entries. Beyond that, older ones are thinned. */
   logOrderBytesMax: 64 * 1024,
   /**
-   * What the logs of an attempt take together, unless the node's configuration says otherwise, and
-   * the least that it may say: their ends must hold the text above.
+   * The default for the combined size of an attempt's logs, and the smallest configurable value.
+   * The tail that survives trimming must hold `logTailBytesMax`.
    */
   logBytesMax: 50 * 1024 * 1024,
   logBytesMaxMin: 4 * 1024 * 1024,
   /** A task type file. */
   typeFileBytesMax: 256 * 1024,
-  /** Task type files of one node; those past it, by name, are not read and that is said. */
+  /** Task type files per node. Any more, in name order, are skipped and reported. */
   typeFilesMax: 10_000,
   /**
-   * A command ready to run, and one variable with its name: Linux takes no longer string from
-   * `execve` (MAX_ARG_STRLEN, 128 KiB with the closing zero byte).
+   * A rendered command, or one variable with its name. Linux rejects longer strings in `execve`
+   * (MAX_ARG_STRLEN: 128 KiB including the terminating zero byte).
    */
   commandBytesMax: 128 * 1024 - 1,
-  /** Any duration that users write: longer ones are a mistake of units. */
+  /** Any duration that users enter. A longer one probably has the wrong unit. */
   durationMsMax: 3_650 * 24 * 3_600_000,
-  /** Progress files that are looked at each time; where more tasks run they take turns. */
+  /** Progress files checked per poll. If more tasks are running, they take turns. */
   progressLooksMax: 64,
-  /** Bytes of one progress note. */
+  /** One progress note. */
   progressNoteBytesMax: 200,
-  /** What an attempt leaves for the next one: it travels with the record, to all nodes. */
+  /** An attempt's checkpoint. It is part of the task record, so all nodes replicate it. */
   checkpointBytesMax: 4 * 1024,
   /**
-   * Rumours of one message between nodes, as JSON: half a frame, which leaves room for the sender's
-   * own description.
+   * Gossip updates in one message, as JSON. This leaves room in the frame for the sender's own
+   * description.
    */
   memberUpdatesBytesMax: 32 * 1024,
-  /** Operations of one synced batch of the store; the rest goes into the next batch. */
+  /** Operations in one synced store batch. The rest go into the next batch. */
   batchOperationsMax: 2_048,
-  /**
-   * Their bytes: about two of LevelDB's memory tables, so that no batch holds up the others long.
-   */
+  /** Bytes in one batch: about two LevelDB memtables, so no batch delays the others for long. */
   batchBytesMax: 8 * 1024 * 1024,
-  /** One line between daemon and keeper: what Linux takes at most for a program, with escapes. */
+  /** One line of the keeper protocol: Linux's limit on a program's arguments, plus escaping. */
   keeperLineCharactersMax: 4 * 1024 * 1024,
-  /** Attempts whose end nobody has acknowledged that a keeper holds: more than slots, by far. */
+  /** Attempts with an unacknowledged end that a keeper holds. Far more than `slotsMax`. */
   keeperRunsMax: 16_384,
-  /**
-   * Acknowledged attempts that a keeper remembers, so that a repeated start is not a second one.
-   */
+  /** Tombstones of acknowledged attempts in the keeper, which make a repeated start a no-op. */
   keeperForgottenMax: 2_000,
-  /** For so long: less than a task with a key stays at least. */
+  /** Lifetime of those tombstones: less than the minimum retention of a keyed task. */
   keeperForgottenMs: 6 * 24 * 3_600_000,
-  /**
-   * What a keeper has said to a daemon that does not read; past it the daemon must connect anew.
-   */
+  /** The keeper's output buffer for a daemon that does not read. On overflow it must reconnect. */
   keeperUnreadBytesMax: 16 * 1024 * 1024,
   /**
-   * Task types that a node tells others about, by name: its description must fit into a frame.
-   * Those past it run as well, when nobody else takes them.
+   * Task types that a node advertises, in name order, so that its description fits in a frame. It
+   * still runs tasks of its other types if no other node claims them.
    */
   memberTypesMax: 250,
-  /** Groups of workers with the same tags that it tells about, the oldest first; also for that. */
+  /** Worker groups that a node advertises, oldest first; limited for the same reason. */
   memberGroupsBytesMax: 16 * 1024,
-  /** Records that are kept out and named; with more of them no comparison counts as whole. */
+  /** Quarantined records that are tracked. With more, no anti-entropy round counts as complete. */
   quarantinedMax: 1_000,
-  /** How long a question to another node waits for its answer, in milliseconds. */
+  /** Timeout of an RPC to another node. */
   answerMsMax: 1_000,
-  /** How long the creation of a task waits for its voters before it is tried with others. */
+  /** How long task creation waits for its voters before it retries with others. */
   createMsMax: 700,
-  /** Records in one frame between nodes, as JSON; a single one that is longer goes alone. */
+  /** Records in one peer frame, as JSON. A single larger record is sent alone. */
   frameItemsBytesMax: 40_000,
   /**
-   * Tasks below one branch of the digest trie that are listed one by one, and prefixes that one
-   * question about it names. Together they keep the longest answer, of 56 bytes a task, under a
-   * frame's 64 KiB.
+   * Tasks listed under one branch of the Merkle trie, and prefixes in one `compare` request. At 56
+   * bytes per task, the two keep the largest response under 64 KiB.
    */
   branchTasksMax: 32,
   comparedPrefixesMax: 32,
   /**
-   * One frame between two nodes: a task's record and its register's value, with a spec at its limit
-   * in each. A larger one is not sent, and ends the stream it comes by.
+   * One peer frame: enough for a task record and a register value, each with a maximal spec. A
+   * larger frame is never sent, and receiving one closes the stream.
    */
   frameBytesMax: 128 * 1024,
-  /** What waits to be written to one other node; messages past it are lost, and that is said. */
+  /** The send buffer for one peer. Further messages are dropped, and that is reported. */
   peerUnsentBytesMax: 4 * 1024 * 1024,
-  /** The head of a bulk request between nodes, and that of its answer. */
+  /** The header of a bulk request or response between nodes. */
   bulkHeadBytesMax: 64 * 1024,
-  /** Bulk requests to one other node at once, and from it. */
+  /** Concurrent bulk requests per peer, in each direction. */
   bulkStreamsMax: 64,
-  /** Nodes of one cluster: each is connected to all others, and hears all that they tell. */
+  /** Nodes per cluster. Each connects to all others and receives all their broadcasts. */
   membersMax: 128,
-  /** Connections to other nodes at once; a full mesh needs one for each member. */
+  /** Concurrent peer connections. A full mesh needs one per member. */
   peerConnectionsMax: 1_024,
-  /** Addresses of one other node that are dialled; those past it are ignored. */
+  /** Addresses dialled per peer. Any more are ignored. */
   peerAddressesMax: 8,
-  /** Access tokens of a cluster, revoked ones included: each node holds all in memory. */
+  /** Access tokens per cluster, including revoked ones. Every node keeps all of them in memory. */
   accessTokensMax: 10_000,
-  /** Addresses whose requests, or wrong tokens, are counted at once. */
+  /** Client addresses that the rate limits on requests and invalid tokens track at once. */
   callersCountedMax: 10_000,
-  /**
-   * Closed tasks older than this leave with their registers and results, unless they say otherwise.
-   */
+  /** Default time after which a closed task is deleted, with its registers and results. */
   retentionMs: 7 * 24 * 3_600_000,
-  /** The shortest that users may ask for: all nodes have to hear of an end before it is dropped. */
+  /** The shortest configurable retention. Every node must learn of an outcome before deletion. */
   retentionMsMin: 3_600_000,
 } as const;

@@ -1,14 +1,14 @@
-/** What `act` makes of each item, in the order of the items; so many are under way at a time. */
+/** Maps `items` with at most `concurrency` calls in flight. Results keep the input order. */
 export async function mapConcurrent<T, R>(
   items: readonly T[],
-  atOnceMax: number,
+  concurrency: number,
   act: (item: T) => Promise<R>,
 ): Promise<readonly R[]> {
-  const made: R[] = [];
+  const results: R[] = [];
   const waiting = items.entries();
   const work = async (): Promise<void> => {
-    for (const [index, item] of waiting) made[index] = await act(item);
+    for (const [index, item] of waiting) results[index] = await act(item);
   };
-  await Promise.all(Array.from({ length: atOnceMax }, work));
-  return made;
+  await Promise.all(Array.from({ length: concurrency }, work));
+  return results;
 }

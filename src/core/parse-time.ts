@@ -2,17 +2,17 @@ const rfc3339Pattern =
   /^(\d{4})-(\d\d)-(\d\d)[Tt ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?([Zz]|[+-]\d\d:\d\d)$/;
 const secondsPattern = /^\d+(?:\.\d+)?$/;
 
-/** Seconds past this are a mistake of units: as milliseconds they are about now. Year 5138. */
+/** The year 5138. A larger value is probably in milliseconds. */
 const secondsMax = 100_000_000_000;
 
-/** How a time may be written, for sentences that refuse one. */
+/** Advice for error messages about an invalid time. */
 export const timeAdvice =
-  "write RFC 3339 with a zone, such as 2026-11-24T10:00:00Z, or unix seconds";
+  "use RFC 3339 with a time zone, such as 2026-11-24T10:00:00Z, or unix seconds";
 
 /**
- * Unix milliseconds of a time as users write it in REST and on the command line: unix seconds as a
- * number or a text that is one, or RFC 3339 (seconds may be left out). Undefined for anything
- * else: a date that does not exist, no zone, or milliseconds in place of seconds.
+ * Parses a time from REST or the command line into unix milliseconds. Accepts unix seconds, as a
+ * number or a numeric string, and RFC 3339 with optional seconds. Returns undefined for anything
+ * else, such as an impossible date, a missing time zone or unix milliseconds.
  */
 export function parseTime(given: string | number): number | undefined {
   if (typeof given === "number") return fromSeconds(given);
@@ -49,9 +49,7 @@ function zoneMinutes(zone: string): number | undefined {
 
 const monthLengths = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
-/**
- * Days of the civil calendar (Howard Hinnant, `days_from_civil`, 2014); undefined for 30 February.
- */
+/** Howard Hinnant's `days_from_civil` (2014). Undefined for a date such as 30 February. */
 function daysSince1970(year: number, month: number, day: number): number | undefined {
   const isLeap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0);
   const length = month === 2 && isLeap ? 29 : monthLengths[month - 1];

@@ -5,50 +5,50 @@ import type { Outcome, Value } from "./register/value.ts";
 import { commandAfter, outcomeOf } from "./retry.ts";
 import type { OnLost, RetryPolicy } from "./task/spec.ts";
 
-/** An attempt of this node that an earlier start of it may have begun, and all that is known. */
+/** Everything known about an attempt that this node may have started before it restarted. */
 export interface RecoveryInput {
   readonly attempt: number;
-  /** Absent: the claim is known and the journal is not. */
+  /** Undefined if the attempt is claimed but has no journal entry. */
   readonly entry: JournalEntry | undefined;
-  /** What the runner said; absent where it was not asked. */
+  /** The runner's findings; undefined if it has not been queried. */
   readonly facts: RunFacts | undefined;
-  /** The running kernel is the one that the journal names: processes do not outlive it. */
+  /** The machine has not rebooted since the journal entry, so the process may still be alive. */
   readonly isSameKernel: boolean;
-  /** What the register holds, as this node knows it. */
+  /** The register's value, as far as this node knows. */
   readonly value: Value;
   readonly self: NodeId;
   readonly onLost: OnLost;
   readonly retry: RetryPolicy;
-  /** Attempts of the task that ended before this one. */
+  /** The number of the task's attempts that ended before this one. */
   readonly endedBefore: number;
-  /** Unix milliseconds now. */
+  /** The current time in unix milliseconds. */
   readonly at: number;
-  /** Uniform in [0, 1): jitter of a retry. */
+  /** Uniform in [0, 1), for retry jitter. */
   readonly random01: number;
 }
 
-/** When and as what an attempt was started, where that came to light. */
+/** The process of an attempt that is known to have started. */
 export interface RunSeen {
   readonly pid: number;
   readonly startedAt: number;
 }
 
-/** What to do about it. A `journal` must be on disk before anything that follows is done. */
+/** The recovery action. A `journal` entry must be on disk before the action is carried out. */
 export type Recovery =
-  /** Only the runner can tell: ask it, then decide again with its answer. */
+  /** Query the runner, then decide again with its findings. */
   | { readonly kind: "ask" }
-  /** The value is older than the journal: read the register, then decide again. */
+  /** The value is older than the journal. Read the register, then decide again. */
   | { readonly kind: "read" }
-  /** It runs, and its end will be told; with `stop` it must be ended now. */
+  /** Still running, and its end will be reported. If `stop` is set, stop it now. */
   | { readonly kind: "adopt"; readonly run: RunSeen; readonly stop: boolean }
-  /** It is over, or never began: have this decided. */
+  /** The attempt ended or never started. Propose this command. */
   | {
       readonly kind: "change";
       readonly journal: JournalEntry;
       readonly command: Command;
       readonly run?: RunSeen;
     }
-  /** It was given up as lost or skipped; this is how it truly ended. */
+  /** The task was closed as lost or skipped. Record the real outcome as a late outcome. */
   | {
       readonly kind: "late";
       readonly journal: JournalEntry;
@@ -57,36 +57,36 @@ export type Recovery =
     }
   | { readonly kind: "nothing"; readonly journal?: JournalEntry };
 
-/** What became of the attempt itself, whatever the register holds. */
-type Fate =
+/** The state of the attempt's process, regardless of the register. */
+type ProcessState =
   | { readonly kind: "unasked" }
   | { readonly kind: "running"; readonly run: RunSeen }
   | { readonly kind: "ended"; readonly outcome: Outcome; readonly run?: RunSeen }
   | { readonly kind: "unstarted" };
 
-/** What the register thinks of the attempt. */
+/** The state of the attempt according to the register. */
 type Standing = "claimed" | "stopping" | "given-up" | "over" | "not-yet";
 
-/** The decision table of PROTOCOL section 6, "at start-up", for one attempt of this node. */
+/** Decides how to recover one of this node's attempts at startup (docs/protocol.md). */
 export function decideRecovery(input: RecoveryInput): Recovery {
-  const fate = fateOf(input);
+  const state = processStateOf(input);
   const standing = standingOf(input.value, input.attempt, input.self);
   if (standing === "not-yet") return { kind: "read" };
-  switch (fate.kind) {
+  switch (state.kind) {
     case "unasked":
       return { kind: "ask" };
     case "running": {
       const stop = standing === "stopping" || standing === "over";
-      return { kind: "adopt", run: fate.run, stop };
+      return { kind: "adopt", run: state.run, stop };
     }
     case "unstarted":
       return afterNoStart(input, standing);
     case "ended":
-      return afterEnd(input, standing, fate);
+      return afterEnd(input, standing, state);
   }
 }
 
-function fateOf({ entry, facts, isSameKernel, at }: RecoveryInput): Fate {
+function processStateOf({ entry, facts, isSameKernel, at }: RecoveryInput): ProcessState {
   switch (entry?.kind) {
     case undefined:
     case "void":
@@ -96,11 +96,11 @@ function fateOf({ entry, facts, isSameKernel, at }: RecoveryInput): Fate {
     case "lost":
       return { kind: "ended", outcome: lostOutcome(at) };
     case "starting":
-      return isSameKernel ? fateSeen(facts, at) : fateAcrossKernels(facts, at);
+      return isSameKernel ? stateFromRunner(facts, at) : stateAfterReboot(facts, at);
   }
 }
 
-function fateSeen(facts: RunFacts | undefined, at: number): Fate {
+function stateFromRunner(facts: RunFacts | undefined, at: number): ProcessState {
   switch (facts?.kind) {
     case undefined:
       return { kind: "unasked" };
@@ -116,11 +116,11 @@ function fateSeen(facts: RunFacts | undefined, at: number): Fate {
 }
 
 /**
- * After a reboot an end that was written down is still true. That nothing was written proves
- * nothing: the keeper's journal is not synced, and the machine may have lost the start.
+ * After a reboot, a recorded end is still valid. A missing record proves nothing, because the
+ * keeper's journal is not synced and may have lost the start.
  */
-function fateAcrossKernels(facts: RunFacts | undefined, at: number): Fate {
-  if (facts?.kind === "ended") return fateSeen(facts, at);
+function stateAfterReboot(facts: RunFacts | undefined, at: number): ProcessState {
+  if (facts?.kind === "ended") return stateFromRunner(facts, at);
   return { kind: "ended", outcome: lostOutcome(at) };
 }
 
@@ -129,18 +129,18 @@ function runSeen({ pid, startedAt }: RunSeen): RunSeen {
 }
 
 function lostOutcome(at: number): Outcome {
-  return { kind: "lost", at, reason: "it ended while nobody was watching" };
+  return { kind: "lost", at, reason: "the process ended, but its exit status was not recorded" };
 }
 
 function standingOf(value: Value, attempt: number, self: NodeId): Standing {
-  const stands = value.phase === "MOVED" ? value.carry : value;
-  if (stands.n < attempt) return "not-yet";
-  if (stands.n > attempt || stands.phase === "OPEN" || stands.owner !== self) return "over";
-  if (stands.phase === "CLAIMED") return stands.stop ? "stopping" : "claimed";
-  return stands.why === "lost" || stands.why === "skipped" ? "given-up" : "over";
+  const current = value.phase === "MOVED" ? value.carry : value;
+  if (current.n < attempt) return "not-yet";
+  if (current.n > attempt || current.phase === "OPEN" || current.owner !== self) return "over";
+  if (current.phase === "CLAIMED") return current.stop ? "stopping" : "claimed";
+  return current.why === "lost" || current.why === "skipped" ? "given-up" : "over";
 }
 
-/** `void` first: from then on it never starts, and only then may another attempt follow. */
+/** Journals `void` first, so that the attempt can never start once another may follow it. */
 function afterNoStart({ entry, attempt, at }: RecoveryInput, standing: Standing): Recovery {
   const journal = { kind: "void" } as const;
   const outcome: Outcome = { kind: "stopped", at, reason: "it never started" };
@@ -160,7 +160,7 @@ function afterNoStart({ entry, attempt, at }: RecoveryInput, standing: Standing)
 function afterEnd(
   { attempt, onLost, retry, endedBefore, at, random01 }: RecoveryInput,
   standing: Standing,
-  { outcome, run }: Extract<Fate, { kind: "ended" }>,
+  { outcome, run }: Extract<ProcessState, { kind: "ended" }>,
 ): Recovery {
   const journal: JournalEntry =
     outcome.kind === "lost" ? { kind: "lost" } : { kind: "exited", outcome };

@@ -3,7 +3,7 @@ import type { Command } from "./register/commands.ts";
 import type { Outcome } from "./register/value.ts";
 import type { OnLost, RetryPolicy } from "./task/spec.ts";
 
-/** What an attempt ended as, for the register. */
+/** Converts the keeper's report into the outcome that the register stores. */
 export function outcomeOf(end: RunEnd): Outcome {
   const { at, exitCode, signal, reason } = end;
   return {
@@ -25,17 +25,17 @@ function outcomeKind({ cause, exitCode, signal }: RunEnd): Outcome["kind"] {
     case "stopped":
     case "lost":
       return cause;
-    // Its end is certain, but a majority may have given up on it: what `onLost` says comes next.
+    // The process is dead, but a quorum may already have given up on it, so `onLost` applies.
     case "lapsed":
       return "lost";
   }
 }
 
 /**
- * Whether the `tries`th attempt that ended (from 1), having ended so, is followed by another, and
- * after how many milliseconds. `random01` is uniform in [0, 1).
+ * Returns the delay before the next attempt, or undefined if there is no retry. `tries` counts the
+ * attempts that have ended, including this one. `random01` is uniform in [0, 1).
  *
- * A cancelled task is never retried, and a lost attempt is a matter of `onLost`, not of the policy.
+ * A cancelled task is never retried, and a lost attempt follows `onLost` instead of the policy.
  */
 export function nextAttempt(
   policy: RetryPolicy,
@@ -43,23 +43,23 @@ export function nextAttempt(
   outcome: Outcome,
   random01: number,
 ): { readonly delayMs: number } | undefined {
-  if (tries >= policy.attempts || !isWorthAnother(policy, outcome)) return undefined;
+  if (tries >= policy.attempts || !isRetryable(policy, outcome)) return undefined;
   return { delayMs: delayAfter(policy, tries, random01) };
 }
 
-/** With `onExit` only a command that ended by itself, with one of these codes. */
-function isWorthAnother({ onExit }: RetryPolicy, { kind, exitCode }: Outcome): boolean {
+/** With `onExit`, only a normal exit with one of those codes is retried. */
+function isRetryable({ onExit }: RetryPolicy, { kind, exitCode }: Outcome): boolean {
   if (kind !== "error" && kind !== "timedout") return false;
   if (onExit === undefined) return true;
   return kind === "error" && exitCode !== undefined && onExit.includes(exitCode);
 }
 
-/** The longest that a task may wait after its `tries`th attempt (from 1), in milliseconds. */
+/** The longest possible delay after the `tries`th attempt (from 1), in milliseconds. */
 export function delayMsMaxAfter(policy: RetryPolicy, tries: number): number {
   return delayAfter(policy, tries, 0);
 }
 
-/** The jitter shortens: the bound holds, and those that have reached it are still spread. */
+/** Jitter only shortens the delay, so the cap holds and capped delays are still spread out. */
 function delayAfter(policy: RetryPolicy, tries: number, random01: number): number {
   const { delayMs, delayMsMax, jitterPercent } = policy;
   const grown = Math.min(delayMs * growth(policy.backoff, tries), delayMsMax);
@@ -77,24 +77,24 @@ function growth(backoff: RetryPolicy["backoff"], tries: number): number {
   }
 }
 
-/** An attempt that is over, and what its task says about such ends. */
+/** A finished attempt, with the task's policies that decide what follows. */
 export interface EndedAttempt {
   readonly n: number;
   /**
-   * Attempts of the task that ended before. Those that never started (a keeper that could not be
-   * reached, a daemon that was killed) have numbers too, and use up nothing that the user granted.
+   * The number of earlier attempts that ended. It can be less than `n - 1`: an attempt that never
+   * started (unreachable keeper, killed daemon) has a number but does not count against the policy.
    */
   readonly endedBefore: number;
   readonly outcome: Outcome;
-  /** A cancel of it was decided. */
+  /** A cancellation was decided. */
   readonly stop: boolean;
   readonly onLost: OnLost;
   readonly retry: RetryPolicy;
 }
 
 /**
- * What its owner asks of the register when an attempt is over: the end, or another attempt from
- * some time on. `now` in unix milliseconds, `random01` uniform in [0, 1).
+ * The command that the owner proposes when an attempt ends: close the task, or retry after a delay.
+ * `now` is in unix milliseconds, and `random01` is uniform in [0, 1).
  */
 export function commandAfter(ended: EndedAttempt, now: number, random01: number): Command {
   const { n, outcome, stop, onLost } = ended;
@@ -107,7 +107,7 @@ export function commandAfter(ended: EndedAttempt, now: number, random01: number)
   return { kind: "retry", n, outcome, notBefore: now + delayMs };
 }
 
-/** A lost attempt is run again without a bound, but never in a tight loop: it may be the cause. */
+/** Reruns of lost attempts are unlimited but back off, since the task may be causing the loss. */
 function delayOf({ endedBefore, outcome, onLost, retry }: EndedAttempt, random01: number) {
   const tries = endedBefore + 1;
   if (outcome.kind !== "lost") return nextAttempt(retry, tries, outcome, random01)?.delayMs;

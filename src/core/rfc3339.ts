@@ -1,7 +1,6 @@
 /**
- * Unix milliseconds as RFC 3339 in UTC with milliseconds: `2026-11-24T10:07:52.120Z`. The civil
- * date is computed by days from the era's start (Howard Hinnant, "chrono-compatible low-level date
- * algorithms", 2014), since core has no platform clock or calendar.
+ * Formats unix milliseconds as RFC 3339 in UTC: `2026-11-24T10:07:52.120Z`. Core does not use
+ * `Date`, so this follows Howard Hinnant, "chrono-compatible low-level date algorithms", 2014.
  */
 export function rfc3339(unixMs: number): string {
   const days = Math.floor(unixMs / 86_400_000);

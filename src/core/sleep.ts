@@ -1,4 +1,3 @@
-/** Resolves after `delayMs` of the clock that `after` belongs to. */
 export function sleep(
   clock: { after(delayMs: number, act: () => void): unknown },
   delayMs: number,

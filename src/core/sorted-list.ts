@@ -1,20 +1,19 @@
 /**
- * A list kept in order by insertion at the place that binary search finds. Most insertions of
- * ours come at the end and most removals at the front, where moving the rest costs little; in the
- * middle of 100,000 entries one costs some 10 µs.
+ * A sorted array with binary-search insertion. Most insertions are at the end and most removals at
+ * the front, which is cheap. One in the middle of 100,000 entries takes about 10 µs.
  */
 export interface SortedList<T> {
   readonly items: readonly T[];
   insert(item: T): void;
-  /** Takes in many at once, in any order. */
+  /** Bulk insertion; `more` need not be sorted. */
   insertAll(more: readonly T[]): void;
-  /** Whether `item` was there, judged by `compare` giving zero. */
+  /** Returns whether an item equal to `item` by `compare` was present. */
   remove(item: T): boolean;
-  /** Index of the first item that is not below `item`. */
+  /** Index of the first item that is not less than `item`. */
   indexOf(item: T): number;
 }
 
-/** An empty list ordered by `compare`, which must give zero for the very same entry alone. */
+/** `compare` must return zero only for the same entry. */
 export function createSortedList<T>(compare: (a: T, b: T) => number): SortedList<T> {
   const items: T[] = [];
 
@@ -23,8 +22,8 @@ export function createSortedList<T>(compare: (a: T, b: T) => number): SortedList
     let high = items.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      const there = items[middle];
-      if (there !== undefined && compare(there, item) < 0) low = middle + 1;
+      const found = items[middle];
+      if (found !== undefined && compare(found, item) < 0) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -44,8 +43,8 @@ export function createSortedList<T>(compare: (a: T, b: T) => number): SortedList
     },
     remove(item) {
       const index = indexOf(item);
-      const there = items[index];
-      if (there === undefined || compare(there, item) !== 0) return false;
+      const found = items[index];
+      if (found === undefined || compare(found, item) !== 0) return false;
       if (index === 0) items.shift();
       else items.splice(index, 1);
       return true;

@@ -7,25 +7,31 @@ import type { TaskRecord } from "./task/record.ts";
 import type { StoredWorker } from "./worker.ts";
 
 /**
- * What each table of the store holds, by key. Keys are ASCII and ordered by code unit.
+ * The value type of each store table. Keys are ASCII and ordered by code unit.
  *
- * - `meta`: `boot` (u32 as number), `storeId` (hex), `cluster` (id of the cluster whose tasks these
- *   are), `lostCluster` (id of the one that they are from, where its secret was lost), `name`
- *   (under which the node has settled), `tokenKey` (hex), `workerNumber` (last given to a worker of
- *   users), `cordoned` and `synced` (0 or 1), `keysSealed` (the last epoch of the key space that
- *   this node sealed); the store itself writes `schema` (number of its layout) and `corrupted` (1:
- *   synced records were lost). Who mints a new identity after that deletes `corrupted`; it counts
- *   from the next opening.
  * - `task`: `<task id>`
- * - `register`: `<task id>/<epoch>`
+ * - `register`: `<task id>/<epoch>`: acceptor state
  * - `journal`: `<task id>/<attempt>`
- * - `gone`: `<origin>`: the numbers collected of that origin
+ * - `gone`: `<origin>`: tombstones of that origin's deleted tasks
  * - `worker`: `<worker id>`
- * - `draft`: `<task id>`: a task that this node votes on, and of which nobody has said yet that it
- *   counts
- * - `pending`: `<task id>`: a submission whose key can't be decided now
- * - `member`: `<node id>`: the address book, and who was retired
- * - `token`: `<token id>`: who may ask, revoked ones included
+ * - `draft`: `<task id>`: an uncommitted task for which this node is a voter
+ * - `pending`: `<task id>`: a submission whose idempotency key cannot be decided yet
+ * - `member`: `<node id>`: the address book, including retired nodes
+ * - `token`: `<token id>`: access tokens, including revoked ones
+ *
+ * The keys of `meta`:
+ * - `boot`: the number of starts (u32)
+ * - `storeId`, `tokenKey`: hexadecimal strings
+ * - `cluster`: id of the cluster that the tasks belong to
+ * - `lostCluster`: id of the cluster that they came from, if its secret was lost
+ * - `name`: the name under which the node was admitted
+ * - `workerNumber`: the last number assigned to a user's worker
+ * - `cordoned`, `synced`: 0 or 1
+ * - `keysSealed`: the last key-space epoch that this node sealed
+ * - `schema`: the layout version, written by the store itself
+ * - `corrupted`: set to 1 by the store if synced records were lost
+ *
+ * Creating a new identity deletes `corrupted`, which takes effect when the store is next opened.
  */
 export interface StoreTables {
   readonly meta: string | number;
@@ -39,5 +45,4 @@ export interface StoreTables {
   readonly member: MemberUpdate;
   readonly token: AccessToken;
 }
-/** The name of a table. */
 export type TableName = keyof StoreTables;

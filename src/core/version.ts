@@ -1,5 +1,5 @@
-/** Blanket's version; package.json says the same, which a test checks. */
+/** Must match package.json; a test checks that. */
 export const version = "0.2.0";
 
-/** What it was built from, with `-dirty` where that was changed since; the build writes it here. */
+/** The source commit, with `-dirty` if it had uncommitted changes. Filled in by the build. */
 export const commit: string | null = null;

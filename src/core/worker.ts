@@ -1,6 +1,6 @@
 import type { WorkerId } from "./ids.ts";
 
-/** A worker that outlives its node's restart: one added with `blanket worker -d`. */
+/** A worker added with `blanket worker -d`, which survives a restart of its node. */
 export interface StoredWorker {
   readonly id: WorkerId;
   readonly tags: readonly string[];
@@ -9,30 +9,31 @@ export interface StoredWorker {
   readonly createdAt: number;
 }
 
-/** All that a worker can be doing. */
 export const workerStates = ["idle", "running", "paused", "stopping"] as const;
 
-/** What a worker is doing. `stopping` and `paused` ones finish their task and take no other. */
+/** A `stopping` or `paused` worker finishes its current task and accepts no new one. */
 export type WorkerState = (typeof workerStates)[number];
 
-/** A worker (a slot with tags) as REST answers it. */
+/** A worker (a slot with tags) as the REST API returns it. */
 export interface WorkerView {
   readonly id: string;
   readonly node: string;
   readonly tags: readonly string[];
   readonly state: WorkerState;
-  /** The task it runs. */
+  /** The id of the task that it is running. */
   readonly task: string | null;
-  /** Process id of its node's daemon, as the original has it. */
+  /** Process id of its node's daemon, for compatibility with the original Blanket. */
   readonly pid: number;
   readonly startedTs: number;
   readonly startedAt: string;
   /**
-   * `node`: made by the node's slots; `added`: by a user; `attached`: lives as long as a
-   * connection; `external`: a program elsewhere that asks for tasks and runs them itself.
+   * - `node`: one of the node's configured slots
+   * - `added`: added by a user
+   * - `attached`: exists for as long as a client's connection
+   * - `external`: a separate program that polls for tasks and runs them itself
    */
   readonly kind: "node" | "added" | "attached" | "external";
 }
 
-/** What `blanket worker` can do to workers that are there. */
+/** The actions of `blanket worker` on existing workers. */
 export const workerChanges = ["pause", "resume", "restart", "drain"] as const;

@@ -1,9 +1,9 @@
-/** Time. In simulation it is virtual; the product never reads another clock. */
+/** The only source of time in the product. The simulator substitutes a virtual clock. */
 export interface Clock {
-  /** Unix milliseconds of the wall clock: for people and for gates, never for order. */
+  /** Wall-clock time in unix milliseconds. Used for display and deadlines, never for ordering. */
   now(): number;
-  /** Milliseconds that only grow, counting suspended time: for durations. */
+  /** Monotonic milliseconds, including time spent suspended. Used for durations. */
   monotonic(): number;
-  /** Calls `act` once after `delayMs`, unless the returned function is called before. */
+  /** Calls `act` once after `delayMs`. The returned function cancels the timer. */
   after(delayMs: number, act: () => void): () => void;
 }

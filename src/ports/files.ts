@@ -4,21 +4,21 @@ import type { ExportedTask } from "../core/task/exported-task.ts";
 import type { DirectoryEntry, LogStream } from "../core/task/results.ts";
 import type { FileReference } from "../core/task/spec.ts";
 
-/** Content on disk under its hash; not yet part of a task. */
+/** Content that is stored under its hash and is not yet part of a task. */
 export interface StoredBlob {
   readonly sha256: string;
   readonly sizeBytes: number;
 }
 
-/** What a task's directory is made of before its command starts. */
+/** The contents of a task's directory before its command starts. */
 export interface DirectoryPlan {
   readonly id: TaskId;
   readonly attempt: number;
   readonly files: readonly FileReference[];
   readonly include: readonly (readonly [glob: string, destination: string])[];
-  /** Directory that `include` is relative to: where the type's file is. */
+  /** The directory of the type file, which `include` is relative to. */
   readonly includeFrom: string;
-  /** Earlier attempts of which no start is known. */
+  /** Earlier attempts that are not known to have started. */
   readonly unstarted?: readonly number[];
 }
 
@@ -27,7 +27,7 @@ export interface ResultFile {
   readonly kind: "file";
   readonly sizeBytes: number;
   readonly modifiedAt: number;
-  /** The bytes from `start` up to the size at the time of opening. */
+  /** Reads from `start` up to the size that the file had when it was opened. */
   read(start?: number): AsyncIterable<Uint8Array>;
 }
 
@@ -36,7 +36,7 @@ export type ResultNode =
   | {
       readonly kind: "directory";
       readonly entries: readonly DirectoryEntry[];
-      /** There are more than `limits.resultEntriesMax`, and the others are left out. */
+      /** The listing was truncated at `limits.resultEntriesMax`. */
       readonly isCut?: true;
     }
   | ResultFile;
@@ -44,72 +44,70 @@ export type ResultNode =
 /** The last line of a progress file. */
 export interface ProgressLine {
   readonly text: string;
-  /** Another one once the file was changed. */
+  /** An opaque marker that changes when the file changes. */
   readonly mark: string;
 }
 
-/** Uploaded blobs, the directories in which tasks run, and what they wrote there. */
+/** Storage for uploaded blobs, task directories, logs and results. */
 export interface Files {
-  /** Puts an upload on disk, synced, under its hash. @throws UPLOAD_TOO_LARGE, STORE_UNAVAILABLE */
+  /** Stores an upload durably under its hash. @throws UPLOAD_TOO_LARGE, STORE_UNAVAILABLE */
   storeBlob(chunks: AsyncIterable<Uint8Array>, bytesMax: number): Promise<StoredBlob>;
   hasBlob(sha256: string): Promise<boolean>;
-  /** The bytes of an upload that is here. @throws STORE_UNAVAILABLE while it is read */
+  /** Reads a locally stored upload. @throws STORE_UNAVAILABLE during iteration */
   readBlob(sha256: string): AsyncIterable<Uint8Array>;
-  /** Absolute path of a task's directory, or of that of an earlier attempt. */
+  /** Absolute path of the task's directory, or of an earlier attempt's directory. */
   directoryOf(id: TaskId, attempt?: number): string;
   /**
-   * Makes the task's directory for `attempt`, moving an earlier attempt's to `<id>@<n>`, and puts
-   * uploads and includes there. May be done again until the attempt is started. The directory of an
-   * `unstarted` attempt goes, unless a log in it says otherwise.
+   * Creates the task's directory for `attempt` and fills it with the uploads and includes. An
+   * earlier attempt's directory is moved to `<id>@<n>`; that of an `unstarted` attempt is deleted,
+   * unless a log in it shows that it did start. Idempotent until the attempt starts.
    * @throws FILE_UNKNOWN, STORE_UNAVAILABLE
    */
   prepare(plan: DirectoryPlan): Promise<void>;
   /**
-   * Removes the task's directories, of all attempts. @throws STORE_UNAVAILABLE where something is
-   * left, and says where
+   * Deletes the directories of all of the task's attempts.
+   * @throws STORE_UNAVAILABLE with the path of anything that could not be deleted
    */
   remove(id: TaskId): Promise<void>;
   /**
-   * Keeps an ended task beyond its time, with its files packed: they may be removed then. What is
-   * kept again is listed twice, with the files that it had first. @throws STORE_UNAVAILABLE
+   * Archives a finished task with a tarball of its files, after which the originals may be deleted.
+   * A task that is archived twice is listed twice, with its first tarball.
+   * @throws STORE_UNAVAILABLE
    */
   keep(task: ExportedTask): Promise<void>;
-  /** The lists of what was kept, the newest first; in each the newest task comes last. */
+  /** The archive's index files, newest first. Within each, the newest task comes last. */
   kept(): AsyncIterable<AsyncIterable<ExportedTask>>;
   /**
-   * Removes the oldest of what was kept until it takes at most `bytesMax` on the disk, and says
-   * what it takes then. @throws STORE_UNAVAILABLE
+   * Deletes the oldest archived tasks until the archive fits in `bytesMax`, and returns its size on
+   * disk. @throws STORE_UNAVAILABLE
    */
   boundKept(bytesMax: number): Promise<number>;
-  /** Tasks that have a directory here. */
+  /** The tasks that have a directory on this node. */
   ids(): Promise<readonly TaskId[]>;
-  /** Bytes that a task's directories take on the disk, those of all attempts. */
+  /** Disk usage of the directories of all of the task's attempts. */
   usedBytes(id: TaskId): Promise<number>;
-  /** Deletes blobs that no live task names; `isNeeded` is asked for each. */
+  /** Deletes each blob for which `isNeeded` returns false. */
   pruneBlobs(isNeeded: (sha256: string) => boolean): Promise<void>;
   /**
-   * What is at `path` in the task's directory; undefined where nothing (readable) is. Never follows
-   * a link out.
+   * Opens `path` in the task's directory; undefined if it is missing or unreadable. Never follows a
+   * symbolic link out of the directory.
    */
   open(id: TaskId, path: string, attempt?: number): Promise<ResultNode | undefined>;
   /**
-   * All that is in the task's directory as a tar.gz, packed while it is read: equal files make
-   * equal bytes. Undefined where there is no directory. @throws STORE_UNAVAILABLE while it is read
+   * Streams the task's directory as a tar.gz; equal files give equal bytes. Undefined if there is
+   * no directory. @throws STORE_UNAVAILABLE during iteration
    */
   pack(id: TaskId, attempt?: number): Promise<AsyncIterable<Uint8Array> | undefined>;
-  /**
-   * About how many bytes that archive has before it is zipped; undefined where that can't be seen
-   * soon.
-   */
+  /** Approximate uncompressed size of that tarball; undefined if measuring takes too long. */
   tarBytes(id: TaskId, attempt?: number): Promise<number | undefined>;
   /**
-   * Puts what `pack` made, or anybody else, into the directory that `prepare` has made just now.
-   * @throws UPLOAD_INVALID for what is no archive, STORE_UNAVAILABLE
+   * Extracts a tarball from any source into the directory that `prepare` has just created.
+   * @throws UPLOAD_INVALID if the data is not a valid tarball, STORE_UNAVAILABLE
    */
   unpack(id: TaskId, archive: AsyncIterable<Uint8Array>): Promise<void>;
-  /** Size in bytes of a log file, 0 where there is none. */
+  /** Size of a log file in bytes; 0 if it does not exist. */
   logSize(id: TaskId, stream: LogStream, attempt?: number): Promise<number>;
-  /** Up to `bytesMax` bytes from `offset`; empty at the end, and where a hole is. */
+  /** Reads up to `bytesMax` bytes from `offset`. Empty at the end of the log and inside a hole. */
   readLog(
     id: TaskId,
     stream: LogStream,
@@ -117,25 +115,25 @@ export interface Files {
     bytesMax: number,
     attempt?: number,
   ): Promise<Uint8Array>;
-  /** The part of a log that `trimLogs` has freed. */
+  /** The range of a log that `trimLogs` has freed. */
   logHole(id: TaskId, stream: LogStream, attempt?: number): Promise<LogHole | undefined>;
   /**
-   * Frees the middle of an attempt's logs where they take more than `bytesMax` together.
-   * @throws STORE_UNAVAILABLE where the disk can't free a part of a file
+   * Frees the middle of an attempt's logs if their combined size exceeds `bytesMax`.
+   * @throws STORE_UNAVAILABLE if the file system cannot punch holes
    */
   trimLogs(id: TaskId, bytesMax: number, attempt?: number): Promise<void>;
   /**
-   * Notes beside the present attempt's logs in which order they grow, until what is returned is
-   * called. Never fails: logs can be read without.
+   * Records how the current attempt's logs interleave, until the returned function is called. Never
+   * fails, because the logs are readable without that record.
    */
   noteLogOrder(id: TaskId): () => void;
-  /** Adds to a log of that attempt, as its command would. @throws STORE_UNAVAILABLE */
+  /** Appends to an attempt's log on behalf of its command. @throws STORE_UNAVAILABLE */
   appendLog(id: TaskId, stream: LogStream, bytes: Uint8Array, attempt: number): Promise<void>;
-  /** Puts an upload among the results of that attempt. @throws FILE_UNKNOWN, STORE_UNAVAILABLE */
+  /** Adds an upload to an attempt's results. @throws FILE_UNKNOWN, STORE_UNAVAILABLE */
   placeResult(id: TaskId, file: FileReference, attempt: number): Promise<void>;
   /**
-   * What `blanket.progress` in the task's directory says; undefined where nothing, or where it is
-   * still as it was at `lastMark`.
+   * Reads `blanket.progress` in the task's directory. Undefined if it is missing or empty, or has
+   * not changed since `lastMark`.
    */
   readProgress(id: TaskId, lastMark?: string): Promise<ProgressLine | undefined>;
 }

@@ -1,4 +1,4 @@
-/** Facts beside a log line; never secrets, never a task's environment. */
+/** Structured fields of a log line. Never include secrets or a task's environment. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /** The node's own log. */

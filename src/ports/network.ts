@@ -1,69 +1,69 @@
 import type { NodeId } from "../core/ids.ts";
 import type { PeerMessage } from "../core/peer/message.ts";
 
-/** What the network tells. Calls for one peer come in order: connected, messages, disconnected. */
+/** Callbacks for one peer arrive in order: `connected`, its messages, then `disconnected`. */
 export interface NetworkListener {
   /** A control stream to this peer is open. */
   connected(peer: NodeId): void;
   /**
-   * It is gone. `isRefused`: its address was dialled since and refuses connections, which proves
-   * that the process is not there.
+   * The stream has closed. `isRefused` means that a redial was refused, which proves that the
+   * peer's process is gone.
    */
   disconnected(peer: NodeId, isRefused: boolean): void;
   message(from: NodeId, message: PeerMessage): void;
 }
 
-/** An answer over a stream of its own: a head, and bytes that are read as they are taken. */
+/** A response on its own stream: a header, and a body that is read with backpressure. */
 export interface BulkReply {
   readonly head: unknown;
   readonly body: AsyncIterable<Uint8Array>;
 }
 
-/** Answers one bulk request, until `signal` says that nobody reads any more. */
+/** Handles one bulk request. `signal` aborts when the requester stops reading. */
 export type BulkHandler = (from: NodeId, head: unknown, signal: AbortSignal) => Promise<BulkReply>;
 
-/** How the network is doing, for `/ops/status/` and metrics. */
+/** Reported by `/ops/status/` and the metrics. */
 export interface NetworkStatus {
   readonly addresses: readonly string[];
   readonly connected: readonly NodeId[];
-  /** For each seed who has last answered at its addresses; null where nobody has yet. */
+  /** For each seed, the node that last responded at its addresses; null if none has. */
   readonly seeds: readonly (NodeId | null)[];
-  /** Frames that were refused: malformed, over the limit, or of an unknown kind. */
+  /** Rejected frames: malformed, too large, or of an unknown kind. */
   readonly refusedFrames: number;
-  /** The same by the node that they came from, or were to go to. */
+  /** The same count for each peer, incoming and outgoing. */
   readonly refusedOf: Readonly<Record<NodeId, number>>;
-  /** Handshakes that failed, mostly for want of the cluster's secret. */
+  /** Failed handshakes, usually from a peer without the cluster secret. */
   readonly refusedHandshakes: number;
 }
 
 /**
- * Direct messages between members: one ordered control stream a pair, and bulk streams beside it.
- * Nobody without the cluster's secret gets a stream. Messages may be lost with their connection.
+ * Direct messaging between members: one ordered control stream per pair, plus bulk streams. Only
+ * peers with the cluster secret can open a stream. Messages may be lost if a connection drops.
  */
 export interface Network {
-  /** Before `start`: who is told, and who answers bulk requests. */
+  /** Registers the callbacks. Call it before `start`. */
   listen(listener: NetworkListener, bulk: BulkHandler): void;
-  /** Listens. Nobody is sought before. @throws PORT_TAKEN, CONFIG_INVALID */
+  /** Starts listening. No peer is dialled before this. @throws PORT_TAKEN, CONFIG_INVALID */
   start(): Promise<void>;
-  /** What was sent before still goes out; nothing is told any more. */
+  /** Flushes the messages already sent. The listener is not called again. */
   stop(): Promise<void>;
-  /** Multiaddrs under which others may dial this node, without its id. */
+  /** The multiaddrs at which peers can dial this node, without its peer id. */
   addresses(): readonly string[];
   /**
-   * Dials one of these until there is a stream to the peer, and again for ever whenever it is lost,
-   * until `abandon`. Without an id (a seed) whoever answers there is meant. Later addresses of the
-   * same peer replace earlier ones.
+   * Dials these addresses until a stream is open, and redials whenever it closes, until `abandon`.
+   * Without a peer id (a seed), any member that responds is accepted. New addresses for the same
+   * peer replace earlier ones.
    */
   keepConnected(peer: NodeId | undefined, addresses: readonly string[]): void;
-  /** Dials it no more, and closes what is open. */
+  /** Disconnects from the peer and stops dialling it. */
   abandon(peer: NodeId): void;
-  /** False where no stream is open or its queue is full: the message is lost. */
+  /** Returns false, and drops the message, if no stream is open or its queue is full. */
   send(to: NodeId, message: PeerMessage): boolean;
   /**
-   * Asks a peer over a stream of its own. Head and answer's head are MessagePack values of at most
-   * 64 KiB; the body ends early, with an error, when the peer goes. It holds a stream until it is
-   * read to its end, its iteration is left, or `signal` is aborted.
-   * @throws PEER_UNREACHABLE, also where too many requests to this peer are open
+   * Sends a request on its own stream. The request and response headers are MessagePack values of
+   * at most 64 KiB. The body throws if the peer disconnects. The stream stays open until the body
+   * is fully read, its iteration is exited, or `signal` aborts.
+   * @throws PEER_UNREACHABLE, also if too many requests to this peer are open
    */
   request(to: NodeId, head: unknown, signal: AbortSignal): Promise<BulkReply>;
   status(): NetworkStatus;

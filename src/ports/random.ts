@@ -1,4 +1,4 @@
-/** Chance. In simulation it is seeded. */
+/** The source of randomness. The simulator substitutes a seeded one. */
 export interface Random {
   /** Uniform in [0, 1). */
   float(): number;

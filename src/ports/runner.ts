@@ -1,80 +1,85 @@
 import type { TaskId } from "../core/ids.ts";
 import type { RunEnd, RunFacts } from "../core/journal.ts";
 
-/** One attempt to start: everything the keeper needs, nothing it has to look up. */
+/** Everything that the keeper needs to start one attempt. */
 export interface RunRequest {
   readonly id: TaskId;
   readonly attempt: number;
-  /** Program (looked up on the environment's PATH) and its arguments. */
+  /** The program, which is looked up on the PATH of `environment`, and its arguments. */
   readonly argv: readonly string[];
-  /** The whole environment of the command. */
+  /** The command's complete environment. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Absolute working directory; made if missing. Log files are appended there. */
+  /** Absolute working directory, created if missing. The log files in it are appended to. */
   readonly directory: string;
-  /** 0 is none. */
+  /** 0 means none. */
   readonly timeoutMs: number;
   readonly killGraceMs: number;
   /**
-   * It may live so long from the call of `launch` on, and until it is extended no longer (PROTOCOL
-   * section 7). Absent: as long as it likes.
+   * The run is killed this long after `launch`, unless the lease is extended (docs/protocol.md). If
+   * absent, the run has no lease.
    */
   readonly leaseMs?: number;
 }
 
-/** What the runner tells, each once per (id, attempt), `started` before `ended`. */
+/** Each callback fires at most once per (id, attempt), and `started` comes before `ended`. */
 export interface RunnerListener {
-  /** `at` in unix milliseconds. */
+  /** `at` is in unix milliseconds. */
   started(id: TaskId, attempt: number, pid: number, at: number): void;
-  /** Nothing of the run is alive any more (or nothing can be known: cause `lost`). */
+  /** All of the run's processes are gone or, with the cause `lost`, their state is unknown. */
   ended(id: TaskId, attempt: number, end: RunEnd): void;
-  /** It was not started and never will be. */
+  /** The attempt did not start and never will. */
   voided(id: TaskId, attempt: number, reason: string): void;
 }
 
-/** Starts commands, once each, and outlives the daemon (DESIGN, "The keeper"). */
+/**
+ * Starts each command at most once, in a keeper that outlives the daemon (docs/architecture.md).
+ */
 export interface Runner {
-  /** Before anything else: who is told. Runs that a keeper still has are told only on `inquire`. */
+  /** Call this first. Runs from an earlier daemon are reported only after `inquire`. */
   listen(listener: RunnerListener): void;
   /**
-   * Starts (id, attempt), at most once for ever; every later fact comes to the listener. Where its
-   * lease is over before it could be started, or can't be kept, it is `voided`.
+   * Starts (id, attempt) at most once, ever, and reports the result to the listener. The attempt is
+   * `voided` if its lease expires before it can start, or cannot be enforced.
    */
   launch(request: RunRequest): void;
   /**
-   * What became of an attempt that may have been started by an earlier daemon. An unknown one is
-   * voided for ever. After `running`, its end comes to the listener.
+   * Looks up an attempt that an earlier daemon may have started. An unknown attempt is voided
+   * permanently. If the result is `running`, the listener later receives its end.
    */
   inquire(id: TaskId, attempt: number): Promise<RunFacts>;
-  /** TERM to all of the run, KILL after `graceMs` (0: at once); `ended` with `stopped` follows. */
+  /**
+   * Sends TERM to the run's processes, then KILL after `graceMs` (0: immediately). `ended` follows,
+   * with the cause `stopped`.
+   */
   stop(id: TaskId, attempt: number, graceMs: number): void;
   /**
-   * Leases the run for `leaseMs` from now on, also one that had no lease. This never shortens a
-   * lease, but 0 ends it for good. When a lease is over, daemon or not, all of the run gets KILL at
-   * once, and `ended` with `lapsed` follows; an extension that comes later changes nothing.
+   * Extends the run's lease to `leaseMs` from now, or gives it one. A lease is never shortened,
+   * except that 0 revokes it permanently. On expiry the run's processes get KILL immediately, even
+   * without a daemon, and `ended` follows with the cause `lapsed`. Later extensions are ignored.
    */
   extend(id: TaskId, attempt: number, leaseMs: number): void;
-  /** The end of this attempt is stored for good: the keeper may forget it. */
+  /** The attempt's outcome is stored durably, so the keeper may forget it. */
   acknowledge(id: TaskId, attempt: number): void;
   /**
-   * Every attempt that an earlier daemon may have left was asked about: the keeper may forget the
-   * ends of all others. One that it knows and that runs is left alone.
+   * Signals that recovery has inquired about every attempt from an earlier daemon. The keeper may
+   * then forget all other finished attempts. Running ones are not affected.
    */
   recovered(): void;
   /** Boot id of the running kernel. */
   kernelBootId(): string;
   status(): RunnerStatus;
-  /** Connects to the keeper that is there, if any. @throws KEEPER_UNAVAILABLE */
+  /** Connects to the running keeper, if there is one. @throws KEEPER_UNAVAILABLE */
   start(): Promise<void>;
-  /** Lets go of the keeper: what runs goes on. */
+  /** Disconnects from the keeper. Running attempts continue. */
   disconnect(): Promise<void>;
 }
 
-/** Facts for `/ops/status/`. */
+/** Reported by `/ops/status/`. */
 export interface RunnerStatus {
   readonly connected: boolean;
   readonly keeperPid: number | null;
   readonly keeperVersion: string | null;
-  /** How commands are started: `posix_spawn`, or `fork` where koffi does not load. */
+  /** How commands are started: `posix_spawn`, or `fork` if koffi fails to load. */
   readonly spawner: "posix_spawn" | "fork" | null;
   readonly running: number;
 }

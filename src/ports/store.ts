@@ -1,6 +1,6 @@
 import type { StoreTables, TableName } from "../core/stored-tables.ts";
 
-/** One change of a batch. */
+/** One operation in a batch. */
 export type StoreOperation = {
   readonly [T in TableName]:
     | {
@@ -12,13 +12,13 @@ export type StoreOperation = {
     | { readonly kind: "delete"; readonly table: T; readonly key: string };
 }[TableName];
 
-/** One record of a scan; `value` is absent where the stored bytes are damaged. */
+/** One row of a scan. `value` is undefined if the stored bytes are damaged. */
 export interface StoreRow<T extends TableName> {
   readonly key: string;
   readonly value: StoreTables[T] | undefined;
 }
 
-/** Which keys of a table: from `from` (inclusive) up to `to` (exclusive), `limit` rows at most. */
+/** The keys from `from` (inclusive) to `to` (exclusive), up to `limit` rows. */
 export interface StoreRange {
   readonly from?: string;
   readonly to?: string;
@@ -26,49 +26,48 @@ export interface StoreRange {
 }
 
 /**
- * The durable tables of one node. Records carry a checksum; one that fails it is never returned.
- * Errors: RECORD_DAMAGED from `get`; STORE_UNAVAILABLE from everything once a write or read has
- * failed, until `reopen` resolves.
+ * The durable tables of one node. Each record has a checksum and is never returned if that fails;
+ * `get` throws RECORD_DAMAGED instead. After any failed read or write, every method throws
+ * STORE_UNAVAILABLE until `reopen` resolves.
  */
 export interface Store {
   /**
-   * Puts all operations on disk, synced, all or none; what is asked for within one turn of the
-   * loop goes into one batch, in the order of the calls. A rejected batch may or may not be on
-   * disk: only `reopen` and a fresh read tell.
+   * Writes the operations atomically and syncs them. Calls in the same turn of the event loop share
+   * a batch, in call order. A rejected batch may or may not be on disk; `reopen` and read to find
+   * out.
    */
   write(operations: readonly StoreOperation[]): Promise<void>;
   get<T extends TableName>(table: T, key: string): Promise<StoreTables[T] | undefined>;
-  /** In the order of `keys`; damaged records count as absent and are reported to `onDamaged`. */
+  /** In the order of `keys`. Damaged records count as absent and are reported to `onDamaged`. */
   getMany<T extends TableName>(
     table: T,
     keys: readonly string[],
   ): Promise<readonly (StoreTables[T] | undefined)[]>;
   /** In key order. */
   scan<T extends TableName>(table: T, range?: StoreRange): AsyncIterable<StoreRow<T>>;
-  /** Closes and opens the database again: what LevelDB needs after any I/O error. */
+  /** Closes and reopens the database, which LevelDB requires after any I/O error. */
   reopen(): Promise<void>;
-  /** Called once when the store becomes unusable (disk full, I/O error); `reopen` ends that. */
+  /** Fires once when the store becomes unusable (disk full, I/O error), until `reopen`. */
   onFailure(listener: (cause: unknown) => void): void;
-  /** Called for each damaged record, with its table and key, when it is first met. */
+  /** Fires for each damaged record when it is first found. */
   onDamaged(listener: (table: TableName, key: string) => void): void;
-  /** Facts for `/ops/status/`. */
   status(): StoreStatus;
   close(): Promise<void>;
 }
 
-/** Facts for `/ops/status/`. */
+/** Reported by `/ops/status/`. */
 export interface StoreStatus {
   readonly driver: string;
   readonly open: boolean;
-  /** Writes that wait for their batch. */
+  /** Writes that are waiting for their batch. */
   readonly pending: number;
   readonly batches: number;
   readonly operations: number;
-  /** Damaged records that were met and not written anew since. */
+  /** Damaged records that were found and have not been rewritten. */
   readonly damaged: number;
   /**
-   * Synced records were lost, now or in an earlier run (`meta/corrupted`): this identity must not
-   * vote any more.
+   * Synced records were lost in this or an earlier run (`meta/corrupted`), so this identity must
+   * never vote again.
    */
   readonly corrupted: boolean;
   readonly lastError: string | null;

@@ -1,11 +1,11 @@
 import type { TypeEntry } from "../core/task-type/type-entry.ts";
 
-/** The task types of this node: TOML files in directories, the first of a name wins. */
+/** This node's task types: TOML files in a list of directories. The first with a name wins. */
 export interface Types {
-  /** The file as it stands now (one stat when unchanged); undefined where there is none. */
+  /** The current file, or undefined if there is none. Costs one stat if it is unchanged. */
   lookup(name: string): TypeEntry | undefined;
-  /** All, by name. Reads the directories again. */
+  /** Rescans the directories and returns all types, sorted by name. */
   all(): readonly TypeEntry[];
-  /** The names as of the last look at the directories, refreshed at most once a second. */
+  /** The names from the last directory scan, which is refreshed at most once per second. */
   names(): readonly string[];
 }

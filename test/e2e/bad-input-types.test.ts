@@ -49,7 +49,7 @@ const badFiles: readonly BadFile[] = [
   {
     name: "wrong-kind",
     text: "command = 'true'\ntimeout = \"soon\"\n",
-    says: ":2:1: timeout is not a duration: write seconds, or",
+    says: ":2:1: timeout is not a duration: use seconds, or",
   },
   {
     name: "two-command",

@@ -33,7 +33,7 @@ test("the middle of a long log is freed while its task runs", async () => {
     const log = await cli.output("logs", id);
     expect(log.length).toBeLessThan(bytesMax);
     expect(log).toMatch(/^first\nx+\n/);
-    expect(log).toMatch(/\n\[cut: \d+ bytes, since the log was longer than it may be\]\n/);
+    expect(log).toMatch(/\n\[cut: \d+ bytes, because the log exceeded its size limit\]\n/);
     expect(log).toMatch(/x\nlast\n$/);
     expect(log).not.toContain("\0");
     const followed = await cli.output("logs", "-f", id);

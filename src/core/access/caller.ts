@@ -1,21 +1,21 @@
 import type { TaskId } from "../ids.ts";
 import type { Scope } from "./scope.ts";
 
-/** Whom a credential stands for. */
+/** The identity that a credential proves. */
 export type Bearer =
   | { readonly kind: "token"; readonly name: string; readonly scope: Scope }
-  /** A running attempt, which may do nothing but speak of its own task. */
+  /** A running attempt, which may only make requests about its own task. */
   | { readonly kind: "task"; readonly id: TaskId };
 
-/** Who asks a node. */
+/** The identity behind a request. */
 export type Caller =
   | Bearer
-  /** Somebody on the node's own machine, without a token. */
+  /** A client on the node's own machine, without a token. */
   | { readonly kind: "local" }
-  /** Somebody on another machine, without a token: let in by `--insecure` alone. */
+  /** A remote client without a token. Allowed only with `--insecure`. */
   | { readonly kind: "anybody" };
 
-/** How a caller is named in tasks and in the log. */
+/** The caller's name in tasks and in the log. */
 export function callerName(caller: Caller): string {
   switch (caller.kind) {
     case "token":
@@ -28,5 +28,5 @@ export function callerName(caller: Caller): string {
   }
 }
 
-/** Names that stand for somebody without a token. */
+/** The names of callers without a token. */
 export const reservedNames: readonly string[] = ["local", "anybody"];

@@ -1,9 +1,9 @@
 import { isTaskId, type TaskId } from "../ids.ts";
 
-/** What a caller shows: which token it is, and the secret that proves it. */
+/** A parsed bearer token: its id and its secret. */
 export type Credential =
   | { readonly kind: "access"; readonly id: string; readonly secret: string }
-  /** That of one running attempt, for what it says of itself. */
+  /** Issued to one running attempt, so that it can report on itself. */
   | {
       readonly kind: "task";
       readonly id: TaskId;
@@ -11,14 +11,14 @@ export type Credential =
       readonly secret: string;
     };
 
-/** A credential as one word, which begins so that people and scanners know it for a secret. */
+/** Encodes a credential. The prefix lets people and secret scanners recognize it. */
 export function credentialText(credential: Credential): string {
   const { kind, id, secret } = credential;
-  const place = kind === "task" ? `${id}_${credential.attempt}` : id;
-  return `blanket_${kind}_${place}_${secret}`;
+  const subject = kind === "task" ? `${id}_${credential.attempt}` : id;
+  return `blanket_${kind}_${subject}_${secret}`;
 }
 
-/** What a word says; undefined where it is no credential. */
+/** Returns undefined if `text` is not a credential. */
 export function readCredential(text: string): Credential | undefined {
   const access = /^blanket_access_([0-9a-f]{16})_([0-9a-f]{64})$/.exec(text);
   if (access !== null) return { kind: "access", id: access[1] ?? "", secret: access[2] ?? "" };
@@ -27,7 +27,7 @@ export function readCredential(text: string): Credential | undefined {
   return isTaskId(id) ? { kind: "task", id, attempt: Number(attempt), secret } : undefined;
 }
 
-/** Whether two secrets are equal, in a time that does not tell how far they are. */
+/** Compares two secrets in constant time. */
 export function isSameSecret(a: string, b: string): boolean {
   let difference = a.length ^ b.length;
   for (let index = 0; index < a.length; index += 1) {

@@ -1,10 +1,10 @@
 import type { Scope } from "./scope.ts";
 
-/** An access token to be made. */
+/** A request to create an access token. */
 export interface NewToken {
   readonly scope: Scope;
-  /** Absent: it is named after its id. */
+  /** Defaults to a name derived from the id. */
   readonly name?: string;
-  /** How long it is good, in milliseconds; absent: until it is removed. */
+  /** Lifetime in milliseconds. If absent, the token is valid until it is revoked. */
   readonly lifeMs?: number;
 }

@@ -1,11 +1,11 @@
-/** Counts what comes from each place within windows of a fixed length; time is handed in. */
+/** A fixed-window rate limiter with one counter per key. The caller supplies the time. */
 export interface RateLimit {
-  /** How long a place has to wait, in milliseconds; 0 while it is within its limit. */
-  waitMs(place: string, now: number): number;
-  count(place: string, now: number): void;
+  /** Milliseconds until the key is allowed again; 0 if it is within its limit. */
+  waitMs(key: string, now: number): number;
+  count(key: string, now: number): void;
 }
 
-/** How much one place may do. */
+/** The limit for one key. */
 export interface Rate {
   readonly countMax: number;
   readonly windowMs: number;
@@ -16,31 +16,29 @@ interface Window {
   count: number;
 }
 
-/**
- * Holds `placesMax` places at most: a new one then takes the room of that whose window began first.
- */
-export function createRateLimit({ countMax, windowMs }: Rate, placesMax: number): RateLimit {
+/** Tracks at most `keysMax` keys. A new key then evicts the one with the oldest window. */
+export function createRateLimit({ countMax, windowMs }: Rate, keysMax: number): RateLimit {
   const windows = new Map<string, Window>();
 
-  function current(place: string, now: number): Window | undefined {
-    const window = windows.get(place);
+  function current(key: string, now: number): Window | undefined {
+    const window = windows.get(key);
     return window === undefined || now >= window.startedAt + windowMs ? undefined : window;
   }
 
   return {
-    waitMs(place, now) {
-      const window = current(place, now);
+    waitMs(key, now) {
+      const window = current(key, now);
       if (window === undefined || window.count < countMax) return 0;
       return window.startedAt + windowMs - now;
     },
-    count(place, now) {
-      const window = current(place, now);
+    count(key, now) {
+      const window = current(key, now);
       if (window !== undefined) return void (window.count += 1);
-      // Set anew, it stands behind all others: the first one is always the oldest.
-      windows.delete(place);
-      const [oldest] = windows.size < placesMax ? [] : windows.keys();
+      // Reinsert at the end of the map, so that the first entry is always the oldest.
+      windows.delete(key);
+      const [oldest] = windows.size < keysMax ? [] : windows.keys();
       if (oldest !== undefined) windows.delete(oldest);
-      windows.set(place, { startedAt: now, count: 1 });
+      windows.set(key, { startedAt: now, count: 1 });
     },
   };
 }

@@ -1,16 +1,16 @@
 /**
- * What a caller may do; each includes those before it.
+ * A caller's permissions. Each scope includes the previous ones.
  *
- * - `read`: look at everything
- * - `submit`: also submit and change tasks, which runs commands
- * - `admin`: also change workers and nodes, and let others in
+ * - `read`: read everything
+ * - `submit`: also submit and change tasks, which means running commands
+ * - `admin`: also manage workers, nodes and access
  */
 export type Scope = (typeof scopes)[number];
 
-/** From the least to the most. */
+/** In order of increasing privilege. */
 export const scopes = ["read", "submit", "admin"] as const;
 
-/** Whether who has `held` may do what takes `asked`. */
-export function covers(held: Scope, asked: Scope): boolean {
-  return scopes.indexOf(held) >= scopes.indexOf(asked);
+/** Whether the `held` scope includes the `required` one. */
+export function covers(held: Scope, required: Scope): boolean {
+  return scopes.indexOf(held) >= scopes.indexOf(required);
 }

@@ -1,18 +1,18 @@
 import type { Scope } from "./scope.ts";
 
-/** An access token as users see it: never its secret, nor the hash of it. */
+/** An access token as users see it, without its secret or hash. */
 export interface TokenView {
   readonly id: string;
   readonly name: string;
   readonly scope: Scope;
   readonly createdAt: string;
   readonly createdBy: string;
-  /** Null: it is good until it is removed. */
+  /** Null if the token is valid until it is revoked. */
   readonly expiresAt: string | null;
 }
 
-/** What became of a change to a token. */
+/** The result of replicating a token change. */
 export interface ToldNodes {
-  /** Names of nodes that have not confirmed it: they learn of it once they can be reached. */
+  /** Names of the nodes that have not confirmed it. They catch up once they are reachable. */
   readonly untold: readonly string[];
 }

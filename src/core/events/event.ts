@@ -1,6 +1,6 @@
 import type { TaskState } from "../task/state.ts";
 
-/** Everything that an event can be about; `gap` comes beside them, whatever was asked for. */
+/** The events that a reader can subscribe to. `gap` is always delivered in addition. */
 export const eventNames = [
   "task:created",
   "task:changed",
@@ -14,27 +14,26 @@ export const eventNames = [
   "worker:added",
   "worker:gone",
 ] as const;
-/** A member of {@link eventNames}. */
 export type EventName = (typeof eventNames)[number];
 
-/** Something that has happened in the cluster, as the node that tells it came to know it. */
+/** An event in the cluster, as observed by the node that reports it. */
 export type ClusterEvent = TaskEvent | ProgressEvent | NodeEvent | WorkerEvent;
 
-/** What became of a task. `task:ended` tells each final state. */
+/** A task lifecycle event. Every final state is reported as `task:ended`. */
 export interface TaskEvent {
   readonly event: "task:created" | "task:changed" | "task:ended" | "task:removed";
   readonly id: string;
   readonly type: string;
   readonly state: TaskState;
-  /** Name of the node that has the task, or had it last. */
+  /** Name of the node that owns the task, or last owned it. */
   readonly node: string | null;
-  /** Attempts so far. */
+  /** The number of attempts so far. */
   readonly attempt: number;
   readonly exitCode: number | null;
   readonly signal: string | null;
 }
 
-/** How far a running task says it is. */
+/** Progress reported by a running task. */
 export interface ProgressEvent {
   readonly event: "task:progress";
   readonly id: string;
@@ -43,13 +42,13 @@ export interface ProgressEvent {
   readonly note: string | null;
 }
 
-/** `node:joined` is also told of a node that is there again, or was suspected without reason. */
+/** `node:joined` is also emitted when a node returns or refutes a suspicion. */
 export interface NodeEvent {
   readonly event: "node:joined" | "node:suspect" | "node:dead" | "node:left";
   readonly node: string;
 }
 
-/** So many workers with these tags take tasks from now on, or no longer. */
+/** `count` workers with these tags started or stopped accepting tasks. */
 export interface WorkerEvent {
   readonly event: "worker:added" | "worker:gone";
   readonly node: string;
@@ -58,8 +57,8 @@ export interface WorkerEvent {
 }
 
 /**
- * An event as users see it, or that some may be missing: whoever needs them lists tasks anew. `at`
- * is RFC 3339: when the node that tells it came to know it.
+ * An event as users see it. `gap` means that events may have been missed, so the reader should list
+ * the tasks again. `at` is when the reporting node learned of the event, in RFC 3339.
  */
 export type EventView =
   | (ClusterEvent & { readonly at: string })

@@ -1,7 +1,7 @@
 import type { MemberGroup, MemberStatus } from "../membership/member.ts";
 import type { NodeEvent, WorkerEvent } from "./event.ts";
 
-/** What events need to know of a member: how it was when it was last looked at. */
+/** The snapshot of a member from which events are derived. */
 export interface MemberFacts {
   readonly name: string;
   readonly status: MemberStatus;
@@ -16,20 +16,20 @@ const eventOf = {
   retired: "node:left",
 } as const satisfies Record<MemberStatus, NodeEvent["event"]>;
 
-/** What a reader is told when a member is `after` and was `before`, or was not known. */
+/** The events for a change of a member. `before` is undefined if the member was unknown. */
 export function memberEvents(
   before: MemberFacts | undefined,
   after: MemberFacts,
 ): readonly (NodeEvent | WorkerEvent)[] {
-  // One that is only remembered has not gone just now.
+  // A member that is first seen as not alive, e.g. in the address book, did not just leave.
   if (before === undefined && after.status !== "alive") return [];
   const event = eventOf[after.status];
-  const isNews = before === undefined || eventOf[before.status] !== event;
-  const told = isNews ? [{ event, node: after.name }] : [];
-  return [...told, ...workerEvents(before, after)];
+  const isChanged = before === undefined || eventOf[before.status] !== event;
+  const nodeEvents = isChanged ? [{ event, node: after.name }] : [];
+  return [...nodeEvents, ...workerEvents(before, after)];
 }
 
-/** The workers of a node that is gone are gone with it, which one event tells. */
+/** A departing node emits no worker events, because its node event implies them. */
 function workerEvents(before: MemberFacts | undefined, after: MemberFacts): readonly WorkerEvent[] {
   if (before === undefined || before.groups === after.groups) return [];
   const counts = new Map<string, { readonly tags: readonly string[]; count: number }>();

@@ -1,23 +1,23 @@
 import type { EventRing } from "./ring.ts";
 
-/** That all which one node knew when it told its event of this number has been heard. */
+/** The reader has seen everything that one node knew when it emitted the event with this number. */
 export interface HeardFrom {
-  /** The end of the node's id. */
+  /** A suffix of the node's id. */
   readonly node: string;
-  /** How often it had been started: each start counts anew. */
+  /** The node's boot number. Event numbers restart with each boot. */
   readonly boot: number;
   readonly number: number;
 }
 
 /**
- * What a reader of events has heard, so that any node in it can go on from there: first the one
- * that told the last event, then others of which that one knew all.
+ * A reader's cursor, which can be resumed on any node that it lists. The first entry is the node
+ * that sent the last event; the rest are peers with which that node was up to date.
  */
 export type EventPosition = readonly HeardFrom[];
 
 /**
- * The number of the event to go on with. One that the ring does not hold says that some may be
- * missing: too many have come since, or nobody knows what this node had told before.
+ * The number of the event to resume from. A number outside the ring signals a gap: either the
+ * reader has fallen too far behind, or its cursor has no valid entry for this node's current boot.
  */
 export function resumeAt(
   ring: EventRing,

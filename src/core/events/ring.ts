@@ -1,27 +1,26 @@
 import type { ClusterEvent } from "./event.ts";
 
-/** An event with when it came to be known, in unix milliseconds. */
+/** An event and the time at which this node learned of it, in unix milliseconds. */
 export interface KeptEvent {
   readonly at: number;
   readonly event: ClusterEvent;
 }
 
-/** The newest events of a node, numbered from 1 on; the oldest give way. */
+/** A ring buffer of a node's newest events, numbered from 1. */
 export interface EventRing {
   add(kept: KeptEvent): void;
   get(number: number): KeptEvent | undefined;
-  /** Of the oldest event that is held; `next()` where there is none. */
+  /** The number of the oldest buffered event; `next()` if the ring is empty. */
   first(): number;
-  /** That the next event will have. */
+  /** The number that the next event will get. */
   next(): number;
   /**
-   * Forgets all, as something may have happened that was never added: whoever reads on from before
-   * finds a number missing.
+   * Empties the ring and skips one number, so that readers resuming from earlier see a gap. Use it
+   * when events may have been missed.
    */
   clear(): void;
 }
 
-/** A ring that holds so many events, and none yet. */
 export function createEventRing(eventsMax: number): EventRing {
   const events: KeptEvent[] = [];
   let first = 1;

@@ -4,9 +4,9 @@ import { isFinal, taskState, type TaskState } from "../task/state.ts";
 import type { TaskEvent } from "./event.ts";
 
 /**
- * What a reader is told when `record` takes the place of `before`, in order. Records may skip
- * states on their way between nodes, but never a final one: a task that was unknown and has ended
- * was created, and has ended.
+ * The events, in order, for the change from `before` to `record`. Replication may skip intermediate
+ * states but never a final one: a task that is first seen after it has ended yields both
+ * `task:created` and `task:ended`.
  */
 export function taskEvents(
   before: TaskRecord | undefined,
@@ -51,7 +51,7 @@ function namesFor(
   return names;
 }
 
-/** Who answers now and who does not is no event of the task. */
+/** Assumes that all nodes are reachable, because reachability is not a task event. */
 function stateAt(record: TaskRecord, now: number): TaskState {
   return taskState(record, { now, time: () => now });
 }

@@ -1,19 +1,18 @@
-/** A part in the middle of a log that was freed; offsets behind it stay as they were. */
+/** A range punched out of the middle of a log file. Offsets after it do not change. */
 export interface LogHole {
-  /** Offset of the first byte that is missing. */
+  /** Offset of the first missing byte. */
   readonly from: number;
-  /** Offset of the first byte behind it that is there. */
+  /** Offset of the first byte after the hole. */
   readonly to: number;
 }
 
-/** What file systems free: whole blocks of this, or of a part of it. */
+/** File systems free whole blocks, and their block size divides this. */
 const blockBytes = 64 * 1024;
 
 /**
- * The hole that a log of this size should have, given the one that it has; undefined where what is
- * left takes no more than `bytesMax`. A quarter of that stays at the beginning, where it is said
- * what a task is about, and half at the end; the rest is room to grow, so that holes are made
- * seldom.
+ * The hole that a log of this size needs, given its current one. Undefined if the log fits in
+ * `bytesMax`. A quarter of `bytesMax` is kept at the start, which usually shows what the task is
+ * doing, and half at the end. The rest is room to grow, so that holes are rarely punched.
  */
 export function holeFor(
   sizeBytes: number,
@@ -26,14 +25,14 @@ export function holeFor(
   return to > (hole?.to ?? from) ? { from, to } : undefined;
 }
 
-/** What a log takes on the disk. */
+/** The log's size on disk. */
 export function leftBytes(sizeBytes: number, hole: LogHole | undefined): number {
   return hole === undefined ? sizeBytes : sizeBytes - (hole.to - hole.from);
 }
 
-/** The line that readers see in its place. */
+/** The marker line that readers see in place of the hole. */
 export function holeText({ from, to }: LogHole): string {
-  return `[cut: ${to - from} bytes, since the log was longer than it may be]`;
+  return `[cut: ${to - from} bytes, because the log exceeded its size limit]`;
 }
 
 function wholeBlocks(bytes: number): number {

@@ -1,26 +1,27 @@
 import type { LogStream } from "../task/results.ts";
 
-/** Bytes that each log of an attempt had at one moment. */
+/** The size in bytes of each of an attempt's logs at one moment. */
 export type LogSizes = Readonly<Record<LogStream, number>>;
 
 /**
- * Moments at which stdout went on after stderr had grown, oldest first. Before, between and behind
- * them stdout comes first, so that most logs need none. A line stands where its end does.
+ * Records how stdout and stderr interleave: the moments, oldest first, at which stdout grew again
+ * after stderr had grown. Within each interval stdout comes first, so most logs need no entries. A
+ * line belongs to the interval in which it ends.
  */
 export type LogOrder = readonly LogSizes[];
 
-/** The file beside the logs in which their order is noted. */
+/** The file, next to the logs, that stores their order. */
 export const logOrderName = "blanket.order";
 
-/** Behind all that is noted. */
+/** A sentinel that comes after every entry. */
 export const logEnds: LogSizes = { stdout: Infinity, stderr: Infinity };
 
-/** One line `OUT-ERR` a moment. */
+/** One `OUT-ERR` line per entry. */
 export function formatLogOrder(order: LogOrder): string {
   return order.map(({ stdout, stderr }) => `${stdout}-${stderr}\n`).join("");
 }
 
-/** A task may write anything there: what is no whole note, or goes back, is left out. */
+/** The task can write to this file, so malformed and decreasing entries are skipped. */
 export function parseLogOrder(text: string): LogOrder {
   const order: LogSizes[] = [];
   for (const [, stdout, stderr] of text.matchAll(/^(\d{1,15})-(\d{1,15})\n/gm)) {
@@ -30,12 +31,12 @@ export function parseLogOrder(text: string): LogOrder {
   return order;
 }
 
-/** Whether one of the logs was emptied between two moments. */
+/** Whether either log was truncated between two moments. */
 export function hasShrunk(before: LogSizes, now: LogSizes): boolean {
   return now.stdout < before.stdout || now.stderr < before.stderr;
 }
 
-/** Without every second note of the older half: the end of a log is what is read most. */
+/** Drops every second entry from the older half, because the end of a log is read most. */
 export function thinned(order: LogOrder): LogOrder {
   return order.filter((_sizes, index) => index % 2 === 1 || index >= order.length / 2);
 }

@@ -1,12 +1,11 @@
 import { holeText, type LogHole } from "./hole.ts";
 
-/** What a log is read from. */
 interface LogFile {
   readonly sizeBytes: number;
   read(start?: number): AsyncIterable<Uint8Array>;
 }
 
-/** A log file from an offset on, with a line in the place of its hole. */
+/** The log file from `offset` onward, with a marker line in place of its hole. */
 export function logRest<F extends LogFile>(file: F, offset: number, hole: LogHole | undefined): F {
   const { sizeBytes } = file;
   if (hole === undefined || offset >= hole.to) {
@@ -30,7 +29,7 @@ export function logRest<F extends LogFile>(file: F, offset: number, hole: LogHol
   return { ...file, sizeBytes: firstBytes + line.length + sizeBytes - to, read };
 }
 
-/** Where an offset of the file is in all that {@link logRest} gives of it. */
+/** Maps a file offset to its position in the output of {@link logRest} from offset 0. */
 export function offsetInRest(offset: number, hole: LogHole | undefined): number {
   if (hole === undefined || offset <= hole.from) return offset;
   return hole.from + holeLine(hole).length + Math.max(0, offset - hole.to);

@@ -3,14 +3,14 @@ import { limits } from "../limits.ts";
 import type { SeenMember } from "./view.ts";
 
 /**
- * - `name-taken`: another member that is there has this name
- * - `cluster-full`: the cluster has as many members as it takes
+ * - `name-taken`: another connected member has this name
+ * - `cluster-full`: the cluster has reached its member limit
  */
 export type AdmissionFault = "name-taken" | "cluster-full";
 
 /**
- * Why a node that is new, or has a new name, can't stay. Of nodes that join together those with the
- * lower ids come first. A dead process may have had the same name: one that is there is connected.
+ * Returns the reason to reject a new or renamed node, if any. Among nodes that join at the same
+ * time, lower ids win. Only a connected member holds its name, so a dead process does not block it.
  */
 export function admissionFault(
   self: NodeId,

@@ -1,13 +1,12 @@
 import type { NodeId } from "../ids.ts";
 import type { Contact, Membership } from "./state.ts";
 
-/** Replaces some of what this node has with a peer. */
 export function withContact(state: Membership, peer: NodeId, fields: Partial<Contact>): Membership {
   const contact = state.contacts.get(peer) ?? { isConnected: false, missed: 0 };
   return { ...state, contacts: new Map(state.contacts).set(peer, { ...contact, ...fields }) };
 }
 
-/** Whether a control stream to that peer is open. */
+/** Whether a control stream to the peer is open. */
 export function isConnected({ contacts }: Membership, peer: NodeId): boolean {
   return contacts.get(peer)?.isConnected === true;
 }

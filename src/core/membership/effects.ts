@@ -4,23 +4,22 @@ import { broadcastUpdates, enqueueGossip } from "./gossip.ts";
 import type { Known, Membership, MembershipEffect, MembershipStep } from "./state.ts";
 
 /**
- * What follows from what a step has changed: it becomes news, connections are sought or given up,
- * and the shell is told. What this node found out itself it tells everybody at once, and likewise
- * what is new about itself; `isHearsay` is for the rest, which rides on pings, as others have told
- * it already.
+ * Derives the effects of a step: queues gossip, opens or closes connections, and notifies the
+ * engine. Changes that this node detected, and changes to its own entry, are broadcast immediately.
+ * If `isSecondHand`, the sender has already broadcast the others, so they are only piggybacked.
  */
 export function deriveEffects(
   before: Membership,
   after: Membership,
-  isHearsay: boolean,
+  isSecondHand: boolean,
 ): MembershipStep {
   const { self, known, end } = after;
-  // Most steps change nothing that is told.
+  // Fast path: most steps change no member.
   if (known === before.known && end === undefined) return [after, []];
   const ids = [...known].flatMap(([id, one]) => (isNew(before.known.get(id), one) ? [id] : []));
-  const told = isHearsay ? ids.filter((id) => id === self) : ids;
+  const toBroadcast = isSecondHand ? ids.filter((id) => id === self) : ids;
   const effects = [
-    ...broadcastUpdates(after, told),
+    ...broadcastUpdates(after, toBroadcast),
     ...ids.flatMap((id) => effectsOf(id, before.known.get(id), after)),
   ];
   if (end !== undefined && end !== "left") effects.push({ kind: "disowned", reason: end });
@@ -43,24 +42,24 @@ function effectsOf(
   { self, known }: Membership,
 ): readonly MembershipEffect[] {
   const after = known.get(id);
-  // Otherwise a doubt was confirmed.
+  // If only the suspicion gained a confirmation, there is nothing to report.
   if (after === undefined || !isChanged(before, after)) return [];
   return [{ kind: "changed", id }, ...(id === self ? [] : connectionEffects(id, before, after))];
 }
 
-/** Who is gone on purpose is not dialled: it comes back by itself, if it may. */
+/** A member that left or was retired is not dialled. If it may return, it dials in itself. */
 function connectionEffects(
   id: NodeId,
   before: Known | undefined,
   after: Known,
 ): readonly MembershipEffect[] {
   const { addresses } = after.member;
-  if (!isSought(after)) return before?.status === after.status ? [] : [{ kind: "abandon", id }];
-  const isSoughtThere =
-    before !== undefined && isSought(before) && sameData(before.member.addresses, addresses);
-  return isSoughtThere ? [] : [{ kind: "seek", id, addresses }];
+  if (!shouldDial(after)) return before?.status === after.status ? [] : [{ kind: "abandon", id }];
+  const isAlreadyDialled =
+    before !== undefined && shouldDial(before) && sameData(before.member.addresses, addresses);
+  return isAlreadyDialled ? [] : [{ kind: "seek", id, addresses }];
 }
 
-function isSought({ status }: Known): boolean {
+function shouldDial({ status }: Known): boolean {
   return status !== "left" && status !== "retired";
 }

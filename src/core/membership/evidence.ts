@@ -1,19 +1,18 @@
 import type { Contact, Known } from "./state.ts";
 
 /**
- * How the status of a member is known.
+ * The basis for a member's status.
  * - `self`: it is this node
- * - `heard`: it talks to this node
- * - `told`: it has no stream to this node, and others say that it is there
- * - `unanswered`: it left pings unanswered, or was not heard since this node started
- * - `refused`: its address refused a connection, of this node or of another one
- * - `goodbye`: it said that it goes
+ * - `heard`: direct contact; it has an open stream to this node
+ * - `told`: gossip; it has no stream to this node, but others report it alive
+ * - `unanswered`: it failed probes, or has not been seen since this node started
+ * - `refused`: its address refused a connection from this node or another
+ * - `goodbye`: it left gracefully or was retired
  */
 export const evidences = ["self", "heard", "told", "unanswered", "refused", "goodbye"] as const;
-/** A member of {@link evidences}. */
 export type Evidence = (typeof evidences)[number];
 
-/** Of another member. A death that nobody had to suspect first was proven by a refusal. */
+/** For other members only. A death without a prior suspicion means a refused connection. */
 export function evidenceOf({ status, suspicion }: Known, contact: Contact | undefined): Evidence {
   switch (status) {
     case "alive":

@@ -5,32 +5,32 @@ import { compareAssertions } from "./precedence.ts";
 import type { Membership, MembershipEffect } from "./state.ts";
 import { countAlive } from "./suspicion.ts";
 
-/** Times log N that what is new rides on pings and pongs; the value that memberlist has. */
+/** An update is piggybacked on this many times log N messages. Same value as in memberlist. */
 const retransmitFactor = 4;
 
-/** What is known of these members, in as many lists as messages are needed to carry them. */
+/** The current updates for these members, split into batches that each fit in one message. */
 export function updatesOf(
   state: Membership,
   ids: Iterable<NodeId>,
 ): readonly (readonly MemberUpdate[])[] {
   const lists: MemberUpdate[][] = [];
-  let room = 0;
+  let bytesLeft = 0;
   for (const id of ids) {
     const known = state.known.get(id);
     if (known === undefined || known.status === "unheard") continue;
     const { member, status, suspicion, bytes } = known;
     const update = { status, member, ...(suspicion === undefined ? {} : { by: suspicion.by }) };
-    if (lists.length === 0 || bytes > room) {
+    if (lists.length === 0 || bytes > bytesLeft) {
       lists.push([]);
-      room = limits.memberUpdatesBytesMax;
+      bytesLeft = limits.memberUpdatesBytesMax;
     }
     lists.at(-1)?.push(update);
-    room -= bytes;
+    bytesLeft -= bytes;
   }
   return lists;
 }
 
-/** Sends that to everybody with an open stream. */
+/** Sends the updates for these members to every connected peer. */
 export function broadcastUpdates(
   state: Membership,
   ids: readonly NodeId[],
@@ -41,7 +41,7 @@ export function broadcastUpdates(
   return peers.flatMap(([to]) => sendUpdates(to, lists));
 }
 
-/** Sends these lists to one peer. */
+/** Sends one `rumours` (gossip) message per batch. */
 export function sendUpdates(
   to: NodeId,
   lists: readonly (readonly MemberUpdate[])[],
@@ -49,7 +49,10 @@ export function sendUpdates(
   return lists.map((rumours) => ({ kind: "send", to, message: { kind: "rumours", rumours } }));
 }
 
-/** What rides on a ping or pong: first what the receiver must refute, then `more`, then news. */
+/**
+ * Selects the updates to piggyback on a ping or pong: first any that the receiver must refute, then
+ * `more`, then the gossip queue.
+ */
 export function gossip(
   state: Membership,
   to: NodeId,
@@ -61,7 +64,7 @@ export function gossip(
   return [{ ...state, gossipQueue: gossipQueueAfter(state.gossipQueue, rumours) }, rumours];
 }
 
-/** News with these members in it, to be told as often as a cluster of this size needs. */
+/** Queues these members for gossip, with a retransmit count that suits the cluster size. */
 export function enqueueGossip(state: Membership, ids: readonly NodeId[]): Membership {
   const retransmits = retransmitFactor * Math.ceil(Math.log10(countAlive(state) + 1));
   const gossipQueue = new Map(state.gossipQueue);
@@ -69,7 +72,7 @@ export function enqueueGossip(state: Membership, ids: readonly NodeId[]): Member
   return { ...state, gossipQueue };
 }
 
-/** Members of whom this node knows better. */
+/** The members for which this node has newer state than the given updates. */
 export function outdated(state: Membership, rumours: readonly MemberUpdate[]): readonly NodeId[] {
   return rumours.flatMap((update) => {
     const known = state.known.get(update.member.id);
@@ -77,15 +80,15 @@ export function outdated(state: Membership, rumours: readonly MemberUpdate[]): r
   });
 }
 
-/** What was told goes to the end, until it has been told often enough. */
+/** Moves each sent update to the back of the queue, or drops it after its last retransmit. */
 function gossipQueueAfter(
-  news: ReadonlyMap<NodeId, number>,
-  told: readonly MemberUpdate[],
+  queue: ReadonlyMap<NodeId, number>,
+  sent: readonly MemberUpdate[],
 ): ReadonlyMap<NodeId, number> {
-  if (news.size === 0) return news;
-  const next = new Map(news);
-  for (const { member } of told) {
-    const left = news.get(member.id);
+  if (queue.size === 0) return queue;
+  const next = new Map(queue);
+  for (const { member } of sent) {
+    const left = queue.get(member.id);
     next.delete(member.id);
     if (left !== undefined && left > 1) next.set(member.id, left - 1);
   }

@@ -3,35 +3,35 @@ import { isConnected } from "./contact.ts";
 import { gossip } from "./gossip.ts";
 import type { IndirectProbe, Membership, MembershipEffect, MembershipStep } from "./state.ts";
 
-/** The asker waits 500 ms and more; it is to know in time that its helper is well. */
+/** Shorter than the requester's wait of at least 500 ms, so that a nack arrives in time. */
 const indirectProbeMs = 400;
 
-/** Pings a member for a node that does not hear it. */
+/** Handles SWIM's ping-req (`ping-for`): probes a member on behalf of another node. */
 export function probeIndirectly(
   state: Membership,
-  asker: NodeId,
+  requester: NodeId,
   { number, target }: Pick<IndirectProbe, "number" | "target">,
   now: number,
 ): MembershipStep {
   const probe = { target, number, endsAt: now + indirectProbeMs };
-  if (!isConnected(state, target)) return [state, [report(asker, probe, "unheard")]];
-  const indirectProbes = new Map(state.indirectProbes).set(asker, probe);
-  // Its pong says nothing about a ping of this node's own, which are numbered from 1.
+  if (!isConnected(state, target)) return [state, [report(requester, probe, "unheard")]];
+  const indirectProbes = new Map(state.indirectProbes).set(requester, probe);
+  // Direct probes are numbered from 1, so the pong to number 0 cannot be mistaken for one.
   const [next, rumours] = gossip({ ...state, indirectProbes }, target, []);
   return [next, [{ kind: "send", to: target, message: { kind: "ping", number: 0, rumours } }]];
 }
 
-/** Tells those who asked that this member was heard just now. */
+/** Sends an ack (`heard`) to each node that requested an indirect probe of `target`. */
 export function reportHeard(state: Membership, target: NodeId): MembershipStep {
   return endIndirectProbes(state, "heard", (probe) => probe.target === target);
 }
 
-/** Tells them that nothing was heard in time. */
+/** Sends Lifeguard's nack (`unheard`) for each indirect probe that has timed out. */
 export function reportUnheard(state: Membership, now: number): MembershipStep {
   return endIndirectProbes(state, "unheard", ({ endsAt }) => endsAt <= now);
 }
 
-/** When the next errand is over; infinity where there is none. */
+/** The earliest indirect probe deadline; infinity if there is none. */
 export function nextIndirectProbeEnd({ indirectProbes }: Membership): number {
   return Math.min(...[...indirectProbes.values()].map(({ endsAt }) => endsAt));
 }
@@ -44,8 +44,11 @@ function endIndirectProbes(
   const over = [...state.indirectProbes].filter(([, probe]) => isOver(probe));
   if (over.length === 0) return [state, []];
   const indirectProbes = new Map(state.indirectProbes);
-  for (const [asker] of over) indirectProbes.delete(asker);
-  return [{ ...state, indirectProbes }, over.map(([asker, probe]) => report(asker, probe, kind))];
+  for (const [requester] of over) indirectProbes.delete(requester);
+  return [
+    { ...state, indirectProbes },
+    over.map(([requester, probe]) => report(requester, probe, kind)),
+  ];
 }
 
 function report(

@@ -1,71 +1,71 @@
 import type { NodeId } from "../ids.ts";
 
-/** Workers of one node with the same tags. */
+/** The workers of one node that have the same tags. */
 export interface MemberGroup {
   readonly tags: readonly string[];
-  /** Workers that take tasks, free or not. */
+  /** The number of workers that accept tasks, idle or busy. */
   readonly slots: number;
 }
 
 /**
- * What a node says of itself, told to all. Of two descriptions of one node the one with the greater
- * (boot, incarnation) holds: nobody else raises either.
+ * A node's description of itself, gossiped to all members. Of two descriptions of one node, the one
+ * with the greater (boot, incarnation) wins. Only the node itself increments either.
  * @see Das, Gupta, Motivala, "SWIM", 2002
  */
 export interface Member {
   readonly id: NodeId;
-  /** Starts of this node so far. */
+  /** The number of times this node has started. */
   readonly boot: number;
-  /** Grows when the node refutes a suspicion, or has something new to say. */
+  /** Incremented when the node refutes a suspicion or changes its description. */
   readonly incarnation: number;
   readonly name: string;
-  /** Multiaddrs under which it may be dialled, without its id. */
+  /** The multiaddrs to dial, without the peer id. */
   readonly addresses: readonly string[];
   readonly groups: readonly MemberGroup[];
-  /** The task types it holds: name to digest; those that do not load are left out. */
+  /** Maps the name of each task type to its digest. Types that fail to load are omitted. */
   readonly types: Readonly<Record<string, string>>;
-  /** Takes no new work, on an operator's word. */
+  /** An operator has told the node to accept no new tasks. */
   readonly cordoned: boolean;
-  /** Does not hold yet what its seed held when it joined: it claims nothing and is no voter. */
+  /** The node is still in its initial sync with its seed, so it does not claim tasks or vote. */
   readonly syncing: boolean;
-  /** Of Blanket. */
+  /** The Blanket version. */
   readonly version: string;
-  /** Absolute path of the directory under which its tasks run; unknown of older nodes. */
+  /** Absolute path of the directory in which its tasks run. Older nodes omit it. */
   readonly results?: string;
-  /** Can't store anything now, not even how its tasks end; unknown of older nodes. */
+  /** The node's store is unavailable, so it cannot even record outcomes. Older nodes omit it. */
   readonly storeless?: boolean;
 }
 
-/** What changes too often to be told to all; it rides on pings, between those who talk. */
+/** Node status that changes too often to gossip. It is piggybacked on direct messages. */
 export interface Vitals {
-  /** Free workers. */
+  /** The number of idle workers. */
   readonly free: number;
-  /** Unix milliseconds on its wall clock. */
+  /** The node's wall clock, in unix milliseconds. */
   readonly clock: number;
-  /** Load averages of 1, 5 and 15 minutes. */
+  /** Load averages over 1, 5 and 15 minutes. */
   readonly load: readonly number[];
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number };
-  /** Digest of all task records that it has on disk, in hexadecimal. */
+  /** Merkle root of the task records on its disk, in hexadecimal. */
   readonly root: string;
-  /** Digest of the access tokens that it knows; absent where there are none. */
+  /** Digest of its access tokens; absent if it has none. */
   readonly tokens?: string;
-  /** The last event that it has told of them, by start and number; older nodes tell none. */
+  /** Position of the last task event that it published. Older nodes omit it. */
   readonly told?: { readonly boot: number; readonly number: number };
 }
 
 /**
- * - `suspect`: did not answer, and may still refute it
- * - `left`: said goodbye
- * - `retired`: removed for good by an operator; this id never comes back
+ * - `suspect`: failed a probe, and can still refute the suspicion
+ * - `left`: shut down gracefully
+ * - `retired`: permanently removed by an operator; this id can never rejoin
  */
 export type MemberStatus = "alive" | "suspect" | "dead" | "left" | "retired";
 
-/** What a node is called whose name nobody knows: ids differ at their ends. */
+/** A fallback for an unknown node name. Uses the end of the id, because ids share a prefix. */
 export function shortNodeId(id: NodeId): string {
   return id.slice(-8);
 }
 
-/** A node that tasks still speak of, while all who knew it are gone. */
+/** A placeholder for a node that task records refer to but no current member knows. */
 export function strangerOf(id: NodeId): Member {
   return {
     id,
@@ -81,7 +81,7 @@ export function strangerOf(id: NodeId): Member {
   };
 }
 
-/** Whether it is such a one: nothing that it seems to say is its own word. */
+/** Whether the member is a placeholder from `strangerOf`, whose fields carry no information. */
 export function isStranger({ boot }: Member): boolean {
   return boot === 0;
 }

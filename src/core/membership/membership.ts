@@ -14,19 +14,18 @@ import type { Membership, MembershipEffect, MembershipInput, MembershipStep } fr
 import { endSuspicions, nextSuspicionEnd, prolongSuspicions } from "./suspicion.ts";
 import { takeMessage } from "./take-message.ts";
 
-/** What a membership starts from. */
 export interface MembershipStart {
   /** This node, at incarnation 0. */
   readonly member: Member;
-  /** Drawn at each start. */
+  /** Random for each process start. */
   readonly nonce: string;
-  /** A whole number drawn at each start. */
+  /** A random integer for each process start. */
   readonly seed: number;
 }
 
-/** A node that knows nobody but itself. `now` is monotonic milliseconds, here and in each step. */
+/** The initial state, with only this node. `now` is monotonic milliseconds, as in every step. */
 export function startMembership({ member, nonce, seed }: MembershipStart, now: number): Membership {
-  const nobody: Membership = {
+  const empty: Membership = {
     self: member.id,
     nonce,
     seed,
@@ -39,14 +38,14 @@ export function startMembership({ member, nonce, seed }: MembershipStart, now: n
     searchEndsAt: Number.POSITIVE_INFINITY,
     strain: 0,
   };
-  return adopt(nobody, { member, status: "alive" }, now);
+  return adopt(empty, { member, status: "alive" }, now);
 }
 
 /**
- * Who is there (PROTOCOL section 9): SWIM with Lifeguard over a full mesh of control streams. Each
- * member pings one other a second; who answers neither it nor those it asks for help is suspected,
- * and dead unless it refutes that in time. All claims are ordered (`compareAssertions`), so that nodes
- * that hear of each other come to know the same.
+ * The membership state machine: SWIM with Lifeguard over a full mesh of control streams
+ * (docs/protocol.md). Each member probes one other member per second. A target that fails both the
+ * direct and the indirect probes is suspected, and is declared dead unless it refutes in time.
+ * Assertions are totally ordered (`compareAssertions`), so connected nodes converge.
  */
 export function stepMembership(
   state: Membership,
@@ -55,24 +54,24 @@ export function stepMembership(
 ): MembershipStep {
   if (state.end !== undefined) return [state, []];
   if (input.kind === "restore") return restore(state, input.rumours, now);
-  const [next, effects] = take(state, input, now);
+  const [next, effects] = handleInput(state, input, now);
   const [settled, consequences] = deriveEffects(state, next, input.kind === "message");
   return [settled, [...effects, ...consequences]];
 }
 
-/** When a `tick` is due, in monotonic milliseconds; undefined once this node is no member. */
+/** When the next `tick` is due, in monotonic milliseconds; undefined once membership has ended. */
 export function nextTickAt(state: Membership): number | undefined {
   if (state.end !== undefined) return undefined;
   const { endsAt } = state.period;
   return Math.min(endsAt, nextAsk(state), nextIndirectProbeEnd(state), nextSuspicionEnd(state));
 }
 
-type Taken = Exclude<MembershipInput, { kind: "restore" }>;
+type StepInput = Exclude<MembershipInput, { kind: "restore" }>;
 
-function take(state: Membership, input: Taken, now: number): MembershipStep {
+function handleInput(state: Membership, input: StepInput, now: number): MembershipStep {
   switch (input.kind) {
     case "connected":
-      return sayHello(state, input.peer);
+      return sendHello(state, input.peer);
     case "disconnected":
       return [loseStream(state, input.peer, input.isRefused, now), []];
     case "message":
@@ -85,15 +84,15 @@ function take(state: Membership, input: Taken, now: number): MembershipStep {
       return [isNew ? renewSelf(state, input.facts, now) : state, []];
     }
     case "retire":
-      return [conclude(state, input.id, "retired", now), []];
+      return [setStatus(state, input.id, "retired", now), []];
     case "leave":
-      return [conclude(state, state.self, "left", now), []];
+      return [setStatus(state, state.self, "left", now), []];
   }
 }
 
-function sayHello(state: Membership, to: NodeId): MembershipStep {
+function sendHello(state: Membership, to: NodeId): MembershipStep {
   const { self, nonce, known } = state;
-  // What the peer must refute, or may not survive, comes first.
+  // The peer's own entry goes first: it may need to refute it, or to stop because of it.
   const others = new Set([to, ...known.keys()]);
   others.delete(self);
   const [rumours = [], ...more] = updatesOf(state, others);
@@ -104,17 +103,17 @@ function sayHello(state: Membership, to: NodeId): MembershipStep {
   ];
 }
 
-/** A refused connection proves that the life which had the stream is over, but not a later one. */
+/** A refused connection proves that the boot that held the stream is dead, but not a later one. */
 function loseStream(state: Membership, peer: NodeId, isRefused: boolean, now: number): Membership {
   const lost = withContact(state, peer, { isConnected: false, missed: 0 });
   const known = state.known.get(peer);
   if (!isAlive(known)) return lost;
   const isOver = isRefused && known?.member.boot === state.contacts.get(peer)?.life?.boot;
-  return isOver ? conclude(lost, peer, "dead", now) : pingSoon(lost, peer);
+  return isOver ? setStatus(lost, peer, "dead", now) : pingSoon(lost, peer);
 }
 
-/** What this node knows by itself, and no ping has to show. */
-function conclude(
+/** Sets a status that this node knows first-hand, without a probe. */
+function setStatus(
   state: Membership,
   id: NodeId,
   status: "dead" | "left" | "retired",
@@ -128,8 +127,8 @@ function conclude(
 
 function tick(state: Membership, now: number): MembershipStep {
   const lateMs = now - state.period.endsAt;
-  // Whoever was held up itself, stopped or swapped out, blames nobody for that time.
-  let next = lateMs > answerMs ? excuse(state, lateMs) : state;
+  // If this process was stalled (stopped or swapped out), do not count that time against peers.
+  let next = lateMs > answerMs ? compensateForStall(state, lateMs) : state;
   const effects: MembershipEffect[] = [];
   for (const act of [pingNext, askForHelp, reportUnheard, endSuspicions, renewStale, endSearch]) {
     const [after, wanted] = act(next, now);
@@ -140,10 +139,10 @@ function tick(state: Membership, now: number): MembershipStep {
 }
 
 /**
- * Voids the ping under way, and gives suspects that time back and a little more: what they sent
- * meanwhile is yet to be read.
+ * Discards the current probe and extends every suspicion by the stall plus a margin, because
+ * messages that arrived during the stall have not been read yet.
  */
-function excuse(state: Membership, lateMs: number): Membership {
+function compensateForStall(state: Membership, lateMs: number): Membership {
   const { number, endsAt } = state.period;
   return prolongSuspicions({ ...state, period: { number, endsAt } }, lateMs + answerMs);
 }

@@ -1,40 +1,41 @@
 import type { NodeId } from "../ids.ts";
 import type { Member, MemberStatus } from "./member.ts";
 
-/** Something heard about a member. Which of two counts is for `compareAssertions` to say. */
+/** One gossip item about a member. `compareAssertions` decides which of two updates wins. */
 export interface MemberUpdate {
   readonly status: MemberStatus;
   readonly member: Member;
   /**
-   * Whose pings it left unanswered, where it is `suspect`, or `dead` for that reason alone: the
-   * more there are, the sooner the suspicion ends. Without them a `dead` one is proven: its address
-   * refuses connections.
+   * The nodes whose probes the member failed, if it is `suspect` or was declared `dead` by timeout.
+   * More confirmations shorten the suspicion. A `dead` update without `by` is proven: the member's
+   * address refused a connection.
    */
   readonly by?: readonly NodeId[];
 }
 
-/** What nodes tell each other about who is there. */
+/** The SWIM messages. Each `rumours` field holds gossip updates. */
 export type MemberMessage =
-  /** First on every new control stream, from both ends: all that the sender knows of members. */
+  /** Sent first by both ends of a new control stream, with the sender's full member list. */
   | {
       readonly kind: "hello";
-      /** Drawn at each start: two lives of one identity are told apart by it. */
+      /** Random for each start, to distinguish two processes that share an identity. */
       readonly nonce: string;
       readonly member: Member;
       readonly rumours: readonly MemberUpdate[];
     }
   | {
       readonly kind: "ping" | "pong";
-      /** A pong has the number of its ping. */
+      /** A pong (SWIM's ack) echoes the number of its ping. */
       readonly number: number;
       readonly rumours: readonly MemberUpdate[];
     }
-  /** Asks a third node to ping `target`, and to tell whether it was `heard`. */
+  /** An indirect probe of `target`: the ping-req, its ack (`heard`) and its nack (`unheard`). */
   | {
       readonly kind: "ping-for" | "heard" | "unheard";
       readonly number: number;
       readonly target: NodeId;
     }
+  /** Gossip that is sent on its own instead of being piggybacked. */
   | { readonly kind: "rumours"; readonly rumours: readonly MemberUpdate[] }
-  /** Another life has the boot number of the one with this nonce: the identity was cloned. */
+  /** Clone detected: the process with this nonce has the same id and boot number as another. */
   | { readonly kind: "disowned"; readonly nonce: string };

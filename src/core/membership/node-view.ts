@@ -1,41 +1,40 @@
 import type { Evidence } from "./evidence.ts";
 
-/** What a node can be, as users see it. */
 export const nodeStates = ["alive", "suspect", "dead", "left"] as const;
 
-/** A member of the cluster as the node that is asked sees it. */
+/** A cluster member, from the point of view of the node that handles the request. */
 export interface NodeView {
   /** Peer id. */
   readonly id: string;
   readonly name: string;
   readonly state: (typeof nodeStates)[number];
-  /** How that is known. */
+  /** The basis for `state`. */
   readonly evidence: Evidence;
   readonly syncing: boolean;
   readonly cordoned: boolean;
-  /** Seconds for which its tasks have differed from those here. */
+  /** Seconds for which its task records have been out of sync with this node's. */
   readonly lag: number;
-  /** When they were last the same, RFC 3339; null where they never were, and for itself. */
+  /** When the two were last in sync, in RFC 3339; null if never, and for this node. */
   readonly equalAt: string | null;
-  /** Its news that did not come here, and were made up for. */
+  /** Its broadcast frames that this node missed and had to recover. */
   readonly gaps: number;
-  /** Its messages that were refused; for the node itself, handshakes refused to strangers. */
+  /** Its messages that were rejected. For this node, handshakes rejected from non-members. */
   readonly refused: number;
   readonly rttMs: number | null;
-  /** How far its clock is ahead of this node's; null where that is not known. */
+  /** How far its clock is ahead of this node's; null if unknown. */
   readonly clockOffsetMs: number | null;
   readonly tags: readonly string[];
-  /** The task types that it holds and that load: name to digest. */
+  /** Maps the name of each of its valid task types to its digest. */
   readonly types: Readonly<Record<string, string>>;
-  /** Workers that take tasks, and how many of them are free. */
+  /** Workers that accept tasks, and how many of them are idle. */
   readonly slots: { readonly total: number; readonly free: number };
   readonly addresses: readonly string[];
   readonly version: string;
-  /** Starts of this node so far. */
+  /** The number of times the node has started. */
   readonly boot: number;
   /** RFC 3339. */
   readonly lastSeenAt: string;
-  /** Load averages of 1, 5 and 15 minutes. */
+  /** Load averages over 1, 5 and 15 minutes. */
   readonly load: readonly number[];
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number };
 }

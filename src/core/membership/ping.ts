@@ -7,41 +7,41 @@ import { shuffleProbeOrder } from "./probe-order.ts";
 import { shuffled } from "./shuffled.ts";
 import type { Contact, Membership, MembershipEffect, MembershipStep, Ping } from "./state.ts";
 
-/** One ping in each, whatever the size of the cluster. */
+/** SWIM's protocol period. A node sends one probe per period, whatever the cluster size. */
 export const periodMs = 1_000;
-/** How long an answer may take before others are asked whether they hear the target. */
+/** Timeout of a direct probe, after which indirect probes start. */
 export const answerMs = 500;
-/** How many others. */
+/** The number of members asked to probe indirectly (SWIM's k). */
 const helpersMax = 3;
-/** Pings in a row after which a stream is taken for a stale one: its peer can't come back by it. */
+/** Consecutive missed pings that mark a stream as stale. A stale stream can block a reconnect. */
 const missedMax = 2;
-/** Reached by two pings in a row, of 1 and 2 s, that neither the target nor a helper answers. */
-const strainOfCutOff = 2;
+/** The local health after two consecutive probes (1 s and 2 s) with no ack and no nack. */
+const partitionedStrain = 2;
 
 /**
- * Ends the period where it is over, and starts the next one with a ping to the next in line.
+ * If the protocol period is over, evaluates its probe and starts the next period with a new one.
  * @see Das, Gupta, Motivala, "SWIM", 2002
  */
 export function pingNext(state: Membership, now: number): MembershipStep {
   if (now < state.period.endsAt) return [state, []];
-  const judged = judge(state, now);
+  const evaluated = evaluateProbe(state, now);
   const number = state.period.number + 1;
-  const [target, ...probeOrder] = shuffleProbeOrder(judged);
-  const endsAt = now + periodMs * (1 + judged.strain);
-  if (target === undefined) return [{ ...judged, probeOrder, period: { number, endsAt } }, []];
-  const hasStream = isConnected(judged, target);
-  const askAt = hasStream ? now + answerMs * (1 + judged.strain) : now;
+  const [target, ...probeOrder] = shuffleProbeOrder(evaluated);
+  const endsAt = now + periodMs * (1 + evaluated.strain);
+  if (target === undefined) return [{ ...evaluated, probeOrder, period: { number, endsAt } }, []];
+  const hasStream = isConnected(evaluated, target);
+  const askAt = hasStream ? now + answerMs * (1 + evaluated.strain) : now;
   const ping = { target, sentAt: now, askAt, isHelped: false, isHeard: false, told: [] };
-  if (!hasStream) return [{ ...judged, probeOrder, period: { number, endsAt, ping } }, []];
-  const [next, rumours] = gossip(judged, target, inTurn(judged, target, number));
-  const told = rumours.flatMap(({ member }) => judged.known.get(member.id) ?? []);
+  if (!hasStream) return [{ ...evaluated, probeOrder, period: { number, endsAt, ping } }, []];
+  const [next, rumours] = gossip(evaluated, target, roundRobinUpdate(evaluated, target, number));
+  const told = rumours.flatMap(({ member }) => evaluated.known.get(member.id) ?? []);
   return [
     { ...next, probeOrder, period: { number, endsAt, ping: { ...ping, told } } },
     [{ kind: "send", to: target, message: { kind: "ping", number, rumours } }],
   ];
 }
 
-/** Asks others to ping who has not answered. */
+/** Requests indirect probes (SWIM's ping-req) once the direct probe has timed out. */
 export function askForHelp(state: Membership, now: number): MembershipStep {
   const { number, ping } = state.period;
   if (ping === undefined || now < nextAsk(state)) return [state, []];
@@ -57,16 +57,16 @@ export function askForHelp(state: Membership, now: number): MembershipStep {
   ];
 }
 
-/** When others are to be asked; infinity where they need not be. */
+/** When indirect probes are due; infinity if none are needed. */
 export function nextAsk(state: Membership): number {
   const { ping } = state.period;
-  if (ping?.askAt === undefined || isAnswered(state, ping)) return Number.POSITIVE_INFINITY;
+  if (ping?.askAt === undefined || isAcked(state, ping)) return Number.POSITIVE_INFINITY;
   return ping.askAt;
 }
 
 /**
- * Asks for a new connection where the peer no longer answers by the one there is. Until the old one
- * is closed, a restarted peer may be refused.
+ * Reconnects to peers that no longer respond on their current stream. A restarted peer may be
+ * refused until the old connection is closed.
  */
 export function renewStale(state: Membership): MembershipStep {
   const stale = [...state.known.values()].flatMap((known) => {
@@ -85,33 +85,33 @@ export function renewStale(state: Membership): MembershipStep {
 }
 
 /**
- * Each ping tells of one member beside the news, unless the target has answered one that said the
- * same: in time all hear all, whatever was lost.
+ * Picks one extra member to piggyback, round-robin, unless the target has already acknowledged that
+ * entry. This makes all nodes converge even if gossip was lost.
  */
-function inTurn({ known, contacts }: Membership, target: NodeId, number: number) {
+function roundRobinUpdate({ known, contacts }: Membership, target: NodeId, number: number) {
   const [id, next] = [...known][number % known.size] ?? [];
   const isConfirmed = id === undefined || contacts.get(target)?.confirmed?.get(id) === next;
   return isConfirmed ? [] : [id];
 }
 
-/** What the ping of the period that is over says of its target, and of this node. */
-function judge(state: Membership, now: number): Membership {
+/** Applies the result of the last period's probe to its target and to local health. */
+function evaluateProbe(state: Membership, now: number): Membership {
   const { ping } = state.period;
   if (ping === undefined) return state;
-  if (isCutOff(state, ping)) return adjustLocalHealth(suspectAll(state, now), 1);
+  if (isPartitioned(state, ping)) return adjustLocalHealth(suspectAll(state, now), 1);
   const counted = countMissed(state, ping);
-  if (isAnswered(state, ping)) return adjustLocalHealth(counted, -1);
+  if (isAcked(state, ping)) return adjustLocalHealth(counted, -1);
   const suspected = suspect(counted, ping.target, now);
   return ping.isHelped ? suspected : adjustLocalHealth(suspected, 1);
 }
 
-/** Whether nobody at all was heard since the ping, and little before it. */
-function isCutOff({ contacts, strain }: Membership, { sentAt }: Ping): boolean {
+/** Whether this node looks partitioned: poor local health, and no message since the ping. */
+function isPartitioned({ contacts, strain }: Membership, { sentAt }: Ping): boolean {
   const isSilent = [...contacts.values()].every((contact) => !isHeardSince(contact, sentAt));
-  return strain >= strainOfCutOff && isSilent;
+  return strain >= partitionedStrain && isSilent;
 }
 
-/** Whoever is cut off need not ask one after the other, neither for members nor for streams. */
+/** A partitioned node suspects all members and marks all streams stale, without probing each. */
 function suspectAll(state: Membership, now: number): Membership {
   const contacts = new Map(
     [...state.contacts].map(([id, contact]) => [id, { ...contact, missed: missedMax }]),
@@ -127,15 +127,15 @@ function suspect(state: Membership, id: NodeId, now: number): Membership {
   return adopt(state, { member: known.member, status: "suspect" }, now, [state.self]);
 }
 
-/** That others hear the target does not help a stream that it does not answer by. */
+/** Counts direct misses only: a successful indirect probe does not show that the stream works. */
 function countMissed(state: Membership, { target, sentAt }: Ping): Membership {
   const contact = state.contacts.get(target);
   if (contact?.isConnected !== true || isHeardSince(contact, sentAt)) return state;
   return withContact(state, target, { missed: contact.missed + 1 });
 }
 
-/** Whatever the target has sent since proves as much as a pong. */
-function isAnswered({ contacts }: Membership, { target, sentAt, isHeard }: Ping): boolean {
+/** Any message from the target since the ping counts as an ack. */
+function isAcked({ contacts }: Membership, { target, sentAt, isHeard }: Ping): boolean {
   return isHeard || isHeardSince(contacts.get(target), sentAt);
 }
 

@@ -1,22 +1,22 @@
 import { compareData } from "../compare.ts";
 import type { Member, MemberStatus } from "./member.ts";
 
-/** That a member is so described and has that status. */
+/** A statement that a member has this description and this status. */
 export interface MemberAssertion {
   readonly member: Member;
-  /** `unheard`: from the address book, not heard of since this node started; told to nobody. */
+  /** `unheard`: loaded from the address book and not seen since startup. Never gossiped. */
   readonly status: MemberStatus | "unheard";
 }
 
-/** Of one life and incarnation the later word counts: only the member itself may take it back. */
+/** Within one boot and incarnation the higher rank wins, so only the member can refute it. */
 const ranks = { unheard: 0, alive: 1, suspect: 2, dead: 3, left: 4, retired: 5 } as const;
 
 /**
- * Which of two claims about one member counts: the greater one, so that all nodes come to hold the
- * same in whatever order they hear. Zero only where both say the same.
+ * A total order on assertions about one member. The greater one wins, so all nodes converge
+ * regardless of message order. Returns zero only if the two are identical.
  *
- * Retired is final; then the later life and incarnation, which nobody but the member raises; then
- * the status. Descriptions differ after that only where an identity was cloned: any order will do.
+ * `retired` beats everything. Next come boot and incarnation, which only the member increments, and
+ * then status. Any remaining difference means a cloned identity, and any order will do.
  */
 export function compareAssertions(a: MemberAssertion, b: MemberAssertion): number {
   return (
@@ -28,7 +28,7 @@ export function compareAssertions(a: MemberAssertion, b: MemberAssertion): numbe
   );
 }
 
-/** Whether it counts as alive: a suspect does until the suspicion ends. */
-export function isAlive(claim: Pick<MemberAssertion, "status"> | undefined): boolean {
-  return claim?.status === "alive" || claim?.status === "suspect";
+/** A suspect counts as alive until its suspicion times out. */
+export function isAlive(assertion: Pick<MemberAssertion, "status"> | undefined): boolean {
+  return assertion?.status === "alive" || assertion?.status === "suspect";
 }

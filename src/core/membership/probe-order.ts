@@ -4,20 +4,20 @@ import { isAlive } from "./precedence.ts";
 import { scattered, shuffled } from "./shuffled.ts";
 import type { Membership } from "./state.ts";
 
-/** Who is left to be pinged in this round; where nobody is, all in a new order. */
+/** The remaining probe targets of this round or, if there are none, all targets reshuffled. */
 export function shuffleProbeOrder(state: Membership): readonly NodeId[] {
-  const left = state.probeOrder.filter((id) => isPinged(state, id));
+  const left = state.probeOrder.filter((id) => isProbeTarget(state, id));
   if (left.length > 0) return left;
   const all = [...new Set([...state.known.keys(), ...state.contacts.keys()])];
   return shuffled(
-    all.filter((id) => isPinged(state, id)),
+    all.filter((id) => isProbeTarget(state, id)),
     state.seed + state.period.number,
   );
 }
 
 /**
- * Lets a newcomer into the round that is under way, anywhere: in the next one it would come up at
- * all nodes at about the same time, and its death be noticed late.
+ * Inserts a new member at a random position in the current round. If it waited for the next round,
+ * all nodes would probe it at about the same time, and its failure would be detected late.
  */
 export function addToProbeOrder(state: Membership, id: NodeId): Membership {
   const { probeOrder, seed, known } = state;
@@ -25,13 +25,13 @@ export function addToProbeOrder(state: Membership, id: NodeId): Membership {
   return { ...state, probeOrder: probeOrder.toSpliced(place, 0, id) };
 }
 
-/** Pings this member next: others suspect it and need a second word, or its stream was lost. */
+/** Probes this member next, to confirm a suspicion or because its stream was lost. */
 export function pingSoon(state: Membership, id: NodeId): Membership {
   return { ...state, probeOrder: [id, ...state.probeOrder.filter((other) => other !== id)] };
 }
 
-/** Whoever is believed alive, and whoever else has a stream: it may be wrongly held for dead. */
-function isPinged(state: Membership, id: NodeId): boolean {
+/** Probes live members, and any other connected peer, which may be wrongly marked dead. */
+function isProbeTarget(state: Membership, id: NodeId): boolean {
   const known = state.known.get(id);
   if (id === state.self || known?.status === "left" || known?.status === "retired") return false;
   return isAlive(known) || isConnected(state, id);

@@ -1,5 +1,5 @@
 /**
- * The list in an order that `seed` decides: the same one for the same seed.
+ * A deterministic shuffle: the same seed gives the same order.
  * @see Durstenfeld, "Algorithm 235: Random permutation", 1964
  */
 export function shuffled<T>(list: readonly T[], seed: number): readonly T[] {
@@ -11,7 +11,7 @@ export function shuffled<T>(list: readonly T[], seed: number): readonly T[] {
   return order;
 }
 
-/** A whole number below 2 ** 32 that neighbours of `seed` have nothing in common with. */
+/** Hashes `seed` to an unsigned 32-bit integer. Adjacent seeds give unrelated results. */
 export function scattered(seed: number): number {
   // The finalizer of MurmurHash3 (Appleby, 2011).
   let bits = seed | 0;

@@ -3,12 +3,11 @@ import type { Member, Vitals } from "./member.ts";
 import type { MemberMessage, MemberUpdate } from "./messages.ts";
 import type { MemberAssertion } from "./precedence.ts";
 
-/** What a node may change about itself while it runs. */
+/** The fields that a node may change about itself while it runs. */
 export type MemberFacts = Omit<Member, "id" | "boot" | "incarnation" | "version">;
 
-/** What the machine is stepped with. */
 export type MembershipInput =
-  /** As the network tells them: in order for one peer. */
+  /** Network events, delivered in order for each peer. */
   | { readonly kind: "connected"; readonly peer: NodeId }
   | { readonly kind: "disconnected"; readonly peer: NodeId; readonly isRefused: boolean }
   | {
@@ -17,111 +16,110 @@ export type MembershipInput =
       readonly message: MemberMessage;
       readonly vitals: Vitals;
     }
-  /** Due at `nextTickAt`; one too many does nothing. */
+  /** Due at `nextTickAt`. An extra tick is harmless. */
   | { readonly kind: "tick" }
-  /** Facts of this node as they are now; told only where they differ. */
+  /** This node's current description. It is gossiped only if it has changed. */
   | { readonly kind: "describe"; readonly facts: MemberFacts }
-  /** An operator removes a member for good. */
+  /** An operator removes a member permanently. */
   | { readonly kind: "retire"; readonly id: NodeId }
-  /** Says goodbye; nothing is done after it. */
+  /** Leaves the cluster gracefully. All later inputs are ignored. */
   | { readonly kind: "leave" }
   /** The address book, read before the network starts. */
   | { readonly kind: "restore"; readonly rumours: readonly MemberUpdate[] };
 
-/** Why this identity may not go on: the node must stop, and mint a new one to come back. */
+/** Why this identity is no longer valid. The node must stop, and needs a new one to rejoin. */
 export type DisownedReason =
   /** An operator removed it. */
   | "retired"
-  /** Others know a later start of it: its disk was rolled back, or copied. */
+  /** Peers know a higher boot number, so its disk was rolled back or copied. */
   | "rolled-back"
-  /** Another process has its identity and boot number. */
+  /** Another process has the same identity and boot number. */
   | "cloned";
 
-/** What the machine wants done; the shell does it, in this order. */
+/** Actions for the engine to perform, in order. */
 export type MembershipEffect =
-  /** Lost where no stream is open. The shell adds this node's vitals. */
+  /** Dropped if no stream is open. The engine adds this node's vitals. */
   | { readonly kind: "send"; readonly to: NodeId; readonly message: MemberMessage }
-  /** Dial it until there is a stream, and again for ever; later addresses replace earlier ones. */
+  /** Keep a stream open, redialling indefinitely. New addresses replace earlier ones. */
   | { readonly kind: "seek"; readonly id: NodeId; readonly addresses: readonly string[] }
-  /** Close what is open and dial no more. A `seek` right after it asks for a new connection. */
+  /** Disconnect and stop dialling. Followed by `seek`, it forces a reconnect. */
   | { readonly kind: "abandon"; readonly id: NodeId }
-  /** Its description or status is new: for the address book, and whoever watches. */
+  /** The member's description or status changed. Used by the address book and watchers. */
   | { readonly kind: "changed"; readonly id: NodeId }
   | { readonly kind: "disowned"; readonly reason: DisownedReason };
 
-/** What the cluster says of a member, as far as it has come here. */
+/** This node's entry for a member, merged from gossip. */
 export interface Known extends MemberAssertion {
-  /** Monotonic milliseconds since when it has been alive, suspected or not, or has not been. */
+  /** When `isAlive` last changed for the member, in monotonic milliseconds. */
   readonly since: number;
-  /** There where `by` left it unanswered: who did, and since when this node knows. */
+  /** Set if it failed probes: when this node learned of that, and which nodes suspect it. */
   readonly suspicion?: { readonly since: number; readonly by: readonly NodeId[] };
-  /** Of its description as JSON. */
+  /** Size of its description as JSON. */
   readonly bytes: number;
 }
 
-/** What this node has with a peer itself. */
+/** The state of this node's direct connection to a peer. */
 export interface Contact {
   readonly isConnected: boolean;
-  /** Pings in a row that the peer did not answer itself. */
+  /** Consecutive pings that the peer did not acknowledge directly. */
   readonly missed: number;
-  /** From its last hello. */
+  /** The peer's process, from its last hello. */
   readonly life?: { readonly boot: number; readonly nonce: string };
-  /** Monotonic milliseconds of its last message, and what came with it. */
+  /** When its last message arrived, in monotonic milliseconds. `vitals` came with it. */
   readonly lastHeardAt?: number;
   readonly vitals?: Vitals;
   readonly rttMs?: number;
-  /** What pings told it that it has answered on this stream, by member. */
+  /** The piggybacked entries that the peer has acknowledged on this stream, by member. */
   readonly confirmed?: ReadonlyMap<NodeId, Known>;
 }
 
-/** One ping and what came of it. */
+/** The probe of one protocol period and its result. */
 export interface Ping {
   readonly target: NodeId;
   readonly sentAt: number;
-  /** When others are to be asked for help; undefined once they were. */
+  /** When to request indirect probes; undefined once they have been requested. */
   readonly askAt: number | undefined;
-  /** One of those has answered, so that this node is not the one that is cut off. */
+  /** An indirect prober sent an ack or a nack, so this node is not the partitioned one. */
   readonly isHelped: boolean;
-  /** One of those has heard the target. */
+  /** An indirect probe reached the target. */
   readonly isHeard: boolean;
-  /** What it said of members. */
+  /** The entries that were piggybacked on the ping. */
   readonly told: readonly Known[];
 }
 
-/** A ping on behalf of another node. */
+/** A probe on behalf of another node. */
 export interface IndirectProbe {
   readonly target: NodeId;
   readonly number: number;
   readonly endsAt: number;
 }
 
-/** Opaque to callers: step it, and read it with `seenMembers`. */
+/** Opaque to callers: change it with `stepMembership` and read it with `seenMembers`. */
 export interface Membership {
   readonly self: NodeId;
   readonly nonce: string;
-  /** Of all that is left to chance. */
+  /** Seeds every random choice. */
   readonly seed: number;
-  /** Why this node is no member any more. */
+  /** Why this node is no longer a member. */
   readonly end?: "left" | DisownedReason;
-  /** By id, this node among them. */
+  /** Includes this node. */
   readonly known: ReadonlyMap<NodeId, Known>;
   readonly contacts: ReadonlyMap<NodeId, Contact>;
-  /** How many more pings and pongs carry what is new about a member; the longest untold first. */
+  /** Remaining retransmits of each member's update, least recently sent first. */
   readonly gossipQueue: ReadonlyMap<NodeId, number>;
-  /** Who is pinged next in this round. */
+  /** The remaining probe targets of this round. */
   readonly probeOrder: readonly NodeId[];
-  /** Of one ping; numbered from 1. */
+  /** The current protocol period. Probes are numbered from 1. */
   readonly period: { readonly number: number; readonly endsAt: number; readonly ping?: Ping };
-  /** One for each node that asks. */
+  /** Keyed by the requesting node. */
   readonly indirectProbes: ReadonlyMap<NodeId, IndirectProbe>;
-  /** When those are given up who had left before this node started; infinity once they are. */
+  /** When to stop dialling members that left before this node started; infinity afterwards. */
   readonly searchEndsAt: number;
   /**
-   * How much this node has reason to doubt itself, from 0: it gives others that much more time.
+   * The local health multiplier; 0 is healthy. Probe timeouts are scaled by `1 + strain`.
    * @see Dadgar, Phillips, Currey, "Lifeguard", 2018: Local Health Multiplier
    */
   readonly strain: number;
 }
 
-/** What a step leaves and wants done. */
 export type MembershipStep = readonly [state: Membership, effects: readonly MembershipEffect[]];

@@ -1,18 +1,18 @@
 import { isAlive } from "./precedence.ts";
 import type { Known, Membership, MembershipStep } from "./state.ts";
 
-/** Confirmations by others after which a suspicion lasts no longer than it must. */
+/** Independent confirmations that reduce a suspicion to its minimum timeout (Lifeguard's K). */
 const confirmationsMax = 2;
-/** Who says it first, and who confirms it. */
+/** The first node to suspect, plus those that confirm. */
 export const suspectersMax = 1 + confirmationsMax;
-/** In a small cluster; the time that a rumour takes to reach all grows with log N. */
-const leastMs = 4_000;
-/** How many times that long a suspicion lasts that nobody confirms. */
-const patience = 6;
-/** A cluster that was started anew has so long to find itself before the missing ones are dead. */
-const reunionMs = 30_000;
+/** Minimum suspicion timeout in a small cluster. It scales with log N, as gossip time does. */
+const suspicionMsMin = 4_000;
+/** An unconfirmed suspicion lasts this many times the minimum. */
+const unconfirmedFactor = 6;
+/** After a restart, how long members of the address book have to appear before they are dead. */
+const restartGraceMs = 30_000;
 
-/** Members that did not refute a suspicion in time are dead. */
+/** Declares dead the members that did not refute a suspicion in time. */
 export function endSuspicions(state: Membership, now: number): MembershipStep {
   const size = countAlive(state);
   const ended = [...state.known.values()].filter((known) => suspicionEnd(known, size) <= now);
@@ -24,7 +24,6 @@ export function endSuspicions(state: Membership, now: number): MembershipStep {
   return [{ ...state, known }, []];
 }
 
-/** Gives every suspect that much more time. */
 export function prolongSuspicions(state: Membership, byMs: number): Membership {
   const known = new Map(state.known);
   for (const [id, one] of known) {
@@ -35,7 +34,7 @@ export function prolongSuspicions(state: Membership, byMs: number): Membership {
   return { ...state, known };
 }
 
-/** When the next suspicion ends; infinity where there is none. */
+/** The earliest suspicion deadline; infinity if there is none. */
 export function nextSuspicionEnd(state: Membership): number {
   const size = countAlive(state);
   let next = Number.POSITIVE_INFINITY;
@@ -43,7 +42,7 @@ export function nextSuspicionEnd(state: Membership): number {
   return next;
 }
 
-/** Members that count as alive, this one among them. */
+/** Includes this node and suspects. */
 export function countAlive({ known }: Membership): number {
   let count = 0;
   for (const one of known.values()) if (isAlive(one)) count += 1;
@@ -51,21 +50,21 @@ export function countAlive({ known }: Membership): number {
 }
 
 function suspicionEnd({ status, suspicion }: Known, size: number): number {
-  if (suspicion !== undefined && status === "unheard") return suspicion.since + reunionMs;
+  if (suspicion !== undefined && status === "unheard") return suspicion.since + restartGraceMs;
   if (suspicion === undefined || status !== "suspect") return Number.POSITIVE_INFINITY;
   return suspicion.since + suspicionMs(size, suspicion.by.length - 1);
 }
 
 /**
- * How long a suspicion lasts in a cluster of that size: long while only one node has it, who may
- * be the slow one itself; less with each node that confirms it.
+ * The suspicion timeout. It is long while only one node suspects the member, because that node may
+ * be the slow one, and shrinks with each confirmation.
  * @see Dadgar, Phillips, Currey, "Lifeguard", 2018: Local Health Aware Suspicion
  */
 function suspicionMs(size: number, confirmations: number): number {
-  const shortestMs = leastMs * Math.max(1, Math.log10(size));
-  // Where there is nobody else to ask, waiting for confirmations would be in vain.
+  const shortestMs = suspicionMsMin * Math.max(1, Math.log10(size));
+  // Do not wait for more confirmations than there are other members.
   const possible = Math.min(confirmationsMax, size - 2);
   if (confirmations >= possible) return shortestMs;
   const share = Math.log(confirmations + 1) / Math.log(possible + 1);
-  return shortestMs * (patience - (patience - 1) * share);
+  return shortestMs * (unconfirmedFactor - (unconfirmedFactor - 1) * share);
 }

@@ -9,7 +9,7 @@ import type { Membership, MembershipStep } from "./state.ts";
 
 type Hello = Extract<MemberMessage, { kind: "hello" }>;
 
-/** Takes in what a peer says; that it says something at all proves that it is there. */
+/** Handles a membership message. Any message also proves that its sender is alive. */
 export function takeMessage(
   state: Membership,
   from: NodeId,
@@ -19,11 +19,11 @@ export function takeMessage(
 ): MembershipStep {
   const heard = withContact(state, from, { lastHeardAt: now, vitals, missed: 0 });
   const [next, reports] = reportHeard(heard, from);
-  const [answered, answers] = answer(next, from, message, now);
-  return [answered, [...reports, ...answers]];
+  const [handled, responses] = handleMessage(next, from, message, now);
+  return [handled, [...reports, ...responses]];
 }
 
-function answer(
+function handleMessage(
   state: Membership,
   from: NodeId,
   message: MemberMessage,
@@ -31,7 +31,7 @@ function answer(
 ): MembershipStep {
   switch (message.kind) {
     case "hello":
-      return greet(state, from, message, now);
+      return handleHello(state, from, message, now);
     case "ping": {
       const { number } = message;
       const corrected = outdated(state, message.rumours);
@@ -52,14 +52,14 @@ function answer(
       return probeIndirectly(state, from, message, now);
     case "heard":
     case "unheard":
-      return [noteHelp(state, message), []];
+      return [noteIndirectResult(state, message), []];
     case "disowned":
       return [message.nonce === state.nonce ? { ...state, end: "cloned" } : state, []];
   }
 }
 
-/** The hello that this end has sent tells the other what it has wrong. */
-function greet(state: Membership, from: NodeId, hello: Hello, now: number): MembershipStep {
+/** Sends no corrections, because this node's own hello already carries its member list. */
+function handleHello(state: Membership, from: NodeId, hello: Hello, now: number): MembershipStep {
   const { nonce, member, rumours } = hello;
   const last = state.contacts.get(from)?.life;
   if (last?.boot === member.boot && last.nonce !== nonce) {
@@ -69,7 +69,7 @@ function greet(state: Membership, from: NodeId, hello: Hello, now: number): Memb
   return [mergeUpdates(met, [{ status: "alive", member }, ...rumours], now), []];
 }
 
-/** Whoever tells old news is told the new ones: both sides end up with the greater claims. */
+/** Merges the updates and replies to stale ones with newer state, so both sides converge. */
 function mergeAndCorrect(
   state: Membership,
   from: NodeId,
@@ -97,7 +97,7 @@ function notePong(state: Membership, from: NodeId, number: number, now: number):
   return withContact(state, from, { rttMs: now - sentAt, confirmed });
 }
 
-function noteHelp(
+function noteIndirectResult(
   state: Membership,
   { kind, number, target }: Extract<MemberMessage, { target: NodeId }>,
 ): Membership {

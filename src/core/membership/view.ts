@@ -2,24 +2,24 @@ import { evidenceOf, type Evidence } from "./evidence.ts";
 import type { Member, MemberStatus, Vitals } from "./member.ts";
 import type { Membership } from "./state.ts";
 
-/** One member as this node sees it. Times are monotonic milliseconds. */
+/** This node's view of one member. Times are monotonic milliseconds. */
 export interface SeenMember {
   readonly member: Member;
   /** A `suspect` still counts as alive. */
   readonly status: MemberStatus;
   readonly evidence: Evidence;
-  /** Since when it has been alive, suspected or not, or has not been. */
+  /** When it last changed between alive (including suspect) and not alive. */
   readonly statusSince: number;
-  /** When its last message came, and its vitals with it; undefined before the first. */
+  /** When its last message arrived, along with `vitals`; undefined before the first. */
   readonly lastHeardAt: number | undefined;
   readonly vitals: Vitals | undefined;
-  /** How long its last answer to a ping took. */
+  /** Round-trip time of its last acknowledged ping. */
   readonly rttMs: number | undefined;
   /** A control stream to it is open. */
   readonly isConnected: boolean;
 }
 
-/** All members that this node knows of, itself among them, in no order. */
+/** All known members, including this node, in no particular order. */
 export function seenMembers({ self, known, contacts }: Membership): readonly SeenMember[] {
   return [...known.values()].map((one) => {
     const { member, status, since } = one;

@@ -1,6 +1,6 @@
 import { isTaskId, type TaskId } from "../ids.ts";
 
-/** What one node asks another for, over a stream of its own. */
+/** A request that gets its own stream, separate from the control stream. */
 export type BulkRequest =
   | {
       readonly kind: "result";
@@ -10,22 +10,22 @@ export type BulkRequest =
       /** Offset of the first byte. */
       readonly start: number;
     }
-  /** All that is in the task's directory, as a tar.gz. */
+  /** The task's whole directory, as a tar.gz. */
   | { readonly kind: "archive"; readonly id: TaskId; readonly attempt?: number }
   /** An uploaded file, by the SHA-256 of its content. */
   | { readonly kind: "blob"; readonly sha256: string }
-  /** Workers that are there for as long as the stream lives. */
+  /** Attached workers, which exist for as long as the stream stays open. */
   | { readonly kind: "workers"; readonly tags: readonly string[]; readonly count: number };
 
-/** What comes before the bytes: whether there are any. */
+/** The response header, which says whether any bytes follow. */
 export type BulkAnswer = "bytes" | "absent";
 
-/** What another node asks for; undefined where this version knows no such thing. */
+/** Parses a peer's request. Returns undefined if this version does not understand it. */
 export function readBulkRequest(head: unknown): BulkRequest | undefined {
   if (typeof head !== "object" || head === null || !("kind" in head)) return undefined;
   const { kind, sha256, tags, count }: Fields = head;
   if (kind === "blob" && typeof sha256 === "string") return { kind, sha256 };
-  if (kind === "workers" && isTexts(tags) && typeof count === "number") {
+  if (kind === "workers" && isStringArray(tags) && typeof count === "number") {
     return { kind, tags, count };
   }
   return readTaskRequest(head);
@@ -41,6 +41,6 @@ function readTaskRequest({ kind, id, path, attempt, start }: Fields): BulkReques
   return { kind, ...task, path, start };
 }
 
-function isTexts(value: unknown): value is readonly string[] {
+function isStringArray(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((each) => typeof each === "string");
 }

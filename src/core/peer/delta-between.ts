@@ -3,19 +3,19 @@ import { extensionFields } from "../task/extension-fields.ts";
 import type { TaskRecord } from "../task/record.ts";
 import type { Delta } from "./delta.ts";
 
-/** What is new of a task, for those who have its record. */
+/** An incremental update, for nodes that already have the task's record. */
 export type Change = Extract<Delta, { readonly kind: "change" }>;
 
 /**
- * What `after` adds to `before`, in as little as can be; undefined where that is nothing. It takes
- * the whole record where there was none, and for what a change has no room for: another content,
- * and fields of later versions.
+ * The smallest delta from `before` to `after`, or undefined if nothing changed. It is the whole
+ * record if the task is new or if a `change` cannot express the difference, as with a new spec or
+ * extension fields.
  */
 export function deltaBetween(before: TaskRecord | undefined, after: TaskRecord): Delta | undefined {
   if (before === undefined || !fitsChange(before, after)) return { kind: "task", record: after };
   const { epoch, value } = after.decided;
   const isKnown = before.decided.epoch === epoch && sameData(before.decided.value, value);
-  const parts = present({
+  const parts = withoutUndefined({
     decided: isKnown ? undefined : { epoch, value },
     chain: sameData(before.chain, after.chain) ? undefined : after.chain,
     started: newFacts(before.started, after.started),
@@ -28,13 +28,12 @@ export function deltaBetween(before: TaskRecord | undefined, after: TaskRecord):
 }
 
 /**
- * The record that a change stands for, to be joined with `record`, which is the one that is here.
- * Undefined where the change names another content than the one that is here: then the whole record
- * must be fetched.
+ * Expands a change into a full record, which the caller then joins with the local `record`. Returns
+ * undefined if the change refers to a different spec; the whole record must then be fetched.
  */
 export function applyDelta(record: TaskRecord, change: Change): TaskRecord | undefined {
   const { spec, value } = record.decided;
-  // Part by part: what else a later version tells with a change need not belong into the record.
+  // Pick known parts only: a later version may add fields that do not belong in the record.
   const { chain, decided, started, ended, late, removed, forced } = { ...record, ...change };
   if (decided.value.specHash !== value.specHash) return undefined;
   const parts = { chain, decided: { ...decided, spec }, started, ended, late, removed, forced };
@@ -57,8 +56,7 @@ function newFacts<T>(before: Facts<T>, after: Facts<T>): Facts<T> | undefined {
 
 type Present<T> = { readonly [K in keyof T]?: Exclude<T[K], undefined> };
 
-/** Without the members that are undefined. */
-function present<T extends object>(parts: T): Present<T> {
+function withoutUndefined<T extends object>(parts: T): Present<T> {
   const entries = Object.entries(parts).filter(([, part]) => part !== undefined);
   return Object.fromEntries(entries) as Present<T>;
 }

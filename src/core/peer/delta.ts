@@ -3,13 +3,13 @@ import type { Outcome, Value } from "../register/value.ts";
 import type { Epoch, Started, TaskRecord } from "../task/record.ts";
 
 /**
- * News of one task, told by whoever has it on disk. Whoever hears it joins it with its own record,
- * so that it may come late, twice or out of order.
+ * An update to one task, broadcast by a node that has it on disk. Receivers join it with their own
+ * record, so it may arrive late, twice or out of order.
  */
 export type Delta =
-  /** All that is known. */
+  /** The whole record. */
   | { readonly kind: "task"; readonly record: TaskRecord }
-  /** What is new, for those who have the record; others fetch it. */
+  /** Only the changed parts. A receiver that lacks the record fetches it. */
   | {
       readonly kind: "change";
       readonly id: TaskId;
@@ -21,7 +21,7 @@ export type Delta =
       readonly removed?: boolean;
       readonly forced?: boolean;
     }
-  /** How far a running attempt says it is; kept in memory only. */
+  /** The progress that a running attempt reports. Kept in memory only. */
   | {
       readonly kind: "progress";
       readonly id: TaskId;

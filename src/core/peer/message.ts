@@ -5,10 +5,11 @@ import type { RpcResponse, RpcRequest } from "./rpc.ts";
 
 /** One frame of the control stream between two nodes. */
 export type PeerMessage =
-  /** The sender's vitals ride on whatever it has to say about members. */
+  /** A SWIM message, with the sender's vitals piggybacked. */
   | { readonly kind: "member"; readonly message: MemberMessage; readonly vitals: Vitals }
-  /** Numbered by the publisher from 1 at each start, so that a gap shows what was missed. */
+  /** A broadcast of deltas. Numbered from 1 in each boot, so that receivers can detect gaps. */
   | { readonly kind: "news"; readonly number: number; readonly deltas: readonly Delta[] }
-  /** `call` is unique at the asker until it is answered. */
+  /** An RPC request. `call` is unique among the caller's outstanding requests. */
   | { readonly kind: "question"; readonly call: number; readonly question: RpcRequest }
+  /** The RPC response with the same `call`. */
   | { readonly kind: "answer"; readonly call: number; readonly answer: RpcResponse };

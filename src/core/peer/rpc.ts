@@ -11,82 +11,82 @@ import type { FileReference, TaskSpec } from "../task/spec.ts";
 import type { Submission } from "../task/submission.ts";
 import type { WorkerView } from "../worker.ts";
 
-/** One running attempt that its owner asks a voter to hold a lease of. */
+/** A running attempt for which its owner requests a lease from a voter. */
 export interface LeasedRun {
   readonly id: TaskId;
   readonly epoch: number;
   readonly attempt: number;
 }
 
-/** What one node asks of another over the control stream; each has one answer. */
+/** An RPC over the control stream. Each request gets one response. */
 export type RpcRequest = TaskRequest | NodeRequest;
 
-/** About what all nodes know, or agree on. */
+/** Requests about replicated state. */
 export type TaskRequest =
-  /** To a voter; `draft` comes with a Create at epoch 0: the record that it is tentative for. */
+  /** A CASPaxos request. A Create at epoch 0 carries `draft`, the uncommitted task record. */
   | { readonly kind: "register"; readonly request: Request; readonly draft?: TaskRecord }
-  /** The drafts of these tasks count from now on. Answered by `stored` once that is on disk. */
+  /** Commits the drafts of these tasks. Responds with `stored` once that is on disk. */
   | { readonly kind: "commit"; readonly ids: readonly TaskId[] }
-  /** The asker's own draft with this number never counts. Answered by `done`. */
+  /** Aborts the caller's own draft with this (boot, seq). Responds with `done`. */
   | {
       readonly kind: "abandon";
       readonly id: TaskId;
       readonly boot: number;
       readonly seq: number;
     }
-  /** Joins these records with what is there. Answered by `stored` once that is on disk. */
+  /** Joins these records with the local ones. Responds with `stored` once that is on disk. */
   | { readonly kind: "store"; readonly records: readonly TaskRecord[] }
-  /** Answered by `records`, those that are there. */
+  /** Responds with `records`: those of the ids that exist. */
   | { readonly kind: "fetch"; readonly ids: readonly TaskId[] }
-  /** The record that a voter has of a task that may not count. Answered by `records`. */
+  /** Reads a voter's record of a task that may be uncommitted. Responds with `records`. */
   | { readonly kind: "draft"; readonly id: TaskId }
-  /** The tasks whose id begins so, a few of them at most. Answered by `records`. */
+  /** Finds a few tasks whose id has this prefix. Responds with `records`. */
   | { readonly kind: "find"; readonly prefix: string }
-  /** Branches of the digest trie under these prefixes of task ids. Answered by `branches`. */
+  /** Anti-entropy: reads the Merkle trie at these id prefixes. Responds with `branches`. */
   | { readonly kind: "compare"; readonly prefixes: readonly string[] }
-  /** To a voter of the key space, before it moves. Answered by `sealed`, behind this id. */
+  /** Seals a key-space epoch before a move. Responds with `sealed`, paged by `after`. */
   | { readonly kind: "seal"; readonly epoch: number; readonly after?: string }
-  /** Answered by `lapsed`. */
+  /** Requests or renews leases. Responds with `lapsed`. */
   | { readonly kind: "lease"; readonly runs: readonly LeasedRun[] }
-  /** Access tokens that are new or revoked. Answered by `done` once that is on disk. */
+  /** Replicates new or revoked access tokens. Responds with `done` once they are on disk. */
   | { readonly kind: "learn-tokens"; readonly tokens: readonly AccessToken[] }
-  /** Access tokens behind this id, in order. Answered by `tokens`, until none is left. */
+  /** Pages through the access tokens in id order. Responds with `tokens`, empty at the end. */
   | { readonly kind: "tokens"; readonly after: string };
 
-/** About what only the node that is asked has. Each may be answered by `refused`. */
+/** Requests about state that only the called node has. Any of them may return `refused`. */
 export type NodeRequest =
-  /** A part of what a task wrote there, and how much there is. Answered by `log`. */
+  /** Reads part of a task's log, and its size. Responds with `log`. */
   | {
       readonly kind: "log";
       readonly id: TaskId;
       readonly stream: LogStream;
       readonly attempt?: number;
       readonly offset: number;
-      /** 0 asks for the size alone. */
+      /** 0 requests only the size. */
       readonly bytesMax: number;
     }
-  /** What is at a path of a task's directory; a file's bytes come over a stream of their own. */
+  /** Describes a path in a task's directory. File contents use a bulk stream. */
   | {
       readonly kind: "results";
       readonly id: TaskId;
       readonly path: string;
       readonly attempt?: number;
-      /** Asks for nothing but `tarBytes`; a node that knows no such thing tells what is there. */
+      /** Requests only `tarBytes`. An older node ignores this and describes the path. */
       readonly isMeasured?: true;
     }
-  /** Puts these uploads of the asker on its own disk. Answered by `done`. */
+  /** Replicates the caller's uploads to the called node's disk. Responds with `done`. */
   | { readonly kind: "hold"; readonly files: readonly FileReference[] }
-  /** Holds a submission against a task type that the asker does not have. Answered by `spec`. */
+  /** Validates a submission against a task type that the caller lacks. Responds with `spec`. */
   | { readonly kind: "check"; readonly submission: Submission; readonly submittedBy: string }
-  /** Answered by `type`. */
+  /** Responds with `type`. */
   | { readonly kind: "type"; readonly name: string }
-  /** Answered by `workers`, as all that change them. Without the first `skip`; absent: all. */
+  /** Lists workers after the first `skip`. This and the next two respond with `workers`. */
   | { readonly kind: "workers"; readonly skip?: number }
   | {
       readonly kind: "add-workers";
       readonly tags: readonly string[];
       readonly count: number;
-      /** Nodes of an earlier version ask for `attached` ones in this way, too. */
+      /** Older nodes also request `attached` workers this way. */
       readonly workerKind: "added" | "attached";
     }
   | {
@@ -94,20 +94,20 @@ export type NodeRequest =
       readonly id: string;
       readonly change: "stop" | "pause" | "resume";
     }
-  /** To the owner of the attempt. Answered by `records`. */
+  /** Sent to the attempt's owner. Responds with `records`. */
   | {
       readonly kind: "checkpoint";
       readonly id: TaskId;
       readonly attempt: number;
       readonly text: string;
     }
-  /** Takes no new work from now on, or takes it again. Answered by `done`. */
+  /** Cordons or uncordons the node. Responds with `done`. */
   | { readonly kind: "cordon"; readonly isCordoned: boolean };
 
-/** The answer to a {@link Question}. */
+/** The response to an {@link RpcRequest}. */
 export type RpcResponse =
   | { readonly kind: "register"; readonly reply: Reply }
-  /** Of the ids asked for: those that are on disk here, and those that were collected here. */
+  /** Of the requested ids, `ids` are on disk here and `gone` have tombstones here. */
   | {
       readonly kind: "stored";
       readonly ids: readonly TaskId[];
@@ -116,15 +116,15 @@ export type RpcResponse =
   | { readonly kind: "records"; readonly records: readonly TaskRecord[] }
   | { readonly kind: "branches"; readonly branches: readonly Branch[] }
   /**
-   * Tasks that were accepted for keys, each by its ballot, and may have been decided. `isCut` where
-   * there are more than a frame holds, and the asker knows how to ask for them.
+   * Keyed tasks that this voter accepted and that may have been decided. `isCut` means that the
+   * list was truncated to fit a frame; it is set only if the caller supports paging.
    */
   | {
       readonly kind: "sealed";
       readonly drafts: readonly AcceptedDraft[];
       readonly isCut?: true;
     }
-  /** Runs whose lease this voter does not grant (any more). */
+  /** The runs for which this voter refuses a lease. */
   | { readonly kind: "lapsed"; readonly runs: readonly LeasedRun[] }
   | {
       readonly kind: "log";
@@ -135,7 +135,7 @@ export type RpcResponse =
   | { readonly kind: "results"; readonly found?: RemoteResult; readonly tarBytes?: number }
   | { readonly kind: "spec"; readonly spec: TaskSpec }
   | { readonly kind: "type"; readonly entry?: Omit<TypeEntry, "type"> }
-  /** `isCut` where there are more than a frame holds: "workers" tells the others. */
+  /** `isCut` means that the list was truncated to fit a frame; request the rest with `skip`. */
   | {
       readonly kind: "workers";
       readonly workers: readonly WorkerView[];
@@ -143,23 +143,23 @@ export type RpcResponse =
     }
   | { readonly kind: "tokens"; readonly tokens: readonly AccessToken[] }
   | { readonly kind: "done" }
-  /** The asker's own user is told so, as if it had been found out there. */
+  /** An error that the caller passes on to its user as if it had occurred locally. */
   | {
       readonly kind: "refused";
       readonly code: ErrorCode;
       readonly message: string;
       readonly details: ErrorDetails;
     }
-  /** The node can't answer now: it is starting, stopping, or has no store. */
+  /** The node is unavailable: it is starting, is stopping, or has lost its store. */
   | { readonly kind: "busy" };
 
-/** A task that a voter of the key space has accepted, and by which ballot. */
+/** A task that a key-space voter has accepted, with the ballot. */
 export interface AcceptedDraft {
   readonly record: TaskRecord;
   readonly ballot: Ballot;
 }
 
-/** What is at a path, without a file's bytes. */
+/** A directory listing or a file's metadata. */
 export type RemoteResult =
   | {
       readonly kind: "directory";
@@ -168,12 +168,12 @@ export type RemoteResult =
     }
   | { readonly kind: "file"; readonly sizeBytes: number; readonly modifiedAt: number };
 
-/** A node of the digest trie: its sixteen children, or all tasks below it where they are few. */
+/** A node of the Merkle trie: its sixteen children or, if it has few tasks, the tasks. */
 export type Branch =
   | {
       readonly kind: "children";
       readonly prefix: string;
-      /** By next hexadecimal digit: how many tasks, and the XOR of their digests. */
+      /** Indexed by the next hexadecimal digit: the task count and the XOR of their digests. */
       readonly children: readonly (readonly [count: number, digest: string])[];
     }
   | {

@@ -4,31 +4,31 @@ import { limits } from "../limits.ts";
 import type { Branch } from "../peer/rpc.ts";
 import { prefixesBelow, type DigestTrie } from "./trie.ts";
 
-/** One node's way down its own trie and a peer's at once (PROTOCOL section 9, "Reconciliation"). */
+/** An anti-entropy round: a descent of the local and a peer's Merkle trie (docs/protocol.md). */
 export interface Comparison {
-  /** Prefixes that the next question `compare` names; none are left when all was compared. */
+  /** The prefixes for the next `compare` request. Empty when the round is complete. */
   readonly ask: readonly string[];
-  /** Those that wait for later questions. */
+  /** Prefixes queued for later requests. */
   readonly later: readonly string[];
 }
 
-/** Tasks that two nodes know differently: a thousand a round and kind at most. */
+/** Tasks on which two nodes differ. Each list has at most about a thousand per step. */
 export interface Differences {
   readonly missingHere: readonly TaskId[];
   readonly missingThere: readonly TaskId[];
-  /** Both have a record; either may know what the other does not. */
+  /** Both nodes have a record, and either may be ahead of the other. */
   readonly different: readonly TaskId[];
 }
 
-/** To be stepped through where the roots of two nodes differ. */
+/** Starts at the root. Call it when the Merkle roots of two nodes differ. */
 export function startComparison(): Comparison {
   return { ask: [""], later: [] };
 }
 
 /**
- * Takes in the peer's answer to `ask`. An empty node finds its peer's tasks piece by piece: what a
- * round tells is to be exchanged before the next one. What a peer does not answer, and what changes
- * meanwhile, still differs at the next comparison.
+ * Processes the peer's response to `ask`. Exchange the returned differences before the next step,
+ * so that an empty node receives its peer's tasks in batches. Branches that the peer omits, and
+ * tasks that change in the meantime, are found by the next round.
  */
 export function stepComparison(
   { ask, later }: Comparison,
@@ -36,22 +36,22 @@ export function stepComparison(
   answer: readonly Branch[],
 ): readonly [Comparison, Differences] {
   const next: string[] = [];
-  const here: ListedTask[] = [];
-  const there: ListedTask[] = [];
+  const local: ListedTask[] = [];
+  const remote: ListedTask[] = [];
   for (const prefix of ask) {
     const ours = trie.branch(prefix);
     const theirs = answer.find((branch) => branch.prefix === prefix);
     if (theirs === undefined) continue;
     if (ours.kind === "tasks" && theirs.kind === "tasks") {
-      here.push(...ours.tasks);
-      there.push(...theirs.tasks);
+      local.push(...ours.tasks);
+      remote.push(...theirs.tasks);
     } else next.push(...differingBelow(ours, theirs));
   }
-  // Down before aside: few prefixes wait, however much differs.
-  return [queued([...next, ...later]), differencesOf(new Map(here), new Map(there))];
+  // Depth-first, which keeps the queue short however much differs.
+  return [queued([...next, ...later]), differencesOf(new Map(local), new Map(remote))];
 }
 
-/** The answer to a question `compare`, within one frame. */
+/** The response to a `compare` request, limited to one frame. */
 export function answerComparison(trie: DigestTrie, prefixes: readonly string[]): readonly Branch[] {
   return prefixes.slice(0, limits.comparedPrefixesMax).map(trie.branch);
 }
@@ -63,7 +63,7 @@ function queued(prefixes: readonly string[]): Comparison {
   return { ask: prefixes.slice(0, count), later: prefixes.slice(count) };
 }
 
-/** All sixteen where only one side has so few tasks that it lists them. */
+/** The child prefixes that differ; all sixteen if only one side listed its tasks. */
 function differingBelow(ours: Branch, theirs: Branch): readonly string[] {
   const isSame = (index: number) =>
     ours.kind === "children" &&
@@ -73,13 +73,13 @@ function differingBelow(ours: Branch, theirs: Branch): readonly string[] {
 }
 
 function differencesOf(
-  here: ReadonlyMap<TaskId, string>,
-  there: ReadonlyMap<TaskId, string>,
+  local: ReadonlyMap<TaskId, string>,
+  remote: ReadonlyMap<TaskId, string>,
 ): Differences {
-  const ours = [...here.keys()];
+  const ours = [...local.keys()];
   return {
-    missingHere: [...there.keys()].filter((id) => !here.has(id)),
-    missingThere: ours.filter((id) => !there.has(id)),
-    different: ours.filter((id) => there.has(id) && there.get(id) !== here.get(id)),
+    missingHere: [...remote.keys()].filter((id) => !local.has(id)),
+    missingThere: ours.filter((id) => !remote.has(id)),
+    different: ours.filter((id) => remote.has(id) && remote.get(id) !== local.get(id)),
   };
 }

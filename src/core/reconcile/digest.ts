@@ -2,21 +2,20 @@ import { extensionFields } from "../task/extension-fields.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { murmur3 } from "./murmur.ts";
 
-/** 64 bits that stand for what is known of a task, as two signed 32-bit integers. */
+/** A 64-bit hash of a task record, as two signed 32-bit integers. */
 export interface Digest {
   readonly high: number;
   readonly low: number;
 }
 
 /**
- * The digest of a record: two nodes whose records of a task say the same have the same one, and
- * others practically never do.
+ * Hashes a record for anti-entropy. Equal records have equal digests, and different ones almost
+ * never do.
  *
- * It costs about a microsecond, because facts are written once: a decided value is known by its
- * place and whether it is final, a chain by its length, an attempt's start or end by its number and
- * time. What later
- * versions add is digested whole. All versions must compute the same digest, or they would exchange
- * equal records for ever.
+ * It takes about a microsecond because facts are write-once and need not be hashed in full. A
+ * decided value is identified by its (epoch, seq) and whether it is closed, a chain by its length,
+ * and an attempt's start or end by its number and time. Extension fields are hashed in full. All
+ * versions must compute the same digest, or they would exchange equal records forever.
  */
 export function recordDigest(record: TaskRecord): Digest {
   const { id, chain, decided, started, ended, late, removed, forced } = record;
@@ -25,12 +24,12 @@ export function recordDigest(record: TaskRecord): Digest {
   const words = [chain.length, decided.epoch, decided.value.seq, flags];
   addText(words, id);
   for (const facts of [started, ended, late]) addAttempts(words, facts);
-  const later = extensionFields(record);
-  if (Object.keys(later).length > 0) addText(words, dataText(later));
+  const extensions = extensionFields(record);
+  if (Object.keys(extensions).length > 0) addText(words, dataText(extensions));
   return { high: murmur3(words, 0), low: murmur3(words, 1) };
 }
 
-/** Sixteen hexadecimal digits, as nodes tell each other. */
+/** The wire form: sixteen hexadecimal digits. */
 export function digestText({ high, low }: Digest): string {
   return wordText(high) + wordText(low);
 }
@@ -39,7 +38,7 @@ function wordText(word: number): string {
   return (word >>> 0).toString(16).padStart(8, "0");
 }
 
-/** Length first, then two code units a word. */
+/** Appends the length, then two UTF-16 code units per word. */
 function addText(words: number[], text: string): void {
   words.push(text.length);
   for (let index = 0; index < text.length; index += 2) {
@@ -49,19 +48,19 @@ function addText(words: number[], text: string): void {
 
 type Facts = Readonly<Record<number, { readonly at: number }>>;
 
-/** Numbers come in ascending order, as JavaScript keeps such members. */
+/** Relies on JavaScript listing integer keys in ascending order. */
 function addAttempts(words: number[], facts: Facts): void {
   const attempts = Object.keys(facts);
   words.push(attempts.length);
   for (const attempt of attempts) {
-    // An array of nothing but 32-bit integers is several times as fast.
+    // An array of only 32-bit integers is several times faster.
     words.push(Number(attempt), (facts[Number(attempt)]?.at ?? 0) | 0);
   }
 }
 
 /**
- * One text for plain data that says the same, whatever the order of its members. Unlike
- * `canonicalBytes` it takes any number: a newer version's fields must never make this one throw.
+ * Serializes plain data independently of key order. Unlike `canonicalBytes` it accepts any number,
+ * because a newer version's fields must never make this version throw.
  */
 function dataText(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value);

@@ -1,6 +1,6 @@
 /**
- * MurmurHash3_x86_32 of whole 32-bit words: fast, evenly spread, and no defence against somebody
- * who looks for collisions. Words, seed and result are signed 32-bit integers.
+ * MurmurHash3_x86_32 over whole 32-bit words. It is fast and well distributed, but not collision
+ * resistant. The words, the seed and the result are signed 32-bit integers.
  * @see Austin Appleby, https://github.com/aappleby/smhasher, `src/MurmurHash3.cpp`
  */
 export function murmur3(words: readonly number[], seed: number): number {

@@ -4,24 +4,24 @@ import type { Branch } from "../peer/rpc.ts";
 import { digestText, type Digest } from "./digest.ts";
 
 /**
- * The digests of the task records on this node's disk, as a trie over the hexadecimal digits of
- * their ids: each branch has a count and the XOR of all digests below it. Two nodes find what they
- * know differently by walking down where those differ. What is put in must be on disk, or nodes
- * would call themselves equal that are not (PROTOCOL F19, F20).
- * @see DeCandia et al., "Dynamo", 2007, section 4.7; XOR, which can be undone, in place of hashes
- * over hashes makes a change cost the same however many tasks there are
+ * A Merkle trie of the task records on this node's disk, keyed by the hexadecimal digits of their
+ * ids. Each branch has a count and the XOR of all digests below it, and anti-entropy descends into
+ * the branches that differ. XOR is reversible, so unlike a hash of hashes it makes updates O(1).
+ *
+ * Insert only records that are on disk, or two nodes could appear to be in sync when they are not.
+ * @see DeCandia et al., "Dynamo", 2007, section 4.7
  */
 export interface DigestTrie {
-  /** Replaces the task's digest where there is one. */
+  /** Inserts or replaces the task's digest. */
   put(id: TaskId, digest: Digest): void;
-  /** Whether it was there. */
+  /** Returns whether the task was present. */
   remove(id: TaskId): boolean;
   digestOf(id: TaskId): Digest | undefined;
-  /** Stands for all that is in the trie: sixteen hexadecimal digits. */
+  /** The Merkle root, as sixteen hexadecimal digits. */
   root(): string;
   /**
-   * What is below a prefix of task ids: the tasks, in no order, where there are few
-   * (`limits.branchTasksMax`), else the sixteen branches of {@link prefixesBelow}.
+   * The subtree at an id prefix: its tasks, unordered, if there are at most
+   * `limits.branchTasksMax`, and otherwise the sixteen children of {@link prefixesBelow}.
    */
   branch(prefix: string): Branch;
   size(): number;
@@ -34,50 +34,49 @@ interface Sum {
   low: number;
 }
 
-/** The tasks whose ids begin with the same digits. */
-interface Drawer extends Sum {
+/** The tasks whose ids share their first `bucketDigits` digits. */
+interface Bucket extends Sum {
   readonly tasks: Map<TaskId, Digest>;
 }
 
 /**
- * Only the root, which goes with every ping, and this level of the trie are kept. Sums between them
- * are added up from up to 256 drawers, and those below from the tasks of one: 24 where there are
- * 100,000.
+ * Only the root, which is sent with every ping, and this level are stored. Levels in between are
+ * computed from up to 256 buckets, and lower levels from the tasks of one bucket (about 24 if there
+ * are 100,000 tasks).
  */
-const drawerDigits = 3;
+const bucketDigits = 3;
 
-/** A trie without tasks. */
 export function createDigestTrie(): DigestTrie {
-  const drawers = Array<Drawer | undefined>(16 ** drawerDigits).fill(undefined);
+  const buckets = Array<Bucket | undefined>(16 ** bucketDigits).fill(undefined);
   let root: Sum = { count: 0, high: 0, low: 0 };
 
-  function change(drawer: Drawer, count: number, digest: Digest): void {
-    add(drawer, count, digest);
+  function change(bucket: Bucket, count: number, digest: Digest): void {
+    add(bucket, count, digest);
     add(root, count, digest);
   }
 
-  function drawersBelow(prefix: string): readonly Drawer[] {
-    const start = prefix.slice(0, drawerDigits);
-    const first = Number.parseInt(start.padEnd(drawerDigits, "0"), 16);
-    const last = Number.parseInt(start.padEnd(drawerDigits, "f"), 16);
-    const found: Drawer[] = [];
+  function bucketsBelow(prefix: string): readonly Bucket[] {
+    const start = prefix.slice(0, bucketDigits);
+    const first = Number.parseInt(start.padEnd(bucketDigits, "0"), 16);
+    const last = Number.parseInt(start.padEnd(bucketDigits, "f"), 16);
+    const found: Bucket[] = [];
     for (let place = first; place <= last; place += 1) {
-      const drawer = drawers[place];
-      if (drawer !== undefined) found.push(drawer);
+      const bucket = buckets[place];
+      if (bucket !== undefined) found.push(bucket);
     }
     return found;
   }
 
   function tasksBelow(prefix: string): readonly (readonly [TaskId, Digest])[] {
-    const tasks = drawersBelow(prefix).flatMap((drawer) => [...drawer.tasks]);
+    const tasks = bucketsBelow(prefix).flatMap((bucket) => [...bucket.tasks]);
     return tasks.filter(([id]) => id.startsWith(prefix));
   }
 
   function sumBelow(prefix: string): Sum {
     if (prefix === "") return root;
     const sum = { count: 0, high: 0, low: 0 };
-    if (prefix.length <= drawerDigits) {
-      for (const drawer of drawersBelow(prefix)) add(sum, drawer.count, drawer);
+    if (prefix.length <= bucketDigits) {
+      for (const bucket of bucketsBelow(prefix)) add(sum, bucket.count, bucket);
     } else {
       for (const [, digest] of tasksBelow(prefix)) add(sum, 1, digest);
     }
@@ -86,20 +85,20 @@ export function createDigestTrie(): DigestTrie {
 
   return {
     put(id, digest) {
-      const drawer = (drawers[drawerOf(id)] ??= { count: 0, high: 0, low: 0, tasks: new Map() });
-      const former = drawer.tasks.get(id);
-      if (former !== undefined) change(drawer, -1, former);
-      change(drawer, 1, digest);
-      drawer.tasks.set(id, digest);
+      const bucket = (buckets[bucketOf(id)] ??= { count: 0, high: 0, low: 0, tasks: new Map() });
+      const former = bucket.tasks.get(id);
+      if (former !== undefined) change(bucket, -1, former);
+      change(bucket, 1, digest);
+      bucket.tasks.set(id, digest);
     },
     remove(id) {
-      const drawer = drawers[drawerOf(id)];
-      const digest = drawer?.tasks.get(id);
-      if (drawer === undefined || digest === undefined) return false;
-      change(drawer, -1, digest);
-      return drawer.tasks.delete(id);
+      const bucket = buckets[bucketOf(id)];
+      const digest = bucket?.tasks.get(id);
+      if (bucket === undefined || digest === undefined) return false;
+      change(bucket, -1, digest);
+      return bucket.tasks.delete(id);
     },
-    digestOf: (id) => drawers[drawerOf(id)]?.tasks.get(id),
+    digestOf: (id) => buckets[bucketOf(id)]?.tasks.get(id),
     root: () => digestText(root),
     branch(prefix) {
       if (sumBelow(prefix).count <= limits.branchTasksMax) {
@@ -112,23 +111,23 @@ export function createDigestTrie(): DigestTrie {
     },
     size: () => root.count,
     clear() {
-      drawers.fill(undefined);
+      buckets.fill(undefined);
       root = { count: 0, high: 0, low: 0 };
     },
   };
 }
 
-/** The sixteen prefixes that are a digit longer. An id's dashes come with the digit after them. */
+/** The sixteen prefixes that are one digit longer. A dash in an id goes with the next digit. */
 export function prefixesBelow(prefix: string): readonly string[] {
   const start = [8, 13, 18, 23].includes(prefix.length) ? `${prefix}-` : prefix;
   return Array.from({ length: 16 }, (_, digit) => start + digit.toString(16));
 }
 
-function drawerOf(id: TaskId): number {
-  return Number.parseInt(id.slice(0, drawerDigits), 16);
+function bucketOf(id: TaskId): number {
+  return Number.parseInt(id.slice(0, bucketDigits), 16);
 }
 
-/** XOR is its own inverse: a digest is taken out as it was put in, with a count of -1. */
+/** XOR is its own inverse, so adding a digest again with a count of -1 removes it. */
 function add(sum: Sum, count: number, { high, low }: Digest): void {
   sum.count += count;
   sum.high ^= high;

@@ -15,42 +15,42 @@ import type {
 } from "./messages.ts";
 import { ballotZero, compareBallots, fastBallot, type Ballot, type Content } from "./value.ts";
 
-/** What a voter knows beside the register that it is asked about. */
+/** The voter's state outside the register. */
 export interface AcceptorContext {
-  /** Unix milliseconds of this voter's wall clock. */
+  /** This voter's wall clock, in unix milliseconds. */
   readonly now: number;
-  /** Present where the register belongs to the key space: it is EMPTY without a Create. */
+  /** Set if the register belongs to the key space, in which it starts EMPTY without a Create. */
   readonly keySpace?: KeySpace;
-  /** Whether that number was collected here, at whatever epoch. */
+  /** Whether this voter has a tombstone for the task, from any epoch. */
   goneHas(origin: NodeId, boot: number, seq: number): boolean;
-  /** Whether the lease that this voter gave for (id, n) may still stand (PROTOCOL section 7). */
+  /** Whether the lease that this voter granted for attempt `n` may still be valid. */
   leaseMayStand(id: TaskId, n: number): boolean;
-  /** The content of that hash, where this voter holds it. */
+  /** The spec with this hash, if this voter has it. */
   contentOf(hash: string): TaskSpec | undefined;
 }
 
-/** What an implicit register of the key space takes over from it. */
+/** The fields that an implicit register inherits from the key space. */
 export type KeySpace = Pick<RegisterState, "voters" | "origin" | "boot" | "seq">;
 
 /**
- * An answer, and what must be synced before it may be sent. One without a state speaks of what was
- * written before, and waits for writes of this register that are still under way.
+ * A reply, and the state that must be synced before it is sent. A reply without `state` depends on
+ * earlier writes, so it must wait for this register's pending writes.
  */
 export interface Answer {
   readonly reply: Reply;
   /** Replaces the register's state. */
   readonly state?: RegisterState;
-  /** Stored in the same batch. */
+  /** Stored in the same batch as `state`. */
   readonly content?: Content;
 }
 
-/** A voter's clock may be behind the proposer's by so much without delaying what is due. */
+/** How far a voter's clock may lag behind the proposer's without delaying a task that is due. */
 const clockToleranceMs = 2_000;
 
 /**
- * The acceptor of one register (PROTOCOL section 5): a pure function of what is on disk. Requests
- * about one register must be answered one after the other, each from the state of the one before.
- * `stored` is what the store has under (id, epoch): nothing, a register, or one it can't read.
+ * The CASPaxos acceptor, as a pure function of the stored state (docs/protocol.md). Requests for
+ * one register must be serialized, so that each sees the state that the previous one left. `stored`
+ * is the store's entry for (id, epoch): absent, a register, or unreadable.
  * @see Rystsov, "CASPaxos: Replicated State Machines without logs", 2018
  */
 export function answer(
@@ -61,7 +61,7 @@ export function answer(
   if (stored === "damaged") return refuse(request, "damaged");
   assert(
     stored === undefined || (stored.id === request.id && stored.epoch === request.epoch),
-    `a request for ${request.id}/${request.epoch} was put to another register`,
+    `a request for ${request.id}/${request.epoch} was routed to another register`,
   );
   if (request.kind === "create") return answerCreate(stored, request, context);
   const state = stored ?? implicitState(request, context.keySpace);
@@ -78,23 +78,23 @@ function answerCreate(
 ): Answer {
   if (stored !== undefined) {
     if (!isRepeated(stored, request)) return refuse(request, "conflict");
-    return answerRider(stored, request) ?? { reply: { kind: "ack" } };
+    return answerPiggybacked(stored, request) ?? { reply: { kind: "ack" } };
   }
   if (context.goneHas(request.origin, request.boot, request.seq)) return refuse(request, "gone");
   const state = newState(request);
   const created: Answer = { reply: { kind: "ack" }, state, content: request.content };
-  return { ...created, ...answerRider(state, request) };
+  return { ...created, ...answerPiggybacked(state, request) };
 }
 
-/** The Accept that rides on a Create, answered as if it had come right after it. */
-function answerRider(state: RegisterState, request: CreateRequest): Answer | undefined {
+/** Handles an Accept that is piggybacked on a Create as if it had arrived right after it. */
+function answerPiggybacked(state: RegisterState, request: CreateRequest): Answer | undefined {
   const { id, epoch, fast, accept, content } = request;
   if (accept === undefined) return undefined;
   const ballot = fast === undefined ? ballotZero : fastBallot(fast);
   return answerAccept(state, { kind: "accept", id, epoch, ballot, value: accept, content });
 }
 
-/** The id says nothing of content and voters: a Create that differs in them is another task's. */
+/** The id does not determine the spec or voters, so a Create that differs is a conflict. */
 function isRepeated(state: RegisterState, request: CreateRequest): boolean {
   return request.epoch === 0
     ? state.init?.specHash === request.init.specHash
@@ -103,7 +103,7 @@ function isRepeated(state: RegisterState, request: CreateRequest): boolean {
 
 function newState(request: CreateRequest): RegisterState {
   const { id, epoch, voters, origin, boot, seq, init } = request;
-  // Past epoch 0 the fast ballot would undo what the epoch started from.
+  // After epoch 0, a fast ballot could overwrite the value that the epoch started from.
   const fast = epoch === 0 ? request.fast : undefined;
   return {
     id,
@@ -142,18 +142,18 @@ function answerPrepare(
   if (notBefore !== undefined && context.now < notBefore - clockToleranceMs) {
     return refuse(request, "early");
   }
-  // The lease alone is looked at, whatever value this voter has accepted since it gave it (F41).
+  // Check only the lease, regardless of what this voter has accepted since it granted it.
   if (lostAttempt !== undefined && context.leaseMayStand(state.id, lostAttempt)) {
     return refuse(request, "leased");
   }
   return {
     reply: promise(state, ballot, context),
-    state: { ...state, promised: ballot, ...givenAway(state, lostAttempt) },
+    state: { ...state, promised: ballot, ...leaseFence(state, lostAttempt) },
   };
 }
 
-/** The greatest attempt counts: a late retry of an older one must not give a lease back (F33). */
-function givenAway(state: RegisterState, lostAttempt: number | undefined): { gave?: number } {
+/** Keeps the maximum: a delayed retry of an older attempt must not lower the lease fence. */
+function leaseFence(state: RegisterState, lostAttempt: number | undefined): { gave?: number } {
   return lostAttempt === undefined ? {} : { gave: Math.max(state.gave ?? 0, lostAttempt) };
 }
 
@@ -172,7 +172,7 @@ function answerAccept(state: RegisterState, request: AcceptRequest): Answer {
     return refuse(request, "promised", state.promised);
   }
   if (compareBallots(ballot, state.acceptedBallot) === 0) {
-    // A repeated vote is the same vote (F17); a second value at one ballot never is (F39).
+    // A duplicate Accept is idempotent. A second value for the same ballot is never accepted.
     return sameData(value, state.accepted)
       ? { reply: { kind: "accepted", ballot } }
       : refuse(request, "conflict");

@@ -11,13 +11,13 @@ import {
   type Value,
 } from "./value.ts";
 
-/** What can be asked of a register. Attempts (`n`) count from 1; times are unix milliseconds. */
+/** A change to a register. Attempts (`n`) count from 1, and times are unix milliseconds. */
 export type Command =
-  /** EMPTY becomes OPEN: only in the key space, where no Create comes before (PROTOCOL 8). */
+  /** Turns EMPTY into OPEN. Used only in the key space, whose registers have no Create request. */
   | { readonly kind: "create"; readonly specHash: string }
   /**
-   * Names the revision, so that no older content than the last one runs (F29). With `n` also the
-   * attempt that its start was planned for.
+   * Names the revision, so that an outdated spec never runs. If given, `n` must be the number of
+   * the new attempt.
    */
   | {
       readonly kind: "claim";
@@ -26,8 +26,8 @@ export type Command =
       readonly n?: number;
     }
   /**
-   * By the owner alone, once `void` stands in its journal: the attempt never started. `at` as for
-   * `cancel`, which may have been decided meanwhile.
+   * Gives up a claim whose attempt never started. Only the owner proposes it, after its journal
+   * records `void`. `at` is used if a cancellation was decided in the meantime.
    */
   | {
       readonly kind: "release";
@@ -36,46 +36,46 @@ export type Command =
       readonly at?: number;
     }
   | { readonly kind: "finish"; readonly n: number; readonly outcome: Outcome }
-  /** Another attempt follows. An outcome of kind `lost` is subject to the voters' leases. */
+  /** Reopens the task for another attempt. A `lost` outcome must wait for the voters' leases. */
   | {
       readonly kind: "retry";
       readonly n: number;
       readonly outcome: Outcome;
       readonly notBefore?: number;
     }
-  /** `at` is for people: when it was asked for, where it closes the task at once. */
+  /** `at` is the request time. It is only displayed, and only if the task closes immediately. */
   | { readonly kind: "cancel"; readonly at?: number }
-  /** Pause and resume are edits too: a toggle could be applied twice (F28). */
+  /** Pause and resume are edits too, because a toggle could be applied twice. */
   | {
       readonly kind: "edit";
-      /** Unique: an edit whose fate is unknown is judged by it (F27). */
+      /** A unique operation id, used to find out whether an edit with an unknown result applied. */
       readonly op: string;
       readonly rev: number;
       readonly specHash: string;
       readonly paused: boolean;
     }
-  /** Names the revision, too: an edit may have given it more time. */
+  /** Names the revision, because an edit may have extended the expiry time. */
   | { readonly kind: "expire"; readonly rev: number; readonly at?: number }
-  /** Nobody can tell how the attempt ends, and nobody waits any longer. */
+  /** Closes a task whose outcome cannot be determined. */
   | {
       readonly kind: "giveup";
       readonly n: number;
       readonly why: "lost" | "skipped";
       readonly outcome?: Outcome;
     }
-  /** Seals this epoch; the next one starts at `to` from the value that stands. */
+  /** Reconfiguration: seals this epoch. The next starts from its value, with the voters `to`. */
   | { readonly kind: "move"; readonly to: readonly NodeId[] }
-  /** Changes nothing: what is found is decided again, which repairs and tells it. */
+  /** The identity change: decides the current value again, which repairs lagging voters. */
   | { readonly kind: "read" };
 
 type AttemptCommand = Extract<Command, { kind: "release" | "finish" | "retry" | "giveup" }>;
 
 /**
- * The register's transition function (PROTOCOL section 5): what `value` becomes by `command`, pure,
- * so that every proposer computes the same.
+ * The register's change function (docs/protocol.md). It is pure, so every proposer computes the
+ * same result.
  *
- * An undefined `value` is EMPTY; an undefined result means that the command is rejected. Every
- * accepted command but `read` adds one to `seq`. Nothing leaves CLOSED or MOVED.
+ * An undefined `value` is EMPTY, and an undefined result means that the command is rejected. Every
+ * accepted command except `read` increments `seq`. CLOSED and MOVED are terminal.
  * @see Rystsov, "CASPaxos: Replicated State Machines without logs", 2018
  */
 export function apply(value: Value | undefined, command: Command): Value | undefined {
@@ -138,7 +138,7 @@ function applyToClaimed(value: ClaimedValue, command: Command): Value | undefine
   }
 }
 
-/** A decided cancel outlives every end: otherwise the task would be claimed once more. */
+/** A decided cancellation must survive a release or retry, or the task would be claimed again. */
 function endAttempt(value: ClaimedValue, command: AttemptCommand): Value {
   switch (command.kind) {
     case "release":
@@ -194,7 +194,7 @@ function close(value: OpenValue | ClaimedValue, why: ClosedWhy, outcome?: Outcom
   };
 }
 
-/** Why an attempt, or a task, is over of which no process ever ran. */
+/** The reason for a task or attempt that was cancelled before any process ran. */
 export const neverStarted = "cancelled before it started";
 
 function whenCancelled({ ended }: Value): string {
@@ -209,7 +209,7 @@ function move(value: OpenValue | ClaimedValue, to: readonly NodeId[]): MovedValu
   return { ...next(value), phase: "MOVED", to, carry: value };
 }
 
-/** What every phase has, one command later. */
+/** The fields that all phases share, with `seq` incremented. */
 function next({ seq, n, ended, rev, specHash, ops }: Value) {
   return { seq: seq + 1, n, ...(ended === undefined ? {} : { ended }), rev, specHash, ops };
 }

@@ -1,28 +1,28 @@
-/** Closed interval of `seq` numbers: both ends belong to it. */
+/** A range of `seq` numbers, inclusive at both ends. */
 type Interval = readonly [from: number, to: number];
 
 /**
- * The numbers of one origin that were collected here, exactly: for each boot a sorted list of
- * disjoint closed intervals [from, to] of `seq`. A mere maximum would bar late voters from older
- * open tasks (PROTOCOL F35).
+ * Tombstones for the tasks of one origin that this node has deleted: for each boot, a sorted list
+ * of disjoint `seq` intervals. The set is exact, because a high-water mark would stop a voter from
+ * joining an older task that is still open.
  *
- * Neighbours are always joined ([1, 2] and [3, 3] are kept as [1, 3]), so that equal sets are equal
- * data, and a boot whose tasks are all collected costs one interval.
+ * Adjacent intervals are always merged ([1, 2] and [3, 3] become [1, 3]), so equal sets have equal
+ * representations and a fully deleted boot costs one interval.
  */
 export type GoneIntervals = Readonly<Record<number, readonly Interval[]>>;
 
-/** Whether (boot, seq) was collected. */
+/** Whether (boot, seq) has a tombstone. */
 export function hasGone(gone: GoneIntervals, boot: number, seq: number): boolean {
   const intervals = gone[boot] ?? [];
   const candidate = intervals[firstReaching(intervals, seq)];
   return candidate !== undefined && candidate[0] <= seq;
 }
 
-/** The set with (boot, seq) in it; the same object where it was there already. */
+/** Adds a tombstone. Returns the same object if it already exists. */
 export function addGone(gone: GoneIntervals, boot: number, seq: number): GoneIntervals {
   if (hasGone(gone, boot, seq)) return gone;
   const intervals = gone[boot] ?? [];
-  // The first interval that the number could be joined to ends right before it, or later.
+  // The first interval that `seq` could merge with ends at `seq - 1` or later.
   const at = firstReaching(intervals, seq - 1);
   const before = intervals[at];
   const joinsBefore = before !== undefined && before[1] === seq - 1;
@@ -33,7 +33,7 @@ export function addGone(gone: GoneIntervals, boot: number, seq: number): GoneInt
   return { ...gone, [boot]: intervals.toSpliced(at, replaced, joined) };
 }
 
-/** Index of the first interval that ends at `seq` or later: binary search over disjoint ends. */
+/** Binary search for the index of the first interval that ends at `seq` or later. */
 function firstReaching(intervals: readonly Interval[], seq: number): number {
   let low = 0;
   let high = intervals.length;

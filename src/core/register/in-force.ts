@@ -4,9 +4,9 @@ import type { Command } from "./commands.ts";
 import { isClaimedBy, type Value } from "./value.ts";
 
 /**
- * Whether `value`, which was found and not made by `command`, is what the command asked for: an
- * earlier ballot for it may have been decided without its proposer hearing of it. `before` is what
- * the proposer knew when it first asked.
+ * Whether `value`, which this proposal found instead of producing, already reflects `command`. An
+ * earlier ballot for the command may have been decided without the proposer learning of it.
+ * `before` is the value that the proposer knew before its first ballot.
  */
 export function isInForce(command: Command, value: Value, before: Value): boolean {
   switch (command.kind) {
@@ -38,7 +38,7 @@ function isOpenAt(value: Value, n: number): boolean {
   return value.phase === "OPEN" && value.n === n;
 }
 
-/** Or will be, once its owner has ended it. */
+/** Includes a claimed task whose owner has yet to stop it. */
 function isCancelled(value: Value): boolean {
   return value.phase === "CLAIMED" ? value.stop : isClosedAs(value, "cancelled");
 }

@@ -1,10 +1,10 @@
 import type { NodeId, TaskId } from "../ids.ts";
 import type { Ballot, Content, Value } from "./value.ts";
 
-/** What a proposer, or the creator of a task, asks of one voter about one register. */
+/** A request about one register, from a proposer or a task's creator to one voter. */
 export type Request = CreateRequest | PrepareRequest | AcceptRequest;
 
-/** Makes the register at `epoch`; may be repeated. Tentative until q(V) voters said Ack. */
+/** Creates the register at `epoch`. Idempotent, and tentative until a quorum acknowledges it. */
 export interface CreateRequest {
   readonly kind: "create";
   readonly id: TaskId;
@@ -13,55 +13,55 @@ export interface CreateRequest {
   readonly boot: number;
   readonly seq: number;
   readonly voters: readonly NodeId[];
-  /** Only means something at epoch 0: a later epoch starts from a claim or a second attempt. */
+  /** The fast proposer. Ignored after epoch 0, because later epochs can start from any value. */
   readonly fast?: NodeId;
   readonly init: Value;
-  /** What `init` names. */
+  /** The spec that `init` refers to. */
   readonly content: Content;
-  /** An Accept of this value at the fast ballot, riding along where the origin itself is `fast`. */
+  /** A piggybacked Accept at the fast ballot, if the origin is the fast proposer. */
   readonly accept?: Value;
 }
 
-/** Asks for a promise. All gates on time sit here, none at Accept (PROTOCOL F34). */
+/** Phase 1: requests a promise. All time checks happen here, never at Accept. */
 export interface PrepareRequest {
   readonly kind: "prepare";
   readonly id: TaskId;
   readonly epoch: number;
   readonly ballot: Ballot;
-  /** The attempt n of a `retry(n, lost)`: the voter's lease of it must be over. */
+  /** The attempt n of a `retry(n, lost)`. The voter's lease for it must have expired. */
   readonly lostAttempt?: number;
-  /** Unix milliseconds that the voter's clock must have come to, but for 2 s. */
+  /** The voter's clock must have reached this time (unix milliseconds), with 2 s of tolerance. */
   readonly notBefore?: number;
 }
 
-/** Asks for a vote. */
+/** Phase 2: requests a vote. */
 export interface AcceptRequest {
   readonly kind: "accept";
   readonly id: TaskId;
   readonly epoch: number;
   readonly ballot: Ballot;
   readonly value: Value;
-  /** What `value` names: whoever holds a value holds its content (F26). */
+  /** The spec that `value` refers to. A voter that stores a value must also store its spec. */
   readonly content: Content;
 }
 
-/** A voter's answer. Sent only once everything that it depends on is synced. */
+/** A voter's reply. Sent only after all the state that it depends on is synced. */
 export type Reply = Ack | Nack | Promised | Accepted;
 
-/** The register is there. */
+/** The register exists. */
 export interface Ack {
   readonly kind: "ack";
 }
 
 /**
- * - `conflict`: something else stands under this id, or another value was accepted at this ballot
- * - `gone`: collected here, never to be created again
- * - `unknown`: no such register here
+ * - `conflict`: this id has a different register, or this ballot has a different value
+ * - `gone`: the task has a tombstone here and cannot be created again
+ * - `unknown`: this voter has no such register
  * - `promised`: a higher ballot was promised
- * - `notfast`: a ballot of round 0 that is not that of the register's `fast`
- * - `early`: this voter's clock has not come to the gate
- * - `leased`: the lease of the attempt may still stand here
- * - `damaged`: the register is here and can't be read
+ * - `notfast`: a round-0 ballot from a node other than the fast proposer
+ * - `early`: this voter's clock has not reached `notBefore`
+ * - `leased`: this voter's lease for the attempt may still be valid
+ * - `damaged`: the register exists but cannot be read
  */
 export type NackWhy =
   | "conflict"
@@ -73,28 +73,28 @@ export type NackWhy =
   | "leased"
   | "damaged";
 
-/** A refusal; nothing was changed by the request, except that a riding Accept leaves its Create. */
+/** A rejection. Nothing changed, except that a Create stays if only its Accept was rejected. */
 export interface Nack {
   readonly kind: "nack";
   readonly why: NackWhy;
-  /** The ballot that was refused; absent where a Create was. */
+  /** The rejected ballot; absent if a Create was rejected. */
   readonly ballot?: Ballot;
-  /** With `promised`: the ballot to be exceeded. */
+  /** If `why` is `promised`, the ballot that the proposer must exceed. */
   readonly promised?: Ballot;
 }
 
-/** No lower ballot will be accepted here; and what has been. */
+/** A promise to accept no lower ballot, with the last accepted ballot and value. */
 export interface Promised {
   readonly kind: "promise";
   readonly ballot: Ballot;
   readonly acceptedBallot: Ballot;
   /** Absent while EMPTY. */
   readonly accepted?: Value;
-  /** What `accepted` names; absent where it is EMPTY, or can't be read here. */
+  /** The spec that `accepted` refers to; absent if EMPTY or if this voter cannot read it. */
   readonly content?: Content;
 }
 
-/** This voter's vote for the value of that ballot is on its disk. */
+/** The voter has durably accepted the value of this ballot. */
 export interface Accepted {
   readonly kind: "accepted";
   readonly ballot: Ballot;

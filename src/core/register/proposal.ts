@@ -4,93 +4,91 @@ import type { Command } from "./commands.ts";
 import type { Accepted, AcceptRequest, Nack, PrepareRequest, Promised, Reply } from "./messages.ts";
 import type { Ballot, Content, Value } from "./value.ts";
 
-/** One change of one register. */
+/** One proposed change to one register. */
 export interface ProposalInput {
   readonly id: TaskId;
-  /** Last of the chain, with its voters. */
+  /** The last epoch of the chain; `voters` belongs to it. */
   readonly epoch: number;
   readonly voters: readonly NodeId[];
   readonly fast?: NodeId;
-  /** What the epoch starts from; absent in the key space. */
+  /** The epoch's initial value; absent in the key space. */
   readonly init?: Value;
   readonly self: NodeId;
   readonly boot: number;
   readonly command: Command;
-  /** The greatest round that this node has seen or used for this register. */
+  /** The highest round that this node has seen or used for this register. */
   readonly roundSeen: number;
-  /** Unix milliseconds that a majority of the voters' clocks must have come to; 0 is no gate. */
+  /** A quorum of voters' clocks must have reached this time (unix milliseconds); 0 means none. */
   readonly notBefore?: number;
   /** This node has tried no other ballot on this register since it started. */
   readonly fastAllowed: boolean;
-  /** Content that this node holds: of the value that is expected, and what an edit brings. */
+  /** Specs that this node has: that of the expected value, and the new one of an edit. */
   readonly contents: readonly Content[];
 }
 
-/** What a proposal is stepped with. */
 export type ProposalEvent =
   | { readonly kind: "reply"; readonly from: NodeId; readonly reply: Reply }
-  /** Answer to `need-content`. */
+  /** The response to `need-content`. */
   | { readonly kind: "content"; readonly content: Content }
-  /** Whoever has not answered will not. */
+  /** No more replies are expected. */
   | { readonly kind: "timeout" };
 
-/** What a proposal wants done; the caller does it, in this order. */
+/** Actions for the caller to perform, in order. */
 export type ProposalEffect =
   | {
       readonly kind: "send";
       readonly to: NodeId;
       readonly request: PrepareRequest | AcceptRequest;
     }
-  /** The value to be voted on names content that is not here: fetch it, then step with it. */
+  /** The chosen value's spec is missing here. Fetch it and send a `content` event. */
   | { readonly kind: "need-content"; readonly hash: string }
   | { readonly kind: "done"; readonly result: ProposalResult };
 
-/** How a change ended. `roundSeen` is where the next one about this register must start from. */
+/** The next proposal for the same register must start from `roundSeen`. */
 export type ProposalResult =
-  /** q(V) hold `value`. `applied` is false where the command was rejected and `value` stands. */
+  /** A quorum accepted `value`. If `applied` is false, the command was rejected. */
   | {
       readonly kind: "decided";
       readonly value: Value;
-      /** What `value` names: another proposer's edit may have brought it. */
+      /** The spec that `value` refers to. It may come from another proposer's edit. */
       readonly spec: TaskSpec;
       readonly applied: boolean;
       readonly ballot: Ballot;
       readonly roundSeen: number;
     }
-  /** Nothing was ever decided in this register of the key space, and the command needs a value. */
+  /** This key-space register has never had a value, and the command needs one. */
   | { readonly kind: "empty"; readonly roundSeen: number }
   /**
-   * Fewer than q(V) answered. Where votes were asked for it may be decided or not: assume nothing,
-   * `read` it later.
+   * No quorum replied. If Accepts were sent, the change may or may not have been decided; `read`
+   * the register later to find out.
    */
   | { readonly kind: "unknown"; readonly mayBeDecided?: true; readonly roundSeen: number }
-  /** q(V) no longer have it: the task was collected. */
+  /** A quorum no longer has the register, because the task was deleted. */
   | { readonly kind: "collected"; readonly roundSeen: number }
-  /** A gate kept q(V) from promising: nothing was changed, and later it may pass. */
+  /** A time or lease check blocked the promises. Nothing changed, and a retry may succeed. */
   | { readonly kind: "refused"; readonly why: "early" | "leased"; readonly roundSeen: number };
 
-/** A value to be voted on, and whether the command made it. */
+/** The value for phase 2, and whether the command produced it. */
 export interface Choice {
   readonly value: Value;
   readonly applied: boolean;
 }
 
-/** The same once what it names is here. */
+/** A choice whose spec is available. */
 export interface WholeChoice extends Choice {
   readonly spec: TaskSpec;
 }
 
-/** The last that counts of each voter in this phase, so that a repeated answer counts once. */
+/** One reply per voter for the current phase, so that duplicates count once. */
 export type Answers = ReadonlyMap<NodeId, Promised | Accepted | Nack>;
 
-/** Where a proposal stands. */
 export type Phase =
   | { readonly kind: "preparing"; readonly answers: Answers }
   | { readonly kind: "fetching"; readonly choice: Choice }
   | { readonly kind: "accepting"; readonly choice: WholeChoice; readonly answers: Answers }
   | { readonly kind: "done" };
 
-/** Opaque to callers: step it, never look into it. */
+/** Opaque to callers: only pass it to `stepProposal`. */
 export interface ProposalState {
   readonly input: ProposalInput;
   readonly ballot: Ballot;
@@ -99,5 +97,4 @@ export interface ProposalState {
   readonly phase: Phase;
 }
 
-/** What a step leaves and wants done. */
 export type ProposalStep = readonly [state: ProposalState, effects: readonly ProposalEffect[]];

@@ -23,11 +23,12 @@ import {
 } from "./value.ts";
 
 /**
- * Starts one change (PROTOCOL section 5, `change`): one ballot, never a second one. A node has at
- * most one change of a register under way; what came of it decides what is tried next, and when.
+ * Starts one CASPaxos round with a single ballot (docs/protocol.md). A node runs at most one
+ * proposal per register at a time, and the caller decides from the result whether and when to
+ * retry.
  *
- * The first claim by the node named `fast` needs no promises: its ballot is the lowest, and its
- * value a function of the spec alone, so that it may be repeated even after a restart (F39).
+ * The fast proposer skips Prepare for its first claim. That is safe because its ballot is the
+ * lowest and its value depends only on the spec, so it can be repeated even after a restart.
  */
 export function startProposal(input: ProposalInput): ProposalStep {
   const { self, boot, roundSeen, contents } = input;
@@ -42,12 +43,12 @@ export function startProposal(input: ProposalInput): ProposalStep {
   return [state, sendAll(input, prepareRequest(input, ballot))];
 }
 
-/** Takes in what a voter answered, what was fetched, or that the time is over. */
+/** Advances a proposal with a voter's reply, a fetched spec or a timeout. */
 export function stepProposal(state: ProposalState, event: ProposalEvent): ProposalStep {
   switch (event.kind) {
     case "reply":
-      return isMeant(state, event.from, event.reply)
-        ? takeReply(noteRound(state, event.reply), event.from, event.reply)
+      return isForThisBallot(state, event.from, event.reply)
+        ? handleReply(noteRound(state, event.reply), event.from, event.reply)
         : [state, []];
     case "content":
       return resume(withContent(state, event.content));
@@ -56,14 +57,14 @@ export function stepProposal(state: ProposalState, event: ProposalEvent): Propos
   }
 }
 
-/** The claim that needs no promises, where this is one. */
+/** The value to propose at the fast ballot, if this proposal may skip Prepare. */
 function fastValue(input: ProposalInput): Value | undefined {
   const { command, epoch, fast, self, fastAllowed, init, notBefore = 0 } = input;
   const isFirstClaim = command.kind === "claim" && command.by === self && command.rev === 0;
   if (!fastAllowed || !isFirstClaim || epoch !== 0 || fast !== self) return undefined;
-  // Gates sit at Prepare, so that what has one takes the full ballot.
+  // Time checks happen at Prepare, so a delayed task needs both phases.
   if (notBefore > 0) return undefined;
-  // Undefined over a pause, which the full ballot then finds and tells.
+  // Undefined if the task is paused. The full round then finds and reports that.
   return init === undefined ? undefined : apply(init, command);
 }
 
@@ -80,8 +81,8 @@ function prepareRequest(input: ProposalInput, ballot: Ballot): PrepareRequest {
   };
 }
 
-/** Replies to other ballots are late ones; a refusal for its own promise answers a repeat. */
-function isMeant(
+/** Ignores stale replies to other ballots, and nacks caused by a duplicate of our own Prepare. */
+function isForThisBallot(
   { input, ballot }: ProposalState,
   from: NodeId,
   reply: Reply,
@@ -100,27 +101,27 @@ function noteRound(state: ProposalState, reply: Reply): ProposalState {
   return round > state.roundSeen ? { ...state, roundSeen: round } : state;
 }
 
-function takeReply(state: ProposalState, from: NodeId, reply: Exclude<Reply, Ack>): ProposalStep {
+function handleReply(state: ProposalState, from: NodeId, reply: Exclude<Reply, Ack>): ProposalStep {
   const { phase } = state;
   switch (reply.kind) {
     case "promise": {
       const known = withContent(state, reply.content);
       if (phase.kind !== "preparing") return resume(known);
       const answers = new Map(phase.answers).set(from, reply);
-      return weighPromises({ ...known, phase: { ...phase, answers } }, answers);
+      return countPromises({ ...known, phase: { ...phase, answers } }, answers);
     }
     case "accepted": {
       if (phase.kind !== "accepting") return [state, []];
       const answers = new Map(phase.answers).set(from, reply);
-      return weighVotes({ ...state, phase: { ...phase, answers } }, phase.choice, answers);
+      return countVotes({ ...state, phase: { ...phase, answers } }, phase.choice, answers);
     }
     case "nack":
-      return takeNack(state, from, reply);
+      return handleNack(state, from, reply);
   }
 }
 
-/** A refusal never undoes a promise or a vote of the same voter: it answers a repeat. */
-function takeNack(state: ProposalState, from: NodeId, nack: Nack): ProposalStep {
+/** A nack never overrides the same voter's promise or vote, since it replies to a duplicate. */
+function handleNack(state: ProposalState, from: NodeId, nack: Nack): ProposalStep {
   const { phase } = state;
   if (phase.kind !== "preparing" && phase.kind !== "accepting") return [state, []];
   if (phase.answers.has(from)) return [state, []];
@@ -131,8 +132,8 @@ function takeNack(state: ProposalState, from: NodeId, nack: Nack): ProposalStep 
   return possible < quorum(voters.length) ? end(next, failure(next)) : [next, []];
 }
 
-/** With a quorum of promises: the value of the greatest accepted ballot, and the command on it. */
-function weighPromises(state: ProposalState, answers: Answers): ProposalStep {
+/** Once a quorum has promised, applies the command to the value of the highest accepted ballot. */
+function countPromises(state: ProposalState, answers: Answers): ProposalStep {
   const promises = ofKind(answers, "promise");
   const [first, ...others] = promises;
   if (first === undefined || promises.length < quorum(state.input.voters.length)) {
@@ -144,20 +145,20 @@ function weighPromises(state: ProposalState, answers: Answers): ProposalStep {
   );
   const next = apply(latest.accepted, state.input.command);
   const value = next ?? latest.accepted;
-  // A quorum has promised and accepted nothing: EMPTY stood, and no lower ballot can change that.
+  // A quorum promised and has accepted nothing, so it is EMPTY and no lower ballot can win.
   if (value === undefined) return end(state, { kind: "empty", roundSeen: state.roundSeen });
   return vote(state, { value, applied: next !== undefined });
 }
 
-/** Asks for votes, once the content of the value is here (F26). */
+/** Sends the Accepts, after fetching the value's spec if necessary. */
 function vote(state: ProposalState, choice: Choice): ProposalStep {
   const { input, ballot, contents } = state;
   const { value } = choice;
   const content = contents.find(({ hash }) => hash === value.specHash);
   if (content === undefined) {
     const fetching = { ...state, phase: { kind: "fetching", choice } as const };
-    const isAsked = state.phase.kind === "fetching";
-    return [fetching, isAsked ? [] : [{ kind: "need-content", hash: value.specHash }]];
+    const isRequested = state.phase.kind === "fetching";
+    return [fetching, isRequested ? [] : [{ kind: "need-content", hash: value.specHash }]];
   }
   const { id, epoch } = input;
   const whole = { ...choice, spec: content.spec };
@@ -166,7 +167,7 @@ function vote(state: ProposalState, choice: Choice): ProposalStep {
   return [{ ...state, phase }, sendAll(input, request)];
 }
 
-/** Goes on where only content was missing. */
+/** Continues a proposal that was waiting for a spec. */
 function resume(state: ProposalState): ProposalStep {
   return state.phase.kind === "fetching" ? vote(state, state.phase.choice) : [state, []];
 }
@@ -178,14 +179,14 @@ function withContent(state: ProposalState, content: Content | undefined): Propos
   return { ...state, contents: [...state.contents, content] };
 }
 
-function weighVotes(state: ProposalState, choice: WholeChoice, answers: Answers): ProposalStep {
+function countVotes(state: ProposalState, choice: WholeChoice, answers: Answers): ProposalStep {
   const votes = ofKind(answers, "accepted").length;
   if (votes < quorum(state.input.voters.length)) return [state, []];
   const { ballot, roundSeen } = state;
   return end(state, { kind: "decided", ...choice, ballot, roundSeen });
 }
 
-/** What can be said without a quorum; after votes were asked for, never that nothing changed. */
+/** The result without a quorum. Once Accepts were sent, it never claims that nothing changed. */
 function failure({ input, phase, roundSeen }: ProposalState): ProposalResult {
   if (phase.kind !== "preparing" && phase.kind !== "accepting") {
     return { kind: "unknown", roundSeen };

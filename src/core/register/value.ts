@@ -8,67 +8,63 @@ export interface Ballot {
   readonly boot: number;
 }
 
-/** Below every ballot that anybody proposes. */
+/** Lower than every ballot that is ever proposed. */
 export const ballotZero: Ballot = { round: 0, node: "", boot: 0 };
 
-/** The one ballot of round 0 that a register allows: that of the node named `fast` in it. */
+/** The only round-0 ballot that a register accepts. Its owner, `fast`, may skip Prepare. */
 export function fastBallot(fast: NodeId): Ballot {
   return { round: 0, node: fast, boot: 0 };
 }
 
-/** Negative, zero or positive as `a` is below, equal to or above `b`. */
 export function compareBallots(a: Ballot, b: Ballot): number {
   if (a.round !== b.round) return a.round - b.round;
   if (a.node !== b.node) return a.node < b.node ? -1 : 1;
   return a.boot - b.boot;
 }
 
-/** Votes that decide among `voterCount` voters. */
+/** A strict majority. */
 export function quorum(voterCount: number): number {
   return Math.floor(voterCount / 2) + 1;
 }
 
-/** How an attempt, or a task, ended. */
 export type OutcomeKind = "success" | "error" | "timedout" | "stopped" | "lost";
 
-/** An end, with what is known of it. */
+/** How an attempt or a task ended. */
 export interface Outcome {
   readonly kind: OutcomeKind;
   /** Unix milliseconds on the owner's clock. */
   readonly at: number;
-  /** The command's exit code, where it exited by itself. */
+  /** Set if the command exited normally. */
   readonly exitCode?: number;
-  /** The signal's name (`SIGKILL`), where a signal ended it. */
+  /** The signal's name, such as `SIGKILL`, if a signal ended the command. */
   readonly signal?: string;
-  /** For people: why, where code and signal do not say it. */
+  /** A human-readable explanation, if the exit code and signal are not enough. */
   readonly reason?: string;
 }
 
-/** Why a register is closed. */
 export type ClosedWhy = "done" | "cancelled" | "expired" | "lost" | "skipped";
 
-/** What a register holds. `seq` grows by one with every accepted command. */
+/** The value of a register. Every accepted command except `read` increments `seq`. */
 export type Value = OpenValue | ClaimedValue | ClosedValue | MovedValue;
 
 interface ValueBase {
   readonly seq: number;
-  /** Attempts so far. */
+  /** The number of attempts so far. */
   readonly n: number;
-  /** Attempts that ended and were followed by another one; absent before the first. */
+  /** The number of attempts that ended in a retry; absent if there are none. */
   readonly ended?: number;
-  /** Revision of the content; an edit adds one. */
+  /** The spec's revision, incremented by each edit. */
   readonly rev: number;
-  /** The content: `specHash` of a spec. */
   readonly specHash: string;
-  /** The last edits, newest last: an edit whose fate is unknown is judged by its presence here. */
+  /** Operation ids of the latest edits, newest last. They show whether an edit was applied. */
   readonly ops: readonly string[];
 }
 
-/** Waits for a claim. */
+/** The task is waiting to be claimed. */
 export interface OpenValue extends ValueBase {
   readonly phase: "OPEN";
   readonly paused: boolean;
-  /** Set by what ended the last attempt: unix milliseconds before which none is claimed. */
+  /** Set by a retry or release: no claim before this time, in unix milliseconds. */
   readonly notBefore?: number;
 }
 
@@ -76,37 +72,37 @@ export interface OpenValue extends ValueBase {
 export interface ClaimedValue extends ValueBase {
   readonly phase: "CLAIMED";
   readonly owner: NodeId;
-  /** A cancel was decided: the owner ends the attempt, and no other follows. */
+  /** A cancellation was decided: the owner stops the attempt, and there is no retry. */
   readonly stop: boolean;
 }
 
-/** Whether the last attempt belongs to `node`, which has not ended it. */
+/** Whether `node` owns the current, unfinished attempt. */
 export function isClaimedBy(value: Value | undefined, node: NodeId): value is ClaimedValue {
   return value?.phase === "CLAIMED" && value.owner === node;
 }
 
-/** Over, for good. */
+/** Terminal. */
 export interface ClosedValue extends ValueBase {
   readonly phase: "CLOSED";
   readonly why: ClosedWhy;
   readonly outcome?: Outcome;
-  /** The owner of the last attempt, where there was one. */
+  /** The owner of the last attempt, if any. */
   readonly owner?: NodeId;
 }
 
-/** Goes on at the next epoch, with other voters, from `carry`. */
+/** This epoch is sealed. The next one has the voters `to` and starts from `carry`. */
 export interface MovedValue extends ValueBase {
   readonly phase: "MOVED";
   readonly to: readonly NodeId[];
   readonly carry: OpenValue | ClaimedValue;
 }
 
-/** The value that every register of `spec` starts from: a pure function of the content. */
+/** The initial value of a task's register. It depends only on the spec. */
 export function initialValue(contentHash: string): OpenValue {
   return { phase: "OPEN", paused: false, seq: 0, n: 0, rev: 0, specHash: contentHash, ops: [] };
 }
 
-/** A value together with the content it names, as votes carry it. */
+/** A spec with its hash, as sent along with a register value. */
 export interface Content {
   readonly hash: string;
   readonly spec: TaskSpec;

@@ -1,9 +1,9 @@
 import { posixShellOf, programName } from "./executor.ts";
 
 /**
- * What is started for a command: `X -c command` for any executor X, `cmd /c`, and
- * `powershell -Command` (CONTRACT section 4). A shell would read a command that begins with `-` or
- * `+` as its own options: a space in front keeps it a command.
+ * The argv that runs a command: `cmd /c`, `powershell -Command`, or `X -c command` for any other
+ * executor X (docs/task-types.md). A shell would parse a command that starts with `-` or `+` as
+ * options, so such a command gets a leading space.
  */
 export function argvOf(executor: string, command: string): readonly string[] {
   const program = programName(executor)

@@ -5,24 +5,22 @@ import type { TaskType } from "./task-type.ts";
 import { renderTemplate, templateNames } from "./template.ts";
 import { isVariableName, kindFault, nameAdvice, scalarText } from "./variable.ts";
 
-/** Variables and their values, as a process sees them. */
 export type Environment = Readonly<Record<string, string>>;
 
-/** What is wrong with one variable of a submission; `message` is a sentence. */
+/** A problem with one variable of a submission. `message` is a full sentence. */
 export interface EnvironmentProblem {
   readonly code: "ENVIRONMENT_INVALID" | "VARIABLE_MISSING";
   readonly name: string;
   readonly message: string;
 }
 
-/** Either an environment, or what keeps the given value from being one. */
 export type EnvironmentReading =
   | { readonly kind: "environment"; readonly environment: Environment }
   | { readonly kind: "problems"; readonly problems: readonly EnvironmentProblem[] };
 
 /**
- * The environment in a body or file: an object of scalars, kept as strings (5 is "5", true is
- * "true", null is ""); absent or null is the empty one.
+ * Parses the environment of a request body or file: an object of scalars, which are converted to
+ * strings (5 to "5", true to "true", null to ""). An absent or null environment is empty.
  */
 export function readEnvironment(given: unknown): EnvironmentReading {
   if (given === undefined || given === null) return { kind: "environment", environment: {} };
@@ -35,7 +33,7 @@ export function readEnvironment(given: unknown): EnvironmentReading {
   for (const [name, value] of Object.entries(given)) {
     const text = isVariableName(name)
       ? scalarText(value)
-      : { kind: "refused" as const, why: `is no name for a variable: ${nameAdvice}` };
+      : { kind: "refused" as const, why: `is not a valid variable name: ${nameAdvice}` };
     if (text.kind === "text") entries.push([name, text.text]);
     else problems.push(invalid(name, `environment.${printable(name)} ${text.why}.`));
   }
@@ -51,7 +49,7 @@ function printable(name: string): string {
   return isVariableName(name) ? name : JSON.stringify(name.slice(0, 80));
 }
 
-/** What the type adds to a task's own environment: its defaults where the task gives no value. */
+/** The type's defaults for the variables that the task does not set. */
 export function typeEnvironment(type: TaskType, environment: Environment): Environment {
   return Object.fromEntries(
     type.variables.flatMap(({ name, value }) =>
@@ -66,9 +64,9 @@ export function mergedEnvironment(type: TaskType, environment: Environment): Env
 }
 
 /**
- * Everything that keeps a task of this type from running with this environment: required variables
- * that are missing, values of another kind than declared, names in the command that are defined
- * nowhere, and what is too long to start. Empty where it may be submitted.
+ * Returns every reason why a task of this type cannot run with this environment: missing required
+ * variables, values of the wrong type, undefined variables in the command, and strings that are too
+ * long to execute. An empty result means that the submission is valid.
  */
 export function checkSubmission(
   type: TaskType,
@@ -89,15 +87,15 @@ function missingRequired(type: TaskType, environment: Environment): EnvironmentP
     .filter(({ presence, name }) => presence === "required" && !Object.hasOwn(environment, name))
     .map(({ name, description }) => {
       const meaning = description === undefined ? "" : ` (${description.replace(/[.\s]+$/, "")})`;
-      const message = `${type.name} needs the variable ${name}${meaning}: ${givenInstead(name, environment)}.`;
+      const message = `${type.name} needs the variable ${name}${meaning}: ${missingAdvice(name, environment)}.`;
       return { code: "VARIABLE_MISSING", name, message };
     });
 }
 
-function givenInstead(name: string, environment: Environment): string {
+function missingAdvice(name: string, environment: Environment): string {
   const other = didYouMean(name, Object.keys(environment));
-  const hint = other === undefined ? "" : ` (is ${other} a typing error?)`;
-  return `give it in the environment${hint}`;
+  const hint = other === undefined ? "" : ` (is ${other} a typo?)`;
+  return `set it in the environment${hint}`;
 }
 
 function wrongKinds(type: TaskType, environment: Environment): EnvironmentProblem[] {
@@ -117,7 +115,7 @@ function undefinedNames(type: TaskType, merged: Environment): EnvironmentProblem
     .map((name) => ({
       code: "VARIABLE_MISSING",
       name,
-      message: `the command of ${type.name} uses {{.${name}}}, which is defined nowhere: give ${name} in the environment.`,
+      message: `the command of ${type.name} uses {{.${name}}}, which is not defined: set ${name} in the environment.`,
     }));
 }
 
@@ -125,26 +123,24 @@ function tooLong(merged: Environment): EnvironmentProblem[] {
   return Object.entries(merged)
     .filter(([name, value]) => exceeds(`${name}=${value}`))
     .map(([name]) =>
-      invalid(name, `${name} is longer than the system lets a variable be: upload it as a file.`),
+      invalid(name, `${name} exceeds the system's size limit for a variable: upload it as a file.`),
     );
 }
 
 function commandTooLong(type: TaskType, merged: Environment): EnvironmentProblem[] {
   if (!exceeds(renderTemplate(type.command, merged))) return [];
-  const message = `the command of ${type.name} is longer than the system takes with these values: upload the largest as a file.`;
+  const message = `the command of ${type.name} exceeds the system's size limit with these values: upload the largest as a file.`;
   return [invalid("", message)];
 }
 
-/** Bytes are counted only where they could matter: UTF-8 takes at most 3 for a UTF-16 unit. */
+/** Skips encoding for short strings: a UTF-16 code unit takes at most 3 bytes in UTF-8. */
 function exceeds(text: string): boolean {
   const { commandBytesMax } = limits;
   if (text.length * 3 <= commandBytesMax) return false;
   return new TextEncoder().encode(text).length > commandBytesMax;
 }
 
-/**
- * The error for the problems of {@link checkSubmission} or {@link readEnvironment}, at least one.
- */
+/** The error for one or more problems from {@link checkSubmission} or {@link readEnvironment}. */
 export function environmentError(problems: readonly EnvironmentProblem[]): BlanketError {
   const code = problems[0]?.code ?? "ENVIRONMENT_INVALID";
   const shown = problems.slice(0, 5).map(({ message }) => message);

@@ -1,15 +1,14 @@
-/** The shells whose quoting Blanket knows: one word in single quotes is one word in all of them. */
+/** The shells that Blanket can quote for. All treat a single-quoted string as one word. */
 export const posixShells = ["sh", "bash", "dash", "ksh", "zsh"] as const;
 
-/** A member of {@link posixShells}. */
 export type PosixShell = (typeof posixShells)[number];
 
-/** The executor without its directory: `/bin/bash` is `bash`. */
+/** The executor's base name: `/bin/bash` gives `bash`. */
 export function programName(executor: string): string {
   return executor.slice(Math.max(executor.lastIndexOf("/"), executor.lastIndexOf("\\")) + 1);
 }
 
-/** Which of the known shells an executor is, by its name; undefined for all others. */
+/** Identifies the shell by the executor's base name; undefined if it is not a known shell. */
 export function posixShellOf(executor: string): PosixShell | undefined {
   return posixShells.find((shell) => shell === programName(executor));
 }

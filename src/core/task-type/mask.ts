@@ -1,30 +1,29 @@
 import type { Environment } from "./environment.ts";
 
-/** What stands in place of a value that looks secret. */
+/** The replacement for a value that looks secret. */
 export const masked = "***";
 
-/** Words that make a name secret wherever they stand. */
+/** Words that mark a name as secret in any position. */
 const secretWord =
   /^(?:keys?|tokens?|secrets?|creds?|jwt|bearer|cookies?|authorization|pwd)$|passw|passphrase|credential/;
-/** Words run together: `GITHUBTOKEN`, `CLIENTSECRET`, `APIKEY`; not `MONKEY` or `KEYBOARD`. */
+/** Compound words such as `GITHUBTOKEN` and `APIKEY`, but not `MONKEY` or `KEYBOARD`. */
 const secretEnding =
   /(?:token|secret|(?:api|access|secret|private|priv|ssh|signing|encryption|auth|deploy|license)key)s?$/;
-/** Words that are secret at the end of a name of several: `DB_PASS`, `HTTP_AUTH`. */
+/** Words that are secret only at the end of a longer name: `DB_PASS`, `HTTP_AUTH`. */
 const secretLast = /^(?:pass|auth)$/;
 
-/** Each of those has one of these in it. Hardly any other name does, and it is soon told. */
+/** A fast prefilter: every secret name contains one of these, and few other names do. */
 const secretHint = /key|token|secret|cred|jwt|bearer|cookie|auth|pwd|pass/;
 
 /**
- * The password in an address such as `postgres://user:password@host/`. The scheme is left out: to
- * look for its beginning takes a time that grows with the square of a long value.
+ * The password in a URL such as `postgres://user:password@host/`. The pattern omits the scheme,
+ * because matching it would take quadratic time on a long value.
  */
 const addressPassword = /(:\/\/[^\s/:@]*:)[^\s/@]+@/g;
 
 /**
- * Values for people's eyes: those of names that look secret are replaced by `***`, and so are
- * passwords in addresses. What is not recognised by its name stays readable, so this is a help
- * against glances, not a vault.
+ * Masks an environment for display: values with secret-looking names, and passwords in URLs, become
+ * `***`. This is a heuristic against accidental exposure, not a security boundary.
  */
 export function maskSecrets(environment: Environment): Environment {
   return Object.fromEntries(
@@ -36,8 +35,9 @@ export function maskSecrets(environment: Environment): Environment {
 }
 
 /**
- * Whether a name has a word such as token, secret, password, key or credential. Words end at `_`
- * and where camel case begins a new one; `KEYBOARD`, `MONKEY`, `PWD` and `COMPASS` are not secret.
+ * Whether a name contains a word such as token, secret, password, key or credential. Words are
+ * split at `_` and at camel-case boundaries. `KEYBOARD`, `MONKEY`, `PWD` and `COMPASS` do not
+ * match.
  */
 export function isSecretName(name: string): boolean {
   if (!secretHint.test(name.toLowerCase())) return false;

@@ -10,7 +10,7 @@ import {
   type Scan,
 } from "./shell-state.ts";
 
-/** The beginning of an array element's name, whose subscript is evaluated. */
+/** Matches an unclosed array subscript, whose contents the shell evaluates. */
 export const openSubscript = /^[A-Za-z_]\w*\[[^\]]*$/;
 
 type CodeHandler = (scan: Scan, frame: CodeFrame) => boolean;
@@ -32,13 +32,13 @@ const codeHandlers: Readonly<Record<string, CodeHandler>> = {
   c: caseWord,
 };
 
-/** Reads one token of a command. */
+/** Consumes one token of a command. */
 export function codeStep(scan: Scan, frame: CodeFrame): boolean {
   const handler = codeHandlers[scan.text[scan.at] ?? ""] ?? character;
   return handler(scan, frame);
 }
 
-/** Ends a word. bash goes on reading blanks in the subscript of an assignment: `a[ # "]=1`. */
+/** Ends a word. In the subscript of an assignment, bash reads on past blanks: `a[ # "]=1`. */
 function separator(scan: Scan, frame: CodeFrame): boolean {
   const sure = !openSubscript.test(scan.text.slice(frame.wordFrom, scan.at));
   scan.at += 1;
@@ -46,12 +46,12 @@ function separator(scan: Scan, frame: CodeFrame): boolean {
   return sure;
 }
 
-/** In a list, `a=(…)`, operators are errors, from which bash recovers in the middle of a value. */
+/** An operator inside `a=(…)` is a syntax error, and bash may recover in the middle of a value. */
 function operator(scan: Scan, frame: CodeFrame): boolean {
   return separator(scan, frame) && !frame.list;
 }
 
-/** `case x in a)` has a parenthesis without its partner, which hides the end of `$(…)`. */
+/** `case x in a)` has an unmatched parenthesis, which makes the end of `$(…)` ambiguous. */
 function caseWord(scan: Scan, frame: CodeFrame): boolean {
   if (frame.wordFrom === scan.at && scan.text.startsWith("case", scan.at) && isNested(scan)) {
     return false;
@@ -65,7 +65,7 @@ function isNested(scan: Scan): boolean {
 
 function comment(scan: Scan, frame: CodeFrame): boolean {
   if (frame.wordFrom !== scan.at) return character(scan);
-  // In parentheses, which may be a pattern's, and after `|`, `<`, `>` and `)` it is not always one.
+  // `#` is not always a comment in parentheses (maybe a pattern) or after `|`, `<`, `>` or `)`.
   if (frame.depth > 0 || /[|<>()]/.test(scan.text[scan.at - 1] ?? "\n")) return false;
   const end = scan.text.indexOf("\n", scan.at);
   return skip(scan, end < 0 ? scan.text.length - 1 : end - 1, "comment");

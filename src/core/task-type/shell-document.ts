@@ -1,16 +1,16 @@
-/** A here-document whose operator has been read. */
+/** A here-document whose operator has been parsed. */
 export interface HereDocument {
   /** The line that ends it. */
   readonly delimiter: string;
-  /** The end word was quoted: nothing in the body is expanded. */
+  /** The delimiter was quoted, so the body is not expanded. */
   readonly literal: boolean;
-  /** `<<-`: tabs in front of its lines do not count. */
+  /** `<<-`: leading tabs are ignored. */
   readonly stripsTabs: boolean;
-  /** How deep in substitutions it stands; 1 is the command itself. */
+  /** Its nesting depth in substitutions; 1 is the top level. */
   readonly level: number;
 }
 
-/** The operator's end word, from after `<<`; undefined where shells may differ about it. */
+/** Parses the delimiter after `<<`. Returns undefined if shells may disagree about it. */
 export function readDelimiter(
   text: string,
   from: number,
@@ -25,7 +25,7 @@ export function readDelimiter(
   const written = word.exec(text)?.[0];
   if (written === undefined || written.startsWith("#")) return undefined;
   const end = wordFrom + written.length;
-  // What follows must end the word; a quote or substitution that the pattern left is not plain.
+  // The word must end here. A quote or substitution that the pattern left over is ambiguous.
   if (!/^[\s;&|<>()]?$/.test(text.slice(end, end + 1))) return undefined;
   const delimiter = written.replace(/'([^']*)'|"([^"]*)"|\\(.)/g, "$1$2$3");
   const literal = delimiter !== written;
@@ -34,8 +34,8 @@ export function readDelimiter(
 }
 
 /**
- * Where the bodies that begin at `from` end, in order; undefined where shells may differ about it.
- * A body without its end goes to the end of the text.
+ * Returns the offset after the consecutive bodies that start at `from`, or undefined if shells may
+ * disagree about it. An unterminated body extends to the end of the text.
  */
 export function skipDocuments(
   text: string,
@@ -58,15 +58,15 @@ function skipBody(text: string, from: number, document: HereDocument): number | 
     const whole = text.slice(at, newline < 0 ? text.length : newline);
     const line = document.stripsTabs ? whole.replace(/^\t+/, "") : whole;
     if (line === document.delimiter) return continued ? undefined : next;
-    if (isDoubtful(line, document)) return undefined;
+    if (isAmbiguous(line, document)) return undefined;
     continued = !document.literal && /(?:^|[^\\])(?:\\\\)*\\$/.test(line);
     at = next;
   }
   return text.length;
 }
 
-/** A line that may end the body in one shell and not in another. */
-function isDoubtful(line: string, document: HereDocument): boolean {
+/** Whether the line may end the body in one shell but not in another. */
+function isAmbiguous(line: string, document: HereDocument): boolean {
   if (document.level > 1 && line.startsWith(document.delimiter)) return true;
   return !document.literal && /\$[({]|`/.test(line) && !isBalanced(line);
 }

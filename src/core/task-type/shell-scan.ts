@@ -13,9 +13,10 @@ import {
 } from "./shell-state.ts";
 
 /**
- * Where each NUL character of `text` stands, in order: NULs mark the places of values. This knows
- * only as much of the shell's grammar as decides that, and where shells differ, or it is not sure,
- * all later places are `unknown`: a value must never be put where it would be read as code.
+ * Returns the shell context of each NUL in `text`, in order; the NULs are placeholders for values.
+ * The scanner implements only as much shell grammar as that needs. Once it meets syntax that is
+ * ambiguous or differs between shells, all later contexts are `unknown`, because a value must never
+ * be inserted where it could run as code.
  * @see POSIX.1-2024, Shell Command Language, sections 2.2, 2.3, 2.6 and 2.7.4
  */
 export function scanShell(text: string, shell: PosixShell): readonly Place[] {
@@ -35,7 +36,7 @@ export function scanShell(text: string, shell: PosixShell): readonly Place[] {
   return scan.places;
 }
 
-/** Reads one token; false where it is not sure any more. */
+/** Consumes one token. Returns false if the rest cannot be scanned reliably. */
 function step(scan: Scan): boolean {
   const frame = scan.frames.at(-1);
   if (frame === undefined) return false;
@@ -55,7 +56,7 @@ function step(scan: Scan): boolean {
   }
 }
 
-/** Notes where a value would stand. */
+/** Records the context of a placeholder. */
 function mark(scan: Scan, frame: Frame): boolean {
   scan.places.push(placeOf(scan, frame));
   scan.at += 1;
@@ -76,7 +77,7 @@ function backslash(scan: Scan, frame: Frame): boolean {
   if (text[at + 1] === "\0") {
     scan.places.push("backslash");
   } else if (text[at + 1] === "\n") {
-    // A broken line can tear `$(`, `<<` or `((` apart, which shells then put together again.
+    // A line continuation can split `$(`, `<<` or `((`, which shells then rejoin.
     if (/[$<(]/.test(text[at - 1] ?? "") && scan.escapedAt !== at - 1) return false;
     if (frame.kind === "code" && frame.wordFrom === at) frame.wordFrom = at + 2;
   }
@@ -90,24 +91,24 @@ function dollar(scan: Scan): boolean {
   const after = scan.text[scan.at + 2] ?? "";
   if (next === "[") return false;
   if (next === "(" && after === "(") return enter(scan, 3, arithmetic());
-  // `$(#`: a comment to some, a flag of a glob pattern to others.
+  // `$(#` starts a comment in some shells and a glob flag in others.
   if (next === "(" && after === "#") return false;
   if (next === "(") return enter(scan, 2, code(scan.at + 2));
-  // `${ command; }` of ksh and newer bash, and the flags of zsh.
+  // `${ command; }` in ksh and newer bash, or parameter flags in zsh.
   if (next === "{" && /[\s|(]/.test(after)) return false;
   if (next === "{") return enter(scan, 2, { kind: "parameter" });
-  if (next === "'" && !isDoubled(scan)) return ansiQuotes(scan);
+  if (next === "'" && !isInDoubleQuotes(scan)) return ansiQuotes(scan);
   scan.at += /[#$!?*@0-9-]/.test(next) ? 2 : 1;
   return true;
 }
 
-/** Whether double quotes are around without a command substitution between. */
-function isDoubled(scan: Scan): boolean {
+/** Whether the scanner is inside double quotes, with no command substitution in between. */
+function isInDoubleQuotes(scan: Scan): boolean {
   const inner = scan.frames.findLast(({ kind }) => kind === "code" || kind === "double");
   return inner?.kind === "double";
 }
 
-/** `$'…'`: with escapes in bash, ksh and zsh, a `$` before plain quotes in older POSIX shells. */
+/** `$'…'` has escapes in bash, ksh and zsh. Older POSIX shells see `$` and plain quotes. */
 function ansiQuotes(scan: Scan): boolean {
   const open = scan.at + 1;
   const plainEnd = scan.text.indexOf("'", open + 1);
@@ -132,8 +133,8 @@ function doubleStep(scan: Scan): boolean {
 function parameterStep(scan: Scan): boolean {
   switch (scan.text[scan.at]) {
     case "'":
-      // Between double quotes it depends on the shell and the operator whether this quotes.
-      return !isDoubled(scan) && singleQuotes(scan);
+      // Inside double quotes, the shell and the operator determine whether `'` quotes.
+      return !isInDoubleQuotes(scan) && singleQuotes(scan);
     case '"':
       return enter(scan, 1, { kind: "double" });
     case "}":
@@ -146,7 +147,7 @@ function parameterStep(scan: Scan): boolean {
 }
 
 /**
- * `((…))` and `$((…))`; it may turn out to be a subshell in parentheses, so what differs is unsure.
+ * `((…))` and `$((…))` may really be subshells, so stop at anything that the two read differently.
  */
 function arithmeticStep(scan: Scan, frame: Extract<Frame, { kind: "arithmetic" }>): boolean {
   const { text, at } = scan;

@@ -1,7 +1,7 @@
 import type { PosixShell } from "./executor.ts";
 import type { HereDocument } from "./shell-document.ts";
 
-/** How a shell reads a place in a command; a quoted value may stand only where it is a `word`. */
+/** The shell context of a position in a command. A quoted value is safe only in a `word`. */
 export type Place =
   | "word"
   | "single"
@@ -16,42 +16,42 @@ export type Place =
   | "dollar"
   | "unknown";
 
-/** What the shell is inside of; the outermost frame is the command itself. */
+/** One level of syntactic nesting. The outermost frame is the command itself. */
 export type Frame =
   | { readonly kind: "code"; readonly list: boolean; depth: number; wordFrom: number }
   | { readonly kind: "double" }
   | { readonly kind: "parameter" }
   | { readonly kind: "arithmetic"; depth: number; shifted: boolean };
 
-/** Commands and words: the command itself, or what is in `$(…)`. */
+/** A frame that holds commands: the top level, or the inside of `$(…)`. */
 export type CodeFrame = Extract<Frame, { kind: "code" }>;
 
-/** A scan under way. Functions that read a token answer false where they are not sure any more. */
+/** The scanner's state. Token functions return false once the scan is no longer reliable. */
 export interface Scan {
   readonly text: string;
   readonly shell: PosixShell;
   readonly frames: Frame[];
   readonly places: Place[];
-  /** Here-documents whose bodies begin after the next newline. */
+  /** Here-documents whose bodies start after the next newline. */
   documents: HereDocument[];
   at: number;
-  /** The last character that a backslash took its meaning from. */
+  /** Offset of the last character that was escaped by a backslash. */
   escapedAt: number;
 }
 
-/** A frame of commands; `list` is the `(…)` of an array. */
+/** `list` is true for the `(…)` of an array assignment. */
 export function code(wordFrom: number, list = false): Frame {
   return { kind: "code", list, depth: 0, wordFrom };
 }
 
-/** Goes past the beginning of a frame, and into it. */
+/** Consumes an opening token of `length` characters and pushes its frame. */
 export function enter(scan: Scan, length: number, frame: Frame): boolean {
   scan.frames.push(frame);
   scan.at += length;
   return true;
 }
 
-/** Goes past `last`; the marks before it stand in a `place`. */
+/** Consumes up to and including `last`, and records `place` for each placeholder on the way. */
 export function skip(scan: Scan, last: number, place: Place): boolean {
   const end = last < 0 ? scan.text.length : last + 1;
   for (; scan.at < end; scan.at += 1) {
@@ -60,13 +60,13 @@ export function skip(scan: Scan, last: number, place: Place): boolean {
   return true;
 }
 
-/** Goes past a character that means nothing here. */
+/** Consumes an ordinary character. */
 export function character(scan: Scan): boolean {
   scan.at += 1;
   return true;
 }
 
-/** Goes past `'…'`. */
+/** Consumes `'…'`. */
 export function singleQuotes(scan: Scan): boolean {
   return skip(scan, scan.text.indexOf("'", scan.at + 1), "single");
 }

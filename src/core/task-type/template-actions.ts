@@ -1,27 +1,27 @@
-/** A piece of a command: text as written, or a place for a variable's value. */
+/** A part of a command: literal text or a variable placeholder. */
 export type TemplatePart =
   | { readonly kind: "text"; readonly text: string }
   | { readonly kind: "variable"; readonly name: string; readonly raw: boolean };
 
-/** A part of a command and where it begins in the source. */
+/** A template part and its offset in the source. */
 export interface Positioned {
   readonly part: TemplatePart;
   readonly offset: number;
 }
 
-/** The parts of a command, and what in it looks like an action that Blanket does not know. */
+/** The parts of a command, and an error for each unsupported template action. */
 export interface Actions {
   readonly parts: readonly Positioned[];
   readonly faults: readonly { readonly offset: number; readonly message: string }[];
 }
 
-const place = /\{\{\s*\.([A-Za-z_][A-Za-z0-9_]*)\s*(?:\|\s*(raw)\s*)?\}\}/y;
-/** How Go templates write two braces that are meant as such. */
+const placeholder = /\{\{\s*\.([A-Za-z_][A-Za-z0-9_]*)\s*(?:\|\s*(raw)\s*)?\}\}/y;
+/** The Go template syntax for two literal braces. */
 const literalBraces = /\{\{\s*"\{\{"\s*\}\}/y;
 
 /**
- * Finds `{{.NAME}}`, `{{.NAME | raw}}` and `{{"{{"}}`. Shell text has double braces of its own
- * (brace expansion, awk, JSON): they stay as they are unless they look like a template's action.
+ * Finds `{{.NAME}}`, `{{.NAME | raw}}` and `{{"{{"}}`. Shell code has its own double braces (brace
+ * expansion, awk, JSON), which are left alone unless they look like a template action.
  */
 export function readActions(source: string): Actions {
   const parts: Positioned[] = [];
@@ -50,7 +50,7 @@ type Found =
   | { readonly kind: "text"; readonly end: number };
 
 function actionAt(source: string, at: number): Found {
-  const variable = matchAt(place, source, at);
+  const variable = matchAt(placeholder, source, at);
   if (variable !== null) {
     const [whole, name = "", raw] = variable;
     const part = { kind: "variable", name, raw: raw !== undefined } as const;
@@ -83,12 +83,10 @@ function lineEnd(source: string, at: number): number {
 
 const actionKeyword =
   /^(?:if|else|end|range|with|template|block|define|break|continue|nil|true|false)\b/;
-/**
- * `.NAME` where a Go template would take it for a field: at the beginning, or after a separator.
- */
+/** `.NAME` in a position where a Go template reads it as a field: first, or after a separator. */
 const fieldAnywhere = /^\.(?![./])|[\s(|{]\.[A-Za-z_]/;
 const goVariable = /^\$(?:[A-Za-z_]|\s|$|:)/;
-/** `NAME`, `secrets.TOKEN`, `NAME | raw`: most likely the dot in front is missing. */
+/** `NAME`, `secrets.TOKEN` or `NAME | raw`: the leading dot is probably missing. */
 const loneName = /^[A-Za-z_][\w.]*(?:\s*\|.*)?$/;
 const goText = /^(?:"[^"]*"|`[^`]*`|\/\*.*\*\/)$/;
 
@@ -102,7 +100,7 @@ function faultMessage(content: string, closed: boolean): string {
   const shown = content.length > 40 ? `${content.slice(0, 40)}…` : content;
   if (!closed) return `{{${shown} is not closed: write {{.NAME}}, with two braces on each side.`;
   return (
-    `{{${shown}}} is not an action that Blanket knows: write {{.NAME}} for a variable's value as ` +
-    `one word, {{.NAME | raw}} for its plain text, or {{"{{"}} for two braces.`
+    `{{${shown}}} is not a supported template action: write {{.NAME}} for a variable's value as ` +
+    `one quoted word, {{.NAME | raw}} for its unquoted value, or {{"{{"}} for two literal braces.`
   );
 }

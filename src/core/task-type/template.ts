@@ -10,23 +10,23 @@ export interface Template {
   readonly parts: readonly TemplatePart[];
 }
 
-/** What is wrong with a command, where in it; lines and columns count from 1. */
+/** A problem in a command. Lines and columns count from 1. */
 export interface TemplateProblem {
   readonly message: string;
   readonly line: number;
   readonly column: number;
 }
 
-/** Either a command that can be rendered, or what keeps it from being one, in order of place. */
+/** A template, or its problems in source order. */
 export type TemplateReading =
   | { readonly kind: "template"; readonly template: Template }
   | { readonly kind: "problems"; readonly problems: readonly TemplateProblem[] };
 
 /**
- * Reads a command. `{{.NAME}}` becomes the variable's value as one shell word, which is accepted
- * only where the shell will read it so; `{{.NAME | raw}}` becomes the value as it is, anywhere;
- * `{{"{{"}}` becomes two braces. Other text in double braces stays, unless it looks like an action
- * of a Go template, which the original Blanket had and this one does not know.
+ * Parses a command. `{{.NAME}}` inserts the variable's value as one quoted shell word, and is
+ * allowed only where the shell will read it as one. `{{.NAME | raw}}` inserts the value unquoted,
+ * anywhere. `{{"{{"}}` inserts two braces. Other text in double braces is kept, unless it looks
+ * like a Go template action: the original Blanket supported those, and this one rejects them.
  */
 export function parseTemplate(source: string, executor: string): TemplateReading {
   const nul = source.indexOf("\0");
@@ -38,7 +38,7 @@ export function parseTemplate(source: string, executor: string): TemplateReading
   return { kind: "template", template: { source, parts: parts.map(({ part }) => part) } };
 }
 
-const nulMessage = "a NUL byte cannot stand in a command: remove it.";
+const nulMessage = "a command cannot contain a NUL byte: remove it.";
 
 interface Fault {
   readonly offset: number;
@@ -53,7 +53,7 @@ function problemsOf(source: string, faults: readonly Fault[]): TemplateReading {
   return { kind: "problems", problems };
 }
 
-/** The quoted places that the executor would not read as one word. */
+/** Finds the quoted placeholders that the executor would not read as one word. */
 function misplacedQuotes(parts: readonly Positioned[], executor: string): Fault[] {
   const variables = parts.flatMap(({ part, offset }) =>
     part.kind === "variable" ? [{ ...part, offset }] : [],
@@ -64,15 +64,15 @@ function misplacedQuotes(parts: readonly Positioned[], executor: string): Fault[
   const places = shell === undefined ? [] : scanShell(text, shell);
   return variables.flatMap(({ name, raw, offset }, index) => {
     if (raw) return [];
-    if (shell === undefined) return [{ offset, message: foreignExecutor(name, executor) }];
+    if (shell === undefined) return [{ offset, message: unsupportedExecutor(name, executor) }];
     const place = places[index] ?? "unknown";
     return place === "word" ? [] : [{ offset, message: misplaced(name, place) }];
   });
 }
 
-function foreignExecutor(name: string, executor: string): string {
+function unsupportedExecutor(name: string, executor: string): string {
   return (
-    `Blanket can quote {{.${name}}} for ${posixShells.join(", ")}, and not for ${executor}: ` +
+    `Blanket can quote {{.${name}}} for ${posixShells.join(", ")}, but not for ${executor}: ` +
     `read $${name} from the environment, or write {{.${name} | raw}} to insert it unquoted.`
   );
 }
@@ -88,31 +88,30 @@ const placeWords: Readonly<Record<Exclude<Place, "word">, string>> = {
   subscript: "inside a subscript […]",
   backslash: "right after a backslash",
   dollar: "right after a $",
-  unknown: "after something that shells read in different ways",
+  unknown: "after syntax that shells parse differently",
 };
 
 function misplaced(name: string, place: Exclude<Place, "word">): string {
   const braces =
     place === "single" || place === "double"
-      ? ` For braces that are meant for another program write {{"{{"}}.${name}}}.`
+      ? ` To pass the braces to another program, write {{"{{"}}.${name}}}.`
       : "";
   return (
-    `{{.${name}}} stands ${placeWords[place]}, where a quoted value could be executed or changed: ` +
+    `{{.${name}}} is ${placeWords[place]}, where a quoted value could be executed or changed: ` +
     `${place === "single" ? "end the quotes before it and write" : "write"} $${name}, ` +
     `or {{.${name} | raw}} to insert it unquoted.${braces}`
   );
 }
 
-/** The names that a template needs, each once, in order of first use. */
+/** The distinct variable names of a template, in order of first use. */
 export function templateNames(template: Template): readonly string[] {
   const names = template.parts.flatMap((part) => (part.kind === "variable" ? [part.name] : []));
   return [...new Set(names)];
 }
 
 /**
- * The command to run with these variables. Values are inserted in one pass: what they hold is never
- * read as a template.
- * @throws VARIABLE_MISSING for a name that the environment does not define
+ * Renders the command in a single pass, so values are never interpreted as templates.
+ * @throws VARIABLE_MISSING if the environment does not define a variable
  */
 export function renderTemplate(
   template: Template,
@@ -129,13 +128,13 @@ export function renderTemplate(
 }
 
 function undefinedName(name: string): BlanketError {
-  const sentence = `the command uses {{.${name}}}, which is defined nowhere: give ${name} in the environment.`;
-  return new BlanketError("VARIABLE_MISSING", sentence, { name });
+  const message = `the command uses {{.${name}}}, which is not defined: set ${name} in the environment.`;
+  return new BlanketError("VARIABLE_MISSING", message, { name });
 }
 
 /**
- * One word of a POSIX shell that means exactly `value`: in single quotes nothing is special but the
- * single quote itself (POSIX.1-2024, Shell Command Language, 2.2.2).
+ * Quotes `value` as one POSIX shell word. Inside single quotes, only the single quote itself is
+ * special (POSIX.1-2024, Shell Command Language, 2.2.2).
  */
 export function quoteWord(value: string): string {
   return `'${value.replaceAll("'", `'\\''`)}'`;

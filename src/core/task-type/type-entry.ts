@@ -1,17 +1,17 @@
 import type { TaskType, TypeProblem } from "./task-type.ts";
 
-/** A task type file as it stands on disk now. */
+/** The current contents of a task type file. */
 export interface TypeEntry {
   readonly name: string;
   /** Absolute path. */
   readonly configFile: string;
-  /** SHA-256 of the file's bytes in hexadecimal; empty where they could not be read. */
+  /** SHA-256 of the file in hexadecimal; empty if the file could not be read. */
   readonly digest: string;
-  /** Unix milliseconds when this content was first read. */
+  /** When this content was first read, in unix milliseconds. */
   readonly loadedAt: number;
-  /** The parsed TOML as JSON values, or null where it does not parse. */
+  /** The parsed TOML as JSON values, or null if parsing failed. */
   readonly document: Readonly<Record<string, unknown>> | null;
-  /** Absent where there are problems. */
+  /** Absent if there are problems. */
   readonly type?: TaskType;
   readonly problems: readonly TypeProblem[];
 }

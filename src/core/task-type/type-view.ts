@@ -1,20 +1,20 @@
 import type { TypeProblem } from "./task-type.ts";
 
-/** A task type as REST answers it: what is known of its file, beside what the file says. */
+/** A task type as the REST API returns it: the file's metadata, next to its contents. */
 export interface TaskTypeView {
   readonly name: string;
-  /** Absolute path on the node that answers. */
+  /** Absolute path on the responding node. */
   readonly configFile: string;
   /** SHA-256 of the file in hexadecimal. */
   readonly versionHash: string;
   /** Unix seconds. */
   readonly loadedTs: number;
-  /** Tasks of it can run. */
+  /** Whether tasks of this type can run. */
   readonly valid: boolean;
   readonly problems: readonly TypeProblem[];
-  /** Node name to the hash that it has. */
+  /** The hash of each node's copy, by node name. */
   readonly nodes: Readonly<Record<string, string>>;
-  /** As the file says it, so that it may be of any kind where the file is not valid. */
+  /** Copied from the file, so these three can have any type if the file is invalid. */
   readonly description?: unknown;
   readonly tags?: unknown;
   readonly timeout?: unknown;

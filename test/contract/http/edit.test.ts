@@ -70,7 +70,7 @@ describe("PATCH /task/:id", () => {
     ['{"notBefore": "soon"}', "FIELD_INVALID", /valid time/],
     ['{"timeout": "soon"}', "FIELD_INVALID", /valid duration/],
     ['{"environment": {"A": {}}}', "ENVIRONMENT_INVALID", /environment\.A/],
-    ['{"environment": {"1": null}}', "ENVIRONMENT_INVALID", /no name for a variable/],
+    ['{"environment": {"1": null}}', "ENVIRONMENT_INVALID", /not a valid variable name/],
     ['{"files": {"a": "b"}}', "FIELD_INVALID", /files/],
   ])("refuses %s", async (body, code, sentence) => {
     const answer = await rest.ask("PATCH", path, { body });

@@ -34,5 +34,5 @@ it("what was cut out of a log is one line in its archive", async () => {
   await unpackArchive(archive, unpacked);
   expect(await readdir(unpacked)).toEqual(["blanket.stdout.log"]);
   const log = await readFile(join(unpacked, "blanket.stdout.log"), "utf8");
-  expect(log).toMatch(/^first\0+\n\[cut: \d+ bytes, since .*\]\n\0+last$/);
+  expect(log).toMatch(/^first\0+\n\[cut: \d+ bytes, because .*\]\n\0+last$/);
 });

@@ -227,7 +227,7 @@ describe("a bad file", () => {
       ["good", true],
       ["odd name", false],
     ]);
-    expect(types.all().at(-1)?.problems[0]?.message).toContain("use letters, digits");
+    expect(types.all().at(-1)?.problems[0]?.message).toContain("letters, digits");
   });
 
   it("is logged with file, line and column once for each change", () => {

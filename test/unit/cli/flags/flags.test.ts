@@ -175,8 +175,8 @@ describe("the start of a task", () => {
 
   test.each([
     ["1h", "2026-11-24T12:00Z", "--in and --at cannot be used together."],
-    ["soon", undefined, '--in is "soon"; write seconds'],
-    [undefined, "tomorrow", '--at is "tomorrow"; write RFC 3339'],
+    ["soon", undefined, '--in is "soon"; use seconds'],
+    [undefined, "tomorrow", '--at is "tomorrow"; use RFC 3339'],
   ])("%s %s is refused", (delay, at, sentence) => {
     expect(() => readStart(delay, at, now)).toThrow(sentence);
   });

@@ -182,7 +182,7 @@ describe("parseTaskType", () => {
   );
 
   it.each([
-    [{ timeout: true }, "timeout: timeout is not a duration: write seconds"],
+    [{ timeout: true }, "timeout: timeout is not a duration: use seconds"],
     [{ timeout: "soon" }, "timeout: timeout is not a duration"],
     [{ timeout: -1 }, "timeout: timeout is not a duration"],
     [{ kill_grace: "10 parsecs" }, "kill_grace: kill_grace is not a duration"],
@@ -217,11 +217,11 @@ describe("parseTaskType", () => {
     [{ environment: { optional: [{ name: "A", type: "int" }] } }, "must be one of string, integer"],
     [
       { environment: { default: [{ name: "A", value: "x", type: "integer" }] } },
-      'environment.default[0].value: environment.default[0].value must be a whole number, and is "x".',
+      'environment.default[0].value: environment.default[0].value must be a whole number, but is "x".',
     ],
     [
       { environment: { default: [{ name: "A", value: "a\0" }] } },
-      "environment.default[0].value holds a NUL byte",
+      "environment.default[0].value contains a NUL byte",
     ],
     [
       { environment: { default: [{ name: "A", value: 1 }], optional: [{ name: "A" }] } },

@@ -17,7 +17,7 @@ const file: ResultFile = {
     for (let at = start; at < log.length; at += 3) yield Buffer.from(log.slice(at, at + 3));
   },
 };
-const line = "\n[cut: 6 bytes, since the log was longer than it may be]\n";
+const line = "\n[cut: 6 bytes, because the log exceeded its size limit]\n";
 
 async function textFrom(rest: ResultFile, start?: number): Promise<string> {
   const parts: Uint8Array[] = [];
@@ -44,7 +44,7 @@ it.each([
 });
 
 it("offsets in and behind a hole move to behind its line", () => {
-  const behind = 10 + "\n[cut: 990 bytes, since the log was longer than it may be]\n".length;
+  const behind = 10 + "\n[cut: 990 bytes, because the log exceeded its size limit]\n".length;
   const moved = [10, 11, 1_005].map((offset) => offsetInRest(offset, { from: 10, to: 1_000 }));
   expect(moved).toEqual([10, behind, behind + 5]);
 });

@@ -70,15 +70,15 @@ describe("readEnvironment", () => {
   it.each([
     [{ A: { b: 1 } }, "environment.A is an object"],
     [{ A: [1] }, "environment.A is a list"],
-    [{ A: "a\0b" }, "environment.A holds a NUL byte"],
-    [{ "A-B": 1 }, 'environment."A-B" is no name for a variable'],
-    [{ "1A": 1 }, 'environment."1A" is no name'],
-    [{ "": 1 }, 'environment."" is no name'],
-    [{ "A=B": 1 }, "is no name"],
-    [{ "A\0": 1 }, "is no name"],
-    [{ "A\n": 1 }, "is no name"],
-    [{ É: 1 }, "is no name"],
-    [{ A: 2 ** 53 }, "environment.A is a number that JSON does not keep exactly"],
+    [{ A: "a\0b" }, "environment.A contains a NUL byte"],
+    [{ "A-B": 1 }, 'environment."A-B" is not a valid variable name'],
+    [{ "1A": 1 }, 'environment."1A" is not a valid variable name'],
+    [{ "": 1 }, 'environment."" is not a valid variable name'],
+    [{ "A=B": 1 }, "is not a valid variable name"],
+    [{ "A\0": 1 }, "is not a valid variable name"],
+    [{ "A\n": 1 }, "is not a valid variable name"],
+    [{ É: 1 }, "is not a valid variable name"],
+    [{ A: 2 ** 53 }, "environment.A is a number that JSON cannot represent exactly"],
     [{ A: 1e21 }, "put it in quotes"],
     [{ A: Number.NaN }, "put it in quotes"],
   ])("refuses %j with its path", (given, sentence) => {
@@ -132,11 +132,11 @@ describe("checkSubmission", () => {
         code: "VARIABLE_MISSING",
         name: "SCENE",
         message:
-          "render needs the variable SCENE (The file to render): give it in the environment (is SCEN a typing error?).",
+          "render needs the variable SCENE (The file to render): set it in the environment (is SCEN a typo?).",
       },
     ]);
     expect(checkSubmission(typeOf("x", [required]), {})[0]?.message).toContain(
-      "give it in the environment",
+      "set it in the environment",
     );
   });
 

@@ -190,10 +190,10 @@ describe("a quoted place", () => {
     ["echo \\{{.A}}", "right after a backslash"],
     ["echo ${{.A}}", "right after a $"],
     ["echo $${{.A}}", "right after a $"],
-    ["cat <<{{.A}}\nx\n", "shells read in different ways"],
+    ["cat <<{{.A}}\nx\n", "shells parse differently"],
   ])("is refused in %j: %s", (source, where) => {
     const message = firstProblem(source);
-    expect(message).toContain(`{{.A}} stands `);
+    expect(message).toContain(`{{.A}} is `);
     expect(message).toContain(where);
     expect(message).toContain("write $A, or {{.A | raw}}");
   });

@@ -309,7 +309,7 @@ describe("a log whose middle was freed", () => {
     const shown = events.flatMap((event) => (event.kind === "line" ? [event] : []));
     const cut = shown.findIndex(({ text }) => text.startsWith("[cut: "));
     expect(shown[cut]).toMatchObject({
-      text: `[cut: ${to - from} bytes, since the log was longer than it may be]`,
+      text: `[cut: ${to - from} bytes, because the log exceeded its size limit]`,
       position: { stdout: to },
     });
     expect(shown[cut - 1]?.position.stdout).toBe(from);

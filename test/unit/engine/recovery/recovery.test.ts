@@ -65,7 +65,9 @@ describe("a daemon that comes back", () => {
     const unsafe = await next.submit({});
     runner.reboot();
     const last = await next.restart();
-    expect((await last.reaches(unsafe.id, "LOST")).reason).toContain("nobody was watching");
+    expect((await last.reaches(unsafe.id, "LOST")).reason).toContain(
+      "exit status was not recorded",
+    );
     expect(runner.launched.filter(({ id }) => id === unsafe.id)).toHaveLength(1);
   });
 
