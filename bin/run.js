@@ -1,13 +1,13 @@
 #!/usr/bin/env node
-// Parses on any Node: says what is needed before importing anything that would fail without a word.
+// Uses old syntax so that any Node.js can parse it and report the required version.
 var major = Number(process.versions.node.split(".")[0]);
 if (major < 24) {
   process.stderr.write(
-    "blanket needs Node 24 or newer, and this is " +
+    "blanket requires Node 24 or newer, but found " +
       process.version +
       " (" +
       process.execPath +
-      "): install it, or run `npm ci` in a checkout of Blanket, which brings Node 24 along.\n",
+      "). Install Node 24, or run `npm ci` in the Blanket checkout, which installs it.\n",
   );
   process.exit(1);
 }
@@ -15,7 +15,7 @@ import("../dist/cli/entry.js").catch(function (error) {
   var isUnbuilt = error && error.code === "ERR_MODULE_NOT_FOUND" && /entry\.js/.test(error.message);
   process.stderr.write(
     isUnbuilt
-      ? "blanket: it is not built yet; run `npm ci` in the checkout.\n"
+      ? "blanket: not built yet; run `npm ci` in the checkout.\n"
       : String(error && error.stack) + "\n",
   );
   process.exit(1);

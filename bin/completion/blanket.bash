@@ -1,8 +1,8 @@
-# Completes lines of blanket in bash. What may stand where is decided by blanket itself, which
-# answers a line for each word, `WORD<tab>WHAT IT IS`, or `:files`.
+# Bash completion for blanket. `blanket completion --line` prints one `WORD<tab>DESCRIPTION` line
+# per candidate, or `:files` to request file name completion.
 _blanket() {
   local line=${COMP_LINE:0:COMP_POINT} found
-  # readline replaces only what stands behind the last of its word breaks, such as a flag's =.
+  # readline replaces only the text after the last word-break character, such as a flag's =.
   local typed=${line##*[[:space:]]}
   local kept=${typed%"${typed##*[$COMP_WORDBREAKS]}"}
   COMPREPLY=()

@@ -1,5 +1,5 @@
-# Completes lines of blanket in fish. What may stand where is decided by blanket itself, which
-# answers a line for each word, `WORD<tab>WHAT IT IS`, or `:files`.
+# Fish completion for blanket. `blanket completion --line` prints one `WORD<tab>DESCRIPTION` line
+# per candidate, or `:files` to request file name completion.
 function __blanket
     set -l line (commandline --cut-at-cursor --current-process | string collect)
     for found in (blanket completion --line "$line" 2>/dev/null)

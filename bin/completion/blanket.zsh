@@ -1,6 +1,6 @@
 #compdef blanket
-# Completes lines of blanket in zsh. What may stand where is decided by blanket itself, which
-# answers a line for each word, `WORD<tab>WHAT IT IS`, or `:files`.
+# Zsh completion for blanket. `blanket completion --line` prints one `WORD<tab>DESCRIPTION` line
+# per candidate, or `:files` to request file name completion.
 _blanket() {
   local line="${(j: :)words[1,CURRENT-1]} $PREFIX"
   local -a found=("${(@f)$(blanket completion --line "$line" 2> /dev/null)}")

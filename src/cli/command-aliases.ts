@@ -1,2 +1,2 @@
-/** Other names: those of the original Blanket. */
+/** Command names of the original Blanket. */
 export const aliases: Readonly<Record<string, string>> = { "task-validate": "validate" };

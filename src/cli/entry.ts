@@ -1,9 +1,8 @@
 import { fastPs } from "./fast/ps.ts";
 
 /**
- * What `blanket` starts: `ps`, and what shells ask while somebody types, by paths that load next to
- * nothing, all else by oclif. The build makes one file of this and of all that `ps` needs
- * (scripts/bundle.ts).
+ * Entry point. `ps` and shell completion take fast paths that load almost nothing, and every other
+ * command goes through oclif. scripts/bundle.ts bundles this file with everything that `ps` needs.
  */
 const argv = process.argv.slice(2);
 const text = argv[0] === "ps" ? await fastPs(argv.slice(1), process.env) : undefined;
@@ -12,7 +11,7 @@ if (text !== undefined) writeOut(text);
 else if (argv[0] === "completion" && argv[1] === "--line") {
   const { answerLine } = await import("./complete/answer-line.ts");
   writeOut(await answerLine(argv[2] ?? "", process.env));
-  // A node that is asked in vain must not hold up who types.
+  // A pending request to an unresponsive node must not block the shell.
   process.exit();
 } else {
   keepCompiled();
@@ -20,9 +19,7 @@ else if (argv[0] === "completion" && argv[1] === "--line") {
   await main(argv);
 }
 
-/**
- * Straight to the file descriptor: cheaper than the stream, which takes over from a slow reader.
- */
+/** Writes directly to the descriptor, which is cheaper. Falls back to the stream on EAGAIN. */
 function writeOut(whole: string): void {
   let bytes = Buffer.from(whole);
   try {
@@ -31,14 +28,14 @@ function writeOut(whole: string): void {
   } catch (error) {
     const code = error instanceof Error && "code" in error ? error.code : undefined;
     if (code === "EAGAIN") process.stdout.write(bytes);
-    // Whoever read has gone: `blanket ps | head` is no failure.
+    // A closed pipe, as in `blanket ps | head`, is not an error.
     else if (code !== "EPIPE") throw error;
   }
 }
 
 /**
- * A sixth of a command's start is compiling what it loads, so Node keeps the result. In a directory
- * of this user's own: the default one, under /tmp, could be prepared by somebody else.
+ * Enables the compile cache, which saves about a sixth of the startup time. Uses the user's cache
+ * directory, because another user could plant code in the default one under /tmp.
  */
 function keepCompiled(): void {
   const { XDG_CACHE_HOME, HOME } = process.env;

@@ -13,21 +13,18 @@ import { print } from "./terminal/terminal.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/**
- * What oclif reads of a package, without its commands: the table finds those, one file at a time.
- */
+/** Package metadata for oclif. It lists no commands, because the table loads them on demand. */
 const pjson = {
   name: "@blanket-project/blanket",
   version,
   type: "module",
-  description: "Runs commands on your machines: equal nodes, no master, no broker.",
   oclif: { bin: "blanket", dirname: "blanket", topicSeparator: " " },
 } as unknown as PJSON;
 
 /** Otherwise oclif looks for plugins in the user's own directories, which may be unreadable. */
 const noPlugins = { userPlugins: false, devPlugins: false };
 
-/** Runs one command line. Never throws: what fails is said on stderr, with the exit code for it. */
+/** Runs one command line. Never throws: an error goes to stderr and sets the exit code. */
 export async function main(argv: readonly string[]): Promise<void> {
   endQuietlyWhenNobodyReads();
   try {
@@ -37,7 +34,7 @@ export async function main(argv: readonly string[]): Promise<void> {
   }
 }
 
-/** `blanket ps | head` is no failure, nor is `blanket logs 0e4f 2>&1 | head`. */
+/** A closed pipe, as in `blanket ps | head` or `blanket logs 0e4f 2>&1 | head`, is not an error. */
 function endQuietlyWhenNobodyReads(): void {
   for (const stream of [process.stdout, process.stderr]) {
     stream.on("error", (error: NodeJS.ErrnoException) => {
@@ -50,7 +47,7 @@ async function dispatch(argv: readonly string[]): Promise<void> {
   const [first, ...rest] = argv;
   if (asksForHelp(argv)) return showHelp(argv);
   if (first === "--version" || first === "-v") return runCommand("version", rest);
-  // Bare `blanket`, with flags or without, is a node.
+  // `blanket` without a command starts a node.
   if (first === undefined || first.startsWith("-")) return runCommand("node", argv);
   return runCommand(aliases[first] ?? first, rest);
 }
@@ -58,7 +55,7 @@ async function dispatch(argv: readonly string[]): Promise<void> {
 async function runCommand(id: string, argv: readonly string[]): Promise<void> {
   const load = Object.hasOwn(commands, id) ? commands[id] : undefined;
   if (load === undefined) throw unknownCommand(id);
-  // Before all that takes time: `ps` and /proc show arguments to everybody, join tokens among them.
+  // Do this before any slow step: `ps` and /proc expose arguments, including join tokens.
   if (id === "node") process.title = "blanket node";
   const command = await load();
   command.id = id;
@@ -69,13 +66,14 @@ async function runCommand(id: string, argv: readonly string[]): Promise<void> {
 
 function unknownCommand(id: string): BlanketError {
   const close = didYouMean(id, ["help", ...Object.keys(commands), ...Object.keys(aliases)]);
-  const advice = close === undefined ? "`blanket help` lists all." : `did you mean ${close}?`;
-  return new BlanketError("COMMAND_INVALID", `there is no command ${id}; ${advice}`, {
+  const advice =
+    close === undefined ? "run `blanket help` to list the commands." : `did you mean ${close}?`;
+  return new BlanketError("COMMAND_INVALID", `unknown command ${id}; ${advice}`, {
     command: id,
   });
 }
 
-/** `--help` anywhere in front of `--`, or `help`. */
+/** True for `help`, or for `--help` anywhere before `--`. */
 function asksForHelp(argv: readonly string[]): boolean {
   const end = argv.indexOf("--");
   const own = end < 0 ? argv : argv.slice(0, end);
@@ -89,7 +87,7 @@ async function showHelp(argv: readonly string[]): Promise<void> {
   const outlines = await readOutlines();
   const { columns } = readScreen(process.env);
   if (first === undefined) return print(renderCommands(outlines, columns));
-  // As in `dispatch`: flags alone are those of a node.
+  // As in `dispatch`, flags without a command belong to `blanket node`.
   const id = first.startsWith("-") ? "node" : (aliases[first] ?? first);
   const outline = Object.hasOwn(outlines, id) ? outlines[id] : undefined;
   if (outline === undefined) throw unknownCommand(id);

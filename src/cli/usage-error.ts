@@ -2,15 +2,15 @@ import { didYouMean } from "../core/did-you-mean.ts";
 import { BlanketError } from "../core/errors.ts";
 
 /**
- * What oclif's parser throws, by the members that its errors carry: their classes are not exported,
- * and their messages are paragraphs.
+ * The shape of oclif's parse errors. Their classes are not exported, and their messages span
+ * several paragraphs.
  */
 interface ParseError {
   readonly message: string;
   readonly oclif?: { readonly exit?: number };
   /** Unknown flags, as typed. */
   readonly flags?: readonly string[];
-  /** Missing arguments as they are declared, or surplus ones as typed. */
+  /** Declarations of missing arguments, or unexpected arguments as typed. */
   readonly args?: readonly ({ readonly name: string } | string)[];
   readonly parse?: {
     readonly input?: {
@@ -20,7 +20,7 @@ interface ParseError {
   };
 }
 
-/** One sentence for a command that was typed wrong; undefined where that is not what happened. */
+/** Converts an oclif parse error to a one-line error. Returns undefined for any other error. */
 export function usageError(error: unknown): BlanketError | undefined {
   if (!(error instanceof Error) || !("oclif" in error)) return undefined;
   const { message, flags, args, parse } = error as ParseError;
@@ -43,8 +43,8 @@ function unknownFlag(
   if (close !== undefined) return `\`${command}\` has no flag ${flag}; did you mean ${close}?`;
   const advice =
     command === "blanket run"
-      ? "put -- before the command that is to run"
-      : `\`${command} --help\` lists all`;
+      ? "put -- before the command that you want to run"
+      : `see \`${command} --help\``;
   return `\`${command}\` has no flag ${flag}; ${advice}.`;
 }
 
@@ -52,13 +52,13 @@ function wrongArguments(args: ParseError["args"], command: string): string | und
   const [first] = args ?? [];
   if (first === undefined) return undefined;
   if (typeof first === "string") {
-    return `\`${command}\` does not take ${JSON.stringify(first)}; \`${command} --help\` shows what it takes.`;
+    return `unexpected argument ${JSON.stringify(first)}; see \`${command} --help\`.`;
   }
   const name = first.name.toUpperCase();
-  return `\`${command}\` needs ${name}; \`${command} --help\` shows how.`;
+  return `\`${command}\` requires ${name}; see \`${command} --help\`.`;
 }
 
-/** "Flag --limit expects a value" and its like, without the paragraphs behind. */
+/** Keeps only the first line of a message such as "Flag --limit expects a value". */
 function plain(message: string): string {
   const [line = ""] = message.split("\n");
   return `${line.replace(/^Flag /, "").replace(/\.$/, "")}.`;

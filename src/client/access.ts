@@ -2,18 +2,16 @@ import type { Scope } from "../core/access/scope.ts";
 import type { TokenView, ToldNodes } from "../core/access/token-view.ts";
 import type { Http } from "./http.ts";
 
-/** An access token to be made. */
 export interface TokenOptions {
   readonly scope: Scope;
   readonly name?: string | undefined;
-  /** Seconds, or a text such as `30d`. */
+  /** Seconds, or a duration such as `30d`. */
   readonly expires?: string | undefined;
 }
 
-/** What can be asked about access tokens. */
 export interface AccessRequests {
   accessTokens(): Promise<readonly TokenView[]>;
-  /** `token` is its secret, told only now. */
+  /** `token` is the secret, which is returned only once. */
   createAccessToken(
     options: TokenOptions,
   ): Promise<TokenView & ToldNodes & { readonly token: string }>;

@@ -1,10 +1,9 @@
 import { BlanketError } from "../core/errors.ts";
 
-/** Where a node listens unless it is told otherwise. */
 export const defaultUrl = "http://127.0.0.1:8773";
 
 /**
- * The address of a node as users write it; `rabbit:8773` is http. Without a final slash.
+ * Normalizes a node address: defaults to `http://` and strips trailing slashes.
  *
  * @throws COMMAND_INVALID
  */
@@ -17,7 +16,7 @@ export function parseBaseUrl(text: string): string {
   }
   throw new BlanketError(
     "COMMAND_INVALID",
-    `${JSON.stringify(text)} is no address of a node; write http://HOST:PORT, such as ${defaultUrl}.`,
+    `${JSON.stringify(text)} is not a valid node address; use http://HOST:PORT, such as ${defaultUrl}.`,
     { url: text },
   );
 }

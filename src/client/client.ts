@@ -25,16 +25,16 @@ import { taskListPath, type TaskQuery } from "./task-query.ts";
 import { attachWorkers, type AttachedWorkers, type NewWorkers } from "./workers.ts";
 
 export interface ClientOptions {
-  /** Of any node: `http://HOST:PORT`. */
+  /** Any node's address: `http://HOST:PORT`. */
   readonly url: string;
   readonly token?: string | undefined;
-  /** Certificates (PEM) to believe in place of those that Node.js knows. */
+  /** CA certificates (PEM) to trust instead of those built into Node.js. */
   readonly ca?: string | undefined;
-  /** Silence after which a question is given up; default 30 s. What waits for a task waits on. */
+  /** Idle timeout, 30 s by default. It does not apply to requests that wait for a task. */
   readonly timeoutMs?: number;
 }
 
-/** 0 to 100, and what the task is doing. */
+/** `progress` is a percentage from 0 to 100. */
 export interface ToldProgress {
   readonly progress: number;
   readonly note?: string;
@@ -43,66 +43,66 @@ export interface ToldProgress {
 
 /** All files of a task as a tar.gz. */
 export interface FetchedArchive {
-  /** They break off with an error where the files can't be read. */
+  /** Iteration throws if the node cannot read the files. */
   readonly bytes: AsyncIterable<Uint8Array>;
-  /** About how many there are once they are unzipped, where the node says so. */
+  /** Approximate uncompressed size, if the node reports it. */
   readonly tarBytes: number | undefined;
 }
 
 /**
- * Asks one node over REST. Ids may be any unique prefix. All throw what the node answers as an
- * error, with its code, and NODE_UNREACHABLE where none answers.
+ * REST client for one node. Ids may be any unique prefix. Every method throws the node's error with
+ * its code, or NODE_UNREACHABLE if the node does not respond.
  */
 export interface Client extends NodeRequests, AccessRequests {
   readonly url: string;
-  /** A task with a key is sent again by itself where its fate is unknown. */
+  /** Retries transient failures if the task has an idempotency key. */
   submit(task: NewTask, files?: readonly UploadFile[]): Promise<SubmittedTask>;
-  /** What became of each task of a list, in its order; sent again where all have keys. */
+  /** Returns one outcome per task, in order. Retries only if every task has a key. */
   submitAll(tasks: readonly NewTask[]): Promise<readonly ListOutcome[]>;
   tasks(query: TaskQuery): Promise<readonly TaskView[]>;
-  /** How many there are, whatever the limit. */
+  /** Ignores `limit`. */
   countTasks(query: TaskQuery): Promise<number>;
-  /** Those that have left the cluster and are kept on the node that is asked, the newest last. */
+  /** Lists the tasks in this node's archive, newest last. */
   archivedTasks(query: ArchiveQuery): Promise<readonly TaskView[]>;
   task(id: string): Promise<TaskView>;
-  /** Why it does not run, node by node. */
+  /** Explains, for each node, why the task is not running. */
   why(id: string): Promise<Why>;
-  /** Answers once the task is gone, for a running one after its processes are. */
+  /** Resolves after the task is removed and its processes have exited. */
   removeTask(id: string, isForced?: boolean): Promise<{ readonly id: string }>;
   /**
-   * Answers once it is decided, for a running task after its processes are gone; HELD where its
-   * node is away, unless `isForced` gives it up.
+   * Resolves after the cancellation is committed and the task's processes have exited. Returns a
+   * HELD task if its node is unreachable, unless `isForced` is set.
    */
   cancelTask(id: string, isForced?: boolean): Promise<TaskView>;
-  /** Changes what it will run with, until it is claimed. */
+  /** Allowed until a worker claims the task. */
   editTask(id: string, changes: TaskChanges, options?: EditOptions): Promise<TaskView>;
   pauseTask(id: string): Promise<TaskView>;
   resumeTask(id: string): Promise<TaskView>;
-  /** The new task. With `isForced` also of a HELD one, which may then run twice. */
+  /** Returns the new task. `isForced` also retries a HELD task, which may then run twice. */
   retryTask(id: string, isForced?: boolean): Promise<TaskView>;
-  /** How far a running task is; with `attempt` refused once that one is over. */
+  /** Reports progress. If `attempt` is set, the node rejects it after that attempt ends. */
   tellProgress(id: string, progress: ToldProgress): Promise<TaskView>;
   followLog(id: string, options: LogOptions): AsyncGenerator<LogItem>;
   logLines(id: string, options: LogOptions): AsyncGenerator<LogItem>;
   logOrder(id: string, attempt?: number): Promise<LogOrder>;
-  /** The bytes of one log file as they are now. */
+  /** Returns the current raw contents of one log file. */
   readLog(
     id: string,
     stream: "stdout" | "stderr",
     attempt?: number,
   ): Promise<AsyncIterable<Uint8Array>>;
   archive(id: string, attempt?: number): Promise<FetchedArchive>;
-  /** Tasks that have ended, one JSON object a line, secrets included. */
+  /** Streams ended tasks as JSON lines, with secrets unmasked. */
   exportTasks(options: ExportOptions): Promise<AsyncIterable<Uint8Array>>;
-  /** Takes in a line of an export with archives of its files. @throws TASK_GONE */
+  /** Imports one line of an export with its tarballs. @throws TASK_GONE */
   importTask(line: string, archives: readonly UploadFile[]): Promise<ImportedTask>;
-  /** What happens from now on. `types` are names of events with commas between them; all else. */
+  /** Streams new events. `types` is a comma-separated list of names, or undefined for all. */
   events(types: string | undefined, signal: AbortSignal): AsyncGenerator<EventView>;
   taskTypes(): Promise<readonly TaskTypeView[]>;
   taskType(name: string): Promise<TaskTypeView>;
   workers(): Promise<readonly WorkerView[]>;
   addWorkers(workers: NewWorkers): Promise<readonly WorkerView[]>;
-  /** Workers that live as long as the connection does. */
+  /** Adds workers that exist only while the connection is open. */
   attachWorkers(workers: NewWorkers, signal: AbortSignal): Promise<AttachedWorkers>;
   worker(id: string): Promise<WorkerView>;
   changeWorker(id: string, change: "pause" | "resume" | "restart"): Promise<WorkerView>;
@@ -111,7 +111,7 @@ export interface Client extends NodeRequests, AccessRequests {
   close(): void;
 }
 
-/** @throws COMMAND_INVALID where `url` is none */
+/** @throws COMMAND_INVALID if `url` is invalid */
 export function createClient(options: ClientOptions): Client {
   const http = createHttp({
     url: parseBaseUrl(options.url),
@@ -145,7 +145,7 @@ function taskPath(id: string): string {
 }
 
 function taskRequests(http: Http) {
-  /** The end of a process takes as long as its type allows. */
+  /** No timeout: stopping a process can take as long as its task type allows. */
   const change = <T>(method: "PUT" | "DELETE", path: string) =>
     http.json<T>({ method, path, timeoutMs: 0 });
   return {

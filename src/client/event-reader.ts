@@ -1,14 +1,13 @@
 /** One server-sent event. */
 export interface ServerEvent {
-  /** Empty where the event has no name. */
+  /** Empty if the event has no name. */
   readonly name: string;
   readonly data: string;
 }
 
 /**
- * The events of a stream, as the HTML standard has them parsed. An event that the stream breaks off
- * in is not delivered. `seenId` is told, before the event if there is one, what `Last-Event-ID` has
- * to say to go on from there.
+ * Parses server-sent events as the HTML standard specifies, dropping an incomplete last event.
+ * `seenId` receives the `Last-Event-ID` to resume from, before the event is yielded.
  *
  * @see https://html.spec.whatwg.org/multipage/server-sent-events.html#parsing-an-event-stream
  */
@@ -42,7 +41,7 @@ function splitField(line: string): { readonly field: string; readonly value: str
   return { field: line.slice(0, colon), value: line.slice(from) };
 }
 
-/** Lines end with LF, CR LF or CR; what follows the last end is no line. */
+/** Lines end with LF, CR LF or CR. An unterminated last line is dropped. */
 async function* linesOf(chunks: AsyncIterable<string>): AsyncGenerator<string> {
   let rest = "";
   for await (const chunk of chunks) {

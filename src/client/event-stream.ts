@@ -5,29 +5,26 @@ import { readEvents, type ServerEvent } from "./event-reader.ts";
 import { mayPass, unreachable } from "./failures.ts";
 import type { Http } from "./http.ts";
 
-/** A stream of events that a node goes on with behind the last one. */
+/** An event stream that can resume from `Last-Event-ID`. */
 export interface EventStream {
-  /** From the node's root on, with its query. */
+  /** Absolute path, including the query string. */
   readonly path: string;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Pauses between tries to go on after a break, about half a minute in all. */
+/** Reconnect delays, about 30 s in total. */
 const pausesMs = [100, 250, 500, 1_000, 2_000, 4_000, 8_000, 15_000];
 
-/** A connection that lives this long was no failed try, though a silent task told no event. */
+/** A connection that lasts this long resets the backoff, even if it delivered no events. */
 const livedMs = 15_000;
 
-/** A node says something at least every 15 s; three times that is a connection that has died. */
+/** A node sends a heartbeat every 15 s. Three missed heartbeats mean a dead connection. */
 const silenceMs = 45_000;
 
-/**
- * Events for as long as they are wanted. A stream that breaks off (a node that restarts, a network
- * that changes) goes on behind the last event that came.
- */
+/** Yields events indefinitely. If the connection drops, resumes after the last event received. */
 export async function* followStream(http: Http, stream: EventStream): AsyncGenerator<ServerEvent> {
   let lastId: string | undefined;
-  // A first connection that fails is told at once: there is nothing to go on with.
+  // Do not retry the first connection, because there is nothing to resume.
   let answer = await open(http, stream, lastId);
   let pauses = [...pausesMs];
   const seenId = (id: string): void => {
@@ -48,7 +45,7 @@ export async function* followStream(http: Http, stream: EventStream): AsyncGener
   }
 }
 
-/** Takes pauses away as it makes them: none are left when nothing has come for too long. */
+/** Consumes `pauses`, and throws the last error when none are left. */
 async function reopen(
   http: Http,
   stream: EventStream,

@@ -2,7 +2,7 @@ import type { EventView } from "../core/events/event.ts";
 import { followStream } from "./event-stream.ts";
 import type { Http } from "./http.ts";
 
-/** What happens in the cluster, until `signal` aborts. */
+/** Streams cluster events until `signal` aborts. */
 export async function* followEvents(
   http: Http,
   types: string | undefined,
@@ -10,7 +10,7 @@ export async function* followEvents(
 ): AsyncGenerator<EventView> {
   const query = types === undefined ? "" : `?types=${encodeURIComponent(types)}`;
   const path = `/events${query}`;
-  // The node says in the data what the event is called.
+  // The payload includes the event's name.
   for await (const { data } of followStream(http, { path, signal })) {
     yield JSON.parse(data) as EventView;
   }

@@ -3,20 +3,18 @@ import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
 import { taskListPath, type TaskQuery } from "./task-query.ts";
 
-/** Which ended tasks are exported. */
 export interface ExportOptions {
   /** RFC 3339, or unix seconds. */
   readonly since?: string | undefined;
   readonly types?: readonly string[] | undefined;
 }
 
-/** A task of an export as the cluster has it now; not created where it was there already. */
+/** `created` is false if the cluster already had the task. */
 export interface ImportedTask {
   readonly task: TaskView;
   readonly created: boolean;
 }
 
-/** Which kept tasks are listed. */
 export type ArchiveQuery = Pick<TaskQuery, "states" | "types" | "limit">;
 
 export function exportImportRequests(http: Http) {

@@ -1,19 +1,16 @@
 import { BlanketError, errorKinds, type ErrorCode, type ErrorDetails } from "../core/errors.ts";
 
-const askAgain = "ask again, or name another node with -u or BLANKET_URL";
-const lookFirst = "it may have taken the task, so look with `blanket ps` before you ask again";
+const askAgain = "try again, or choose another node with -u or BLANKET_URL";
+const lookFirst = "the node may have accepted the task, so check `blanket ps` before you try again";
 
-/**
- * No node at that address, or none that can be talked to. `cause` is what the socket said, `advice`
- * is for a question that was perhaps heard.
- */
+/** `cause` is the socket error. `advice` is shown if the node may have received the request. */
 export function unreachable(url: string, cause: unknown, advice = askAgain): BlanketError {
   const code = systemCode(cause);
   const details = { url, reason: code };
   return new BlanketError("NODE_UNREACHABLE", sentence(url, code, advice), details, cause);
 }
 
-/** The same failure of what makes a new task each time that a node hears it. */
+/** For a request that creates a task: warns that a retry could create a duplicate. */
 export function perhapsTaken(url: string, error: unknown): unknown {
   const isUnheard =
     error instanceof BlanketError &&
@@ -22,17 +19,16 @@ export function perhapsTaken(url: string, error: unknown): unknown {
   return isUnheard ? unreachable(url, error.cause, lookFirst) : error;
 }
 
-/** An answer that no node gives: something else listens there. */
 export function notBlanket(url: string, cause?: unknown): BlanketError {
   return new BlanketError(
     "NODE_UNREACHABLE",
-    `what answers at ${url} is no Blanket node; name one with -u or BLANKET_URL.`,
+    `the server at ${url} is not a Blanket node; set the node's address with -u or BLANKET_URL.`,
     { url, reason: "NOT_BLANKET" },
     cause,
   );
 }
 
-/** The error that an answer with a status from 400 on tells of. */
+/** Converts an HTTP error response. */
 export function answeredError(url: string, status: number, text: string): BlanketError {
   const answer = parseAnswer(text);
   if (answer === undefined) {
@@ -42,10 +38,7 @@ export function answeredError(url: string, status: number, text: string): Blanke
   return new BlanketError(isKnown(code) ? code : codeOfStatus(status), error, details);
 }
 
-/**
- * Whether the node may answer in a moment what it did not answer now: it restarts, its store is
- * away, or the way to it is broken.
- */
+/** True for a transient error: the node is restarting, or its store or the network is down. */
 export function mayPass(error: unknown): boolean {
   if (!(error instanceof BlanketError)) return false;
   if (error.code === "NODE_STOPPING" || error.code === "STORE_UNAVAILABLE") return true;
@@ -53,7 +46,7 @@ export function mayPass(error: unknown): boolean {
   return error.code === "NODE_UNREACHABLE" && reason !== "NOT_BLANKET" && reason !== "ENOTFOUND";
 }
 
-/** A request too many was refused before anything was done: it may be sent again after this. */
+/** Returns the delay for a short rate limit. Retrying is safe, because the node did nothing. */
 export function shortWaitMs({ code, details }: BlanketError): number | undefined {
   const seconds = details["retryAfterSeconds"];
   const isShort = code === "REQUESTS_TOO_MANY" && typeof seconds === "number" && seconds <= 2;
@@ -81,7 +74,7 @@ function isKnown(code: string): code is ErrorCode {
   return Object.hasOwn(errorKinds, code);
 }
 
-/** For a code that only a newer node knows: one of ours of the same kind. */
+/** Maps a code that only a newer node knows to a known code of the same kind. */
 function codeOfStatus(status: number): ErrorCode {
   if (status === 404) return "ROUTE_UNKNOWN";
   if (status === 401) return "TOKEN_REQUIRED";
@@ -97,29 +90,29 @@ function codeOfStatus(status: number): ErrorCode {
 function sentence(url: string, code: string, advice: string): string {
   switch (code) {
     case "ECONNREFUSED":
-      return `nothing answers at ${url}. Start a node with \`blanket node\`, or name another with -u or BLANKET_URL.`;
+      return `cannot connect to ${url}. Start a node with \`blanket node\`, or choose another with -u or BLANKET_URL.`;
     case "ENOTFOUND":
     case "EAI_AGAIN":
-      return `the host of ${url} is not known here; name a node with -u or BLANKET_URL.`;
+      return `cannot resolve the host name in ${url}; check -u or BLANKET_URL.`;
     case "TIMEOUT":
     case "ETIMEDOUT":
-      return `${url} does not answer in time; ${advice}.`;
+      return `the request to ${url} timed out; ${advice}.`;
     case "ECONNRESET":
     case "EPIPE":
-      return `the connection to ${url} broke off; ${advice}.`;
+      return `the connection to ${url} was lost; ${advice}.`;
     case "DEPTH_ZERO_SELF_SIGNED_CERT":
     case "SELF_SIGNED_CERT_IN_CHAIN":
     case "UNABLE_TO_GET_ISSUER_CERT_LOCALLY":
     case "UNABLE_TO_VERIFY_LEAF_SIGNATURE":
-      return `nobody known here vouches for the certificate of ${url}; name the one that does with --ca FILE or BLANKET_CA.`;
+      return `the certificate of ${url} is not trusted; pass its CA certificate with --ca FILE or BLANKET_CA.`;
     case "ERR_TLS_CERT_ALTNAME_INVALID":
-      return `the certificate of ${url} is for other names; ask the node under one of these, or give it another certificate.`;
+      return `the certificate of ${url} does not match the host name; connect with a name that the certificate lists, or replace the certificate.`;
     default:
-      return `${url} can't be asked (${code}); name another node with -u or BLANKET_URL.`;
+      return `the request to ${url} failed (${code}); choose another node with -u or BLANKET_URL.`;
   }
 }
 
-/** A failed connection to a name with several addresses is one error of several. */
+/** A host with several addresses fails with an AggregateError. */
 function systemCode(error: unknown): string {
   if (error instanceof AggregateError && error.errors.length > 0) {
     return systemCode(error.errors[0]);

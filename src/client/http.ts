@@ -5,14 +5,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { BlanketError } from "../core/errors.ts";
 import { answeredError, notBlanket, shortWaitMs, unreachable } from "./failures.ts";
 
-/** One request. */
 export interface HttpRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
-  /** From the node's root on, with its query. */
+  /** Absolute path, including the query string. */
   readonly path: string;
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: HttpBody;
-  /** Silence after which it is given up; 0 waits for ever. Default: the client's. */
+  /** Idle timeout; 0 disables it. Defaults to the client's. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -21,34 +20,33 @@ export type HttpBody =
   | { readonly kind: "text"; readonly text: string }
   | { readonly kind: "stream"; readonly open: () => Readable };
 
-/** Requests to one node. All throw NODE_UNREACHABLE, and what the node answers as an error. */
+/** Requests to one node. Every method throws the node's error, or NODE_UNREACHABLE. */
 export interface Http {
   readonly url: string;
-  /** The answer with its body still to be read. */
+  /** Returns the response with its body unread. */
   open(request: HttpRequest): Promise<IncomingMessage>;
-  /** Status and body as text. */
   text(request: HttpRequest): Promise<{ readonly status: number; readonly text: string }>;
-  /** The JSON of the body: the caller says what the route answers. */
+  /** The body is not validated against `T`. */
   json<T>(request: HttpRequest): Promise<T>;
-  /** Closes all connections: what is still asked fails. */
+  /** Closes all connections, which fails any pending requests. */
   close(): void;
 }
 
 export interface HttpOptions {
-  /** Without a final slash. */
+  /** No trailing slash. */
   readonly url: string;
   readonly token?: string | undefined;
-  /** Certificates (PEM) to believe in place of those that Node.js knows. */
+  /** CA certificates (PEM) to trust instead of those built into Node.js. */
   readonly ca?: string | undefined;
   readonly timeoutMs: number;
 }
 
-/** Connections at once: `blanket wait -` may ask for more tasks than a node takes connections. */
+/** `blanket wait -` can poll more tasks than a node accepts connections. */
 const socketsMax = 64;
 
 /**
- * HTTP over `node:http`, taken as a built-in: the import of the same module makes ESM collect all
- * its names first, and with them loads what `fetch` is made of, which doubles a command's start-up.
+ * Loads `node:http` with `getBuiltinModule`. An ESM import evaluates all its exports, which loads
+ * the `fetch` implementation and doubles the command's startup time.
  */
 export function createHttp(options: HttpOptions): Http {
   const { url } = options;
@@ -117,21 +115,21 @@ export function createHttp(options: HttpOptions): Http {
   };
 }
 
-/** URLs drop these parts, however they are written: the task `.` would be the list of all tasks. */
+/** URL parsing drops `.` and `..` segments, so the task id `.` would request the task list. */
 function refuseDots(path: string): void {
   const dots = /\/(?<name>\.{1,2})(?=[/?]|$)/.exec(path)?.groups?.["name"];
   if (dots === undefined) return;
-  throw new BlanketError("COMMAND_INVALID", `nothing is called ${dots} here; write a name or id.`);
+  throw new BlanketError("COMMAND_INVALID", `"${dots}" is not a valid name or id.`);
 }
 
-/** Says what broke in the words of the system's own errors. */
+/** Has a `code`, like a system error. */
 class TimeoutError extends Error {
   readonly code = "TIMEOUT";
 }
 
 /**
- * Gives a request up once its node has said nothing for so long. An answer that lies here unread is
- * no silence: whoever reads may be a pager, or a slow disk.
+ * Aborts the request if the node sends nothing for `timeoutMs`. Unread response data does not count
+ * as idle time, because the consumer may be a pager or a slow disk.
  */
 function endInSilence(sent: ClientRequest, timeoutMs: number): void {
   let answer: IncomingMessage | undefined;
@@ -139,7 +137,7 @@ function endInSilence(sent: ClientRequest, timeoutMs: number): void {
   sent.once("socket", (socket) => {
     const look = () => {
       const heard = socket.bytesRead;
-      // A write into a full pipe stops this process: what came meanwhile is read after the timers.
+      // Writing to a full pipe blocks this process, and timers then fire before pending reads.
       setImmediate(() => {
         if (sent.destroyed) return;
         const isUnread = answer !== undefined && (answer.complete || answer.readableLength > 0);
@@ -152,7 +150,7 @@ function endInSilence(sent: ClientRequest, timeoutMs: number): void {
   });
 }
 
-/** A connection that the node closed just as it was used again: nothing was lost, so once more. */
+/** The node closed a keep-alive connection just as we reused it. A GET is safe to retry. */
 class StaleConnectionError extends Error {}
 
 function isFromStale(sent: ClientRequest, error: Error): boolean {
@@ -160,7 +158,7 @@ function isFromStale(sent: ClientRequest, error: Error): boolean {
   return isReset && sent.reusedSocket && sent.method === "GET";
 }
 
-/** Sends until the connection was no stale one: several may have lain idle. */
+/** Loops, because several pooled connections may be stale. */
 async function untilLive(send: () => Promise<IncomingMessage>): Promise<IncomingMessage> {
   for (;;) {
     try {
@@ -201,14 +199,14 @@ function writeBody(sent: ClientRequest, body: HttpBody | undefined): void {
 }
 
 /**
- * An answer may come before the whole body is sent, a refusal. `node:http` then neither goes on
- * sending nor lets go of the connection, which would keep this process alive.
+ * An error response can arrive before the request body is fully sent. `node:http` then neither
+ * finishes sending nor closes the connection, which would keep this process alive.
  */
 function stopSending(sent: ClientRequest): void {
   if (!sent.writableFinished) sent.destroy();
 }
 
-/** @throws NODE_UNREACHABLE where the answer breaks off */
+/** @throws NODE_UNREACHABLE if the response is cut short */
 async function readText(url: string, answer: IncomingMessage): Promise<string> {
   answer.setEncoding("utf8");
   let text = "";

@@ -6,9 +6,8 @@ import { readEvents, type ServerEvent } from "./event-reader.ts";
 import { followStream } from "./event-stream.ts";
 import type { Http } from "./http.ts";
 
-/** What a followed log delivers. */
 export type LogItem =
-  /** One line without its end. */
+  /** `text` excludes the line terminator. */
   | { readonly kind: "line"; readonly stream: "stdout" | "stderr"; readonly text: string }
   | { readonly kind: "end"; readonly state: TaskState };
 
@@ -47,7 +46,7 @@ export async function* logLines(
     yield logItem(event, options.stream);
 }
 
-/** The order of the raw bytes of both files; an older node knows of none. */
+/** Returns how stdout and stderr interleave, or [] if the node is too old to report it. */
 export async function logOrder(http: Http, id: string, attempt?: number): Promise<LogOrder> {
   const query = attempt === undefined ? "" : `?attempt=${attempt}`;
   const path = `/task/${encodeURIComponent(id)}/log/order${query}`;

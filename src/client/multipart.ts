@@ -7,23 +7,22 @@ import type { HttpBody } from "./http.ts";
 /** A file to upload, and where it goes in the task's directory. */
 export interface UploadFile {
   readonly path: string;
-  /** Relative, `/` between parts. */
+  /** Relative path with `/` separators. */
   readonly destination: string;
 }
 
 export interface Multipart {
-  /** For ever: a node is silent while others fetch the files, and the task is made all the same. */
+  /** No timeout: the node is silent while peers fetch the files, and creates the task anyway. */
   readonly timeoutMs: 0;
   readonly headers: Readonly<Record<string, string | number>>;
   readonly body: HttpBody;
 }
 
 /**
- * A body with the part `data` and the files, which are read while they are sent: their sizes are
- * looked up first, so that the node knows the length. The boundary must not occur in any of them,
- * so it is long and random.
+ * Builds a streaming body with a `data` part and the files. File sizes are read first to set
+ * Content-Length. The boundary is long and random so that no file contains it.
  *
- * @throws UPLOAD_INVALID for a file that can't be read
+ * @throws UPLOAD_INVALID for an unreadable file
  */
 export function createMultipart(data: string, files: readonly UploadFile[]): Multipart {
   const boundary = `blanket-${crypto.randomUUID()}`;
@@ -63,7 +62,7 @@ export function createMultipart(data: string, files: readonly UploadFile[]): Mul
   };
 }
 
-/** As curl writes names: what would end the quotes is escaped. */
+/** Escapes a name for a quoted header parameter, as curl does. */
 function quoted(name: string): string {
   return name.replaceAll(/[\\"]/g, "\\$&").replaceAll(/[\r\n]/g, " ");
 }
@@ -86,9 +85,7 @@ function sizeOf(path: string): number {
   throw unreadable(path, "it is not a regular file");
 }
 
-/**
- * @throws UPLOAD_INVALID where the file changes its size while it is read: its length is promised
- */
+/** @throws UPLOAD_INVALID if the file's size changes, because Content-Length is already sent */
 async function* contentOf(path: string, sizeBytes: number): AsyncGenerator<Uint8Array> {
   let sent = 0;
   const stream: AsyncIterable<Uint8Array> = createReadStream(path);
@@ -97,14 +94,14 @@ async function* contentOf(path: string, sizeBytes: number): AsyncGenerator<Uint8
     if (sent > sizeBytes) break;
     yield chunk;
   }
-  if (sent !== sizeBytes) throw unreadable(path, "it changed while it was sent");
+  if (sent !== sizeBytes) throw unreadable(path, "it changed during the upload");
 }
 
 function unreadable(path: string, why: string, cause?: unknown): BlanketError {
-  const reason = why === "ENOENT" ? "it is not there" : why;
+  const reason = why === "ENOENT" ? "no such file" : why;
   return new BlanketError(
     "UPLOAD_INVALID",
-    `the file ${path} can't be uploaded (${reason}); name a file that can be read.`,
+    `cannot upload ${path} (${reason}); pass a readable file.`,
     { path },
     cause,
   );

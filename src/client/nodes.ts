@@ -2,19 +2,18 @@ import type { StatusView, VersionView } from "../contract/routes/operations.ts";
 import type { NodeView } from "../core/membership/node-view.ts";
 import type { Http } from "./http.ts";
 
-/** Requests about members of the cluster: by name, id or unique beginning of an id. */
+/** Nodes are identified by name, id or unique id prefix. */
 export interface NodeRequests {
   nodes(): Promise<readonly NodeView[]>;
-  /** Whether it takes new work. */
+  /** A cordoned node accepts no new tasks. */
   cordonNode(nameOrId: string, isCordoned: boolean): Promise<NodeView>;
-  /** Cordons it so that it can be stopped; answers at once. */
+  /** Cordons the node and returns without waiting for its tasks. */
   drainNode(nameOrId: string): Promise<NodeView>;
-  /** Retires it for good. */
+  /** Removes the node permanently. */
   removeNode(nameOrId: string): Promise<{ readonly id: string }>;
-  /** How the node is doing that is asked, and what runs there. */
+  /** Status of the node that this client is connected to. */
   status(): Promise<StatusView>;
   version(): Promise<VersionView>;
-  /** The word that lets another machine join. */
   joinToken(): Promise<{ readonly token: string }>;
 }
 

@@ -9,15 +9,14 @@ import {
   type SubmittedTask,
 } from "./submit.ts";
 
-/** What became of one task of a list. */
 export type ListOutcome =
   | ({ readonly kind: "submitted" } & SubmittedTask)
   | { readonly kind: "refused"; readonly error: BlanketError };
 
-/** One element of the answer. */
+/** One element of the response array. */
 interface Answered {
   readonly status: number;
-  /** Absent where it was refused: then it is an error like any other. */
+  /** Absent if the task was rejected. The element is then a normal error body. */
   readonly task?: AnsweredTask;
 }
 

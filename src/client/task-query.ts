@@ -1,23 +1,22 @@
 import type { TaskState } from "../core/task/state.ts";
 
-/** Which tasks to list: an absent field does not restrict. */
+/** Task list filters. An absent field matches everything. */
 export interface TaskQuery {
   readonly states?: readonly TaskState[] | undefined;
   readonly types?: readonly string[] | undefined;
   readonly requiredTags?: readonly string[] | undefined;
-  /** An empty list leaves the tasks without tags. */
+  /** An empty list matches only tasks without tags. */
   readonly maxTags?: readonly string[] | undefined;
   /** Unix seconds or RFC 3339. */
   readonly finishedAfter?: string | undefined;
   readonly node?: string | undefined;
   readonly limit?: number | undefined;
-  /** How many to leave out before the first. */
   readonly offset?: number | undefined;
-  /** Begin behind this place, whatever has left the list since. */
+  /** Resume after this position. Stable even if tasks leave the list. */
   readonly cursor?: string | undefined;
   /** Newest first. */
   readonly reverseSort?: boolean | undefined;
-  /** Answer how many there are. */
+  /** Return the number of matches instead of the tasks. */
   readonly count?: boolean | undefined;
 }
 

@@ -6,25 +6,24 @@ import { readEvents } from "./event-reader.ts";
 import { notBlanket, unreachable } from "./failures.ts";
 import type { Http } from "./http.ts";
 
-/** Workers to add. */
 export interface NewWorkers {
   readonly tags: readonly string[];
   readonly count: number;
-  /** By name or id; absent for the node that is asked. */
+  /** Name or id. Defaults to the node that receives the request. */
   readonly node?: string;
 }
 
-/** Workers that a connection holds. */
+/** Workers that exist only while the connection is open. */
 export interface AttachedWorkers {
   readonly workers: readonly WorkerView[];
-  /** Rejects with NODE_UNREACHABLE once they are gone: with their node, or the one between. */
+  /** Rejects with NODE_UNREACHABLE when their node, or the node that forwards for it, is lost. */
   readonly lost: Promise<never>;
 }
 
-/** A node says something every 5 s. */
+/** The node sends a heartbeat every 5 s. */
 const silenceMs = 20_000;
 
-/** Adds workers that end when `signal` aborts or the connection breaks off. */
+/** Adds workers that are removed when `signal` aborts or the connection drops. */
 export async function attachWorkers(
   http: Http,
   workers: NewWorkers,
@@ -64,7 +63,7 @@ async function untilLost(
   }
   throw new BlanketError(
     "NODE_UNREACHABLE",
-    "the workers are gone: their node has stopped, or can't be reached.",
+    "the workers were removed because their node stopped or is unreachable.",
     { url },
   );
 }

@@ -54,7 +54,7 @@ describe.skipIf(outside === undefined)("from another machine", () => {
     expect(submittedBy).toBe("ci");
     expectFailed(await there(submitter, "token"), 5, "--scope admin");
     expect(await here.output("token", "ls")).toMatch(/ci +submit +\S+ ago by local +in 29d/);
-    expect(await here.output("token", "rm", "ci")).toBe("ci is good no longer\n");
+    expect(await here.output("token", "rm", "ci")).toBe("ci was revoked\n");
     expectFailed(await there(submitter, "ps"), 5, "not good, or no longer");
     expect((await there(await tokenFor("admin"), "token")).out).toMatch(/^blanket1_\S+\n$/);
     expect(node.output()).toMatch(/"kind":"audit","who":"ci","what":"POST \/task\/"/);
@@ -112,6 +112,6 @@ describe("a node with a certificate", () => {
     expect((await here.blanket("ps", "-u", url, "--ca", certificate)).code).toBe(0);
     expectFailed(await here.blanket("ps", "-u", url), 3, "--ca FILE or BLANKET_CA");
     const nowhere = await here.blanket("ps", "-u", url, "--ca", "/nowhere");
-    expectFailed(nowhere, 2, "name a PEM file with --ca or BLANKET_CA");
+    expectFailed(nowhere, 2, "pass a readable PEM file with --ca or BLANKET_CA");
   });
 });

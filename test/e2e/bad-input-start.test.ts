@@ -203,7 +203,7 @@ describe("a URL", () => {
     ];
     for (const command of commands) {
       const ended = await cli.blanket(...command, "--url", url);
-      expectFailed(ended, 3, `nothing answers at ${url}. Start a node with \`blanket node\``);
+      expectFailed(ended, 3, `cannot connect to ${url}. Start a node with \`blanket node\``);
     }
   });
 
@@ -214,7 +214,7 @@ describe("a URL", () => {
       const url = `http://127.0.0.1:${await listening(server)}`;
       for (const command of [["ps"], ["show", "1"], ["submit", "bash_task"]]) {
         const ended = await cli.blanket(...command, "-u", url);
-        expectFailed(ended, 3, `what answers at ${url} is no Blanket node`);
+        expectFailed(ended, 3, `the server at ${url} is not a Blanket node`);
       }
     }
   });

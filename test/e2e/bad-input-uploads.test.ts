@@ -133,8 +133,8 @@ describe("blanket submit -f", () => {
     ["small:../escaped", 'has a part "..", which names no file'],
     ["small:/tmp/escaped", "is absolute; name a place in the task's directory"],
     ["small:blanket.stderr.log", "is written by Blanket itself; choose another name"],
-    ["nowhere.txt", "nowhere.txt can't be uploaded (it is not there); name a file that can"],
-    ["", "can't be uploaded (it is not a regular file); name a file that can be read"],
+    ["nowhere.txt", "nowhere.txt (no such file); pass a readable file"],
+    ["", "(it is not a regular file); pass a readable file"],
   ])("%s exits with 2", async (file, says) => {
     const cli = createCli(node.url);
     const ended = await cli.blanket("submit", "bash_task", "-f", join(place, file));

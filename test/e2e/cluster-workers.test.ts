@@ -53,9 +53,9 @@ test("a worker of the other node is drained, which waits for its task, and resta
   await new Promise((resolve) => drain.child.stderr?.once("data", resolve));
   await otter.request("PUT", `/task/${id}/cancel`);
   const { out, err } = await drain.ended;
-  expect(err).toContain(`${workerId} still runs`);
+  expect(err).toContain(`${workerId} is still running`);
   expect(JSON.parse(out)).toMatchObject({ state: "paused", task: null });
-  expect(await cli.output("worker", "restart", workerId)).toBe(`${workerId} takes tasks\n`);
+  expect(await cli.output("worker", "restart", workerId)).toBe(`${workerId} is accepting tasks\n`);
   const again = await rabbit.request("PUT", `/worker/${workerId}/restart`);
   expect(await again.json()).toMatchObject({ state: "idle" });
 });

@@ -161,7 +161,7 @@ test("a task is waited for and cancelled through nodes that do not run it", asyn
   expect(node).toBe("otter");
   const cancelled = await createCli(badger.url).output("cancel", id);
   expect(isAlive(pid)).toBe(false);
-  expect(cancelled).toContain(`${short(id)} stopped on otter after `);
+  expect(cancelled).toContain(`${short(id)} was stopped on otter after `);
   expect(await waiting).toMatchObject({ code: 1, err: expect.stringContaining("stopped") });
 });
 

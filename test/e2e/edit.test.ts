@@ -53,7 +53,7 @@ test("edits through several nodes add up, and run on yet another one", async () 
 test("why tells the edit that lets a task run, and it does", async () => {
   const cli = createCli(rabbit.url);
   const id = await cli.submitted("bash_task", "-e", "DEFAULT_COMMAND=true", "--tags", "gold");
-  const advice = /^To change what it needs: blanket (edit .*)$/m.exec(await cli.output("why", id));
+  const advice = /^To change its tags: blanket (edit .*)$/m.exec(await cli.output("why", id));
   await createCli(badger.url).output(...(advice?.[1] ?? "").split(" "));
   await rabbit.reaches(id, "SUCCESS");
 });

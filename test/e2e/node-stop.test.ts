@@ -34,7 +34,7 @@ describe("a node that is told to stop", () => {
       const tasks = await runningTasks(3);
       await node.kill(signal);
       expect([node.process.exitCode, node.process.signalCode]).toEqual([0, null]);
-      expect(node.output()).toContain("The node stops; 3 tasks go on running");
+      expect(node.output()).toContain("3 tasks will keep running");
       expect(node.output()).toMatch(/To end them: .*`blanket cancel all`.*--stop-tasks/);
       expect(tasks.map(({ pid }) => isAlive(pid))).toEqual([true, true, true]);
     },
@@ -44,7 +44,7 @@ describe("a node that is told to stop", () => {
     node = await startTestNode();
     await node.kill("SIGINT");
     expect(node.process.exitCode).toBe(0);
-    expect(node.output()).toContain("No task is running.");
+    expect(node.output()).toContain("No tasks are running.");
   });
 
   it("with --stop-tasks ends them first, and nothing of them is left", async () => {
@@ -53,7 +53,7 @@ describe("a node that is told to stop", () => {
     const waiting = await node.submit(bashTask("exit 0"));
     await node.kill("SIGTERM");
     expect(node.process.exitCode).toBe(0);
-    expect(node.output()).toContain("The node stops and ends 2 tasks.");
+    expect(node.output()).toContain("Stopping the node and 2 tasks.");
     expect(tasks.map(({ pid }) => isAlive(pid))).toEqual([false, false]);
     node = await node.restart(["--slots", "0"]);
     expect(await node.task(waiting.id)).toMatchObject({ state: "WAITING", attempt: 0 });

@@ -98,5 +98,7 @@ test("an older Node is told in one sentence", () => {
     encoding: "utf8",
   });
   expect({ status, stdout }).toEqual({ status: 1, stdout: "" });
-  expect(stderr).toMatch(/^blanket needs Node 24 or newer, and this is .+: install it, or .+\.\n$/);
+  expect(stderr).toMatch(
+    /^blanket requires Node 24 or newer, but found .+\. Install Node 24, or .+\.\n$/,
+  );
 });

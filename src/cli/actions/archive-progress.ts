@@ -5,7 +5,7 @@ import { bytesText } from "../present/bytes.ts";
 import { shareBar } from "../present/progress-bar.ts";
 import { createProgress } from "../terminal/progress.ts";
 
-/** Passes an archive on, and shows how much of it has come. */
+/** Passes the tarball through and shows download progress. */
 export async function* withProgress(
   { bytes, tarBytes }: FetchedArchive,
   what: string,
@@ -31,13 +31,13 @@ export async function* withProgress(
 }
 
 /**
- * How many bytes there are unzipped, with each chunk. They are unzipped for that alone: an archive
- * that is saved as it is has no other measure, and the node takes far longer to zip them.
+ * Counts decompressed bytes, because the node reports only the uncompressed size. Decompressing
+ * just for this is cheap compared with the node's compression.
  */
 function createUnzippedCount(): (chunk: Uint8Array) => Promise<number> {
   let count = 0;
   const gunzip = createGunzip().on("data", (unzipped: Uint8Array) => (count += unzipped.length));
-  // Whoever unpacks the archive says what is wrong with it.
+  // The code that unpacks the tarball reports corruption.
   gunzip.on("error", () => undefined);
   return (chunk) => new Promise((resolve) => void gunzip.write(chunk, () => resolve(count)));
 }

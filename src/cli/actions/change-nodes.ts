@@ -7,17 +7,15 @@ import { outliveReaders } from "../terminal/terminal.ts";
 import { forEachId } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
 
-/** The argument `NODE…` of commands about nodes. */
 export const nodesArgument = wordArgument({
   multiple: true,
   required: true,
-  description: "Names of nodes, or first digits of their ids; `blanket ls nodes` lists them.",
+  description: "Node names or id prefixes. Run `blanket ls nodes` to list them.",
 });
 
-/** Flags of commands that change nodes. */
 export const nodeChangeFlags = { ...connectionFlags, ...jsonFlag } as const satisfies FlagTable;
 
-/** Changes the nodes that were named, and says of each what is so now. */
+/** Applies a change to each node and prints the result. */
 export async function changeNodes(
   names: readonly string[],
   flags: GivenFlags<typeof nodeChangeFlags>,

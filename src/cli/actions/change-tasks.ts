@@ -17,42 +17,41 @@ import { forEachId } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
 import { resolveIds, taskCount } from "./task-ids.ts";
 
-/** Flags of commands that change tasks. */
 export const changeFlags = {
   ...filterFlags,
   limit: { ...filterFlags.limit, fallback: "10000" },
-  yes: { kind: "switch", char: "y", summary: "With `all`: do not ask." },
-  quiet: { kind: "switch", char: "q", summary: "Print ids only." },
+  yes: { kind: "switch", char: "y", summary: "Skip the confirmation prompt." },
+  quiet: { kind: "switch", char: "q", summary: "Print only task ids." },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
 
-/** For changes that may be made to a task whose node is away. */
 export const forceFlag = {
   force: {
     kind: "switch",
-    summary: "Also a HELD task, which its node may still run; asks first, unless -y is given.",
+    summary: "Give up on HELD tasks, even though they may still be running.",
   },
 } as const satisfies FlagTable;
 
-/** What has to be known before {@link forceFlag} is used. */
-export const heldAdvice =
-  "A task whose node is away is HELD: it may still run there. `cancel` then ends it when that node is back, and says so. A task is HELD, too, while most of the nodes that decide about it are away: then it can't even be cancelled. --force gives it up now, for `retry` and `cancel` alike: it is LOST, until its nodes are back and tell how it truly ended. It is the one way in which a task may run twice, so it asks first, unless -y is given.";
+/** Help text shared by the commands that take {@link forceFlag}. */
+export const heldAdvice = [
+  "A task is HELD if its node is unreachable; it may still be running there. `cancel` takes effect when that node returns. A task is also HELD if a majority of its voters are unreachable, and then `cancel` fails.",
+  "--force gives up on a HELD task immediately and marks it LOST until its nodes return and report the real outcome. Because the task may still be running, `retry --force` can run it twice. --force asks for confirmation unless you pass -y.",
+].join("\n\n");
 
-/** A change that can be asked for one task after the other. */
 export interface TaskChange {
-  /** For the question in front of many: `Cancel 3 tasks?`. */
+  /** Used in the confirmation prompt: `Cancel 3 tasks?`. */
   readonly verb: string;
-  /** What `all` stands for unless states are named. */
+  /** The states that `all` selects if --states is not given. */
   readonly states: readonly TaskState[];
-  /** What may go wrong: said, and asked about, before anything is done. */
+  /** A warning that the user must confirm before anything changes. */
   readonly risk?: string | undefined;
   change(client: Client, id: string): Promise<TaskView>;
-  /** Says how the task stands then, where that takes more than its state. */
+  /** Formats the result. Defaults to the task's state. */
   readonly tell?: (task: TaskView, now: number) => string;
 }
 
-/** Changes the tasks that were named and tells of each how it stands then. */
+/** Applies a change to each task and prints the result. */
 export async function changeTasks(
   words: readonly string[],
   flags: GivenFlags<typeof changeFlags>,
@@ -64,7 +63,7 @@ export async function changeTasks(
   const all = { verb, states, filter, yes: yes || risk !== undefined };
   const ids = await resolveIds(client, words, all);
   if (risk !== undefined && !yes && ids.length > 0) {
-    await confirm(`${risk} ${verb} ${taskCount(ids.length)} all the same?`);
+    await confirm(`${risk} ${verb} ${taskCount(ids.length)} anyway?`);
   }
   outliveReaders();
   await forEachId(ids, async (id) => {

@@ -8,17 +8,17 @@ import { outliveReaders, say } from "../terminal/terminal.ts";
 import { forEachId } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
 
-/** Between looks at a worker whose task is waited for. */
+/** Poll interval while draining a worker. */
 const pauseMs = 1_000;
 
 const sentences = {
-  pause: "takes no more tasks",
-  resume: "takes tasks again",
-  restart: "takes tasks",
-  drain: "runs nothing and takes no more tasks",
+  pause: "is paused",
+  resume: "is accepting tasks again",
+  restart: "is accepting tasks",
+  drain: "is drained: idle and paused",
 };
 
-/** Does what the first word says to the workers behind it. @throws COMMAND_INVALID */
+/** The first argument is the action and the rest are worker ids. @throws COMMAND_INVALID */
 export async function changeWorkers(
   client: Client,
   [word, ...ids]: readonly string[],
@@ -28,7 +28,7 @@ export async function changeWorkers(
   if (change === undefined || ids.length === 0) {
     throw new BlanketError(
       "COMMAND_INVALID",
-      "`blanket worker` takes pause, resume, restart or drain with ids of workers, or flags alone to add some.",
+      "`blanket worker` expects pause, resume, restart or drain followed by worker ids; to add workers, pass only flags.",
     );
   }
   const act = async (id: string): Promise<string> => {
@@ -37,7 +37,7 @@ export async function changeWorkers(
     return quiet === true ? `${worker.id}\n` : `${worker.id} ${sentences[change]}\n`;
   };
   outliveReaders();
-  // All at once: none may go on taking tasks while others are waited for.
+  // Run concurrently, so that no worker keeps claiming tasks while another one drains.
   await forEachId(ids, act, ids.length);
 }
 
@@ -47,7 +47,7 @@ async function drain(client: Client, id: string): Promise<WorkerView> {
     if (takesNone) return client.worker(id);
     throw error;
   });
-  if (worker.task !== null) say(`${worker.id} still runs ${shortId(worker.task)}`);
+  if (worker.task !== null) say(`${worker.id} is still running ${shortId(worker.task)}`);
   while (worker.task !== null) {
     await sleep(pauseMs);
     worker = await lookAgain(client, worker);
@@ -55,7 +55,7 @@ async function drain(client: Client, id: string): Promise<WorkerView> {
   return worker;
 }
 
-/** One that is not listed has ended, or its node does not answer: its task tells which. */
+/** An unlisted worker has either exited or is on an unreachable node. Its task shows which. */
 async function lookAgain(client: Client, worker: WorkerView): Promise<WorkerView> {
   const listed = (await client.workers()).find(({ id }) => id === worker.id);
   if (listed !== undefined) return listed;

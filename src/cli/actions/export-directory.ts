@@ -12,22 +12,20 @@ import { createProgress } from "../terminal/progress.ts";
 import { makeEmptyDirectory, saveFile } from "./save-archive.ts";
 import { reportTransferProgress } from "./transfer-progress.ts";
 
-/** Where an export has its tasks; their files lie beside. */
 const tasksFile = "tasks.jsonl";
 
-/** What came of an export. */
 export interface Exported {
   readonly tasks: number;
   readonly archives: number;
-  /** Tasks of which files could not be had, and why for the first. */
+  /** Number of tasks whose files could not be downloaded. `reason` is the first error. */
   readonly incomplete: number;
   readonly reason?: string;
 }
 
 /**
- * Writes tasks into a new or empty directory: their lines, and a tar.gz of each attempt's
- * directory. A task's line comes last, so that what an interrupted export has can be imported.
- * Lines are asked for once there is a place for them: an answer that nobody reads holds up the end.
+ * Writes tasks.jsonl and one tarball per attempt into a new or empty directory. A task's line is
+ * written after its tarballs, so an interrupted export can still be imported. The directory is
+ * checked before the request, because an unread response would keep the process alive.
  */
 export async function exportDirectory(
   client: Client,
@@ -83,7 +81,7 @@ async function saveAttempts(
       archives += 1;
     } catch (error) {
       if (!(error instanceof BlanketError)) throw error;
-      // Its files were removed, or it was as a whole since.
+      // The task or its files were deleted after the listing. That is not an export failure.
       if (error.code !== "FILE_UNKNOWN" && error.code !== "TASK_UNKNOWN") reason ??= error.message;
     }
   }

@@ -1,7 +1,7 @@
 import { reportFailure } from "../terminal/report-failure.ts";
 import { print } from "../terminal/terminal.ts";
 
-/** Requests under way at once: enough to hide the way to a node, too few to fill its queues. */
+/** Concurrent requests: enough to hide latency, but too few to fill the node's queues. */
 const atOnceDefault = 8;
 
 type Outcome =
@@ -9,8 +9,8 @@ type Outcome =
   | { readonly kind: "failed"; readonly error: unknown };
 
 /**
- * Does something for each id and prints what it answers, in order. One that fails is reported and
- * does not hold up the others; the command then ends with the first failure's exit code.
+ * Runs `act` for each id and prints the results in order. A failure is reported and does not stop
+ * the others. The first failure sets the exit code.
  */
 export async function forEachId(
   ids: readonly string[],
@@ -22,7 +22,7 @@ export async function forEachId(
 
   async function work(): Promise<void> {
     for (const [index, id] of waiting) {
-      // A failure is a value until its turn to be told has come.
+      // Store failures as values, so that they are reported in order.
       outcomes[index]?.resolve(await outcomeOf(act(id)));
     }
   }

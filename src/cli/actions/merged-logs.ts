@@ -5,15 +5,17 @@ import type { LogStream } from "../../core/task/results.ts";
 interface Source {
   readonly stream: LogStream;
   readonly chunks: AsyncGenerator<Uint8Array, void>;
-  /** Bytes that were given out. */
+  /** Bytes already yielded. */
   offset: number;
-  /** Bytes after those, read and not yet in turn. */
+  /** Bytes read but not yet yielded. */
   ahead: Uint8Array;
 }
 
 const newline = 0x0a;
 
-/** All bytes of both logs in their order. They take turns between lines, but for very long ones. */
+/**
+ * Interleaves both logs in write order. Switches only between lines, unless a line is very long.
+ */
 export async function* mergedLogs(
   order: LogOrder,
   open: (stream: LogStream) => Promise<AsyncIterable<Uint8Array>>,

@@ -6,15 +6,14 @@ import { unpackArchive, type Unpacked } from "../../archive/unpack.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 
-/** Asks for the bytes; only once there is a place for them. */
+/** Starts the download. Called only after the destination is known to be usable. */
 type Ask = () => Promise<AsyncIterable<Uint8Array>>;
 
-/** Whether a place for results is a file that keeps the archive as it is. */
 export function isArchiveName(place: string): boolean {
   return /\.(?:tar\.gz|tgz)$/i.test(place);
 }
 
-/** Writes the bytes as they are, all or none. @throws COMMAND_INVALID, DOWNLOAD_FAILED */
+/** Writes the file atomically. @throws COMMAND_INVALID, DOWNLOAD_FAILED */
 export async function saveFile(ask: Ask, path: string): Promise<void> {
   const part = `${path}.part`;
   const handle = await openNew(part);
@@ -40,15 +39,15 @@ async function openNew(path: string): Promise<FileHandle> {
 }
 
 /**
- * Unpacks into a directory that is new or empty, so that nothing of the user's is ever replaced;
- * all or nothing. @throws COMMAND_INVALID, DOWNLOAD_FAILED
+ * Unpacks into a new or empty directory, so it never overwrites the user's files. Leaves nothing
+ * behind on failure. @throws COMMAND_INVALID, DOWNLOAD_FAILED
  */
 export async function saveDirectory(ask: Ask, directory: string): Promise<Unpacked> {
   const isThere = await makeEmptyDirectory(directory);
   try {
     return await unpackArchive(await ask(), directory);
   } catch (error) {
-    // It was empty: all that is in it came from here.
+    // The directory was empty, so everything in it came from this download.
     for (const name of await readdir(directory))
       await rm(join(directory, name), { recursive: true });
     if (!isThere) await rm(directory, { recursive: true });
@@ -56,7 +55,10 @@ export async function saveDirectory(ask: Ask, directory: string): Promise<Unpack
   }
 }
 
-/** Whether it was there. @throws COMMAND_INVALID where it holds anything, or can't be made */
+/**
+ * Returns whether the directory already existed.
+ * @throws COMMAND_INVALID if it is not empty or cannot be created
+ */
 export async function makeEmptyDirectory(directory: string): Promise<boolean> {
   let isThere: boolean;
   let names: readonly string[];
@@ -67,11 +69,11 @@ export async function makeEmptyDirectory(directory: string): Promise<boolean> {
     throw unusable(directory, error);
   }
   if (names.length === 0) return isThere;
-  throw invalidFlag("DIR", directory, "it holds files already, so name a new or empty directory");
+  throw invalidFlag("DIR", directory, "the directory is not empty, so choose a new or empty one");
 }
 
 function unusable(place: string, error: unknown): BlanketError {
-  return invalidFlag("DIR", place, `${whyUnusable(error)}, so name another place`);
+  return invalidFlag("DIR", place, `${whyUnusable(error)}, so choose another path`);
 }
 
 function failed(place: string, error: unknown): BlanketError {
@@ -79,7 +81,7 @@ function failed(place: string, error: unknown): BlanketError {
   const why = error instanceof Error ? error.message : String(error);
   return new BlanketError(
     "DOWNLOAD_FAILED",
-    `${place} could not be fetched whole, and nothing was kept of it (${why}); try again.`,
+    `the download to ${place} failed (${why}) and the partial files were removed; try again.`,
     { place },
     error,
   );

@@ -11,17 +11,16 @@ import { reportFailure } from "../terminal/report-failure.ts";
 import { outliveReaders, print, say } from "../terminal/terminal.ts";
 import { asJson } from "./submit.ts";
 
-/** What a list is submitted with. */
 export interface LinesOptions {
   /** A file, or `-` for stdin. */
   readonly from: string;
-  /** What a line does not say itself. */
+  /** Values for the fields that a line omits. */
   readonly defaults: Partial<NewTask>;
   readonly quiet: boolean;
   readonly json: boolean;
 }
 
-/** A task of the list; `place` is counted from 1. */
+/** `place` is the 1-based position among the non-blank lines. */
 interface Line {
   readonly place: number;
   readonly task: NewTask;
@@ -29,9 +28,8 @@ interface Line {
 }
 
 /**
- * Submits the tasks of a text with one JSON object a line, those that are there together, and tells
- * of each what became of it. One that is refused is reported and does not hold up the others; the
- * command then ends with the first failure's exit code.
+ * Submits one task per JSON line, in batches as the input arrives. A rejected task is reported and
+ * does not stop the others. The first failure sets the exit code.
  */
 export async function submitLines(client: Client, options: LinesOptions): Promise<void> {
   outliveReaders();
@@ -47,7 +45,7 @@ export async function submitLines(client: Client, options: LinesOptions): Promis
     () => {
       throw new BlanketError(
         "COMMAND_INVALID",
-        `task ${place + 1} of the list is longer than ${limits.bodyBytesMax / 1_024} KiB; upload large content as a file.`,
+        `task ${place + 1} of the list is larger than ${limits.bodyBytesMax / 1_024} KiB; upload large content as a file.`,
       );
     },
     limits.bodyBytesMax,
@@ -61,12 +59,12 @@ export async function submitLines(client: Client, options: LinesOptions): Promis
     split(chunk);
     await submitWaiting();
   }
-  // The last line may have no end.
+  // The last line may lack a newline.
   split("\n");
   await submitWaiting();
 }
 
-/** @throws COMMAND_INVALID where the file can't be read */
+/** @throws COMMAND_INVALID if the file cannot be read */
 async function* openText(from: string): AsyncGenerator<string> {
   const source =
     from === "-" ? process.stdin : createReadStream(from, { highWaterMark: 256 * 1_024 });
@@ -74,22 +72,23 @@ async function* openText(from: string): AsyncGenerator<string> {
   try {
     for await (const chunk of source) yield chunk as string;
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : "it can't be read";
-    const sentence = `--from can't be read (${why}); name a file, or - for stdin.`;
+    const why = cause instanceof Error ? cause.message : "unknown error";
+    const sentence = `cannot read the --from file (${why}); pass a readable file, or - for stdin.`;
     throw new BlanketError("COMMAND_INVALID", sentence, {}, cause);
   }
 }
 
-/** Undefined for what is no object: that is reported at once. */
+/** Reports the error and returns undefined if the line is not a JSON object. */
 function readLine(text: string, place: number, defaults: Partial<NewTask>): Line | undefined {
   const given = parseJson(text);
   if (!isObject(given)) {
-    const sentence = 'it is no JSON object in one line; write {"type": "bash_task"}.';
+    const sentence =
+      'the line is not a JSON object; expected one object per line, such as {"type": "bash_task"}.';
     fail(place, new BlanketError("COMMAND_INVALID", sentence));
     return undefined;
   }
   const own = given["environment"] ?? {};
-  // What is no object is left for the node to refuse.
+  // A non-object is passed on for the node to reject.
   const environment = isObject(own) ? { ...defaults.environment, ...own } : own;
   const task = { ...defaults, ...given, environment } as NewTask;
   return { place, task, bytes: Buffer.byteLength(JSON.stringify(task)) + 1 };
@@ -107,7 +106,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** As many at once as a node takes. */
+/** Splits lines into batches that fit the node's count and body size limits. */
 function listsOf(lines: readonly Line[]): readonly (readonly Line[])[] {
   const lists: Line[][] = [];
   let left = 0;
@@ -147,7 +146,7 @@ async function sendList(client: Client, lines: readonly Line[]): Promise<readonl
     return await client.submitAll(lines.map(({ task }) => task));
   } catch (error) {
     const place = lines[0]?.place ?? 0;
-    if (place > 1) say(`blanket: task ${place} of the list and those behind it were not answered`);
+    if (place > 1) say(`blanket: no response for task ${place} of the list or any later task`);
     throw error;
   }
 }

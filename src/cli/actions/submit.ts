@@ -9,24 +9,26 @@ import { createProgress } from "../terminal/progress.ts";
 import { print, say } from "../terminal/terminal.ts";
 import { followTask, reportEnd, waitForTask } from "./wait-for-task.ts";
 
-/** How much is told of a task that is handed in. */
+/** Output flags shared by `run` and `submit`. */
 export const tellFlags = {
-  wait: { kind: "switch", summary: "Wait for the end; exit 1 unless it is SUCCESS." },
+  wait: {
+    kind: "switch",
+    summary: "Wait for the task to end. Exit with code 1 unless it succeeds.",
+  },
   follow: {
     kind: "switch",
-    summary: "Print the task's streams as its own until the end, and exit as --wait does.",
+    summary: "Like --wait, and also stream the task's stdout and stderr.",
   },
   "exit-code": {
     kind: "switch",
     summary:
-      "With --wait or --follow: exit with the task's own code, or 128 and the signal's number.",
+      "With --wait or --follow, exit with the task's exit code, or 128 plus the signal number.",
   },
-  quiet: { kind: "switch", char: "q", summary: "Print the id only." },
+  quiet: { kind: "switch", char: "q", summary: "Print only the task id." },
 } as const satisfies FlagTable;
 
 type Tell = GivenFlags<typeof tellFlags> & { readonly json?: boolean | undefined };
 
-/** Hands a task in and tells what becomes of it, as far as is wanted. */
 export async function submitAndReport(
   client: Client,
   task: NewTask,
@@ -34,7 +36,7 @@ export async function submitAndReport(
   tell: Tell,
 ): Promise<void> {
   if (tell.wait !== true && tell.follow !== true) {
-    refuseFlags(tell, ["exit-code"], "takes the end of the task; add --wait or --follow");
+    refuseFlags(tell, ["exit-code"], "requires --wait or --follow");
   }
   const submitted = await client.submit(task, files);
   tellWarnings(submitted);
@@ -50,7 +52,7 @@ function firstLine({ task, created }: SubmittedTask, { quiet }: Tell): string {
 }
 
 async function follow(client: Client, submitted: SubmittedTask, tell: Tell): Promise<void> {
-  // stdout is the task's own here.
+  // stdout is reserved for the task's output.
   if (tell.json !== true) say(firstLine(submitted, tell));
   const ended = await followTask(client, submitted.task.id);
   if (ended === undefined) return;
@@ -72,7 +74,7 @@ async function wait(client: Client, submitted: SubmittedTask, tell: Tell): Promi
   reportEnd(ended, tell["exit-code"] === true);
 }
 
-/** A warning that the task's own state tells too is told once. */
+/** Skips the warnings if the task's status line already gives the reason. */
 function tellWarnings({ task, warnings }: SubmittedTask): void {
   if (task.state === "WAITING" && task.reason !== null) return;
   for (const warning of warnings) say(`blanket: warning: ${warning}`);

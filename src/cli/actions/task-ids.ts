@@ -6,36 +6,33 @@ import type { Filter } from "../flags/filter.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { confirm, readStdin } from "../terminal/terminal.ts";
 
-/** The argument `ID…` of commands about tasks. */
 export const idsArgument = wordArgument({
   multiple: true,
   required: true,
   description:
-    "Ids or their first digits; `last`, `all` that --states to --limit leave, or - to read them from stdin.",
+    "Task ids or unique prefixes. `last` is the newest task, `all` selects tasks with the filter flags, and - reads ids from stdin.",
 });
 
-/** The argument `ID` of commands about one task. */
 export const idArgument = wordArgument({
   required: true,
-  description: "An id or its first digits; `last` is the newest task.",
+  description: "Task id or unique prefix. `last` is the newest task.",
 });
 
-/** What `all` means for a command. */
+/** Defines what `all` selects for a command. */
 export interface AllOf {
-  /** For the question: `Cancel 3 tasks?`. */
+  /** Used in the confirmation prompt: `Cancel 3 tasks?`. */
   readonly verb: string;
-  /** States that it can be done in; what a filter names beats it. */
+  /** Default states. `filter.states` overrides them. */
   readonly states?: readonly TaskState[];
   readonly filter: Filter;
-  /** Do not ask. */
+  /** Skip the confirmation prompt. */
   readonly yes: boolean;
 }
 
 /**
- * Ids as typed, made ids that a node knows: `-` stands for what stdin says, `last` for the newest
- * task, `all` for every task that the filter leaves.
+ * Expands `-` (ids from stdin), `last` (the newest task) and `all` (tasks that match the filter).
  *
- * @throws TASK_UNKNOWN where `last` is asked and there is none, COMMAND_INVALID for mistakes
+ * @throws TASK_UNKNOWN for `last` if there are no tasks, COMMAND_INVALID for a usage error
  */
 export async function resolveIds(
   client: Client,
@@ -52,7 +49,6 @@ export async function resolveIds(
   return [...new Set(ids)];
 }
 
-/** One id as typed. */
 export async function resolveId(client: Client, word: string): Promise<string> {
   return word === "last" ? lastId(client) : word;
 }
@@ -62,13 +58,13 @@ async function lastId(client: Client): Promise<string> {
   if (newest !== undefined) return newest.id;
   throw new BlanketError(
     "TASK_UNKNOWN",
-    "there is no last task, since there are none yet; `blanket submit TYPE` makes one.",
+    "`last` matches nothing because there are no tasks; submit one with `blanket submit TYPE`.",
   );
 }
 
 async function allIds(client: Client, all: AllOf | undefined): Promise<readonly string[]> {
   if (all === undefined) {
-    throw new BlanketError("COMMAND_INVALID", "all can't be said here; name one task.");
+    throw new BlanketError("COMMAND_INVALID", "`all` cannot be used here; pass an id.");
   }
   const { filter, verb, yes } = all;
   const ids = await newestIds(client, { ...filter, states: filter.states ?? all.states });
@@ -76,7 +72,7 @@ async function allIds(client: Client, all: AllOf | undefined): Promise<readonly 
   return ids;
 }
 
-/** The oldest come first. */
+/** Returns the newest matching tasks, oldest first. */
 async function newestIds(client: Client, { limit, ...query }: Filter): Promise<readonly string[]> {
   const ids = await idsInPages(limit, (size, cursor) =>
     client.tasks({ ...query, cursor, limit: size, reverseSort: true }),

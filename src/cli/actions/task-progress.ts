@@ -7,13 +7,13 @@ import type { Progress } from "../terminal/progress.ts";
 
 const lookEveryMs = 1_000;
 
-/** Shows how far a task is, where it tells. */
+/** Shows a progress bar if the task has reported progress. */
 export function tellTaskProgress(progress: Progress, task: TaskView): void {
   const bar = progressBar(task);
   if (bar !== undefined) progress.tell(bar);
 }
 
-/** Does so until the signal aborts, beside what else is shown of the task. Never rejects. */
+/** Polls the task's progress until the signal aborts. Never rejects. */
 export async function watchTaskProgress(
   client: Client,
   id: string,
@@ -21,7 +21,7 @@ export async function watchTaskProgress(
   signal: AbortSignal,
 ): Promise<void> {
   while (progress.isShown && !signal.aborted) {
-    // Whoever watches something else of the task hears there of what is wrong.
+    // The caller also follows the task, and reports any error.
     const task = await client.task(id).catch(() => undefined);
     if (task !== undefined && !signal.aborted) tellTaskProgress(progress, task);
     await sleep(lookEveryMs, undefined, { signal }).catch(() => undefined);

@@ -2,7 +2,7 @@ import { shareBar } from "../present/progress-bar.ts";
 import type { Progress } from "../terminal/progress.ts";
 import { taskCount } from "./task-ids.ts";
 
-/** Shows how many tasks have been carried, and of how many where that is known. */
+/** Shows how many tasks have been transferred, and the total if it is known. */
 export function reportTransferProgress(
   progress: Progress,
   done: number,

@@ -14,25 +14,24 @@ import { reportFailure } from "../terminal/report-failure.ts";
 import { interruption, print, say } from "../terminal/terminal.ts";
 import { tellTaskProgress, watchTaskProgress } from "./task-progress.ts";
 
-/** Pauses between looks: at first often, since most tasks that are waited for are short. */
+/** The poll interval starts short and backs off, because most awaited tasks are short. */
 const firstPauseMs = 20;
 const lastPauseMs = 1_000;
 
-/** How long a node may be away while its task is waited for: time enough for a restart. */
+/** How long the node may be unreachable during a wait. Long enough for a restart. */
 const absenceMsMax = 30_000;
 
 interface Waiting {
   readonly timeoutMs?: number | undefined;
   readonly seenAt?: number;
-  /** Between looks, where others are waited for beside it. */
+  /** Minimum poll interval, to limit the request rate when waiting for many tasks. */
   readonly pauseMsMin?: number;
-  /** Where the task's own progress is shown meanwhile. */
   readonly progress?: Progress | undefined;
 }
 
 /**
- * Looks at a task until `isThere`, or until it has ended. A node that was seen (at `seenAt`, or
- * since) may be away for a while; one that was not is an error at once.
+ * Polls a task until `isThere` is true or the task ends. Tolerates a short outage if the node has
+ * responded before (at `seenAt` or later). Otherwise an unreachable node fails immediately.
  * @throws WAIT_TIMEOUT after `timeoutMs`
  */
 export async function waitForTask(
@@ -69,7 +68,7 @@ async function lookUntil(
   }
 }
 
-/** Undefined while the node is away for not too long after it was seen. */
+/** Returns undefined during a short outage. */
 async function lookAt(client: Client, id: string, seenAt: number): Promise<TaskView | undefined> {
   try {
     return await client.task(id);
@@ -82,14 +81,14 @@ async function lookAt(client: Client, id: string, seenAt: number): Promise<TaskV
 function waitTimeout(id: string): BlanketError {
   return new BlanketError(
     "WAIT_TIMEOUT",
-    `${shortId(id)} is not there within the time; \`blanket wait ${shortId(id)}\` waits on.`,
+    `timed out waiting for ${shortId(id)}; run \`blanket wait ${shortId(id)}\` to keep waiting.`,
     { id },
   );
 }
 
 /**
- * Prints a task's log until the task has ended, and answers with the task as it is then; undefined
- * where Ctrl-C ended the watching and not the task.
+ * Prints a task's log until the task ends, then returns the task. Returns undefined after Ctrl-C,
+ * which stops following but does not stop the task.
  */
 export async function followTask(
   client: Client,
@@ -104,7 +103,7 @@ export async function followTask(
     for await (const item of client.followLog(id, { ...options, signal })) {
       progress.end();
       if (item.kind === "end") break;
-      // Asked for alone, what goes to stderr is what the command is about.
+      // If only stderr was requested, it is the command's data and goes to stdout.
       if (item.stream === "stdout" || options.stream === "stderr") await print(`${item.text}\n`);
       else process.stderr.write(`${item.text}\n`);
     }
@@ -113,7 +112,7 @@ export async function followTask(
     if (!signal.aborted) throw error;
     const short = shortId(id);
     say(
-      `${short} goes on; \`blanket logs -f ${short}\` follows it, \`blanket cancel ${short}\` ends it.`,
+      `${short} was not cancelled; follow it with \`blanket logs -f ${short}\` or stop it with \`blanket cancel ${short}\`.`,
     );
     process.exitCode = 130;
     return undefined;
@@ -124,18 +123,18 @@ export async function followTask(
   return client.task(id);
 }
 
-/** Makes a failed task a failed command. `pass` hands the task's own exit code on. */
+/** Fails the command if the task failed. With `pass`, uses the task's own exit code. */
 export function reportEnd(task: TaskView, pass: boolean): void {
   if (task.state === "SUCCESS") return;
   const short = shortId(task.id);
-  const log = task.startedAt === null ? "" : `; \`blanket logs ${short}\` shows its output`;
+  const log = task.startedAt === null ? "" : `; see its output with \`blanket logs ${short}\``;
   const code = reportFailure(
     new BlanketError("TASK_FAILED", `${taskSentence(task, Date.now())}${log}.`, { id: task.id }),
   );
   process.exitCode = (pass ? ownCode(task) : undefined) ?? code;
 }
 
-/** As a shell would have it: a signal is 128 and its number. */
+/** Follows the shell convention: 128 plus the signal number. */
 function ownCode({ exitCode, signal }: TaskView): number | undefined {
   if (signal === null) return exitCode || undefined;
   const number = Object.entries(constants.signals).find(([name]) => name === signal)?.[1];

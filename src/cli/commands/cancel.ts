@@ -7,9 +7,9 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { cancelledSentence } from "../present/sentence.ts";
 
 export class Cancel extends Command {
-  static override summary = "End tasks; running ones with all their processes.";
+  static override summary = "Cancel waiting or running tasks.";
   static override description = [
-    "It answers once they are gone. `all` is what has not ended.",
+    "Stops all processes of a running task, and returns after they have exited. `all` selects every task that has not ended.",
     heldAdvice,
   ].join("\n\n");
   static override examples = ["blanket cancel 0e4f", "blanket cancel all -t render -y"];
@@ -22,7 +22,7 @@ export class Cancel extends Command {
       verb: "Cancel",
       states: actionStates.cancel,
       risk: flags.force
-        ? "A HELD task may still run on its node, where nobody can end it now."
+        ? "A HELD task may still be running on its node, and cannot be stopped from here."
         : undefined,
       change: (client, id) => client.cancelTask(id, flags.force),
       tell: cancelledSentence,

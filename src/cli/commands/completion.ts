@@ -9,11 +9,16 @@ import { wordArgument } from "../flags/word-argument.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Completion extends Command {
-  static override summary = "Print a script that completes command lines in bash, zsh or fish.";
+  static override summary = "Print a shell completion script for bash, zsh or fish.";
   static override description = [
-    "It completes commands, flags and their values, and what the node knows that the line is for: ids of tasks, task types, nodes and workers.",
-    "To have it in every shell, put the first example into ~/.bashrc, the second into ~/.zshrc, behind compinit, or `blanket completion fish | source` into ~/.config/fish/config.fish.",
-    "For other shells: `blanket completion --line 'blanket show '` says what may stand at the end of a line.",
+    "The script completes commands, flags and flag values. It also fetches task ids, task types, nodes and workers from the node.",
+    "To enable completion in every new shell, add the matching line to your shell's startup file. In zsh, add it after compinit.",
+    [
+      "    source <(blanket completion bash)   # ~/.bashrc",
+      "    source <(blanket completion zsh)    # ~/.zshrc",
+      "    blanket completion fish | source    # ~/.config/fish/config.fish",
+    ].join("\n"),
+    "To support another shell, call `blanket completion --line 'blanket show '`, which prints the completions for a partial command line.",
   ].join("\n\n");
   static override examples = [
     "source <(blanket completion bash)",
@@ -28,7 +33,7 @@ export class Completion extends Command {
     const { args } = await this.parse(Completion);
     const shell = shells.find((known) => known === args.shell);
     if (shell === undefined)
-      throw invalidFlag("SHELL", args.shell ?? "", `write ${shells.join(", ")}`);
+      throw invalidFlag("SHELL", args.shell ?? "", `use one of ${shells.join(", ")}`);
     const script = new URL(`../../../bin/completion/blanket.${shell}`, import.meta.url);
     await print(readFileSync(script, "utf8"));
   }

@@ -9,9 +9,9 @@ import { readScreen } from "../terminal/screen.ts";
 import { print, say } from "../terminal/terminal.ts";
 
 export class Config extends Command {
-  static override summary = "Show what a node would be configured to, and where that comes from.";
+  static override summary = "Show node settings and where each one comes from.";
   static override description =
-    "Takes the flags of `blanket node`, and asks no node: `GET /config/` says what a running one has.";
+    "Takes the same flags as `blanket node` and prints the settings that a node would start with. It does not contact a node. To see the settings of a running node, call `GET /config/`.";
   static override examples = ["blanket config", "blanket config --config node.toml --json"];
   static override flags = oclifFlags({ ...nodeFlags, ...jsonFlag });
 

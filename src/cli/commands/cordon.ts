@@ -4,7 +4,8 @@ import { changeNodes, nodeChangeFlags, nodesArgument } from "../actions/change-n
 import { oclifFlags } from "../flags/oclif-flags.ts";
 
 export class Cordon extends Command {
-  static override summary = "Let nodes take no new work; what they run goes on.";
+  static override summary = "Stop nodes from accepting new tasks.";
+  static override description = "Running tasks continue. To undo this, run `blanket uncordon`.";
   static override examples = ["blanket cordon otter"];
   static override args = { node: nodesArgument };
   static override flags = oclifFlags(nodeChangeFlags);
@@ -15,7 +16,8 @@ export class Cordon extends Command {
       args.node,
       flags,
       (client, name) => client.cordonNode(name, true),
-      ({ name }) => `${name} takes no new work (blanket uncordon ${name})`,
+      ({ name }) =>
+        `${name} is cordoned and accepts no new tasks (undo with blanket uncordon ${name})`,
     );
   }
 }

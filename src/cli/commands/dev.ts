@@ -16,18 +16,18 @@ import { renderDevCluster } from "../present/dev-cluster.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
 import { say } from "../terminal/terminal.ts";
 
-/** Each is a process of 100 MB and more. */
+/** Each node is a process that uses at least 100 MB. */
 const nodesMax = 16;
-/** Time for tasks to end as they like; then they are ended. */
+/** Time allowed for a graceful shutdown before the remaining processes are killed. */
 const graceMs = 15_000;
 
 export class Dev extends Command {
-  static override summary = "Run a throw-away cluster on this machine, to try things out.";
+  static override summary = "Run a temporary cluster on this machine.";
   static override description =
-    "Each of its nodes is a real `blanket node`. Ctrl-C, or a polite kill, ends them with their tasks and removes the directory with all their data; a second Ctrl-C does not wait for tasks.";
+    "Each node is a separate `blanket node` process. Ctrl-C or SIGTERM stops the nodes and their tasks and deletes all their data. Press Ctrl-C again to skip waiting for the tasks.";
   static override examples = ["blanket dev", "blanket dev 5"];
   static override args = {
-    nodes: wordArgument({ description: "How many nodes; default 3." }),
+    nodes: wordArgument({ description: "Number of nodes, up to 16. Default: 3." }),
   };
   static override flags = oclifFlags({});
 
@@ -47,11 +47,11 @@ export class Dev extends Command {
 
 interface StopRequests {
   readonly asked: Promise<void>;
-  /** Asked a second time. */
+  /** Resolves on the second stop signal. */
   readonly hurried: Promise<void>;
 }
 
-/** Whatever ends this command ends the cluster too, a reader that goes away included. */
+/** Anything that ends this command must also stop the cluster, including a closed output pipe. */
 function listenForStop(): StopRequests {
   const asked = Promise.withResolvers<void>();
   const hurried = Promise.withResolvers<void>();
@@ -63,7 +63,7 @@ function listenForStop(): StopRequests {
   return { asked: asked.promise, hurried: hurried.promise };
 }
 
-/** Until the nodes have ended, by themselves or asked. @throws NODE_UNREACHABLE */
+/** Resolves when the nodes have exited or were stopped. @throws NODE_UNREACHABLE */
 async function serve(
   ports: readonly NodePorts[],
   directory: string,
@@ -77,7 +77,7 @@ async function serve(
   if (!isStopping) {
     process.stdout.write(renderDevCluster(nodes, directory));
     for (const { name, ended: end } of nodes) {
-      void end.then((how) => isStopping || say(`${name} has ended (${how})`));
+      void end.then((how) => isStopping || say(`${name} exited (${how})`));
     }
     await Promise.race([asked, ended]);
   }
@@ -85,13 +85,13 @@ async function serve(
   await Promise.race([ended, hurried, sleep(graceMs, undefined, { ref: false })]);
 }
 
-/** All in one cluster from their start: they know its secret and the first one's address. */
+/** The nodes form one cluster from the start: they share a secret and join the first node. */
 function startNodes(ports: readonly NodePorts[], directory: string): readonly DevNode[] {
   const secret = randomBytes(32).toString("hex");
   return ports.map(({ http, peers }, index) => {
     const name = `dev-${index + 1}`;
     return startDevNode(http, {
-      // A file that is found would be that of a node that stays.
+      // Ignore any config file, since it belongs to the user's real node.
       BLANKET_CONFIG: "/dev/null",
       BLANKET_NAME: name,
       BLANKET_DATA: join(directory, name),

@@ -10,10 +10,10 @@ import { readScreen } from "../terminal/screen.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Doctor extends Command {
-  static override summary = "Look for what is wrong with a node; exit 1 where anything is.";
+  static override summary = "Check a node for problems.";
   static override description = [
-    "Says of each thing whether it is ok, a note (worth knowing, and no fault) or bad: the node's version and that of Node.js, how the keeper starts commands, room on the disk, open files, ports, clocks, task types that can't run there and why, and whether other nodes have the same tasks.",
-    "    bad   records  badger is away since 4m; if for good: blanket rm node badger\n    note  types    render can't run here: the node lacks gpu",
+    "Checks the Blanket and Node.js versions, the keeper, disk space, the open file limit, ports, clocks, task types and replication. Each result is ok, note (informational) or bad. Exits with code 1 if any result is bad.",
+    "    bad   records  badger has been unreachable for 4m; if it is permanently gone, run blanket rm node badger\n    note  types    render cannot run here: the node lacks gpu",
   ].join("\n\n");
   static override examples = ["blanket doctor", "blanket doctor -u otter:8773"];
   static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });

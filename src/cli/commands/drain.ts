@@ -8,13 +8,13 @@ import { taskCount } from "../actions/task-ids.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { say } from "../terminal/terminal.ts";
 
-/** Between looks at a node whose tasks are waited for. */
+/** Poll interval while waiting for a node's tasks. */
 const pauseMs = 1_000;
 
 export class Drain extends Command {
-  static override summary = "Ready nodes to be stopped: no new work, then wait for their tasks.";
+  static override summary = "Cordon nodes and wait for their running tasks to end.";
   static override description =
-    "Ctrl-C ends the waiting alone: the node takes no new work until `blanket uncordon`.";
+    "Use this before you stop a node for maintenance. Ctrl-C stops the wait, but the node stays cordoned until you run `blanket uncordon`.";
   static override examples = ["blanket drain otter"];
   static override args = { node: nodesArgument };
   static override flags = oclifFlags(nodeChangeFlags);
@@ -29,7 +29,7 @@ export class Drain extends Command {
         await untilIdle(client, node.name);
         return node;
       },
-      ({ name }) => `${name} runs nothing and takes no new work: it can be stopped`,
+      ({ name }) => `${name} is drained and can be stopped`,
     );
   }
 }
@@ -39,15 +39,15 @@ async function untilIdle(client: Client, name: string): Promise<void> {
   for (;;) {
     const running = await countRunning(client, name);
     if (running === 0) return;
-    if (running !== told) say(`${name} still runs ${taskCount(running)}`);
+    if (running !== told) say(`${name} is still running ${taskCount(running)}`);
     told = running;
     await sleep(pauseMs);
   }
 }
 
 /**
- * A node that does not answer lists no workers, and the one that is asked may not know its newest
- * task.
+ * Checks both sources: an unreachable node lists no workers, and the node that we call may not know
+ * about the newest task yet.
  */
 async function countRunning(client: Client, name: string): Promise<number> {
   const [known, workers] = await Promise.all([

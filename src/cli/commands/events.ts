@@ -11,16 +11,17 @@ const eventsFlags = {
     kind: "text",
     char: "t",
     value: "EVENTS",
-    summary: "Only these, such as task:ended, or all that begin so: task, node, worker.",
+    summary:
+      "Show only these comma-separated events, such as task:ended. Use task, node or worker for a whole category.",
   },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
 
 export class Events extends Command {
-  static override summary = "Tell what happens in the cluster, as it happens.";
+  static override summary = "Stream cluster events.";
   static override description =
-    "A line for each event from now on, until Ctrl-C. After a break it goes on where it was; where something may be missing it says so. docs/rest.md#events lists the events and what is promised.";
+    "Prints one line per event until you press Ctrl-C. If the connection drops, the command reconnects and resumes. It prints a `gap` event if it may have missed any. See docs/rest.md for the list of events and the delivery guarantees.";
   static override examples = ["blanket events", "blanket events -t task:ended,node --json"];
   static override flags = oclifFlags(eventsFlags);
 

@@ -20,23 +20,24 @@ const exportFlags = {
   since: {
     kind: "text",
     value: "TIME",
-    summary: "Ended at this time or later; a duration such as 1h is that long ago.",
+    summary:
+      "Only tasks that ended at or after this time. A duration such as 1h means that long ago.",
   },
   types: {
     kind: "text",
     char: "t",
     value: "TYPES",
-    summary: "Of any of these types, with commas between them.",
+    summary: "Only tasks of these comma-separated types.",
   },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
 
 export class Export extends Command {
-  static override summary = "Save tasks that have ended, with their files.";
+  static override summary = "Export ended tasks and their files.";
   static override description = [
-    "Their descriptions go to tasks.jsonl, one JSON object a line, and all files of each to ID.tar.gz (ID@1.tar.gz for the first attempt of several). Files that can't be had now, and damage on the node's disk, are told, with exit 1. docs/backup.md#export-and-import says when to use it.",
-    "An export has secrets in it, since environments are whole: it takes an access token of scope admin, or the node's own machine.",
+    "Writes the tasks to tasks.jsonl, one JSON object per line, and each task's files to ID.tar.gz. Earlier attempts go to ID@1.tar.gz, ID@2.tar.gz and so on. Exits with code 1 if some files cannot be downloaded or the node has damaged records. See docs/backup.md.",
+    "An export contains unmasked environment variables, which may include secrets. You must run it on the node's machine or use an access token with the admin scope.",
   ].join("\n\n");
   static override examples = [
     "blanket export backup",
@@ -46,7 +47,8 @@ export class Export extends Command {
   static override args = {
     dir: wordArgument({
       required: true,
-      description: "A new or empty directory; - prints the tasks alone, one JSON object a line.",
+      description:
+        "A new or empty directory. Use - to print the tasks to stdout without their files.",
     }),
   };
   static override flags = oclifFlags(exportFlags);
@@ -62,31 +64,31 @@ export class Export extends Command {
     }
     const exported = await exportDirectory(client, options, args.dir);
     const { archives, incomplete, reason } = exported;
-    const sentence = `${taskCount(exported.tasks)} with ${countText(archives)} archives of files in ${args.dir}\n`;
+    const sentence = `exported ${taskCount(exported.tasks)} and ${countText(archives)} ${archives === 1 ? "tarball" : "tarballs"} to ${args.dir}\n`;
     await print(flags.json ? asJson(exported) : sentence);
     if (incomplete === 0) return refuseDamage(await client.status());
     throw new BlanketError(
       "DOWNLOAD_FAILED",
-      `files of ${taskCount(incomplete)} are missing in the export (${reason}); make another one when they can be had.`,
+      `the export is missing the files of ${taskCount(incomplete)} (${reason}); export again when they are available.`,
       { incomplete },
     );
   }
 }
 
-/** A bare number is a time, as everywhere. */
+/** A bare number is a Unix time, not a duration. */
 function readSince(text: string | undefined): string | undefined {
   if (text === undefined || parseTime(text) !== undefined) return text;
   const agoMs = parseDuration(text);
   if (agoMs !== undefined) return rfc3339(Date.now() - agoMs);
-  throw invalidFlag("--since", text, `${timeAdvice}, or how long ago, such as 1h`);
+  throw invalidFlag("--since", text, `${timeAdvice}, or a duration such as 1h`);
 }
 
-/** What can't be read is in no list, so that nothing else would say that it is missing. */
+/** Damaged records appear in no listing, so the export would omit them silently. */
 function refuseDamage({ store }: StatusView): void {
   if (store.damaged === 0 && !store.corrupted) return;
   throw new BlanketError(
     "DOWNLOAD_FAILED",
-    "records on the node's disk are damaged, and their tasks may be missing in the export; make another one from another node, and keep older ones.",
+    "the node has damaged records, so the export may be missing tasks; export from another node, and keep your older exports.",
     { damaged: store.damaged },
   );
 }

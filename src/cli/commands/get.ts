@@ -16,14 +16,15 @@ import { shortId } from "../present/short-id.ts";
 import { interruption, print } from "../terminal/terminal.ts";
 
 const getFlags = {
-  attempt: { kind: "text", value: "N", summary: "Of an earlier attempt.", fallback: "the newest" },
+  attempt: { kind: "text", value: "N", summary: "Attempt number.", fallback: "the latest" },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
 
 export class Get extends Command {
-  static override summary = "Fetch all files of a task, from whichever node has them.";
-  static override description = "Logs are among them. What breaks off leaves nothing behind.";
+  static override summary = "Download a task's files.";
+  static override description =
+    "Downloads the task's directory, including its logs, from the node that has it. If the download fails, the partial files are removed.";
   static override examples = [
     "blanket get 0e4f",
     "blanket get last results/frogs",
@@ -34,7 +35,7 @@ export class Get extends Command {
     id: idArgument,
     dir: wordArgument({
       description:
-        "A new or empty directory, a FILE.tar.gz, or - for a tar.gz on stdout. Default: the id's first digits.",
+        "A new or empty directory, a FILE.tar.gz, or - to write a tarball to stdout. Default: a directory named after the short task id.",
     }),
   };
   static override flags = oclifFlags(getFlags);
@@ -50,25 +51,25 @@ export class Get extends Command {
       for await (const chunk of await ask()) await print(chunk);
     } else if (isArchiveName(place)) {
       await untilStopped(client, () => saveFile(ask, place));
-      await print(flags.json ? asJson({ id, place }) : `${shortId(id)} is in ${place}\n`);
+      await print(flags.json ? asJson({ id, place }) : `saved ${shortId(id)} to ${place}\n`);
     } else {
       const saved = await untilStopped(client, () => saveDirectory(ask, place));
       const { files, bytes: size, leftOut } = saved;
-      const rest = leftOut === 0 ? "" : `; ${countText(leftOut)} had no place there`;
-      const sentence = `${shortId(id)} is in ${place}: ${countText(files)} files, ${bytesText(size)}${rest}\n`;
+      const rest = leftOut === 0 ? "" : `; ${countText(leftOut)} skipped`;
+      const sentence = `saved ${shortId(id)} to ${place}: ${countText(files)} ${files === 1 ? "file" : "files"}, ${bytesText(size)}${rest}\n`;
       await print(flags.json ? asJson({ id, place, files, bytes: size, leftOut }) : sentence);
     }
   }
 }
 
-/** Ctrl-C and a polite kill break the download off, so that what there is of it is cleared away. */
+/** SIGINT and SIGTERM abort the download, so that its partial files are removed. */
 async function untilStopped<T>(client: Client, save: () => Promise<T>): Promise<T> {
   const stopped = interruption();
   stopped.addEventListener("abort", client.close, { once: true });
   try {
     return await save();
   } catch (error) {
-    // A shell ends its loop only where Ctrl-C has ended the command.
+    // A shell leaves a loop only if the command died from SIGINT.
     if (stopped.aborted) process.kill(process.pid, "SIGINT");
     throw error;
   }

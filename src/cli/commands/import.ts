@@ -20,14 +20,15 @@ import { createProgress } from "../terminal/progress.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Import extends Command {
-  static override summary = "Take in tasks that were exported, as ended ones of this cluster.";
+  static override summary = "Import ended tasks from an export.";
   static override description =
-    "They may come from whatever cluster, also from a node's archive/. Their files stay on the node that is asked. What is there already is left as it is.";
+    "Accepts an export from any cluster, or a node's archive/ directory. The files are stored on the node that you connect to. Tasks that already exist are left unchanged.";
   static override examples = ["blanket import backup", "blanket import - < backup/tasks.jsonl"];
   static override args = {
     dir: wordArgument({
       required: true,
-      description: "What `blanket export` has written; - reads the tasks alone from stdin.",
+      description:
+        "A directory written by `blanket export`. Use - to read tasks from stdin without their files.",
     }),
   };
   static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });
@@ -46,16 +47,20 @@ export class Import extends Command {
       reportTransferProgress(progress, tasks, total);
     }
     progress.end();
-    await print(flags.json ? asJson(counts) : `${errorMessage(counts)}\n`);
+    await print(flags.json ? asJson(counts) : `${summaryOf(counts)}\n`);
   }
 }
 
-/** Those of an export, or of what a node has kept. */
+/** Reads the task lines of an export or of a node's archive directory. */
 async function* linesIn(dir: string): AsyncGenerator<string> {
   const names = existsSync(dir) ? readdirSync(dir) : [];
   const lists = names.filter((name) => /\.jsonl(?:\.gz)?$/.test(name)).toSorted();
   if (lists.length === 0) {
-    throw invalidFlag("DIR", dir, "there is no tasks.jsonl in it; name an export");
+    throw invalidFlag(
+      "DIR",
+      dir,
+      "it contains no tasks.jsonl, so pass a directory written by `blanket export`",
+    );
   }
   for (const name of lists) yield* readLinesOf(join(dir, name));
 }
@@ -79,7 +84,7 @@ async function importLine(client: Client, line: string, dir: string): Promise<ke
   }
 }
 
-/** Earlier attempts first: the node makes their directories in this order. */
+/** Earlier attempts go first, because the node creates their directories in this order. */
 function archivesOf(line: string, dir: string) {
   const task = readTask(line);
   return task.attempts.flatMap(({ attempt }) => {
@@ -94,15 +99,18 @@ function readTask(line: string): ExportedTask {
   try {
     return JSON.parse(line) as ExportedTask;
   } catch (cause) {
-    const sentence = "a line is not JSON; name what `blanket export` has written.";
+    const sentence =
+      "the input contains a line that is not JSON; pass the output of `blanket export`.";
     throw new BlanketError("COMMAND_INVALID", sentence, {}, cause);
   }
 }
 
-function errorMessage({ imported, known, removed }: Counts): string {
+function summaryOf({ imported, known, removed }: Counts): string {
   return [
     `${taskCount(imported)} imported`,
-    ...(known === 0 ? [] : [`${taskCount(known)} already there`]),
-    ...(removed === 0 ? [] : [`${taskCount(removed)} left out: removed from this cluster before`]),
+    ...(known === 0 ? [] : [`${taskCount(known)} already present`]),
+    ...(removed === 0
+      ? []
+      : [`${taskCount(removed)} skipped (previously removed from this cluster)`]),
   ].join(", ");
 }

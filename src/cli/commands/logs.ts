@@ -16,21 +16,22 @@ const logsFlags = {
   follow: {
     kind: "switch",
     char: "f",
-    summary: "Go on until the task has ended, also when the connection breaks.",
+    summary: "Stream the log until the task ends. Reconnects if the connection drops.",
   },
   stream: {
     kind: "text",
     value: "stdout|stderr|both",
-    summary: "One of them is printed to stdout.",
-    fallback: "both, each to where it belongs",
+    summary:
+      "Stream to print. A single stream always goes to stdout; with both, the task's stderr goes to stderr.",
+    fallback: "both",
   },
-  attempt: { kind: "text", value: "N", summary: "Of an earlier attempt.", fallback: "the newest" },
+  attempt: { kind: "text", value: "N", summary: "Attempt number.", fallback: "the latest" },
   ...connectionFlags,
-  json: { kind: "switch", summary: "Print one JSON object a line, with its stream and its text." },
+  json: { kind: "switch", summary: "Print each line as a JSON object with `stream` and `text`." },
 } as const satisfies FlagTable;
 
 export class Logs extends Command {
-  static override summary = "Print what a task has written.";
+  static override summary = "Print a task's output.";
   static override examples = ["blanket logs 0e4f", "blanket logs -f last --stream stderr"];
   static override args = { id: idArgument };
   static override flags = oclifFlags(logsFlags);
@@ -52,13 +53,13 @@ export class Logs extends Command {
 async function printJson(items: AsyncIterable<LogItem>): Promise<void> {
   for await (const item of items) {
     if (item.kind === "end") return;
-    // An event brings a carriage return as a line feed, and no line has one of its own.
+    // Server-sent events deliver a CR as LF. A log line never contains LF, so convert it back.
     const text = item.text.replaceAll("\n", "\r");
     await print(`${JSON.stringify({ stream: item.stream, text })}\n`);
   }
 }
 
-/** The bytes as they were written, so that a log may be anything. */
+/** Prints raw bytes, so binary output is preserved. */
 async function printLog(
   client: Client,
   id: string,
@@ -66,13 +67,13 @@ async function printLog(
   attempt: number | undefined,
 ): Promise<void> {
   if (stream !== "both") {
-    // Asked for alone, stderr too is what the command is about.
+    // If only stderr was requested, it is the command's data and goes to stdout.
     for await (const bytes of await client.readLog(id, stream, attempt)) await print(bytes);
     return;
   }
   const order = await client.logOrder(id, attempt);
   for await (const part of mergedLogs(order, (one) => client.readLog(id, one, attempt))) {
-    // Written before the next: both may lead into one pipe.
+    // Wait for each write to keep the order, because both streams may share one pipe.
     await new Promise((resolve) => {
       process[part.stream].write(part.bytes, resolve);
     });
@@ -82,5 +83,5 @@ async function printLog(
 function readStream(text: string | undefined): LogChoice {
   if (text === undefined) return "both";
   if (text === "stdout" || text === "stderr" || text === "both") return text;
-  throw invalidFlag("--stream", text, "write stdout, stderr or both");
+  throw invalidFlag("--stream", text, "use stdout, stderr or both");
 }

@@ -29,10 +29,10 @@ const lsFlags = {
   ...filterFlags,
   archived: {
     kind: "switch",
-    summary: "Tasks that have left the cluster and are kept on the node that is asked.",
+    summary: "List the tasks in this node's archive, which the cluster no longer stores.",
   },
   ...outputFlag,
-  quiet: { kind: "switch", char: "q", summary: "Print ids or names only." },
+  quiet: { kind: "switch", char: "q", summary: "Print only ids or names." },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
@@ -42,8 +42,11 @@ type Kind = (typeof kinds)[number];
 
 export class Ls extends Command {
   static override summary = "List tasks, task types, workers or nodes.";
-  static override description =
-    "Tasks by state and tags, red where no live worker has the tags and the type; task types with whether they are valid; workers of all nodes with what they do; nodes with their free slots, how long ago (SEEN) and how fast (RTT) they answered, and how well their tasks agree with those here: docs/clusters.md#node-status has more on the columns. --states also takes those of workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left); --types is for tasks alone.";
+  static override description = [
+    "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls workers` shows the workers on all nodes and their current tasks.",
+    "`ls nodes` shows each node's free slots, the time since its last message (SEEN), its round-trip time (RTT) and its replication lag in seconds (LAG). See docs/monitoring.md for the other columns.",
+    "--states also filters workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left). --types applies only to tasks.",
+  ].join("\n\n");
   static override examples = [
     "blanket ls tasks -s WAITING",
     "blanket ls types",
@@ -79,7 +82,7 @@ export class Ls extends Command {
 }
 
 interface ListFilter extends Filter {
-  /** Of workers or nodes. */
+  /** Worker or node states. */
   readonly ownStates?: readonly string[];
 }
 
@@ -178,8 +181,8 @@ function readKind(text: string): Kind {
   if (kind !== undefined) return kind;
   const close = didYouMean(wanted, kinds);
   const advice =
-    close === undefined ? "it lists tasks, types, workers or nodes." : `did you mean ${close}?`;
-  throw new BlanketError("COMMAND_INVALID", `\`blanket ls\` does not list ${text}; ${advice}`);
+    close === undefined ? "use tasks, types, workers or nodes." : `did you mean ${close}?`;
+  throw new BlanketError("COMMAND_INVALID", `\`blanket ls\` cannot list ${text}; ${advice}`);
 }
 
 function refuseTaskFilter(kind: Kind, { states, types }: Filter): void {
@@ -188,5 +191,5 @@ function refuseTaskFilter(kind: Kind, { states, types }: Filter): void {
 }
 
 function notFor(flag: string, kind: Kind): BlanketError {
-  return new BlanketError("COMMAND_INVALID", `${flag} is about tasks and does not filter ${kind}.`);
+  return new BlanketError("COMMAND_INVALID", `${flag} cannot be used when listing ${kind}.`);
 }

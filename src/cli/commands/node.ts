@@ -10,11 +10,13 @@ import { onStopSignals } from "../terminal/stop-signals.ts";
 import { outliveReaders, say } from "../terminal/terminal.ts";
 
 export class Node extends Command {
-  static override summary = "Run this machine's node in the foreground; so does bare `blanket`.";
+  static override summary = "Start a node in the foreground.";
   static override description = [
-    "It needs no file and no flag. Flags beat the environment, which beats the file, which beats the defaults; `blanket config` shows what holds and who said so, and docs/config.md has all keys.",
-    "--join takes the word that `blanket token` prints on a member, @FILE, - for stdin, or the address of a member, as HOST:PORT or a multiaddr: then the secret, 64 hexadecimal digits, comes from --secret-file, $BLANKET_SECRET or the file. A token that is an argument is hidden from `ps` as soon as the command runs, but stays in the shell's history: a file is better. The data directory keeps the cluster: later starts need no flag. One that holds tasks of another cluster stays there, with exit 5 and the choices. docs/clusters.md#create-a-cluster shows more.",
-    "Ctrl-C or SIGTERM stops the node in order, and says how many tasks go on running; a second one does not wait. A port or data directory that is taken ends it with exit 2 and a command for a second node. So does the name of a node that is there, when this one joins its cluster. A cluster has at most 128 members; the next one ends with exit 5.",
+    "`blanket` without a command does the same. No configuration is required. Flags override environment variables, which override the config file. Run `blanket config` to see the result, and see docs/config.md for all settings.",
+    "To join a cluster, run `blanket token` on a member and pass the token to --join. Prefer @FILE or - (stdin): a token on the command line is hidden from the process list after startup, but it stays in your shell history. The node remembers its cluster, so later starts do not need --join. See docs/clusters.md.",
+    "--join also accepts a member's address, as HOST:PORT or a multiaddr. In that case, provide the cluster secret (64 hex digits) with --secret-file, $BLANKET_SECRET or the config file.",
+    "Ctrl-C or SIGTERM shuts the node down gracefully. Its tasks keep running unless you pass --stop-tasks. A second signal exits immediately.",
+    "The node exits with code 2 if its port or data directory is in use, or if a live member of the cluster has the same name. It exits with code 5 if its data directory holds tasks from another cluster, or if the cluster already has 128 members.",
   ].join("\n\n");
   static override examples = [
     "blanket node",
@@ -41,7 +43,7 @@ export class Node extends Command {
   }
 }
 
-/** The first signal stops the node in order, a second one does not wait for that. */
+/** The first signal starts a graceful shutdown. The second exits immediately. */
 function stopOnSignals(node: RunningNode): void {
   const stop = () => {
     say(renderFarewell(node.runningTasks(), node.stopsTasks));

@@ -11,13 +11,13 @@ import { invalidFlag } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 
 export class Progress extends Command {
-  static override summary = "Say how far a task is, from inside it.";
+  static override summary = "Report progress from inside a running task.";
   static override description =
-    "`ps` and `show` then tell it, and so does a terminal that waits for the task with `--wait` or `--follow`. Which task and which node stands in the environment of every task. Where starting a program costs too much, write to $BLANKET_PROGRESS_FILE (docs/task-types.md#what-a-running-task-sees).";
+    "Progress appears in `blanket ps` and `blanket show`, and as a bar with --wait or --follow. The command reads the task id and the node's address from the task's environment. For frequent updates, write to $BLANKET_PROGRESS_FILE instead; see docs/task-types.md.";
   static override examples = ['blanket progress 40 "half way"', "blanket progress 100"];
   static override args = {
-    percent: wordArgument({ required: true, description: "0 to 100." }),
-    note: string({ ignoreStdin: true, description: "What it is doing." }),
+    percent: wordArgument({ required: true, description: "A number from 0 to 100." }),
+    note: string({ ignoreStdin: true, description: "A short description of the current step." }),
   };
   static override flags = oclifFlags(connectionFlags);
 
@@ -41,12 +41,12 @@ export class Progress extends Command {
 function readPercent(text: string): number {
   const percent = Number(text.replace(/\s*%$/, ""));
   if (text.trim() !== "" && percent >= 0 && percent <= 100) return percent;
-  throw invalidFlag("PERCENT", text, "write a number from 0 to 100");
+  throw invalidFlag("PERCENT", text, "use a number from 0 to 100");
 }
 
 function notInTask(): BlanketError {
   return new BlanketError(
     "COMMAND_INVALID",
-    "`blanket progress` is for commands that run as a task, and BLANKET_TASK_ID is not set; `blanket run -- COMMAND` runs one.",
+    "`blanket progress` works only inside a task, and BLANKET_TASK_ID is not set; start a task with `blanket run -- COMMAND`.",
   );
 }

@@ -12,9 +12,9 @@ import { ownTerminal } from "../watch/terminal-page.ts";
 import { untilQuit } from "../watch/until-quit.ts";
 
 export class Ps extends Command {
-  static override summary = "List tasks that run, wait or have ended within the last hour.";
+  static override summary = "List active and recently ended tasks.";
   static override description =
-    "The oldest first, and a line that sums up. Tasks of states that are named are listed whenever they ended.";
+    "Lists tasks that have not ended or that ended in the last hour, oldest first, followed by a summary line. With --all or --states, older tasks are included.";
   static override examples = [
     "blanket ps",
     "blanket ps -a -s ERROR,TIMEDOUT",
@@ -39,6 +39,6 @@ function refuseWithoutTerminal(): void {
   if (process.stdout.isTTY) return;
   throw new BlanketError(
     "COMMAND_INVALID",
-    "--watch draws on a terminal, and the output is none; `blanket events` tells programs what happens.",
+    "--watch requires a terminal; in scripts, use `blanket events`.",
   );
 }

@@ -6,8 +6,8 @@ import { idsArgument } from "../actions/task-ids.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 
 export class Resume extends Command {
-  static override summary = "Let paused tasks start again.";
-  static override description = "`all` is what is paused.";
+  static override summary = "Allow paused tasks to start.";
+  static override description = "`all` selects every PAUSED task.";
   static override examples = ["blanket resume 0e4f", "blanket resume all -y"];
   static override args = { id: idsArgument };
   static override flags = oclifFlags(changeFlags);

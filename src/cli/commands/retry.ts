@@ -6,9 +6,9 @@ import { idsArgument } from "../actions/task-ids.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 
 export class Retry extends Command {
-  static override summary = "Make a new task like an ended one, and print its id.";
+  static override summary = "Run ended tasks again as new tasks.";
   static override description = [
-    "`all` is what has failed, timed out, been stopped or is lost.",
+    "Submits a copy of each task and prints the new id. `all` selects every ERROR, TIMEDOUT, STOPPED or LOST task; with --force, it selects every HELD task instead.",
     heldAdvice,
   ].join("\n\n");
   static override examples = ["blanket retry 0e4f", "blanket retry all -s ERROR -t render"];
@@ -21,7 +21,7 @@ export class Retry extends Command {
       verb: "Retry",
       states: flags.force ? ["HELD"] : actionStates.retry,
       risk: flags.force
-        ? "A HELD task may still run on its node, and would then run twice."
+        ? "A HELD task may still be running on its node, so a retry could run it twice."
         : undefined,
       change: (client, id) => client.retryTask(id, flags.force),
     });

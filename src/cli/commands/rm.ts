@@ -16,15 +16,17 @@ import { removedSentence } from "../present/sentence.ts";
 import { confirm, outliveReaders } from "../terminal/terminal.ts";
 
 const rmFlags = {
-  force: { kind: "switch", summary: "Also a HELD task that can't be cancelled." },
+  force: { kind: "switch", summary: "Also remove HELD tasks that cannot be cancelled." },
   ...changeFlags,
 } as const satisfies FlagTable;
 
 export class Rm extends Command {
-  static override summary =
-    "Remove tasks with their results, running ones ended; or workers, or nodes that are gone.";
-  static override description =
-    "`rm worker` ends workers after the task that they run. `rm node` is for machines that never come back: their running tasks are given up, and their identity stays out for good. A node that is there is refused: stop it first.";
+  static override summary = "Remove tasks, workers or nodes.";
+  static override description = [
+    "Removing a task deletes its files and logs. A running task is stopped first.",
+    "`rm worker` takes worker ids. Each worker finishes its current task and then exits.",
+    "`rm node` takes node names. Use it only for machines that will never return: the cluster gives up on their running tasks and permanently rejects their identities. You must stop a live node before you can remove it.",
+  ].join("\n\n");
   static override usage = "rm [task|worker|node] ID…";
   static override examples = [
     "blanket rm 0e4f",
@@ -40,7 +42,7 @@ export class Rm extends Command {
     const { args, flags } = await this.parse(Rm);
     const { kind, words } = splitKind(args.id);
     if (kind !== "task") {
-      refuseFlags(flags, [...filterNames, "force"], `is about tasks; leave it out for a ${kind}`);
+      refuseFlags(flags, [...filterNames, "force"], `applies only to tasks, not to a ${kind}`);
     }
     const client = connect(flags);
     const { ids, remove } = await removals[kind](client, words, flags);
@@ -102,29 +104,32 @@ async function workerRemoval(
     ? (await client.workers()).map(({ id }) => id)
     : await resolveIds(client, words);
   if (isAll && ids.length > 0 && yes !== true) {
-    await confirm(`End ${ids.length === 1 ? "1 worker" : `${ids.length} workers`}?`);
+    await confirm(`Remove ${ids.length === 1 ? "1 worker" : `${ids.length} workers`}?`);
   }
   return {
     ids,
     async remove(word) {
       const { id } = await client.removeWorker(word);
-      return { id, line: `${id} ends after the task that it runs` };
+      return { id, line: `${id} will exit after any task that it is running` };
     },
   };
 }
 
-/** Each by its name: there is no `all` for what can't be taken back. */
+/** Node removal is irreversible, so `all` is not supported. */
 async function nodeRemoval(client: Client, words: readonly string[]): Promise<Removal> {
   return {
     ids: words,
     async remove(word) {
       const { id } = await client.removeNode(word);
-      return { id, line: `${word} is removed for good; to come back it joins as a new node` };
+      return {
+        id,
+        line: `${word} was permanently removed; the machine can rejoin only as a new node`,
+      };
     },
   };
 }
 
-/** No id begins with these words. */
+/** No task id can start with these words. */
 function splitKind(words: readonly string[]): {
   readonly kind: Kind;
   readonly words: readonly string[];
@@ -136,6 +141,6 @@ function splitKind(words: readonly string[]): {
   if (own.length > 0) return { kind, words: own };
   throw new BlanketError(
     "COMMAND_INVALID",
-    `name the ${kind} to remove; \`blanket rm --help\` shows how.`,
+    `missing the ${kind} to remove; see \`blanket rm --help\`.`,
   );
 }

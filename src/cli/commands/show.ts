@@ -10,7 +10,7 @@ import { readScreen } from "../terminal/screen.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Show extends Command {
-  static override summary = "Show everything known of a task.";
+  static override summary = "Show the details of a task.";
   static override examples = ["blanket show 0e4f", "blanket show last --json"];
   static override args = { id: idArgument };
   static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });

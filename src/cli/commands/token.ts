@@ -19,19 +19,19 @@ const tokenFlags = {
     kind: "text",
     value: "SCOPE",
     summary:
-      "For create: read looks at everything; submit also submits and changes tasks, which runs commands; admin does everything.",
+      "Scope of the new token: read (view only), submit (also submit and change tasks, and so run commands) or admin (full access).",
   },
   expires: {
     kind: "text",
     value: "TIME",
-    summary: "For create: how long it is good, such as 30d.",
-    fallback: "until it is removed",
+    summary: "Lifetime of the new token, such as 30d.",
+    fallback: "no expiry",
   },
   name: {
     kind: "text",
     value: "NAME",
-    summary: "For create: what its holder is called in tasks (submittedBy) and in the log.",
-    fallback: "made from its id",
+    summary: "Name of the new token, shown in logs and in each task's submittedBy field.",
+    fallback: "derived from its id",
   },
   ...connectionFlags,
   ...jsonFlag,
@@ -40,11 +40,11 @@ const tokenFlags = {
 type Flags = GivenFlags<typeof tokenFlags>;
 
 export class Token extends Command {
-  static override summary =
-    "Print the word that lets another machine join this cluster; or make, list and remove access tokens.";
+  static override summary = "Print a join token, or manage access tokens.";
   static override description = [
-    "The join token is the only line on stdout. It holds the cluster's secret and the addresses of this node, and does not expire. Whoever has it can run commands on every node, so it is given only on the node's own machine, or for an access token of scope admin.",
-    "Access tokens let callers from other machines in, with --token or $BLANKET_TOKEN (docs/security.md#access-tokens). All nodes of the cluster know them, and any of them takes one back for all. A node that can't be reached is named: it goes on taking the token until the others reach it.",
+    "Without arguments, prints a join token for `blanket node --join`. It contains the cluster secret and this node's addresses, and it never expires. Anyone who has it can run commands on every node, so you can get it only on the node's machine or with an admin access token.",
+    "`create`, `ls` and `rm` manage access tokens. Clients on other machines pass an access token with --token or $BLANKET_TOKEN. See docs/security.md.",
+    "An access token is valid on every node, and you can revoke it on any node. `rm` lists the nodes that it could not reach; they accept the token until they reconnect.",
   ].join("\n\n");
   static override usage = "token [create|ls|rm NAME…]";
   static override examples = [
@@ -58,7 +58,7 @@ export class Token extends Command {
     action: wordArgument({
       multiple: true,
       description:
-        "create, ls, or rm with names or ids of access tokens; absent: print the join token.",
+        "create, ls, or rm followed by token names or ids. Omit it to print the join token.",
     }),
   };
   static override flags = oclifFlags(tokenFlags);
@@ -85,14 +85,14 @@ async function createToken(flags: Flags): Promise<void> {
   const { name, expires } = flags;
   const scope = scopes.find((known) => known === flags.scope);
   if (scope === undefined) {
-    const advice = `write --scope ${scopes.join(", --scope ")}`;
+    const advice = `use one of ${scopes.join(", ")}`;
     if (flags.scope !== undefined) throw invalidFlag("--scope", flags.scope, advice);
-    throw new BlanketError("COMMAND_INVALID", `say what the token is good for: ${advice}.`);
+    throw new BlanketError("COMMAND_INVALID", `--scope is required; ${advice}.`);
   }
   const made = await connect(flags).createAccessToken({ scope, name, expires });
   await print(flags.json === true ? asJson(made) : `${made.token}\n`);
   say(
-    `${made.name} may ${scope}; its token is shown only now. Use it with --token or BLANKET_TOKEN.`,
+    `Created token ${made.name} with scope ${scope}. It will not be shown again. Use it with --token or BLANKET_TOKEN.`,
   );
   if (made.untold.length > 0) say(untoldSentence(made));
 }
@@ -108,14 +108,14 @@ async function removeTokens(client: Client, names: readonly string[], { json }: 
   if (names.length === 0) {
     throw new BlanketError(
       "COMMAND_INVALID",
-      "name the access token to remove; `blanket token ls` lists all.",
+      "missing the access token to remove; run `blanket token ls` to list them.",
     );
   }
   outliveReaders();
   await forEachId(names, async (name) => {
     const removed = await client.removeAccessToken(name);
     if (removed.untold.length > 0) say(untoldSentence(removed));
-    return json === true ? asJson(removed) : `${removed.name} is good no longer\n`;
+    return json === true ? asJson(removed) : `${removed.name} was revoked\n`;
   });
 }
 
@@ -123,13 +123,13 @@ function refuseCreateFlags({ scope, expires, name }: Flags): void {
   if (scope === undefined && expires === undefined && name === undefined) return;
   throw new BlanketError(
     "COMMAND_INVALID",
-    "--scope, --expires and --name are for a new access token; write `blanket token create`.",
+    "--scope, --expires and --name apply only to `blanket token create`.",
   );
 }
 
 function misunderstood(word: string): BlanketError {
   return new BlanketError(
     "COMMAND_INVALID",
-    `\`blanket token\` does not take ${JSON.stringify(word.slice(0, 80))}; it takes create, ls or rm, or nothing for the join token.`,
+    `unexpected argument ${JSON.stringify(word.slice(0, 80))} for \`blanket token\`; use create, ls or rm, or no argument to print the join token.`,
   );
 }

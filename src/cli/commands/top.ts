@@ -14,9 +14,11 @@ import { untilQuit } from "../watch/until-quit.ts";
 import { watch } from "../watch/watch.ts";
 
 export class Top extends Command {
-  static override summary = "Watch nodes, and the tasks that run and wait.";
-  static override description =
-    "It fills the terminal, running tasks first, then those that wait, the oldest first; `q` or Ctrl-C ends it, and the terminal is then as it was. Where the output is no terminal it is printed once. So is --json: `nodes`, and `running`, `held` and `waiting`, each with its `count` and its oldest 200 `tasks`.";
+  static override summary = "Show a live view of nodes and active tasks.";
+  static override description = [
+    "Lists running tasks, then held tasks, then waiting tasks, oldest first. Press `q` or Ctrl-C to quit.",
+    "With --json, or if stdout is not a terminal, prints one snapshot. The JSON object has the keys `nodes`, `running`, `held` and `waiting`. Each task group has a `count` and its oldest 200 `tasks`.",
+  ].join("\n\n");
   static override examples = ["blanket top", "blanket top -u otter:8773"];
   static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });
 

@@ -4,7 +4,7 @@ import { changeNodes, nodeChangeFlags, nodesArgument } from "../actions/change-n
 import { oclifFlags } from "../flags/oclif-flags.ts";
 
 export class Uncordon extends Command {
-  static override summary = "Let nodes take work again.";
+  static override summary = "Allow cordoned nodes to accept tasks again.";
   static override examples = ["blanket uncordon otter"];
   static override args = { node: nodesArgument };
   static override flags = oclifFlags(nodeChangeFlags);
@@ -15,7 +15,7 @@ export class Uncordon extends Command {
       args.node,
       flags,
       (client, name) => client.cordonNode(name, false),
-      ({ name }) => `${name} takes work again`,
+      ({ name }) => `${name} is accepting tasks again`,
     );
   }
 }

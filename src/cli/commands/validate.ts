@@ -11,12 +11,12 @@ import { harmless } from "../present/width.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Validate extends Command {
-  static override summary = "Say what is wrong with task types; exit 1 where anything is.";
+  static override summary = "Check task types for errors.";
   static override description =
-    "Each problem is a line FILE:LINE:COLUMN: sentence. `blanket task-validate` is the same command.";
+    "Prints each problem as FILE:LINE:COLUMN: MESSAGE. Exits with code 1 if any type is invalid. `blanket task-validate` is an alias.";
   static override examples = ["blanket validate", "blanket validate bash_task"];
   static override args = {
-    type: wordArgument({ description: "A task type; default: all." }),
+    type: wordArgument({ description: "Task type to check. Default: all types." }),
   };
   static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });
 

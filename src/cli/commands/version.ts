@@ -7,9 +7,8 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Version extends Command {
-  static override summary =
-    "Print the version of this command, and the commit that it was built from.";
-  static override description = "`blanket --version` is the same.";
+  static override summary = "Print the version and build information.";
+  static override description = "`blanket --version` does the same.";
   static override examples = ["blanket version", "blanket version --json"];
   static override flags = oclifFlags(jsonFlag);
 

@@ -17,19 +17,24 @@ import { taskSentence } from "../present/sentence.ts";
 import { createProgress } from "../terminal/progress.ts";
 
 const waitFlags = {
-  for: { kind: "text", value: "STATE", summary: "Wait for this state.", fallback: "the end" },
-  timeout: { kind: "text", value: "TIME", summary: "Give up after that long, such as 5m." },
+  for: { kind: "text", value: "STATE", summary: "Wait for this state instead of the task's end." },
+  timeout: {
+    kind: "text",
+    value: "TIME",
+    summary: "Stop waiting after this duration, such as 5m.",
+  },
   ...filterFlags,
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
 
-/** All looks together are 500 a second: a node takes 1,000 requests from one address. */
+/** Limits polling to 500 requests/s in total. A node allows 1,000 per client address. */
 const pauseMsEach = 2;
 
 export class Wait extends Command {
-  static override summary = "Wait until tasks have ended; exit 1 unless all succeeded.";
-  static override description = "`all` is what has not ended.";
+  static override summary = "Wait for tasks to end.";
+  static override description =
+    "Exits with code 1 if the wait times out or any task does not succeed. With --for, a task must reach that state instead. `all` selects every task that has not ended.";
   static override examples = [
     "blanket wait 0e4f 9ab0",
     "blanket wait last --for RUNNING --timeout 5m",
@@ -54,7 +59,7 @@ export class Wait extends Command {
         const task = await waitForTask(client, id, ({ state }) => state === wanted, {
           timeoutMs,
           pauseMsMin: ids.length * pauseMsEach,
-          // One line has room for one task.
+          // The progress line can show only one task.
           progress: ids.length === 1 ? createProgress() : undefined,
         });
         refuseOtherEnd(task, wanted ?? "SUCCESS");
@@ -66,7 +71,7 @@ export class Wait extends Command {
 }
 
 function refuseOtherEnd(task: TaskView, wanted: TaskState): void {
-  // It may have run and ended between two looks.
+  // The task may have started and ended between two polls.
   if (task.state === wanted || (wanted === "RUNNING" && task.startedAt !== null)) return;
   throw new BlanketError("TASK_FAILED", `${taskSentence(task, Date.now())}.`, { id: task.id });
 }
@@ -75,7 +80,7 @@ function readState(text: string | undefined): TaskState | undefined {
   if (text === undefined) return undefined;
   const [state, ...others] = readStates("--for", text);
   if (state !== undefined && others.length === 0) return state;
-  throw invalidFlag("--for", text, "write one state");
+  throw invalidFlag("--for", text, "pass exactly one state");
 }
 
 function readTimeout(text: string | undefined): number | undefined {

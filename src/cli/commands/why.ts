@@ -10,10 +10,10 @@ import { readScreen } from "../terminal/screen.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Why extends Command {
-  static override summary = "Say of each node why it does not run a task.";
+  static override summary = "Explain why a task is not running.";
   static override description = [
-    "First in a sentence, then for each node:",
-    "    9ab03c11 render waits: no live node has tag gpu\n      rabbit  alive    lacks gpu\n      badger  away 4m  runs it when it is back\n    It starts by itself as soon as one of them can run it.\n    To change what it needs: blanket edit 9ab03c11 --tags linux",
+    "Prints the overall reason, then the reason for each node:",
+    "    9ab03c11 render is waiting: no live node has tag gpu\n      rabbit  alive  lacks gpu\n      otter   alive  lacks gpu\n    The task will start as soon as a node can run it.\n    To change its tags: blanket edit 9ab03c11 --tags linux",
   ].join("\n\n");
   static override examples = ["blanket why 9ab0", "blanket why last --json"];
   static override args = { id: idArgument };

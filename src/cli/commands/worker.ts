@@ -22,33 +22,41 @@ const workerFlags = {
     kind: "text",
     char: "t",
     value: "TAGS",
-    summary: "Their tags; none of them are detected.",
+    summary: "Comma-separated tags for the new workers. No tags are detected automatically.",
   },
-  number: { kind: "text", char: "n", value: "N", summary: "How many.", fallback: "1" },
+  number: {
+    kind: "text",
+    char: "n",
+    value: "N",
+    summary: "Number of workers to add.",
+    fallback: "1",
+  },
   node: {
     kind: "text",
     value: "NODE",
-    summary: "The node that they are added to.",
-    fallback: "the one that is asked",
+    summary: "Node to add the workers to.",
+    fallback: "the node that you connect to",
   },
   detach: {
     kind: "switch",
     char: "d",
-    summary: "Leave them there, over restarts too, until `blanket rm worker`.",
+    summary:
+      "Exit immediately and keep the workers, even across node restarts. Remove them with `blanket rm worker`.",
   },
-  quiet: { kind: "switch", char: "q", summary: "Print their ids only." },
+  quiet: { kind: "switch", char: "q", summary: "Print only worker ids." },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
 
-/** Pauses before the workers of a node that went away are added again. */
+/** Retry delays for adding the workers again after their node becomes unreachable. */
 const pausesMs = [500, 1_000, 2_000, 4_000, 8_000, 15_000];
 
 export class Worker extends Command {
-  static override summary =
-    "Add workers to a node, for as long as this command runs; or pause, resume, restart or drain some.";
-  static override description =
-    "A worker runs one task at a time, of those whose tags it has. A node starts some by itself; one that restarts is given these again. After `pause` a worker takes no more tasks; `drain` also waits until its task has ended. `resume` takes that back, and so does `restart`, which is content with a worker that was not paused. None of them ends a task.";
+  static override summary = "Add, pause, resume or drain workers.";
+  static override description = [
+    "A worker runs one task at a time, and only tasks whose tags it has. Each node starts one worker per slot. Without arguments, this command adds more workers and keeps them until you press Ctrl-C. If the node restarts, the command adds them again.",
+    "`pause` stops a worker from accepting tasks. `drain` pauses it and waits for its current task to end. `resume` undoes both. `restart` is like `resume`, but also succeeds if the worker is not paused. None of these actions stops a running task.",
+  ].join("\n\n");
   static override usage = "worker [pause|resume|restart|drain ID…]";
   static override examples = [
     "blanket worker -t unix,bash,python",
@@ -58,7 +66,8 @@ export class Worker extends Command {
   static override args = {
     change: wordArgument({
       multiple: true,
-      description: "pause, resume, restart or drain, with ids of workers; absent: add workers.",
+      description:
+        "pause, resume, restart or drain, followed by worker ids. Omit it to add workers.",
     }),
   };
   static override flags = oclifFlags(workerFlags);
@@ -70,7 +79,7 @@ export class Worker extends Command {
       refuseFlags(
         flags,
         ["tags", "number", "node", "detach"],
-        `is for new workers; leave it out, or ${JSON.stringify(words[0])}`,
+        `applies only to new workers and cannot be used with ${JSON.stringify(words[0])}`,
       );
       return changeWorkers(connect(flags), words, flags);
     }
@@ -90,9 +99,9 @@ export class Worker extends Command {
     };
     if (flags.detach) {
       const workers = await client.addWorkers(wanted);
-      await tell(workers, `\`blanket rm worker ${idsOf(workers)}\` ends them.`);
+      await tell(workers, `Remove them with \`blanket rm worker ${idsOf(workers)}\`.`);
     } else {
-      await holdWorkers(client, wanted, (workers) => tell(workers, "Ctrl-C ends them."));
+      await holdWorkers(client, wanted, (workers) => tell(workers, "Press Ctrl-C to remove them."));
     }
   }
 }
@@ -108,7 +117,7 @@ function idsOf(workers: readonly WorkerView[]): string {
   return workers.map(({ id }) => id).join(" ");
 }
 
-/** Until Ctrl-C. A node that restarts is given its workers again. */
+/** Keeps the workers attached until Ctrl-C, and adds them again after a node restart. */
 async function holdWorkers(
   client: Client,
   wanted: NewWorkers,
@@ -132,7 +141,7 @@ async function holdWorkers(
   }
 }
 
-/** Their node, where another one was asked for them. */
+/** True if the request was forwarded and the workers' node is unreachable. */
 function isAway(error: unknown): boolean {
   if (!(error instanceof BlanketError)) return false;
   return error.code === "NODE_AWAY" || error.code === "PEER_UNREACHABLE";

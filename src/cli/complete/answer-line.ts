@@ -16,17 +16,17 @@ import { harmless } from "../present/width.ts";
 import { readLine } from "./read-line.ts";
 import type { Asked, Candidate } from "./values.ts";
 
-/** Nobody chooses among more, and a terminal is soon full. */
+/** More candidates would not fit in a terminal. */
 const tasksMax = 200;
-/** Longer than this nobody waits for what could be typed. */
+/** After this long, typing the value is faster than waiting for it. */
 const waitMsMax = 1_500;
 
-/** What a shell is told where the names of files belong. */
+/** Makes the shell complete file names. */
 const filesMark = ":files";
 
 /**
- * What may stand at the end of a line that is being typed: a line for each word, with a tab and
- * what it is. Says less where no node answers in time, and never why.
+ * Returns the completions for a partial command line, one `WORD<tab>DESCRIPTION` per line. If the
+ * node fails or is slow, its candidates are silently omitted.
  */
 export async function answerLine(
   line: string,
@@ -43,7 +43,7 @@ export async function answerLine(
     .join("");
 }
 
-/** Over a bare socket where that will do: it is there in half the time. */
+/** Prefers a raw socket, which takes half the time. */
 function reach(connection: Connection): GetJson {
   const { url, token, caFile } = connection;
   const quick = callNode(connection);

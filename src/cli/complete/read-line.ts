@@ -2,27 +2,27 @@ import { aliases } from "../command-aliases.ts";
 import type { Outline, OutlinedFlag, Outlines } from "../outline/outline.ts";
 import { valuesOf, type Candidate, type Values } from "./values.ts";
 
-/** What may stand at the end of a line that is being typed. */
+/** The completion context at the cursor. */
 export interface Place {
-  /** What stands there of the value so far, and what the same word has in front of it. */
+  /** `typed` is the partial value. `kept` precedes it in the same word, such as `--states=`. */
   readonly typed: string;
   readonly kept: string;
   readonly values: Values;
-  /** Values of the flags that were given, by their names. */
+  /** Flag values already on the line, by flag name. */
   readonly given: Readonly<Record<string, string>>;
 }
 
-/** Lists have commas between their parts, of which the last one is being typed. */
+/** Comma-separated values. Only the last item is completed. */
 const listLabels: ReadonlySet<string> = new Set(["STATES", "TYPES", "EVENTS"]);
 
-/** Reads a line up to the cursor, which begins with the name of this program. */
+/** Parses a command line up to the cursor. The first word is the program name. */
 export function readLine(outlines: Outlines, line: string): Place {
   const [, ...words] = line.trimStart().split(/\s+/);
   const typed = words.pop() ?? "";
   const [first = typed] = words;
   const isCommand = words.length === 0 || first === "help";
   if (isCommand && !typed.startsWith("-")) return placeOf(typed, { words: commandsOf(outlines) });
-  // Without a command the flags are those of a node.
+  // Flags without a command belong to `blanket node`.
   const isNode = first.startsWith("-");
   const id = isNode ? "node" : (aliases[first] ?? first);
   const outline = Object.hasOwn(outlines, id) ? outlines[id] : undefined;
@@ -61,7 +61,7 @@ interface ReadWords {
   readonly args: readonly string[];
   /** The flag whose value comes next. */
   readonly open: OutlinedFlag | undefined;
-  /** Behind `--` there are no flags. */
+  /** True after `--`, which ends the flags. */
   readonly isOver: boolean;
 }
 

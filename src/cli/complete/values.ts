@@ -7,19 +7,18 @@ import { workerChanges } from "../../core/worker.ts";
 /** Shells that `blanket completion` has a script for. */
 export const shells = ["bash", "zsh", "fish"] as const;
 
-/** A word that can be typed, and what it is. */
+/** A completion and its description. */
 export interface Candidate {
   readonly word: string;
   readonly text: string;
 }
 
-/** What can stand somewhere: known words, and what a node or the file system knows. */
+/** Fixed candidates, and those that come from the node or the file system. */
 export interface Values {
   readonly words?: readonly Candidate[];
   readonly asked?: Asked;
 }
 
-/** What has to be asked for. */
 export type Asked =
   | { readonly kind: "tasks"; readonly states: readonly TaskState[] | undefined }
   | { readonly kind: "types" | "nodes" | "workers" | "files" };
@@ -46,19 +45,19 @@ const asked: Readonly<Record<string, Exclude<Asked["kind"], "tasks">>> = {
   "PATH[:DEST]": "files",
 };
 
-/** What a command can be done to, where that is not every task. */
+/** Limits id completion to the states that each command accepts. */
 const statesOf: Readonly<Record<string, readonly TaskState[]>> = {
   ...actionStates,
   edit: actionStates.pause,
   wait: actionStates.cancel,
 };
 
-/** The values of an argument or flag, by what stands for it in help. */
+/** The placeholder shown in help, such as TYPES or FILE, determines how a value is completed. */
 export function valuesOf(command: string, label: string): Values {
   if (label === "ID") return { asked: { kind: "tasks", states: statesOf[command] } };
   const kind = asked[label];
   if (kind !== undefined) return { asked: { kind } };
-  // Such as stdout|stderr|both; what stands for something is in capitals.
+  // Placeholders are uppercase, so a lowercase label such as stdout|stderr|both lists choices.
   const words = known[label] ?? (/^[a-z|]+$/.test(label) ? label.split("|") : []);
   return { words: words.map((word) => ({ word, text: "" })) };
 }

@@ -14,7 +14,7 @@ import { BlanketError } from "../../core/errors.ts";
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Where a node would answer that was started here without flags; undefined where nothing says so.
+ * Returns the URL of a node started here without flags, or undefined if none is configured.
  *
  * @throws CONFIG_INVALID
  */
@@ -27,7 +27,7 @@ export function configuredUrl(environment: Environment): string | undefined {
   return `${hasTls ? "https" : "http"}://${showPeerAddress(address)}`;
 }
 
-/** One that nobody has named may be for the node's eyes only. */
+/** Ignores errors in a file that was not named explicitly: only the node may be able to read it. */
 function findFile(environment: Environment): ConfigText | undefined {
   try {
     return findConfigFile({ flags: {}, environment }, commandPlaces(environment), () => undefined);
@@ -37,7 +37,7 @@ function findFile(environment: Environment): ConfigText | undefined {
   }
 }
 
-/** A file in the working directory may have come with any download, and must get no token. */
+/** A file in the working directory is untrusted. It must not send the token to another host. */
 function addressIn(file: ConfigText | undefined): PeerAddress | undefined {
   const http = file?.values["http"];
   if (file === undefined || typeof http !== "string") return undefined;
@@ -47,7 +47,7 @@ function addressIn(file: ConfigText | undefined): PeerAddress | undefined {
   if (!wasFoundHere || isLoopback(address.host) || address.host === "localhost") return address;
   throw new BlanketError(
     "CONFIG_INVALID",
-    `http in ./${path} may be another machine; to ask there, set BLANKET_CONFIG=${path}, or name a node with -u.`,
+    `./${path} sets \`http\` to an address that may be remote, so it is not used automatically; set BLANKET_CONFIG=${path} to use it, or pass -u URL.`,
     { file: path },
   );
 }

@@ -3,16 +3,15 @@ import { BlanketError } from "../../core/errors.ts";
 import type { connectionFlags, GivenFlags } from "../flags/flag-table.ts";
 import { readWholeNumber } from "../flags/read-flag.ts";
 
-/** Where to find a node, and who asks. */
 export interface Connection {
   readonly url: string;
   readonly token: string | undefined;
-  /** Path of a file with certificates. */
+  /** Path to a PEM file with CA certificates. */
   readonly caFile: string | undefined;
 }
 
 /**
- * Flags over environment over what is `configured` over default.
+ * Precedence: flags, environment, `configured`, default.
  *
  * @throws COMMAND_INVALID
  */
@@ -22,7 +21,7 @@ export function readConnection(
   configured?: (variables: typeof environment) => string | undefined,
 ): Connection {
   if (url !== undefined && port !== undefined) {
-    throw new BlanketError("COMMAND_INVALID", "--url and --port both name a node; give one.");
+    throw new BlanketError("COMMAND_INVALID", "--url and --port cannot be used together.");
   }
   return {
     url:

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { BlanketError } from "../../core/errors.ts";
 
 /**
- * The certificates of `--ca` or `$BLANKET_CA`, where there are any.
+ * Reads the CA certificates named by `--ca` or `$BLANKET_CA`.
  *
  * @throws COMMAND_INVALID
  */
@@ -14,7 +14,7 @@ export function readCa(path: string | undefined): string | undefined {
   } catch (cause) {
     throw new BlanketError(
       "COMMAND_INVALID",
-      `the certificates in ${path} can't be read; name a PEM file with --ca or BLANKET_CA.`,
+      `cannot read the CA certificates in ${path}; pass a readable PEM file with --ca or BLANKET_CA.`,
       { path },
       cause,
     );

@@ -6,24 +6,24 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createClient } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 
-/** One node of a throw-away cluster: a `blanket node` as any other. */
+/** A `blanket node` child process of `blanket dev`. */
 export interface DevNode {
   readonly name: string;
   readonly url: string;
   readonly pid: number;
-  /** Resolves once it is gone and has said all, with the exit code or the signal that ended it. */
+  /** Resolves with the exit code or signal after the process exits and its output is flushed. */
   readonly ended: Promise<number | string>;
-  /** Asks it to end, with its tasks. */
+  /** Sends SIGTERM, which also stops the node's tasks. */
   stop(): void;
 }
 
-/** What a node is told, as the variables that `blanket node` reads. */
+/** Environment variables for `blanket node`. */
 type Settings = Readonly<Record<`BLANKET_${string}`, string> & { readonly BLANKET_NAME: string }>;
 
-/** Between looks at a node that starts. */
+/** Poll interval during startup. */
 const pauseMs = 50;
 
-/** Starts a node at a port of this machine; what it says goes on with its name in front. */
+/** Starts a node on a loopback port and prefixes its output with its name. */
 export function startDevNode(port: number, settings: Settings): DevNode {
   const { BLANKET_NAME: name } = settings;
   const child = spawn(
@@ -31,7 +31,7 @@ export function startDevNode(port: number, settings: Settings): DevNode {
     [...process.execArgv, ...process.argv.slice(1, 2), "node"],
     {
       env: { ...withoutOwn(process.env), ...settings, BLANKET_HTTP: `127.0.0.1:${port}` },
-      // In a group of its own, so that Ctrl-C reaches it through us alone, and once.
+      // Use a separate process group, so that Ctrl-C reaches the node only once, through us.
       detached: true,
       stdio: ["ignore", "pipe", "pipe"],
     },
@@ -47,7 +47,7 @@ export function startDevNode(port: number, settings: Settings): DevNode {
   };
 }
 
-/** Resolves once the node answers. @throws NODE_UNREACHABLE where it has ended instead */
+/** Resolves when the node responds. @throws NODE_UNREACHABLE if it exits first */
 export async function untilReady({ name, url, ended }: DevNode): Promise<void> {
   const client = createClient({ url });
   const hasEnded = ended.then(() => true);
@@ -59,10 +59,12 @@ export async function untilReady({ name, url, ended }: DevNode): Promise<void> {
     if (await answers) return client.close();
     if (await Promise.race([hasEnded, sleep(pauseMs, false)])) break;
   }
-  throw new BlanketError("NODE_UNREACHABLE", `${name} did not start; it says above why.`, { url });
+  throw new BlanketError("NODE_UNREACHABLE", `${name} failed to start; see its output above.`, {
+    url,
+  });
 }
 
-/** What the user's own node is told is not meant for these. */
+/** The user's BLANKET_ variables configure their real node, not these. */
 function withoutOwn(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(
     Object.entries(environment).filter(([name]) => !name.startsWith("BLANKET_")),

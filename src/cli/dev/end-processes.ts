@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** Between looks at what was told to end. */
+/** Poll interval while killed processes exit. */
 const pauseMs = 20;
 
 /**
- * Ends what nodes with their data below `directory` have left: keepers, and tasks of nodes that did
- * not end in order. Resolves once nothing of it is alive.
+ * Kills the keepers and tasks left by nodes whose data is under `directory`. Resolves when they
+ * have all exited.
  */
 export async function endProcesses(directory: string): Promise<void> {
   for (;;) {
@@ -18,8 +18,8 @@ export async function endProcesses(directory: string): Promise<void> {
 }
 
 /**
- * Nodes and tasks have a variable of Blanket's that names the directory; a keeper has none, and
- * gets it as an argument. Whoever merely looks at a file there has neither.
+ * Nodes and tasks have a BLANKET_ variable that names the directory. A keeper gets it as an
+ * argument instead. An unrelated process that only reads a file there matches neither test.
  */
 function belongsTo(directory: string, pid: string): boolean {
   if (!/^\d+$/.test(pid) || Number(pid) === process.pid) return false;
@@ -31,7 +31,7 @@ function belongsTo(directory: string, pid: string): boolean {
   return words.includes("--connected") && words.some((word) => word.startsWith(`${directory}/`));
 }
 
-/** Empty for a process that has ended, and for those of others. */
+/** Returns "" if the process has exited or belongs to another user. */
 function read(pid: string, file: "environ" | "cmdline"): string {
   try {
     return readFileSync(`/proc/${pid}/${file}`, "utf8");
@@ -44,6 +44,6 @@ function kill(pid: number): void {
   try {
     process.kill(pid, "SIGKILL");
   } catch {
-    // It has ended since it was looked for.
+    // The process has already exited.
   }
 }

@@ -3,18 +3,16 @@ import { createServer } from "node:net";
 
 import { BlanketError } from "../../core/errors.ts";
 
-/** Ports of one node. */
 export interface NodePorts {
   readonly http: number;
   readonly peers: number;
 }
 
-/** Behind those of a node that was told nothing, which a throw-away one must not stand in for. */
+/** Above the default ports, so that a dev node is never mistaken for the user's real node. */
 const firstPort = 8_783;
-/** Below the ports that systems hand out by themselves. */
+/** Below the ephemeral port range. */
 const lastPort = 32_000;
 
-/** Pairs of ports at which nobody on this machine listens. */
 export async function findFreePorts(count: number): Promise<readonly NodePorts[]> {
   const found: NodePorts[] = [];
   for (let port = firstPort; port < lastPort && found.length < count; port += 10) {
@@ -25,7 +23,7 @@ export async function findFreePorts(count: number): Promise<readonly NodePorts[]
   if (found.length === count) return found;
   throw new BlanketError(
     "PORT_TAKEN",
-    `fewer than ${count} nodes find free ports on this machine.`,
+    `not enough free ports on this machine for ${count} nodes; start fewer nodes.`,
   );
 }
 

@@ -5,7 +5,7 @@ import { countText } from "../present/count.ts";
 import { clockFindings, peerFindings, recordFindings } from "./examine-others.ts";
 import type { Finding } from "./finding.ts";
 
-/** What a node answers about itself. */
+/** The API responses that the checks read. */
 export interface Answers {
   readonly url: string;
   readonly version: VersionView;
@@ -16,18 +16,17 @@ export interface Answers {
   readonly now: number;
 }
 
-/** With less room than this a node soon can't store anything; with less than that it is a note. */
+/** Free space below `diskBytesMin` is bad. Below `diskShareMin` of the disk, it is a note. */
 const diskBytesMin = 256 * 1024 ** 2;
 const diskShareMin = 0.1;
-/** Connections and files of tasks together need some hundreds, and many readers more. */
+/** Connections and task files need several hundred descriptors, and more with many log readers. */
 const filesMin = 1_024;
-/** The oldest that Blanket runs on. */
 const nodeVersionMin = 24;
 
-/** Everything that is looked at, in order; what is bad says what to do. */
+/** Runs all checks in display order. */
 export function examine(answers: Answers): readonly Finding[] {
   const { nodes, status } = answers;
-  // A dead machine may have had the same name.
+  // A dead node may have the same name.
   const own = nodes.find(({ name, state, rttMs }) => {
     return name === status.node && state === "alive" && rttMs === null;
   });
@@ -48,7 +47,7 @@ export function examine(answers: Answers): readonly Finding[] {
 function nodeFindings({ version, status }: Answers): readonly Finding[] {
   const runs = `${status.node} runs ${version.version} on Node ${version.node}, ${version.platform}`;
   const isOld = Number.parseInt(version.node.slice(1), 10) < nodeVersionMin;
-  const advice = `; Node ${nodeVersionMin} is the oldest that will do`;
+  const advice = `; upgrade to Node ${nodeVersionMin} or newer`;
   return [
     { about: "node", state: isOld ? "bad" : "ok", text: isOld ? runs + advice : runs },
     ...status.problems.map((text) => ({ about: "node", state: "bad", text }) as const),
@@ -57,23 +56,27 @@ function nodeFindings({ version, status }: Answers): readonly Finding[] {
 
 function keeperFinding({ runner }: StatusView): Finding {
   if (runner.spawner === null) {
-    return { about: "keeper", state: "ok", text: "it starts with the first task" };
+    return { about: "keeper", state: "ok", text: "not running; it starts with the first task" };
   }
   return runner.spawner === "fork"
     ? {
         about: "keeper",
         state: "note",
-        text: "koffi does not load: commands are started by fork, which is slower",
+        text: "koffi failed to load, so commands start with fork, which is slower",
       }
-    : { about: "keeper", state: "ok", text: "koffi is loaded: commands start by posix_spawn" };
+    : { about: "keeper", state: "ok", text: "koffi is loaded, so commands start with posix_spawn" };
 }
 
 function diskFinding({ disk, archiveBytes }: StatusView): Finding {
   const { freeBytes, totalBytes } = disk;
-  const kept = archiveBytes > 0 ? `, kept tasks take ${gibibytes(archiveBytes)}` : "";
-  const text = `${gibibytes(freeBytes)} of ${gibibytes(totalBytes)} GiB are free${kept}`;
+  const kept = archiveBytes > 0 ? `, archived tasks use ${gibibytes(archiveBytes)} GiB` : "";
+  const text = `${gibibytes(freeBytes)} of ${gibibytes(totalBytes)} GiB free${kept}`;
   if (totalBytes > 0 && freeBytes < diskBytesMin) {
-    return { about: "disk", state: "bad", text: `only ${text}; make room, or tasks are refused` };
+    return {
+      about: "disk",
+      state: "bad",
+      text: `only ${text}; free up space, or new tasks will be rejected`,
+    };
   }
   const isLow = freeBytes < totalBytes * diskShareMin;
   return { about: "disk", state: isLow ? "note" : "ok", text };
@@ -85,10 +88,14 @@ function gibibytes(bytes: number): string {
 
 function filesFinding({ openFilesMax }: StatusView): Finding {
   if (openFilesMax === 0)
-    return { about: "files", state: "note", text: "their limit is not known" };
-  const text = `${countText(openFilesMax)} may be open at once`;
+    return { about: "files", state: "note", text: "the open file limit is unknown" };
+  const text = `the open file limit is ${countText(openFilesMax)}`;
   return openFilesMax < filesMin
-    ? { about: "files", state: "bad", text: `only ${text}; raise it with ulimit -n` }
+    ? {
+        about: "files",
+        state: "bad",
+        text: `${text}; raise it to at least ${filesMin} with ulimit -n`,
+      }
     : { about: "files", state: "ok", text };
 }
 
@@ -96,7 +103,7 @@ function portsFinding({ url, status: { network } }: Answers): Finding {
   const [first] = network.addresses;
   return first === undefined
     ? { about: "ports", state: "bad", text: `REST at ${url}; no other node can reach this one` }
-    : { about: "ports", state: "ok", text: `REST at ${url}, other nodes at ${first}` };
+    : { about: "ports", state: "ok", text: `REST at ${url}, peer traffic at ${first}` };
 }
 
 function typeFindings({ types, status }: Answers, node: NodeView | undefined): readonly Finding[] {
@@ -104,13 +111,13 @@ function typeFindings({ types, status }: Answers, node: NodeView | undefined): r
   const findings = types.map((type): Finding | undefined => {
     const { name, valid, problems } = type;
     if (!valid) {
-      const why = problems[0]?.message ?? "it can't be read";
-      const text = `${name} does not load: ${why} (blanket validate ${name})`;
+      const why = problems[0]?.message ?? "cannot read its file";
+      const text = `${name} is invalid: ${why} (blanket validate ${name})`;
       return { about: "types", state: "bad", text };
     }
     const lacks = lackOf(type, status.node, tags);
     if (lacks === undefined) return undefined;
-    return { about: "types", state: "note", text: `${name} can't run here: ${lacks}` };
+    return { about: "types", state: "note", text: `${name} cannot run here: ${lacks}` };
   });
   const told = findings.filter((finding) => finding !== undefined);
   const able = types.length - told.length;
@@ -120,13 +127,14 @@ function typeFindings({ types, status }: Answers, node: NodeView | undefined): r
   ];
 }
 
-/** Why a type that loads can't run on a node with these tags. */
+/** Explains why a valid type cannot run on a node with these tags. */
 function lackOf(
   { tags, nodes }: TaskTypeView,
   node: string,
   own: ReadonlySet<string>,
 ): string | undefined {
-  if (nodes[node] === undefined) return `only ${Object.keys(nodes).join(" and ")} has its file`;
+  if (nodes[node] === undefined)
+    return `its file exists only on ${Object.keys(nodes).join(" and ")}`;
   const missing = (Array.isArray(tags) ? tags.map(String) : []).filter((tag) => !own.has(tag));
   return missing.length === 0 ? undefined : `the node lacks ${missing.join(", ")}`;
 }

@@ -1,8 +1,4 @@
-/**
- * One thing that was looked at:
- * - `note`: worth knowing, and no fault
- * - `bad`: somebody should do something
- */
+/** The result of one check. `note` is informational. `bad` needs action. */
 export interface Finding {
   readonly about:
     | "node"

@@ -3,7 +3,7 @@ import type { Finding } from "./finding.ts";
 
 const colours = { ok: "green", note: "yellow", bad: "red" } as const;
 
-/** One line for each thing that was looked at, and how many are wrong. */
+/** One line per check, then the number of problems. */
 export function renderFindings(
   findings: readonly Finding[],
   { colour }: Pick<Screen, "colour">,
@@ -14,6 +14,6 @@ export function renderFindings(
     text,
   ]);
   const bad = findings.filter(({ state }) => state === "bad").length;
-  const sums = ["All is well.", "1 thing is wrong."];
-  return `${renderRows(rows, { colour, columns: undefined })}${sums[bad] ?? `${bad} things are wrong.`}\n`;
+  const sums = ["No problems found.", "1 problem found."];
+  return `${renderRows(rows, { colour, columns: undefined })}${sums[bad] ?? `${bad} problems found.`}\n`;
 }

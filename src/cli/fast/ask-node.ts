@@ -2,7 +2,7 @@ import { parseBaseUrl } from "../../client/base-url.ts";
 import type { Connection } from "../connect/connection.ts";
 import { createPipeline, type GetJson } from "./pipeline.ts";
 
-/** Asks a node over a bare socket; undefined where it takes more than that to reach it. */
+/** Calls a node over a raw socket. Returns undefined if that needs the full HTTP client. */
 export function callNode({ url, token }: Connection): GetJson | undefined {
   const base = new URL(parseBaseUrl(url));
   const isPlain = base.protocol === "http:" && base.username === "";

@@ -1,8 +1,8 @@
 import type { FlagRow, FlagTable, GivenFlags } from "../flags/flag-table.ts";
 
 /**
- * Reads the plain forms of flags: `--name value`, `--name=value`, `-n value`, `-nvalue`, switches
- * and switches together. Undefined for everything else, mistakes included: oclif reads those.
+ * Parses the simple flag forms: `--name value`, `--name=value`, `-n value`, `-nvalue` and combined
+ * switches. Returns undefined for anything else, including mistakes, which oclif then handles.
  */
 export function parseFlags<T extends FlagTable>(
   table: T,
@@ -34,7 +34,7 @@ export function parseFlags<T extends FlagTable>(
 interface Found {
   readonly name: string;
   readonly row: FlagRow;
-  /** What stands in the same word. */
+  /** The value or further switches in the same argument. */
   readonly attached: string | undefined;
 }
 

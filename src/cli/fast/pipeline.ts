@@ -1,11 +1,9 @@
-/** Where requests go. */
 export interface Target {
-  /** Of `http:`. */
+  /** Plain `http:` only. */
   readonly url: URL;
   readonly token: string | undefined;
 }
 
-/** Asks for the JSON at a path. */
 export type GetJson = (path: string) => Promise<unknown>;
 
 interface RpcRequest {
@@ -17,9 +15,9 @@ interface RpcRequest {
 const silenceMs = 10_000;
 
 /**
- * GETs over one bare socket: what is asked in one turn of the loop is sent in one go, and the
- * answers come back in that order. Loading `node:http` alone takes half as long as Node takes to
- * start. Rejects for whatever is not a plain 200 with JSON: the caller then asks the long way.
+ * Pipelines GET requests over one raw socket: requests made in the same tick go out in one write,
+ * and the responses arrive in order. This avoids `node:http`, which adds half of Node's startup
+ * time. Rejects anything but a 200 with JSON, and the caller then falls back to the full client.
  */
 export function createPipeline(target: Target): GetJson {
   let questions: RpcRequest[] = [];
@@ -42,7 +40,7 @@ function ask({ url, token }: Target, questions: readonly RpcRequest[]): void {
   const fail = (error: Error) => {
     for (const { reject } of questions) reject(error);
   };
-  socket.setTimeout(silenceMs, () => socket.destroy(new Error("no answer")));
+  socket.setTimeout(silenceMs, () => socket.destroy(new Error("no response")));
   socket.on("error", fail);
   socket.on("data", (chunk: Buffer) => chunks.push(chunk));
   socket.on("end", () => {
@@ -61,7 +59,7 @@ function ask({ url, token }: Target, questions: readonly RpcRequest[]): void {
   socket.write(requests.join(""));
 }
 
-/** Answers with a length, one behind the other, and nothing behind the last. */
+/** Parses consecutive responses, each of which must have a Content-Length. */
 function answer(bytes: Buffer, questions: readonly RpcRequest[]): void {
   let from = 0;
   for (const { resolve } of questions) {
@@ -70,7 +68,7 @@ function answer(bytes: Buffer, questions: readonly RpcRequest[]): void {
     const length = Number(/\r\ncontent-length: *(\d+)(?:\r\n|$)/i.exec(head)?.[1]);
     const end = headEnd + 4 + length;
     const isPlain = headEnd >= 0 && head.startsWith("HTTP/1.1 200 ") && end <= bytes.length;
-    if (!isPlain) throw new Error("no plain answer");
+    if (!isPlain) throw new Error("unexpected response");
     resolve(JSON.parse(bytes.toString("utf8", headEnd + 4, end)));
     from = end;
   }

@@ -10,8 +10,9 @@ import { callNode } from "./ask-node.ts";
 import { parseFlags } from "./parse-flags.ts";
 
 /**
- * `blanket ps` without oclif, TypeBox and `node:http`: what it prints, or undefined where anything
- * at all is out of the ordinary, and the long way finds the same and says it well.
+ * Runs `blanket ps` without loading oclif, TypeBox or `node:http`, because scripts call it in loops
+ * and loading those modules dominates its run time. Returns undefined for anything unusual. The
+ * normal command then repeats the request and reports any error, so it must work on its own.
  */
 export async function fastPs(
   argv: readonly string[],

@@ -3,15 +3,13 @@ import { limits } from "../../core/limits.ts";
 import { filterFlags, type GivenFlags } from "./flag-table.ts";
 import { readList, readNames, readStates, readWholeNumber, refuseFlags } from "./read-flag.ts";
 
-/** Which tasks a command is about, as flags say it. */
 export type Filter = Pick<TaskQuery, "states" | "types" | "requiredTags" | "maxTags"> & {
   readonly limit: number;
 };
 
-/** Flags that say which tasks are meant. */
 export const filterNames = Object.keys(filterFlags);
 
-/** `limitDefault` is how many are meant where no limit is given. @throws COMMAND_INVALID */
+/** @throws COMMAND_INVALID */
 export function readFilter(
   given: GivenFlags<typeof filterFlags>,
   limitDefault: number = limits.listDefault,
@@ -28,12 +26,12 @@ export function readFilter(
   };
 }
 
-/** What narrows `all`: beside ids alone it would be ignored. @throws COMMAND_INVALID */
+/** Rejects filter flags without `all`, since they would be ignored. @throws COMMAND_INVALID */
 export function readAllFilter(
   words: readonly string[],
   given: GivenFlags<typeof filterFlags>,
   limitDefault?: number,
 ): Filter {
-  if (!words.includes("all")) refuseFlags(given, filterNames, "narrows `all`; leave it out here");
+  if (!words.includes("all")) refuseFlags(given, filterNames, "can be used only with `all`");
   return readFilter(given, limitDefault);
 }

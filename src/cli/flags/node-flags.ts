@@ -2,75 +2,78 @@ import type { NodeFlags } from "../../contract/config/config.ts";
 import { readStdin } from "../terminal/terminal.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
 
-/** What `blanket node` takes, and `blanket config`, which says what comes of it. */
+/** Shared by `blanket node` and `blanket config`. */
 export const nodeFlags = {
   data: {
     kind: "text",
     value: "DIR",
     summary: "Data directory.",
     environment: "BLANKET_DATA",
-    fallback: "$XDG_DATA_HOME/blanket, else ~/.local/share/blanket",
+    fallback: "$XDG_DATA_HOME/blanket or ~/.local/share/blanket",
   },
   http: {
     kind: "text",
     value: "HOST:PORT",
-    summary: "Where REST listens; a port alone is one on 127.0.0.1, port 0 any free one.",
+    summary:
+      "Address of the REST API. A bare port listens on 127.0.0.1, and port 0 picks a free port.",
     environment: "BLANKET_HTTP",
     fallback: "127.0.0.1:8773",
   },
   name: {
     kind: "text",
     value: "NAME",
-    summary: "The node's name.",
+    summary: "Node name.",
     environment: "BLANKET_NAME",
-    fallback: "the host name up to its first dot",
+    fallback: "the short host name",
   },
   join: {
     kind: "texts",
     value: "TOKEN|ADDR|@FILE|-",
-    summary: "Join a cluster; repeatable.",
+    summary: "Join a cluster by token or by a member's address; repeatable.",
     environment: "BLANKET_JOIN",
-    fallback: "nobody: at its first start it founds a cluster",
+    fallback: "a new node creates its own cluster",
   },
   "secret-file": {
     kind: "text",
     value: "FILE",
-    summary: "The cluster's secret, for --join HOST:PORT; $BLANKET_SECRET is the secret itself.",
+    summary:
+      "File with the cluster secret, for --join HOST:PORT. You can also put the secret itself in $BLANKET_SECRET.",
     environment: "BLANKET_SECRET_FILE",
-    fallback: "the one that the data directory keeps",
+    fallback: "the secret in the data directory",
   },
   listen: {
     kind: "texts",
     value: "ADDR",
-    summary: "Where other nodes reach this one; repeatable.",
+    summary: "Address to listen on for other nodes; repeatable.",
     environment: "BLANKET_LISTEN",
     fallback: "/ip4/0.0.0.0/tcp/8774",
   },
   advertise: {
     kind: "texts",
     value: "ADDR",
-    summary: "Addresses to tell other nodes where NAT or a container is in between; repeatable.",
+    summary:
+      "Address that other nodes should dial if this node is behind NAT or in a container; repeatable.",
     environment: "BLANKET_ADVERTISE",
-    fallback: "those that it listens at",
+    fallback: "the listen addresses",
   },
   mdns: {
     kind: "switch",
-    summary: "Find nodes of the same cluster on the local network.",
+    summary: "Discover nodes of the same cluster on the local network.",
     environment: "BLANKET_MDNS",
   },
   slots: {
     kind: "text",
     char: "n",
     value: "N",
-    summary: "Tasks that run at once; 0 takes no work.",
+    summary: "Number of tasks to run at once. With 0, the node runs no tasks.",
     environment: "BLANKET_SLOTS",
-    fallback: "one for each CPU",
+    fallback: "the number of CPUs",
   },
   tags: {
     kind: "text",
     char: "t",
     value: "TAGS",
-    summary: "Tags beside those that are detected.",
+    summary: "Comma-separated tags to add to the detected ones.",
     environment: "BLANKET_TAGS",
     fallback: "none",
   },
@@ -78,48 +81,48 @@ export const nodeFlags = {
     kind: "texts",
     value: "DIR",
     summary:
-      "Task types, beside ./task-types and the shipped ones, which follow; repeatable, the first of a name wins.",
+      "Directory of task types; repeatable. Searched in order, before ./task-types and the built-in types.",
     environment: "BLANKET_TYPES",
     fallback: "none",
   },
   "tls-cert": {
     kind: "text",
     value: "FILE",
-    summary: "Certificate for REST (PEM), which then speaks HTTPS alone.",
+    summary: "TLS certificate (PEM). With it, the REST API serves only HTTPS.",
     environment: "BLANKET_TLS_CERT",
     fallback: "plain HTTP",
   },
   "tls-key": {
     kind: "text",
     value: "FILE",
-    summary: "The certificate's key (PEM).",
+    summary: "Private key for the TLS certificate (PEM).",
     environment: "BLANKET_TLS_KEY",
   },
   "read-only": {
     kind: "switch",
-    summary: "Let REST show everything and change nothing.",
+    summary: "Reject REST requests that change anything.",
     environment: "BLANKET_READ_ONLY",
   },
   insecure: {
     kind: "switch",
-    summary: "Let other machines ask without an access token.",
+    summary: "Accept requests from other machines without an access token.",
     environment: "BLANKET_INSECURE",
   },
   "stop-tasks": {
     kind: "switch",
-    summary: "End running tasks when the node stops; they outlive it otherwise.",
+    summary: "Stop running tasks when the node stops. By default they keep running.",
     environment: "BLANKET_STOP_TASKS",
   },
   config: {
     kind: "text",
     value: "FILE",
-    summary: "A TOML file with any of these and more (docs/config.md); none is needed.",
+    summary: "TOML config file; see docs/config.md.",
     environment: "BLANKET_CONFIG",
-    fallback: "the first blanket.toml in ., ~/.config/blanket and /etc/blanket",
+    fallback:
+      "the first blanket.toml found in the current directory, ~/.config/blanket or /etc/blanket",
   },
 } as const satisfies FlagTable;
 
-/** The same flags as a node reads them. */
 export async function readNodeFlags(flags: GivenFlags<typeof nodeFlags>): Promise<NodeFlags> {
   return {
     ...flags,
@@ -132,7 +135,7 @@ export async function readNodeFlags(flags: GivenFlags<typeof nodeFlags>): Promis
   };
 }
 
-/** `-` stands for the words that stdin says, so that a token need not be an argument. */
+/** `-` reads from stdin, which keeps the token off the command line. */
 async function readJoin(words: readonly string[] | undefined): Promise<typeof words> {
   if (words?.includes("-") !== true) return words;
   const said = (await readStdin()).split(/\s+/).filter((word) => word !== "");

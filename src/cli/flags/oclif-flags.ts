@@ -9,7 +9,6 @@ type OclifFlag<Kind extends FlagRow["kind"]> = Kind extends "switch"
     ? OptionFlag<string | undefined>
     : OptionFlag<string[] | undefined>;
 
-/** A table of flags as oclif wants them. */
 export function oclifFlags<const T extends FlagTable>(
   table: T,
 ): { [Name in keyof T]: OclifFlag<T[Name]["kind"]> } {

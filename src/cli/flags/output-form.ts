@@ -4,17 +4,17 @@ import { invalidFlag } from "./read-flag.ts";
 
 const forms = ["wide", "plain", "json", "name"] as const;
 
-/** What a list is printed as in place of a table that fits the terminal. */
+/** Alternatives to the default table, which is fitted to the terminal. */
 export type OutputForm = (typeof forms)[number];
 
 /** @throws COMMAND_INVALID */
 export function readOutputForm({ output }: GivenFlags<typeof outputFlag>): OutputForm | undefined {
   const form = forms.find((known) => known === output);
   if (output === undefined || form !== undefined) return form;
-  throw invalidFlag("--output", output, `write ${forms.join(", ")}`);
+  throw invalidFlag("--output", output, `use one of ${forms.join(", ")}`);
 }
 
-/** A screen for a table of that form; `isWide` has more to say. */
+/** Adjusts the screen for an output format. `isWide` adds columns. */
 export function screenFor<S extends Screen>(
   screen: S,
   form: OutputForm | undefined,

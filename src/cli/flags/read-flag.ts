@@ -2,21 +2,21 @@ import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 
-/** Readers of values of flags. All throw COMMAND_INVALID with the flag's name. */
+/** Like every reader in this file, throws COMMAND_INVALID with the flag's name. */
 
 export function readWholeNumber(flag: string, text: string, min: number, max: number): number {
   const number = Number(text);
   if (/^-?\d+$/.test(text) && number >= min && number <= max) return number;
-  const range = max === Number.MAX_SAFE_INTEGER ? `from ${min} on` : `from ${min} to ${max}`;
-  throw invalidFlag(flag, text, `write a whole number ${range}`);
+  const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
+  throw invalidFlag(flag, text, `use a whole number ${range}`);
 }
 
-/** Undefined for the newest one. */
+/** Undefined means the latest attempt. */
 export function readAttempt(text: string | undefined): number | undefined {
   return text === undefined ? undefined : readWholeNumber("--attempt", text, 1, 1_000_000);
 }
 
-/** Texts with commas between them. */
+/** Splits a comma-separated list. */
 export function readList(text: string): readonly string[] {
   return text
     .split(",")
@@ -25,20 +25,20 @@ export function readList(text: string): readonly string[] {
 }
 
 /**
- * The same where none is a mistake, most likely a variable that is not set: `blanket rm all -t
- * "$TYPE"` must not remove tasks of all types.
+ * Like {@link readList}, but rejects an empty list, which usually comes from an unset variable:
+ * `blanket rm all -t "$TYPE"` must not remove tasks of every type.
  */
 export function readNames(flag: string, text: string): readonly string[] {
   const names = readList(text);
   if (names.length > 0) return names;
-  throw invalidFlag(flag, text, "name at least one, or leave it out for all");
+  throw invalidFlag(flag, text, "pass at least one value, or omit the flag to match everything");
 }
 
 export function readStates(flag: string, text: string): readonly TaskState[] {
   return readStatesAmong(taskStates, flag, text);
 }
 
-/** In capitals or not. */
+/** Case-insensitive. */
 export function readStatesAmong<State extends string>(
   states: readonly State[],
   flag: string,
@@ -48,7 +48,7 @@ export function readStatesAmong<State extends string>(
     const state = states.find((known) => known.toUpperCase() === word.toUpperCase());
     if (state !== undefined) return state;
     const close = didYouMean(word, states);
-    const advice = close === undefined ? `states are ${states.join(", ")}` : undefined;
+    const advice = close === undefined ? `use one of ${states.join(", ")}` : undefined;
     throw invalidFlag(flag, word, advice ?? `did you mean ${close ?? ""}?`);
   });
 }
@@ -59,7 +59,7 @@ export function invalidFlag(flag: string, text: string, advice: string): Blanket
   return new BlanketError("COMMAND_INVALID", `${flag} is ${shown}; ${advice}${end}`, { flag });
 }
 
-/** Refuses flags that would be ignored; `why` goes on behind the name. @throws COMMAND_INVALID */
+/** Rejects flags that would be ignored. `why` follows the flag's name. @throws COMMAND_INVALID */
 export function refuseFlags(
   given: Readonly<Record<string, unknown>>,
   names: readonly string[],

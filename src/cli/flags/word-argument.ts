@@ -3,8 +3,8 @@ import { custom } from "@oclif/core/args";
 import { BlanketError } from "../../core/errors.ts";
 
 /**
- * An argument as it is typed. None is ever read from stdin unasked, and an empty one is most likely
- * a variable that is not set: `blanket cancel "$ID"` must not mean all tasks, or any.
+ * A positional argument that never reads stdin implicitly and rejects an empty string, which
+ * usually comes from an unset variable: `blanket cancel "$ID"` must not match any task.
  */
 export const wordArgument = custom({
   ignoreStdin: true,
@@ -12,7 +12,7 @@ export const wordArgument = custom({
     if (input !== "") return input;
     throw new BlanketError(
       "COMMAND_INVALID",
-      `${name.toUpperCase()} is empty; write one, or see whether the variable that it is from is set.`,
+      `${name.toUpperCase()} is empty; if it comes from a shell variable, check that the variable is set.`,
     );
   },
 });

@@ -3,7 +3,7 @@ import { formsOf, labelOf, type Outline, type Outlines } from "./outline.ts";
 
 /** Longer lines are hard to read, however wide the terminal is. */
 const columnsMax = 100;
-/** Of what stands in front of an explanation; what is longer has a line of its own. */
+/** A longer label gets a line of its own. */
 const labelColumnsMax = 30;
 
 /** `blanket help`. */
@@ -59,7 +59,7 @@ function list(
   return `${heading}\n${lines.join("")}`;
 }
 
-/** Breaks a text between words; what is indented by itself is code and stays as it is. */
+/** Wraps at spaces. Text indented by four spaces is code and is left unchanged. */
 function wrap(text: string, columns = 80, indent = ""): string {
   if (text.startsWith("    ")) return text;
   const width = Math.max(Math.min(columns, columnsMax) - indent.length, 20);

@@ -1,11 +1,11 @@
 import type { Command } from "@oclif/core/command";
 
-/** What help, completion and the documentation say of a command. */
+/** A command's self-description, shared by help, completion and docs/cli.md. */
 export interface Outline {
   readonly summary: string;
   /** The command line without flags, such as `get ID [DIR]`. */
   readonly usage: string;
-  /** Paragraphs with an empty line between them; code is indented by four spaces. */
+  /** Paragraphs separated by a blank line. Code is indented by four spaces. */
   readonly description: string;
   readonly args: readonly OutlinedArgument[];
   readonly flags: readonly OutlinedFlag[];
@@ -13,9 +13,8 @@ export interface Outline {
 }
 
 export interface OutlinedArgument {
-  /** As it is declared, such as `id`. */
+  /** The declared name, such as `id`. */
   readonly name: string;
-  /** May be given several times. */
   readonly isMany: boolean;
   readonly isRequired: boolean;
   readonly summary: string;
@@ -24,15 +23,14 @@ export interface OutlinedArgument {
 export interface OutlinedFlag {
   readonly name: string;
   readonly char?: string;
-  /** What stands for its value; a switch has none. */
+  /** The value's placeholder. Absent for a switch. */
   readonly value?: string;
   readonly summary: string;
 }
 
-/** By the names of commands. */
+/** Keyed by command name. */
 export type Outlines = Readonly<Record<string, Outline>>;
 
-/** The outline of a loaded command. */
 export function outlineOf(id: string, command: typeof Command): Outline {
   const args = Object.entries(command.args).map(([name, argument]) => ({
     name,

@@ -1,8 +1,8 @@
 import type { Outlines } from "./outline.ts";
 
 /**
- * What all commands say of themselves, as the build has written it down beside this file: loading
- * them takes ten times as long. Where nothing is built, they are loaded.
+ * Reads the outlines that the build wrote next to this file, which is ten times faster than loading
+ * every command. Loads the commands when running from source.
  */
 export async function readOutlines(): Promise<Outlines> {
   const { existsSync, readFileSync } = process.getBuiltinModule("node:fs");

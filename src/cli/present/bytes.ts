@@ -1,6 +1,6 @@
 const units = ["B", "KB", "MB", "GB", "TB", "PB"] as const;
 
-/** A size as people read it, in powers of a thousand: `812 B`, `3.4 MB`, `50 GB`. */
+/** Formats a size in decimal units: `812 B`, `3.4 MB`, `50 GB`. */
 export function bytesText(bytes: number): string {
   const power = bytes < 1_000 ? 0 : Math.floor(Math.log10(bytes) / 3);
   const value = bytes / 1_000 ** power;

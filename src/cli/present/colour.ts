@@ -4,7 +4,7 @@ export type Colour = "red" | "green" | "yellow";
 
 const codes: Readonly<Record<Colour, number>> = { red: 31, green: 32, yellow: 33 };
 
-/** Colour is for states that want attention; the others are read as they are. */
+/** Only states that need attention get a colour. */
 export function colourOf(state: TaskState): Colour | undefined {
   switch (state) {
     case "RUNNING":
@@ -28,7 +28,6 @@ export function colourOf(state: TaskState): Colour | undefined {
   }
 }
 
-/** A text in its colour, where colour is wanted at all. */
 export function paint(text: string, colour: Colour | undefined, wanted: boolean): string {
   return !wanted || colour === undefined || text === ""
     ? text

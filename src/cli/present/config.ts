@@ -4,7 +4,7 @@ import { showPeerAddress } from "../../contract/config/peer-address.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { renderTable, type Screen } from "./table.ts";
 
-/** Settings by the keys that people write in a file. */
+/** Maps each config file key to its setting. */
 const settings: Readonly<
   Record<keyof ConfigFile, Exclude<keyof ConfigView, "sources" | "configFile">>
 > = {
@@ -33,7 +33,7 @@ const settings: Readonly<
   stop_tasks: "stopTasks",
 };
 
-/** A line for each key: what holds, and who said so. */
+/** One row per key, with its source and its effective value. */
 export function renderConfig(config: ConfigView, screen: Screen): string {
   const rows = Object.entries(settings).map(([key, setting]) => {
     const source = config.sources[setting] ?? "default";

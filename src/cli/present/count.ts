@@ -1,7 +1,4 @@
-/**
- * A count as people read it: `1,204`. Not by `toLocaleString`, which loads the tables of all
- * locales.
- */
+/** Formats `1,204`. Avoids `toLocaleString`, which is slow because it loads the locale tables. */
 export function countText(count: number): string {
   return String(count).replaceAll(/\B(?=(?:\d{3})+$)/g, ",");
 }

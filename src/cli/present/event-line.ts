@@ -3,10 +3,9 @@ import { shortId } from "./short-id.ts";
 import { endText } from "./task-detail.ts";
 import { harmless } from "./width.ts";
 
-/** Columns of the longest name of an event. */
+/** Width of the longest event name. */
 const nameColumns = "task:progress".length;
 
-/** An event in a line: when, what, and of whom. */
 export function eventLine(event: EventView): string {
   return harmless(`${event.at}  ${event.event.padEnd(nameColumns)}  ${subject(event)}`.trimEnd());
 }
@@ -14,7 +13,7 @@ export function eventLine(event: EventView): string {
 function subject(event: EventView): string {
   switch (event.event) {
     case "gap":
-      return "events may be missing here; `blanket ps` lists the tasks as they are";
+      return "some events may have been missed; run `blanket ps` for the current state";
     case "task:progress":
       return words(shortId(event.id), `${Math.floor(event.progress)} %`, event.note);
     case "task:created":

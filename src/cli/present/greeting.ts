@@ -10,10 +10,7 @@ import { countText } from "./count.ts";
 import type { Screen } from "./table.ts";
 import { fit } from "./width.ts";
 
-/**
- * What a node says when it serves: only what is so. Tags give way to a narrow terminal. `home` is
- * the user's own directory, for a short path.
- */
+/** The startup banner. Tags are truncated to fit the terminal, and `home` is shown as `~`. */
 export function renderGreeting(
   greeting: NodeGreeting,
   { columns }: Pick<Screen, "columns">,
@@ -21,10 +18,10 @@ export function renderGreeting(
 ): string {
   const { name, version, url, members, brokenTaskTypes, resumed } = greeting;
   const [peer] = reachableAddresses(greeting.peerAddresses).map(peerAddressOf);
-  const cluster = members === undefined ? "joins a cluster" : `cluster of ${members}`;
+  const cluster = members === undefined ? "joining a cluster" : `cluster of ${members}`;
   const lines = [
     `blanket ${version} · node ${name} · ${cluster}`,
-    `REST   ${url}   (API pages: /docs)`,
+    `REST   ${url}   (API docs: /docs)`,
   ];
   if (peer !== undefined) {
     const place = shortPath(greeting.dataDirectory, home);
@@ -32,19 +29,18 @@ export function renderGreeting(
   }
   lines.push(fit(`runs   ${runsText(greeting)}`, columns ?? Infinity));
   if (brokenTaskTypes.length > 0) {
-    const verb = brokenTaskTypes.length === 1 ? "does" : "do";
     const names = brokenTaskTypes.join(", ");
-    lines.push(`broken ${names} ${verb} not load (blanket validate${where(url)})`);
+    lines.push(`broken ${names} failed to load (blanket validate${where(url)})`);
   }
   if (resumed.running + resumed.waiting > 0) {
     lines.push(
-      `found  ${countText(resumed.running)} running and ${countText(resumed.waiting)} waiting from before`,
+      `found  ${countText(resumed.running)} running and ${countText(resumed.waiting)} waiting from the previous run`,
     );
   }
   lines.push(`Try it in another terminal: blanket run${where(url)} --follow -- echo hello`);
   if (peer !== undefined && !isLoopback(peer.host)) {
     const token = `blanket token${where(url)}`;
-    lines.push(`Add a machine: run \`${token}\` here, then there \`blanket node --join TOKEN\`.`);
+    lines.push(`To add a machine, run \`${token}\` here and \`blanket node --join TOKEN\` there.`);
   }
   return lines.map((line) => `${line}\n`).join("");
 }
@@ -59,16 +55,17 @@ function shortPath(path: string, home: string | undefined): string {
   return home && path.startsWith(`${home}/`) ? `~${path.slice(home.length)}` : path;
 }
 
-/** What commands need to find this node. */
+/** The flag that other commands need to reach this node. */
 function where(url: string): string {
   return url === defaultUrl ? "" : ` -u ${url}`;
 }
 
-/** What Ctrl-C leaves behind. */
+/** The shutdown message, which explains what happens to running tasks. */
 export function renderFarewell(running: number, stopTasks: boolean): string {
-  if (running === 0) return "The node stops. No task is running.";
+  if (running === 0) return "Stopping the node. No tasks are running.";
   const tasks = running === 1 ? "1 task" : `${countText(running)} tasks`;
-  if (stopTasks) return `The node stops and ends ${tasks}. Ctrl-C again does not wait for that.`;
-  const [go, their, them] = running === 1 ? ["goes", "its", "it"] : ["go", "their", "them"];
-  return `The node stops; ${tasks} ${go} on running, and the next \`blanket node\` here learns ${their} end. To end ${them}: start it again and \`blanket cancel all\`, or stop a node that was started with --stop-tasks.`;
+  if (stopTasks)
+    return `Stopping the node and ${tasks}. Press Ctrl-C again to exit without waiting.`;
+  const [outcome, them] = running === 1 ? ["its outcome", "it"] : ["their outcomes", "them"];
+  return `Stopping the node. ${tasks} will keep running, and the node will record ${outcome} when it restarts. To stop ${them}, restart the node and run \`blanket cancel all\`. To always stop tasks with the node, start it with --stop-tasks.`;
 }

@@ -13,15 +13,14 @@ import { taskDetail } from "./task-detail.ts";
 import { age } from "./times.ts";
 import { fit } from "./width.ts";
 
-/** Columns of a terminal that tags may take where something stands behind them. */
+/** Maximum width of a tags column that is not the last column. */
 const tagColumnsMax = 30;
 
-/** What only a wide list has. */
 function ifWide<T>({ isWide }: ListScreen, ...columns: readonly T[]): readonly T[] {
   return isWide === true ? columns : [];
 }
 
-/** Tasks by state and tags. One that waits and that no live worker can run stands out. */
+/** Sorts by state and tags. A waiting task that no live worker can run is red. */
 export function renderTasks(
   tasks: readonly TaskView[],
   workers: readonly WorkerView[],
@@ -69,7 +68,6 @@ function isUnrunnable(
   );
 }
 
-/** Task types with what makes one unusable. */
 export function renderTypes(types: readonly TaskTypeView[], screen: ListScreen): string {
   const rows = types.map((type) => [
     type.name,
@@ -83,7 +81,7 @@ export function renderTypes(types: readonly TaskTypeView[], screen: ListScreen):
   return renderTable(["NAME", "VALID", "TAGS", "TIMEOUT", ...more, "DESCRIPTION"], rows, screen);
 }
 
-/** As the file says it: seconds, or a text such as `1h`. */
+/** The type's file gives either seconds or a duration such as `1h`. */
 function timeoutText(timeout: unknown): string {
   if (typeof timeout === "string") return timeout;
   return typeof timeout === "number" ? formatDuration(timeout * 1_000) : "-";
@@ -93,7 +91,6 @@ function plainText(value: unknown): string {
   return typeof value === "string" ? value.replaceAll(/\s+/g, " ").trim() : "";
 }
 
-/** Workers with what they do. */
 export function renderWorkers(workers: readonly WorkerView[], screen: ListScreen): string {
   const rows = workers.map((worker) => [
     worker.id,
@@ -108,10 +105,9 @@ export function renderWorkers(workers: readonly WorkerView[], screen: ListScreen
   return renderTable(["ID", "NODE", "STATE", "TASK", "KIND", ...more, "TAGS"], rows, screen);
 }
 
-/** Columns from which on a terminal has room for all that is said of a node. */
+/** Minimum terminal width for showing all node columns. */
 const roomyColumns = 110;
 
-/** Nodes with what they have room for, and when and how well they were heard. */
 export function renderNodes(nodes: readonly NodeView[], screen: ListScreen): string {
   const hasRoom = (screen.columns ?? Infinity) >= roomyColumns;
   const ifRoom = (...columns: readonly string[]) => (hasRoom ? columns : []);
@@ -144,7 +140,7 @@ export function renderNodes(nodes: readonly NodeView[], screen: ListScreen): str
   return renderTable(headings, rows, screen);
 }
 
-/** Its state, and what keeps it from taking tasks. */
+/** The membership state, plus any condition that keeps the node from accepting tasks. */
 export function nodeState({ state, cordoned, syncing }: NodeView): string {
   return [state, ...(cordoned ? ["cordoned"] : []), ...(syncing ? ["syncing"] : [])].join(",");
 }

@@ -3,13 +3,13 @@ import { harmless } from "./width.ts";
 
 const barWidth = 20;
 
-/** How far a task says it is, on one line; undefined where it has not told, or does not run. */
+/** Returns undefined if the task is not running or has not reported progress. */
 export function progressBar({ state, progress, progressNote }: TaskView): string | undefined {
   if (state !== "RUNNING" || (progress === 0 && progressNote === null)) return undefined;
   return bar(progress, harmless(progressNote ?? ""));
 }
 
-/** How much there is of how much; there may be more than was known before. */
+/** `total` is an estimate, so `done` may exceed it. */
 export function shareBar(done: number, total: number, note: string): string {
   return bar(done < total ? (done / total) * 100 : 100, note);
 }

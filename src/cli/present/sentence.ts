@@ -5,26 +5,24 @@ import { taskDetail } from "./task-detail.ts";
 import { ranFor, shortDuration } from "./times.ts";
 import { harmless } from "./width.ts";
 
-/** What became of a task that was just handed in. */
 export function submittedSentence(task: TaskView, created: boolean, now: number): string {
   const id = shortId(task.id);
-  if (!created) return `${id} was there already under this key: ${stateSentence(task, now)}`;
+  if (!created) return `${id} already exists with this key and ${stateSentence(task, now)}`;
   return `${id} ${stateSentence(task, now)}`;
 }
 
-/** A task and how it stands. */
 export function taskSentence(task: TaskView, now: number): string {
   return `${shortId(task.id)} ${stateSentence(task, now)}`;
 }
 
-/** What a cancel did: a task whose node is away is there still. */
+/** A HELD task is not cancelled yet, so the message explains how to force it. */
 export function cancelledSentence(task: TaskView, now: number): string {
   const sentence = taskSentence(task, now);
   if (task.state !== "HELD") return sentence;
-  return `${sentence} (blanket cancel --force ${shortId(task.id)} gives it up now)`;
+  return `${sentence} (to give up on it now: blanket cancel --force ${shortId(task.id)})`;
 }
 
-/** Tasks and their workers say a part of it. */
+/** Sanitized, because tasks and workers supply part of the text. */
 function stateSentence(task: TaskView, now: number): string {
   return harmless(sentences[task.state](task, now));
 }
@@ -32,20 +30,20 @@ function stateSentence(task: TaskView, now: number): string {
 type Sentence = (task: TaskView, now: number) => string;
 
 const sentences: Readonly<Record<TaskState, Sentence>> = {
-  SCHEDULED: (task, now) => taskDetail(task, now) || "waits for its time",
-  BLOCKED: (task, now) => `waits for other tasks${because(task, now)}`,
+  SCHEDULED: (task, now) => taskDetail(task, now) || "is scheduled",
+  BLOCKED: (task, now) => `is waiting for other tasks${because(task, now)}`,
   WAITING(task, now) {
     const why = because(task, now);
-    return why === "" ? "waits" : `waits${why} (blanket why ${shortId(task.id)})`;
+    return why === "" ? "is waiting" : `is waiting${why} (blanket why ${shortId(task.id)})`;
   },
   PAUSED: () => "is paused",
   HELD: (task, now) => `is held${because(task, now)}`,
-  CLAIMED: (task) => `starts${place(task)}`,
-  RUNNING: (task, now) => `runs${place(task)}${because(task, now)}`,
+  CLAIMED: (task) => `is starting${place(task)}`,
+  RUNNING: (task, now) => `is running${place(task)}${because(task, now)}`,
   SUCCESS: ended("succeeded"),
   ERROR: ended("failed"),
   TIMEDOUT: ended("timed out"),
-  STOPPED: ended("stopped"),
+  STOPPED: ended("was stopped"),
   EXPIRED: ended("expired"),
   SKIPPED: ended("was skipped"),
   LOST: ended("is lost"),
@@ -54,7 +52,7 @@ const sentences: Readonly<Record<TaskState, Sentence>> = {
 function ended(verb: string): Sentence {
   return (task, now) => {
     const why = because(task, now);
-    // A reason says it better why nothing started.
+    // A reason is more informative than "before it started".
     const when = task.startedAt === null && why !== "" ? "" : after(task, now);
     return `${verb}${place(task)}${when}${why}`;
   };
@@ -73,7 +71,7 @@ function after(task: TaskView, now: number): string {
   return task.startedAt === null ? " before it started" : ` after ${ranFor(task, now)}`;
 }
 
-/** What a removal did; `before` is the task as it was. */
+/** `before` is the task as it was before the removal. */
 export function removedSentence(before: TaskView, now: number): string {
   const id = shortId(before.id);
   if (before.state !== "RUNNING" || before.startedAt === null) return `${id} removed`;

@@ -1,17 +1,16 @@
 import { paint, type Colour } from "./colour.ts";
 import { displayWidth, fit, harmless } from "./width.ts";
 
-/** What a line is made for. */
 export interface Screen {
-  /** Columns of the terminal; undefined where output is piped, and lines may be of any length. */
+  /** Terminal width. Undefined if output is piped, which means no limit. */
   readonly columns: number | undefined;
   readonly colour: boolean;
 }
 
-/** What a list is made for; `isWide` says more. */
+/** `isWide` adds columns. */
 export type ListScreen = Screen & { readonly now: number; readonly isWide?: boolean };
 
-/** A text in a table. Colour says again what the text says. */
+/** Colour only reinforces the text. It never carries meaning alone. */
 export interface Cell {
   readonly text: string;
   readonly colour?: Colour | undefined;
@@ -19,10 +18,7 @@ export interface Cell {
 
 const gap = "  ";
 
-/**
- * Lines of a table, each with its end. Where it gets too wide for the terminal, the last column
- * gives way.
- */
+/** If the table is wider than the terminal, the last column is truncated. */
 export function renderTable(
   headings: readonly string[],
   rows: readonly (readonly (Cell | string)[])[],
@@ -31,7 +27,7 @@ export function renderTable(
   return renderRows([headings, ...rows], screen);
 }
 
-/** The same without headings. */
+/** Like {@link renderTable}, without a header row. */
 export function renderRows(rows: readonly (readonly (Cell | string)[])[], screen: Screen): string {
   const cells = rows.map((row) => row.map(toCell));
   const widths = (rows[0] ?? []).map((_cell, column) =>

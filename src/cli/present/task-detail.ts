@@ -2,7 +2,7 @@ import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { shortDuration } from "./times.ts";
 
-/** What there is to say of a task beside its state, in a few words; empty where nothing is. */
+/** A short detail to show next to the task's state, or "". */
 export function taskDetail(task: TaskView, now: number): string {
   const words = (details[task.state] ?? reasonOf)(task, now);
   const attempt = task.attempt > 1 ? `attempt ${task.attempt}` : "";
@@ -11,7 +11,7 @@ export function taskDetail(task: TaskView, now: number): string {
 
 type Detail = (task: TaskView, now: number) => string;
 
-/** States that have more to say than their reason. */
+/** States not listed here show the task's `reason`. */
 const details: Readonly<Partial<Record<TaskState, Detail>>> = {
   RUNNING: (task) => progressText(task) || reasonOf(task),
   SCHEDULED: startsIn,
@@ -22,7 +22,7 @@ function reasonOf({ reason }: TaskView): string {
   return reason ?? "";
 }
 
-/** How a command ended: `exit 3` or `signal SIGKILL`; empty where that is not known. */
+/** Returns `exit 3`, `signal SIGKILL`, or "" if unknown. */
 export function endText({
   exitCode,
   signal,

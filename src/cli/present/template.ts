@@ -5,10 +5,10 @@ const action = /\{\{\s*(.*?)\s*\}\}/g;
 const escapes: Readonly<Record<string, string>> = { "\\t": "\t", "\\n": "\n", "\\\\": "\\" };
 
 /**
- * One line for each row of `--template '{{.id}} {{.state}}'`: names are the keys of `--json`, in
- * any case; what is no text is written as JSON.
+ * Renders one line per row for `--template '{{.id}} {{.state}}'`. Field names are the `--json` keys
+ * and are case-insensitive. Non-string values are printed as JSON.
  *
- * @throws COMMAND_INVALID for another action than a field, and for a field that is none
+ * @throws COMMAND_INVALID for an unknown field, or any action other than a field reference
  */
 export function renderTemplate(template: string, rows: readonly object[]): string {
   const text = template.replaceAll(/\\[tn\\]/g, (escape) => escapes[escape] ?? escape);
@@ -19,10 +19,12 @@ export function renderTemplate(template: string, rows: readonly object[]): strin
 function checkActions(text: string): void {
   for (const [whole, inner = ""] of text.matchAll(action)) {
     if (/^\.[A-Za-z_]\w*$/.test(inner)) continue;
-    throw invalid(`${whole} is no field; write {{.id}}, with a name that --json shows`);
+    throw invalid(
+      `${whole} is not a field reference; use the form {{.id}} with a field name from --json`,
+    );
   }
   const rest = text.replaceAll(action, "");
-  if (rest.includes("{{")) throw invalid("it has {{ without }}");
+  if (rest.includes("{{")) throw invalid("found {{ without a closing }}");
 }
 
 function renderRow(text: string, row: object): string {
@@ -39,8 +41,9 @@ function renderRow(text: string, row: object): string {
 
 function unknownField(name: string, known: readonly string[]): BlanketError {
   const close = didYouMean(name, known);
-  const advice = close === undefined ? "--json shows their names" : `did you mean ${close}?`;
-  return invalid(`there is no field ${name}; ${advice}`);
+  const advice =
+    close === undefined ? "use --json to see the field names" : `did you mean ${close}?`;
+  return invalid(`unknown field ${name}; ${advice}`);
 }
 
 function invalid(why: string): BlanketError {

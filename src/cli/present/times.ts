@@ -1,6 +1,6 @@
 /**
- * A length of time in one unit, never rounded up, as columns show it: `40ms`, `0.2s`, `90s`, `3m`,
- * `26h`, `5d`. A unit is kept until two of the next are full, so that what is cut off stays small.
+ * Formats a duration in one unit, rounded down: `40ms`, `0.2s`, `90s`, `3m`, `26h`, `5d`. Moves to
+ * a larger unit only at two of that unit, to limit the rounding error.
  */
 export function shortDuration(durationMs: number): string {
   const ms = Math.max(0, Math.floor(durationMs));
@@ -13,12 +13,12 @@ export function shortDuration(durationMs: number): string {
   return `${Math.floor(seconds / 86_400)}d`;
 }
 
-/** Time since an RFC 3339 time in whole seconds: another machine's clock may be a little ahead. */
+/** Time since an RFC 3339 time. Clamped at zero, because another node's clock may be ahead. */
 export function age(at: string, now: number): string {
   return shortDuration(Math.floor(Math.max(0, now - Date.parse(at)) / 1_000) * 1_000);
 }
 
-/** How long a task has run or did run; `-` where it has not started. */
+/** Returns `-` if the task has not started. */
 export function ranFor(
   task: { readonly startedAt: string | null; readonly finishedAt: string | null },
   now: number,

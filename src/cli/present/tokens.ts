@@ -2,7 +2,6 @@ import type { TokenView, ToldNodes } from "../../core/access/token-view.ts";
 import { renderTable, type Screen } from "./table.ts";
 import { age, shortDuration } from "./times.ts";
 
-/** Access tokens with what they are good for, and until when. */
 export function renderTokens(
   tokens: readonly TokenView[],
   screen: Screen & { readonly now: number },
@@ -21,10 +20,10 @@ function expiryText(leftMs: number): string {
   return leftMs > 0 ? `in ${shortDuration(leftMs)}` : `${shortDuration(-leftMs)} ago`;
 }
 
-/** Where a change to a token does not hold yet. */
+/** Names the nodes that have not received a token change yet. */
 export function untoldSentence({ untold }: ToldNodes): string {
   const nodes = untold.join(", ");
   return untold.length === 1
-    ? `${nodes} does not know of it yet, and learns of it once the others reach it.`
-    : `${nodes} do not know of it yet, and learn of it once the others reach them.`;
+    ? `${nodes} has not received this change yet, and will apply it when it reconnects.`
+    : `${nodes} have not received this change yet, and will apply it when they reconnect.`;
 }

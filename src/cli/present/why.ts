@@ -6,12 +6,12 @@ import { renderRows, type Screen } from "./table.ts";
 import { age } from "./times.ts";
 import { harmless } from "./width.ts";
 
-/** Why a task does not run: for all nodes in a sentence, then for each in a line. */
+/** A summary line, then one line per node. */
 export function renderWhy(why: Why, screen: Screen & { readonly now: number }): string {
   const { task, summary, nodes, tagsToRun } = why;
   const isWaiting = task.state === "WAITING" && summary !== "";
   const sentence = isWaiting
-    ? `${shortId(task.id)} ${task.type} waits: ${summary}`
+    ? `${shortId(task.id)} ${task.type} is waiting: ${summary}`
     : taskSentence(task, screen.now);
   const rows = nodes.map((node) => [
     `  ${node.node}`,
@@ -19,7 +19,7 @@ export function renderWhy(why: Why, screen: Screen & { readonly now: number }): 
     node.reason || "can run it",
   ]);
   const isStuck = isWaiting && nodes.length > 0 && nodes.every(({ reason }) => reason !== "");
-  const hope = isStuck ? "It starts by itself as soon as one of them can run it.\n" : "";
+  const hope = isStuck ? "The task will start as soon as a node can run it.\n" : "";
   const advice = tagsToRun === null ? "" : `${adviceFor(task.id, tagsToRun)}\n`;
   const waysOut = task.state === "HELD" ? waysOutOf(shortId(task.id)) : "";
   return `${harmless(sentence)}\n${renderRows(rows, screen)}${hope}${advice}${waysOut}`;
@@ -27,17 +27,17 @@ export function renderWhy(why: Why, screen: Screen & { readonly now: number }): 
 
 function adviceFor(id: string, tags: readonly string[]): string {
   const command = shellLine(["blanket", "edit", shortId(id), "--tags", tags.join(",")]);
-  return `To change what it needs: ${harmless(command)}`;
+  return `To change its tags: ${harmless(command)}`;
 }
 
 function waysOutOf(id: string): string {
-  return `If that is for good, you decide:
-  blanket retry --force ${id}   submits it anew: it may then run twice
-  blanket cancel --force ${id}  gives it up
+  return `If the nodes will not return, you can:
+  blanket retry --force ${id}   submit the task again (it may run twice)
+  blanket cancel --force ${id}  give up on the task
 `;
 }
 
 function stateText({ state, lastSeenAt }: NodeWhy, now: number): string {
   if (state === "alive") return state;
-  return `${state === "left" ? "left" : "away"} ${age(lastSeenAt, now)}`;
+  return `${state === "left" ? "left" : "unreachable"} ${age(lastSeenAt, now)}`;
 }

@@ -1,12 +1,12 @@
 const plain = /^[\x20-\x7e]*$/;
 const control = /\p{Cc}/gu;
-/** Combining marks and joiners stand on the character before them. */
+/** Combining marks and joiners take no width. */
 const zeroWidth = /[\p{Mn}\p{Me}\p{Cf}]/u;
 /** Blocks whose characters take two columns: CJK, Hangul, full-width forms, and emoji. */
 const doubleWidth =
   /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}]|\p{Emoji_Presentation}/u;
 
-/** Columns that a text takes in a terminal. */
+/** Width in terminal columns. */
 export function displayWidth(text: string): number {
   if (plain.test(text)) return text.length;
   let width = 0;
@@ -14,7 +14,7 @@ export function displayWidth(text: string): number {
   return width;
 }
 
-/** A text in at most `width` columns; what is cut off leaves a `…`. */
+/** Truncates to `width` columns, ending with `…`. */
 export function fit(text: string, width: number): string {
   if (displayWidth(text) <= width) return text;
   let left = width - 1;
@@ -27,7 +27,7 @@ export function fit(text: string, width: number): string {
   return width <= 0 ? "" : `${kept.trimEnd()}…`;
 }
 
-/** Tasks write notes and names: what could move the cursor or colour the screen becomes a space. */
+/** Replaces control characters with spaces, so text from tasks cannot inject terminal escapes. */
 export function harmless(text: string): string {
   return plain.test(text) ? text : text.replaceAll(control, " ");
 }

@@ -11,7 +11,7 @@ import { age, ranFor } from "../present/times.ts";
 
 const headings = ["ID", "TYPE", "STATE", "NODE", "AGE", "RAN", ""];
 
-/** The table of `blanket ps`, and a line that sums it up. */
+/** The `blanket ps` table and its summary line. */
 export function renderPsTable(
   tasks: readonly TaskView[],
   nodes: readonly NodeView[],
@@ -24,7 +24,7 @@ export function renderPsTable(
   return `${renderTaskRows(tasks, screen)}${parts.filter((part) => part !== "").join(" · ")}\n`;
 }
 
-/** A row for each task below headings; nothing where there is none. */
+/** Returns "" if there are no tasks. */
 export function renderTaskRows(tasks: readonly TaskView[], screen: ListScreen): string {
   if (tasks.length === 0) return "";
   const { now, isWide = false } = screen;
@@ -42,10 +42,10 @@ export function renderTaskRows(tasks: readonly TaskView[], screen: ListScreen): 
 }
 
 function cutOff(limit: number): string {
-  return `only the newest ${countText(limit)} are listed (-l ${limit * 10} for more)`;
+  return `showing the newest ${countText(limit)} (use -l ${limit * 10} for more)`;
 }
 
-/** Names of states that are counted one by one; the final ones count as ended. */
+/** States counted separately in the summary. All final states count as ended. */
 const openWords: Readonly<Partial<Record<TaskState, string>>> = {
   RUNNING: "running",
   CLAIMED: "starting",
@@ -69,11 +69,10 @@ function sumTasks(tasks: readonly TaskView[], isRecent: boolean, now: number): s
   if (ended > 0) counts.push(`${countText(ended)} ended${when}`);
   if (counts.length > 0) return counts.join(", ");
   return isRecent
-    ? "nothing runs or waits, and nothing has ended in the last hour (-a lists all)"
-    : "no such tasks";
+    ? "no active tasks, and none ended in the last hour (use -a to list all)"
+    : "no matching tasks";
 }
 
-/** How many slots are free, on how many nodes. */
 export function sumSlots(nodes: readonly NodeView[]): string {
   const alive = nodes.filter(({ state }) => state === "alive");
   const total = alive.reduce((sum, { slots }) => sum + slots.total, 0);

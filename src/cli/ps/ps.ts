@@ -10,7 +10,6 @@ import type { Screen } from "../present/table.ts";
 import { renderTemplate } from "../present/template.ts";
 import { renderPsTable } from "./ps-table.ts";
 
-/** What `blanket ps` was asked. */
 export interface PsOptions {
   readonly filter: Filter;
   readonly all: boolean;
@@ -21,13 +20,13 @@ export interface PsOptions {
     | { readonly kind: "template"; readonly template: string };
 }
 
-/** A node, or what stands for one. */
+/** Implemented by both the full client and the fast path. */
 export interface PsSource {
   tasks(query: TaskQuery): Promise<readonly TaskView[]>;
   nodes(): Promise<readonly NodeView[]>;
 }
 
-/** How long ended tasks are listed without being asked for. */
+/** By default, ended tasks are listed for this long. */
 const recentMs = 3_600_000;
 
 const openStates = taskStates.filter((state) => !isFinal(state));
@@ -38,7 +37,7 @@ export function readPsOptions(given: GivenFlags<typeof psFlags>): PsOptions {
   if ([json, quiet, template !== undefined, output !== undefined].filter(Boolean).length > 1) {
     throw new BlanketError(
       "COMMAND_INVALID",
-      "--json, --quiet, --output and --template exclude each other.",
+      "use only one of --json, --quiet, --output and --template.",
     );
   }
   return { filter: readFilter(given), all, form: formOf(given) };
@@ -54,8 +53,8 @@ function formOf(given: GivenFlags<typeof psFlags>): PsOptions["form"] {
 }
 
 /**
- * What `blanket ps` prints: open tasks and those that ended within the last hour, oldest first.
- * States that are named, or `--all`, are listed whenever they ended.
+ * Renders `blanket ps`: active tasks and those that ended in the last hour, oldest first.
+ * `--states` and `--all` remove the one-hour limit.
  */
 export async function ps(
   source: PsSource,
@@ -79,13 +78,12 @@ export async function ps(
   }
 }
 
-/** The tasks of a wish as they are at `now`. */
 export async function listTasks(
   source: PsSource,
   { filter, all }: PsOptions,
   now: number,
 ): Promise<readonly TaskView[]> {
-  // A limit is about the newest, and lists are read with the newest last.
+  // The limit selects the newest tasks, but the output lists the newest last.
   const query = { ...filter, reverseSort: true };
   if (all || filter.states !== undefined) return (await source.tasks(query)).toReversed();
   const since = String(Math.floor((now - recentMs) / 1_000));
@@ -93,7 +91,7 @@ export async function listTasks(
     source.tasks({ ...query, states: openStates }),
     source.tasks({ ...query, finishedAfter: since }),
   ]);
-  // A task that ends between the two answers is in both.
+  // A task that ends between the two requests appears in both responses.
   const byId = new Map([...open, ...ended].map((task) => [task.id, task]));
   return [...byId.values()].toSorted(oldestFirst).slice(-filter.limit);
 }

@@ -7,7 +7,7 @@ import { watch, type View } from "../watch/watch.ts";
 import { renderPsTable } from "./ps-table.ts";
 import { listTasks, type PsOptions } from "./ps.ts";
 
-/** Shows the table of `blanket ps` as it is, until `signal` aborts. @throws as `watch` does */
+/** Keeps the `blanket ps` table updated until `signal` aborts. @throws as `watch` does */
 export async function watchPs(
   client: Pick<Client, "tasks" | "nodes" | "events" | "close">,
   options: PsOptions,
@@ -15,14 +15,17 @@ export async function watchPs(
   signal: AbortSignal,
 ): Promise<void> {
   if (options.form.kind !== "table" || options.form.output !== undefined) {
-    throw new BlanketError("COMMAND_INVALID", "--watch shows the table; leave out the other form.");
+    throw new BlanketError(
+      "COMMAND_INVALID",
+      "--watch cannot be used with --json, --quiet, --output or --template.",
+    );
   }
   const view: View<readonly [readonly TaskView[], readonly NodeView[]]> = {
     look: (now) => Promise.all([listTasks(client, options, now), client.nodes()]),
     lines([tasks, nodes], { rows, ...screen }) {
       const table = renderPsTable(tasks, nodes, options, screen);
       const [headings = "", ...lines] = table.trimEnd().split("\n");
-      // The newest tasks and the sum stand at the end.
+      // Keep the end, which has the newest tasks and the summary.
       return [headings, ...(lines.length < rows ? lines : lines.slice(1 - rows))];
     },
   };

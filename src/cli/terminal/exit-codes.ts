@@ -1,6 +1,6 @@
 import { errorKinds, type ErrorCode, type ErrorKind } from "../../core/errors.ts";
 
-/** What a command ends with (CONTRACT section 1). */
+/** @see docs/cli.md */
 const exitCodeOfKind: Readonly<Record<ErrorKind, number>> = {
   failed: 1,
   timeout: 1,
@@ -21,7 +21,6 @@ const exitCodeOfKind: Readonly<Record<ErrorKind, number>> = {
   misdirected: 5,
 };
 
-/** The exit code for an error code. */
 export function exitCode(code: ErrorCode): number {
   return exitCodeOfKind[errorKinds[code]];
 }

@@ -1,11 +1,10 @@
 import { fit } from "../present/width.ts";
 
-/** A line on the terminal that is written over and goes away; nothing where stderr is none. */
+/** A status line that is redrawn in place. Does nothing if stderr is not a terminal. */
 export interface Progress {
-  /** Whether anybody sees it. */
   readonly isShown: boolean;
   tell(text: string): void;
-  /** Makes room for other output; it may be told on below that. */
+  /** Clears the line for other output. `tell` can still be called afterwards. */
   end(): void;
 }
 
@@ -20,7 +19,7 @@ export function createProgress(): Progress {
     isShown,
     tell(text) {
       if (!isShown || Date.now() - toldAt < everyMs) return;
-      // A line that is too long would go on in the next, and stay there.
+      // A line that wraps could not be erased.
       process.stderr.write(eraseLine + fit(text, (process.stderr.columns || 80) - 1));
       toldAt = Date.now();
       isThere = true;

@@ -3,7 +3,7 @@ import { harmless } from "../present/width.ts";
 import { usageError } from "../usage-error.ts";
 import { exitCode } from "./exit-codes.ts";
 
-/** Says on stderr in one sentence what went wrong, and returns the exit code for it. */
+/** Prints a one-line error to stderr and returns its exit code. */
 export function reportFailure(error: unknown): number {
   const known = toBlanketError(error);
   process.stderr.write(`blanket: ${harmless(known.message)}\n`);
@@ -16,13 +16,13 @@ function toBlanketError(error: unknown): BlanketError {
   const usage = usageError(error);
   if (usage !== undefined) return usage;
   if (error instanceof Error && "code" in error && error.code === "ECONNRESET") {
-    const sentence = "what the node sent broke off, and is not whole; try again.";
+    const sentence = "the connection closed before the response was complete; try again.";
     return new BlanketError("DOWNLOAD_FAILED", sentence, {}, error);
   }
   const message = error instanceof Error ? error.message : String(error);
   return new BlanketError(
     "INTERNAL",
-    `something went wrong inside the command (${message}); DEBUG=1 shows where.`,
+    `internal error (${message}); run again with DEBUG=1 for a stack trace.`,
     {},
     error,
   );

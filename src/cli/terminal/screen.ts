@@ -1,8 +1,8 @@
 import type { Screen } from "../present/table.ts";
 
 /**
- * The terminal that output goes to. A file or pipe is asked for as a number, since making
- * `process.stdout` costs a whole stream that the fast path does not need.
+ * Checks file descriptor 1 first, because accessing `process.stdout` creates a stream that the fast
+ * path does not need.
  */
 export function readScreen(environment: Readonly<Record<string, string | undefined>>): Screen {
   if (!process.getBuiltinModule("node:tty").isatty(1)) return { columns: undefined, colour: false };

@@ -1,9 +1,8 @@
-/** Signals that ask a program to end: Ctrl-C, a polite kill, and a terminal that goes away. */
 export type StopSignal = "SIGINT" | "SIGTERM" | "SIGHUP";
 
 /**
- * Signals that come closer together are one: npm and other launchers hand on what the terminal has
- * told the program already.
+ * Signals closer together than this count as one, because npm and other launchers forward a signal
+ * that the terminal has already delivered.
  */
 const samePressMs = 300;
 

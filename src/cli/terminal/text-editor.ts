@@ -8,16 +8,16 @@ import { BlanketError } from "../../core/errors.ts";
 import { say } from "./terminal.ts";
 
 /**
- * Lets somebody at a terminal edit `text`, and hands it to `use`. Where that fails the text is
- * kept, and it is said where.
- * @throws COMMAND_INVALID where the editor fails
+ * Opens `text` in the user's editor and passes the result to `use`. If `use` fails, keeps the
+ * edited file and prints its path.
+ * @throws COMMAND_INVALID if the editor fails
  */
 export async function editText<T>(
   text: string,
   environment: Readonly<Record<string, string | undefined>>,
   use: (edited: string) => Promise<T>,
 ): Promise<T> {
-  // For its owner alone: it may hold what others must not read.
+  // mkdtemp creates a private directory, which matters because the text may contain secrets.
   const directory = mkdtempSync(join(tmpdir(), "blanket-edit-"));
   const file = join(directory, "task.json");
   writeFileSync(file, text);
@@ -29,21 +29,21 @@ export async function editText<T>(
     return result;
   } catch (error) {
     if (edited === text) rmSync(directory, { recursive: true });
-    else say(`blanket: your text is kept in ${file}`);
+    else say(`blanket: your edits are saved in ${file}`);
     throw error;
   }
 }
 
-/** Of Ctrl-C and Ctrl-\. */
+/** Ctrl-C and Ctrl-\. */
 const keySignals = ["SIGINT", "SIGQUIT"] as const;
 
 function leaveToEditor(): void {
-  // A signal that is listened for does not end this process.
+  // Having a listener keeps the signal from killing this process.
 }
 
-/** By a shell, since an editor may be named with its flags: `code --wait`. */
+/** Uses a shell, because the editor setting may include flags: `code --wait`. */
 async function openEditor(editor: string, file: string): Promise<void> {
-  // Keys that mean the editor are told to all that the terminal runs, this process and the shell.
+  // The terminal also sends the editor's Ctrl-C to this process and the shell. Both ignore it.
   const line = `trap : INT QUIT; ${editor} "$1"`;
   const child = spawn("sh", ["-c", line, "sh", file], { stdio: "inherit" });
   for (const signal of keySignals) process.on(signal, leaveToEditor);
@@ -52,6 +52,6 @@ async function openEditor(editor: string, file: string): Promise<void> {
   if (code === 0) return;
   throw new BlanketError(
     "COMMAND_INVALID",
-    `the editor \`${editor}\` failed, and nothing was changed; name another one in EDITOR.`,
+    `the editor \`${editor}\` failed, so nothing was changed; set VISUAL or EDITOR to another editor.`,
   );
 }

@@ -7,10 +7,10 @@ import { fit } from "../present/width.ts";
 import { renderTaskRows, sumSlots } from "../ps/ps-table.ts";
 import type { Cluster } from "./snapshot.ts";
 
-/** Nodes take this part of a page at most: tasks are what changes. */
+/** Maximum share of the screen for nodes. Tasks get the rest, since they change more often. */
 const nodesShare = 1 / 3;
 
-/** The page of `blanket top`: a sum, nodes, then tasks, in no more lines than there are rows. */
+/** Renders a summary, the nodes and the tasks in at most `rows` lines. */
 export function renderTop(
   { nodes, groups }: Cluster,
   { rows, ...screen }: Screen & { readonly rows: number; readonly now: number },
@@ -18,7 +18,7 @@ export function renderTop(
   const counts = groups.flatMap(({ word, count }) =>
     count === 0 ? [] : [`${countText(count)} ${word}`],
   );
-  const sum = `${counts.join(", ") || "nothing runs or waits"} · ${sumSlots(nodes)}`;
+  const sum = `${counts.join(", ") || "no running or waiting tasks"} · ${sumSlots(nodes)}`;
   const nodeLines = cut(linesOf(renderTopNodes(nodes, screen)), Math.floor(rows * nodesShare));
   const above = [fit(sum, screen.columns ?? Infinity), "", ...nodeLines, ""];
   const tasks = groups.flatMap((group) => group.tasks);
@@ -45,7 +45,7 @@ function linesOf(table: string): readonly string[] {
   return table === "" ? [] : table.trimEnd().split("\n");
 }
 
-/** The first lines, and how many more there are. */
+/** Truncates to `linesMax` lines, the last of which counts the omitted ones. */
 function cut(lines: readonly string[], linesMax: number, hidden = 0): readonly string[] {
   if (lines.length <= linesMax && hidden === 0) return lines;
   const shown = lines.slice(0, Math.max(linesMax - 1, 0));

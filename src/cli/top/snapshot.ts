@@ -3,21 +3,20 @@ import type { NodeView } from "../../core/membership/node-view.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 
-/** What `blanket top` shows. */
 export interface Cluster {
   readonly nodes: readonly NodeView[];
   readonly groups: readonly TaskGroup[];
 }
 
-/** The oldest tasks of some states, and how many there are of them in all. */
+/** The oldest tasks in a group of states, and the group's total count. */
 export interface TaskGroup {
-  /** For the sum: `3 running`. */
+  /** Label in the summary (`3 running`) and key in `--json`. */
   readonly word: string;
   readonly tasks: readonly TaskView[];
   readonly count: number;
 }
 
-/** In the order in which they are listed. */
+/** In display order. */
 const groups: readonly (readonly [word: string, states: readonly TaskState[]])[] = [
   ["running", ["RUNNING", "CLAIMED"]],
   ["held", ["HELD"]],
@@ -27,7 +26,6 @@ const groups: readonly (readonly [word: string, states: readonly TaskState[]])[]
 /** More rows than a screen has. */
 const tasksMax = 200;
 
-/** Asks a node for all of it at once. */
 export async function takeSnapshot(
   client: Pick<Client, "nodes" | "tasks" | "countTasks">,
 ): Promise<Cluster> {

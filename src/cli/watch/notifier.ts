@@ -1,9 +1,9 @@
-/** Tells one listener that something has happened, however often it has. */
+/** Coalesces any number of notifications for one listener. */
 export interface Notifier {
   ring(): void;
-  /** Whether it has rung since it was asked last. */
+  /** Returns and clears the pending flag. */
   hasRung(): boolean;
-  /** Resolves at the next ring, or at once where one was not asked about yet. */
+  /** Resolves on the next notification, or immediately if one is pending. */
   rung(): Promise<void>;
 }
 

@@ -1,7 +1,6 @@
 import type { Screen } from "../present/table.ts";
 import { readScreen } from "../terminal/screen.ts";
 
-/** A screen that can be drawn on again and again. */
 export interface Terminal {
   size(): PageSize;
   write(text: string): void;
@@ -10,24 +9,23 @@ export interface Terminal {
 export type PageSize = Screen & { readonly rows: number };
 
 /**
- * A page of its own, so that what stood there before comes back, without a cursor; long lines are
- * cut off, since one that went on in the next would push the first off the page.
+ * Switches to the alternate screen, hides the cursor and disables line wrapping, because a wrapped
+ * line would push the first line off the screen.
  */
 const [enter, leave] = ["\u001B[?1049h\u001B[?25l\u001B[?7l", "\u001B[?7h\u001B[?25h\u001B[?1049l"];
-/** To the first column of the first line; and what is left of a line, or of all below, cleared. */
+/** Cursor to top left, clear to end of line, clear to end of screen. */
 const [home, clearLine, clearBelow] = ["\u001B[H", "\u001B[K", "\u001B[J"];
 
-/** The terminal that stdout is. */
 export function ownTerminal(): Terminal {
   const { stdout } = process;
   return {
-    // Some terminals do not know how large they are.
+    // Some terminals do not report their size.
     size: () => ({ ...readScreen(process.env), rows: stdout.rows || 24 }),
     write: (text) => void stdout.write(text),
   };
 }
 
-/** Lends a page to `act`, and gives the terminal back as it was, however that ends. */
+/** Runs `act` on the alternate screen and always restores the terminal. */
 export async function onPage(
   terminal: Terminal,
   act: (draw: (lines: readonly string[]) => void) => Promise<void>,

@@ -7,25 +7,25 @@ import { harmless } from "../present/width.ts";
 import { createNotifier, type Notifier } from "./notifier.ts";
 import { onPage, type PageSize, type Terminal } from "./terminal-page.ts";
 
-/** What is looked at, and how it is shown. */
+/** Fetches and renders the data of a full-screen view. */
 export interface View<Seen> {
   look(now: number): Promise<Seen>;
-  /** At most `rows` of them. */
+  /** Returns at most `rows` lines. */
   lines(seen: Seen, page: PageSize & { readonly now: number }): readonly string[];
 }
 
-/** Ages are shown anew this often; what nodes tell is looked at sooner, but no sooner than that. */
+/** Redraw interval, which keeps ages current. Events trigger an earlier, rate-limited refresh. */
 const drawEveryMs = 1_000;
 const lookEveryMsMin = 250;
-/** Not everything is an event: times come, and nodes stop answering. */
+/** Also poll, because some changes, such as a start time passing, produce no event. */
 const lookEveryMsMax = 5_000;
-/** A node without events, or none at all, is asked again after this. */
+/** Delay before reopening the event stream. */
 const listenAgainMs = 2_000;
 
 /**
- * Shows a view as it is, until `signal` aborts. The node is asked when it says that something has
- * happened; where it can't be asked, what was seen last stays with a line that says so.
- * @throws what the node refuses, and NODE_UNREACHABLE at the first look
+ * Keeps a view updated until `signal` aborts, refreshing when the node sends an event. During an
+ * outage, shows the last data with an error line.
+ * @throws any permanent error, and NODE_UNREACHABLE if the first request fails
  */
 export async function watch<Seen>(
   client: Pick<Client, "events" | "close">,
@@ -33,7 +33,7 @@ export async function watch<Seen>(
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<void> {
-  // A question that nobody answers must not hold up who wants to leave.
+  // A hanging request must not delay quitting.
   signal.addEventListener("abort", client.close, { once: true });
   const news = createNotifier();
   let last = await look(view);
@@ -49,7 +49,7 @@ export async function watch<Seen>(
   });
 }
 
-/** What the node said last, and why it says nothing now. */
+/** The last successful result, and the current error if there is one. */
 interface Look<Seen> {
   readonly at: number;
   readonly seen: Seen;
@@ -81,7 +81,7 @@ function linesOf<Seen>(
   return [...lines, `blanket: ${harmless(problem)}`];
 }
 
-/** Rings whenever something has happened, and every now and then where no node tells. */
+/** Notifies on every event, and periodically while the event stream is down. */
 async function listen(
   client: Pick<Client, "events">,
   { ring }: Notifier,
@@ -92,14 +92,14 @@ async function listen(
       const events = client.events(undefined, signal);
       while ((await events.next()).done !== true) ring();
     } catch {
-      // Why nothing is told is found out by the look that follows.
+      // The refresh that this triggers reports the error.
       ring();
     }
     await pause(listenAgainMs, signal);
   }
 }
 
-/** Ends early where the signal aborts, which is no error here. */
+/** Returns early, without an error, if the signal aborts. */
 async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await sleep(ms, undefined, { signal }).catch(() => undefined);
 }

@@ -55,12 +55,12 @@ test.each(installed)("$name completes a command, a flag, an id and a file", asyn
   await types("blanket vers\t", "(Node v");
   await types("blanket show aa\t--js\t", '"id": "aaaaaaaa-0000-8000-8000-000000000001"');
   await types("blanket ls tasks --states=WAI\t", "aaaaaaaa");
-  await types("blanket submit --from tas\t", "task 1 of the list: it is no JSON object");
+  await types("blanket submit --from tas\t", "task 1 of the list: the line is not a JSON object");
   terminal.type("exit 0\r");
   expect(await terminal.ended).toBe(0);
 });
 
 test("a shell that there is no script for is refused", async () => {
   const { code, err } = await shell("blanket completion tcsh");
-  expect([code, err]).toEqual([2, 'blanket: SHELL is "tcsh"; write bash, zsh, fish.\n']);
+  expect([code, err]).toEqual([2, 'blanket: SHELL is "tcsh"; use one of bash, zsh, fish.\n']);
 });

@@ -89,12 +89,12 @@ test("commands ask at the port of the original's file", async () => {
 });
 
 test.each([
-  ['http = "0.0.0.0:1"', "blanket ps", "at http://127.0.0.1:1"],
-  ['http = "1"\ntls_cert = "a.pem"', "blanket ls nodes", "at https://127.0.0.1:1"],
-  ['http = "1"', "BLANKET_HTTP=2 blanket ps", "at http://127.0.0.1:2"],
-  ['http = "1"', "BLANKET_URL=127.0.0.1:2 blanket ps", "at http://127.0.0.1:2"],
-  ['http = "far.invalid:1"', "blanket ps", "may be another machine"],
-  ['http = "far.invalid:1"', "blanket ps -p 2", "at http://127.0.0.1:2"],
+  ['http = "0.0.0.0:1"', "blanket ps", "cannot connect to http://127.0.0.1:1"],
+  ['http = "1"\ntls_cert = "a.pem"', "blanket ls nodes", "cannot connect to https://127.0.0.1:1"],
+  ['http = "1"', "BLANKET_HTTP=2 blanket ps", "cannot connect to http://127.0.0.1:2"],
+  ['http = "1"', "BLANKET_URL=127.0.0.1:2 blanket ps", "cannot connect to http://127.0.0.1:2"],
+  ['http = "far.invalid:1"', "blanket ps", "may be remote"],
+  ['http = "far.invalid:1"', "blanket ps -p 2", "cannot connect to http://127.0.0.1:2"],
   ['http = "far.invalid:1"', "BLANKET_CONFIG=blanket.toml blanket ps", "far.invalid"],
   ["http =", "BLANKET_CONFIG=blanket.toml blanket ps", "blanket.toml:1:"],
 ])("commands ask beside %j: %s says %s", async (text, line, said) => {
@@ -106,5 +106,7 @@ test("commands ask although a file that nobody has named can't be read", async (
   mkdirSync(join(here, "blanket"));
   // Root may read it all the same, and makes nothing of it.
   writeFileSync(join(here, "blanket/blanket.toml"), "\0", { mode: 0 });
-  expect((await typed("BLANKET_HTTP=2 blanket ps")).err).toContain("at http://127.0.0.1:2");
+  expect((await typed("BLANKET_HTTP=2 blanket ps")).err).toContain(
+    "cannot connect to http://127.0.0.1:2",
+  );
 });

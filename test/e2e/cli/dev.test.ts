@@ -21,9 +21,9 @@ const cli = createCli("http://127.0.0.1:1");
 async function startDev() {
   const dev = cli.start(["dev", "2"]);
   const text = await eventually("it says what to try", () =>
-    dev.out().includes("Ctrl-C ends the nodes") ? dev.out() : undefined,
+    dev.out().includes("Ctrl-C to stop the nodes") ? dev.out() : undefined,
   );
-  const directory = /with all data in (\S+):/.exec(text)?.[1] ?? "";
+  const directory = /with data in (\S+):/.exec(text)?.[1] ?? "";
   const nodes = [...text.matchAll(/^ {2}dev-\d {2}(\S+) {2}process (\d+)$/gm)];
   const urls = nodes.map(([, url = ""]) => url);
   for (const url of urls) {
@@ -52,7 +52,7 @@ test("goes on without a node that is killed, and ends its tasks, too", async () 
   await eventually("it tells", () => processesWith(directory).every((pid) => pid !== pids[1]));
   expect(await createCli(urls[0] ?? "").output("ls", "nodes", "-q")).toContain("dev-1\n");
   dev.child.kill("SIGTERM");
-  expect((await dev.ended).err).toContain("dev-2 has ended (SIGKILL)\n");
+  expect((await dev.ended).err).toContain("dev-2 exited (SIGKILL)\n");
   expect(processesWith(directory)).toEqual([]);
   expect(existsSync(directory)).toBe(false);
 });
@@ -67,5 +67,5 @@ test("ends quietly when nobody reads it any more", async () => {
 
 test("takes no number of nodes that is none", async () => {
   const refused = await cli.blanket("dev", "many");
-  expectFailed(refused, 2, 'NODES is "many"; write a whole number from 1 to 16');
+  expectFailed(refused, 2, 'NODES is "many"; use a whole number from 1 to 16');
 });

@@ -47,7 +47,7 @@ test("variables, files, tags and priority are changed by flags, all at once", as
   expect(await node.task(id)).toMatchObject({ state: "SCHEDULED", revision: 1 });
   const changes = ["--in", "0", "-e", "DAY=monday", "--unset", "MOOD", "-f", `${file}:data.csv`];
   const line = await cli.output("edit", id, ...changes, "--priority", "2", "--tags", "unix");
-  expect(line).toContain(`${short(id)} waits: the slot on rabbit is busy`);
+  expect(line).toContain(`${short(id)} is waiting: the slot on rabbit is busy`);
   expect(await node.task(id)).toMatchObject({ revision: 2, priority: 2, tags: ["unix"] });
   expect(await ran(id)).toBe("monday\na;b\n");
 });
@@ -70,7 +70,10 @@ test("without flags the task opens in an editor, whose changes count", async () 
   expect(await edit("sed -i s/sunday/friday/")).toMatchObject({ code: 0 });
   expect(await edit("true")).toMatchObject({ code: 2, out: expect.stringContaining("no changes") });
   const broken = await edit("sed -i s/{//");
-  expect(broken).toMatchObject({ code: 2, out: expect.stringMatching(/kept in \/.*\/task\.json/) });
+  expect(broken).toMatchObject({
+    code: 2,
+    out: expect.stringMatching(/saved in \/.*\/task\.json/),
+  });
   expect(await ran(id)).toBe("friday\n");
 });
 

@@ -62,10 +62,10 @@ test("ended tasks come to another cluster as they were, once", async () => {
   for (const id of [failed, retried]) await old.blanket("wait", id);
 
   const backup = join(await tempDirectory(), "backup");
-  expect(await old.output("export", backup)).toMatch(/^2 tasks with \d archives of files in /);
+  expect(await old.output("export", backup)).toMatch(/^exported 2 tasks and \d tarballs to /);
   expect(readdirSync(backup)).toContain(`${failed}.tar.gz`);
   expect(await young.output("import", backup)).toBe("2 tasks imported\n");
-  expect(await young.output("import", backup)).toBe("0 tasks imported, 2 tasks already there\n");
+  expect(await young.output("import", backup)).toBe("0 tasks imported, 2 tasks already present\n");
 
   for (const id of [failed, retried]) {
     const [before, after] = [await shown(old, id), await shown(young, id)];
@@ -81,7 +81,7 @@ test("ended tasks come to another cluster as they were, once", async () => {
 
   await young.output("rm", failed);
   expect(await young.output("import", backup)).toBe(
-    "0 tasks imported, 1 task already there, 1 task left out: removed from this cluster before\n",
+    "0 tasks imported, 1 task already present, 1 task skipped (previously removed from this cluster)\n",
   );
   await old.output("cancel", running);
 });

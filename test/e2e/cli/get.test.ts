@@ -49,7 +49,7 @@ afterAll(() => node.dispose());
 test("a directory holds all that the task has written, and links where they lead to it", async () => {
   const directory = join(await tempDirectory(), "frogs");
   const said = await cli.output("get", short(id), directory);
-  expect(said).toMatch(new RegExp(`^${short(id)} is in ${directory}: 4 files, \\d+ B\\n$`));
+  expect(said).toMatch(new RegExp(`^saved ${short(id)} to ${directory}: 4 files, \\d+ B\\n$`));
   expect(readdirSync(directory).toSorted()).toEqual(
     ["blanket.stderr.log", "blanket.stdout.log", "inside", "latest", "out", "run.sh"].toSorted(),
   );
@@ -72,7 +72,7 @@ test("a place where nothing can be written is refused at once, with the reason",
     const said = `DIR is "${place}`;
     const ended = await cli.blanket("get", id, place);
     expectFailed(ended, 2, said);
-    expect(ended.err).toContain(`; ${reason}, so name another place.`);
+    expect(ended.err).toContain(`; ${reason}, so choose another path.`);
   }
   expect(readFileSync(taken, "utf8")).toBe("mine\n");
 });
@@ -93,7 +93,7 @@ test("nothing of the user's is replaced, and what fails leaves nothing", async (
   writeFileSync(join(directory, "mine/a"), "mine");
   expect(await cli.blanket("get", id, join(directory, "mine"))).toMatchObject({
     code: 2,
-    err: expect.stringContaining("name a new or empty directory") as string,
+    err: expect.stringContaining("the directory is not empty") as string,
   });
   const waits = await cli.submitted("bash_task", "--tags", "nobody");
   expect(await cli.blanket("get", waits, join(directory, "new"))).toMatchObject({
@@ -112,7 +112,7 @@ async function getsFrom(answer: (reply: ServerResponse) => void) {
   });
   const file = join(await tempDirectory(), "frogs.tar.gz");
   const terminal = startOnTerminal([launcher, "get", id, file], { BLANKET_URL: url });
-  return { terminal, said: `${short(id)} is in ${file}\r\n` };
+  return { terminal, said: `saved ${short(id)} to ${file}\r\n` };
 }
 
 test("a terminal shows how much of how much has come, and nothing of it stays", async () => {
@@ -176,6 +176,6 @@ test("what breaks off on its way to stdout is said", async () => {
   const ended = await (await serveHalf("breaks off")).blanket("get", "0e", "-");
   expect(ended).toMatchObject({
     code: 1,
-    err: "blanket: what the node sent broke off, and is not whole; try again.\n",
+    err: "blanket: the connection closed before the response was complete; try again.\n",
   });
 });

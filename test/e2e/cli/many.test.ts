@@ -46,7 +46,7 @@ describe("submit --from", () => {
       BLANKET_URL: node.url,
     });
     expect(out).toMatch(/^[0-9a-f-]{36}\n[0-9a-f-]{36}\n$/);
-    expect(err).toMatch(/^blanket: task 2 of the list: it is no JSON object in one line; .*$/m);
+    expect(err).toMatch(/^blanket: task 2 of the list: the line is not a JSON object; .*$/m);
     expect(err).toMatch(/^blanket: task 3 of the list: there is no task type nope/m);
     expect(code).toBe(2);
   });
@@ -84,7 +84,10 @@ describe("submit --from", () => {
   test("a disk that takes no output stops neither, and is told", async () => {
     const environment = { BLANKET_URL: node.url };
     const count = () => cli.output("ps", "-q", "-t", "echo_task", "-s", "WAITING");
-    const told = { code: 1, err: expect.stringMatching(/^blanket: not all .*ENOSPC.*\n$/) };
+    const told = {
+      code: 1,
+      err: expect.stringMatching(/^blanket: could not write all .*ENOSPC.*\n$/),
+    };
     const lines = `printf '{"environment": {"A": "%040000d"}}\n' {1..100}`;
     const submit = `${lines} | blanket submit echo_task --from - -q > /dev/full`;
     expect(await shell(submit, environment)).toMatchObject(told);
@@ -152,6 +155,6 @@ describe("ps --watch", () => {
   test("is refused where there is no terminal", async () => {
     const refused = await cli.blanket("ps", "-w");
     expect(refused.code).toBe(2);
-    expect(refused.err).toContain("`blanket events` tells programs what happens.");
+    expect(refused.err).toContain("in scripts, use `blanket events`.");
   });
 });

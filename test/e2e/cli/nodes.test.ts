@@ -27,19 +27,21 @@ afterEach(() => rest.stop());
 
 test("cordon, uncordon and rm take nodes by name, and one that fails does not hold up others", async () => {
   expect(await cli.output("cordon", "badger")).toBe(
-    "badger takes no new work (blanket uncordon badger)\n",
+    "badger is cordoned and accepts no new tasks (undo with blanket uncordon badger)\n",
   );
   expect(await cli.output("ls", "nodes")).toMatch(/^badger {2}dead,cordoned /m);
   const ended = await cli.blanket("uncordon", "otter", "badger");
-  expect(ended).toMatchObject({ code: 4, out: "badger takes work again\n" });
-  expect(await cli.output("rm", "node", "badger")).toContain("badger is removed for good");
+  expect(ended).toMatchObject({ code: 4, out: "badger is accepting tasks again\n" });
+  expect(await cli.output("rm", "node", "badger")).toContain("badger was permanently removed");
   expect(await cli.output("ls", "nodes", "-q")).toBe("rabbit\n");
 });
 
 test("doctor tells what is wrong, in words and in JSON, and exits with 1", async () => {
   const ended = await cli.blanket("doctor");
   expect(ended).toMatchObject({ code: 1, err: "" });
-  expect(ended.out).toMatch(/^bad +records +badger is away since .*blanket rm node badger$/m);
+  expect(ended.out).toMatch(
+    /^bad +records +badger has been unreachable for .*blanket rm node badger$/m,
+  );
   const { code, out } = await cli.blanket("doctor", "--json");
   expect(code).toBe(1);
   expect(JSON.parse(out)).toContainEqual({
@@ -61,7 +63,7 @@ test("drain waits until the node runs nothing", async () => {
   workers = [shownWorker({ node: "rabbit" }), others];
   expect(await draining.ended).toMatchObject({
     code: 0,
-    out: "rabbit runs nothing and takes no new work: it can be stopped\n",
+    out: "rabbit is drained and can be stopped\n",
   });
 });
 
@@ -70,7 +72,7 @@ test("drain waits, too, for tasks of a node that tells of no workers", async () 
   rest.control.count = async (filter) => (asked.push(filter) === 1 ? 1 : 0);
   expect(await cli.blanket("drain", "badger")).toMatchObject({
     code: 0,
-    err: "badger still runs 1 task\n",
+    err: "badger is still running 1 task\n",
   });
   expect(asked[0]).toEqual({ nodes: ["badger"], states: ["CLAIMED", "RUNNING", "HELD"] });
 });
@@ -97,9 +99,9 @@ test("rm ends all workers only when it is told twice, and takes no flags about t
     ["worker", "all", "-l", "1"],
     ["worker", "all", "-y", "--force"],
   ]) {
-    expectFailed(await cli.blanket("rm", ...args), 2, "is about tasks; leave it out for a worker");
+    expectFailed(await cli.blanket("rm", ...args), 2, "applies only to tasks, not to a worker");
   }
-  expectFailed(await cli.blanket("rm", "node", "badger", "-t", "a"), 2, "leave it out for a node");
+  expectFailed(await cli.blanket("rm", "node", "badger", "-t", "a"), 2, "not to a node");
   expect(await rest.control.workers()).toHaveLength(2);
   await cli.output("rm", "worker", "all", "-y");
   expect(await rest.control.workers()).toEqual([]);
@@ -109,7 +111,7 @@ test.each(["cancel", "pause", "resume", "retry", "rm", "wait"])(
   "%s refuses beside ids what narrows all",
   async (command) => {
     const refused = await cli.blanket(command, "0e4f", "-s", "WAITING");
-    expectFailed(refused, 2, "--states narrows `all`; leave it out here.");
+    expectFailed(refused, 2, "--states can be used only with `all`.");
     expect(await rest.control.find(held.id)).toEqual(held);
   },
 );
@@ -121,7 +123,7 @@ test("wait --for RUNNING takes a task that has run since", async () => {
 
 test("run refuses --exit-code where it does not wait", async () => {
   const refused = await cli.blanket("run", "--exit-code", "--", "true");
-  expectFailed(refused, 2, "--exit-code takes the end of the task; add --wait or --follow.");
+  expectFailed(refused, 2, "--exit-code requires --wait or --follow.");
   expect(rest.control.submissions).toEqual([]);
 });
 
@@ -132,30 +134,30 @@ test("worker adds to the node that is named", async () => {
 
 test("why says what each node lacks", async () => {
   rest.control.put(shownTask());
-  expect(await cli.output("why", "0e4f")).toBe(`0e4f61d2 bash_task waits: both slots are busy
+  expect(await cli.output("why", "0e4f")).toBe(`0e4f61d2 bash_task is waiting: both slots are busy
   rabbit  alive  both slots are busy
-It starts by itself as soon as one of them can run it.
+The task will start as soon as a node can run it.
 `);
 });
 
 test("what may make a task run twice is said and asked about first", async () => {
   expect(await cli.output("cancel", "0e4f")).toBe(
-    "0e4f61d2 is held: badger is away (blanket cancel --force 0e4f61d2 gives it up now)\n",
+    "0e4f61d2 is held: badger is away (to give up on it now: blanket cancel --force 0e4f61d2)\n",
   );
   expectFailed(await cli.blanket("retry", "0e4f"), 5, "has not ended");
   const refused = await cli.blanket("retry", "--force", "0e4f");
   expectFailed(
     refused,
     2,
-    "A HELD task may still run on its node, and would then run twice. Retry 1 task all the same?",
+    "A HELD task may still be running on its node, so a retry could run it twice. Retry 1 task anyway?",
   );
   expect((await rest.control.find(held.id)).state).toBe("HELD");
-  expect(await cli.output("retry", "--force", "-y", "0e4f")).toMatch(/^\w{8} waits\n$/);
+  expect(await cli.output("retry", "--force", "-y", "0e4f")).toMatch(/^\w{8} is waiting\n$/);
   expect((await rest.control.find(held.id)).state).toBe("LOST");
 });
 
 test("cancel gives a held task up only with force", async () => {
-  const says = "where nobody can end it now. Cancel 1 task all the same?";
+  const says = "cannot be stopped from here. Cancel 1 task anyway?";
   expectFailed(await cli.blanket("cancel", "--force", "0e4f"), 2, says);
   expect(await cli.output("cancel", "--force", "-y", "0e4f")).toContain("0e4f61d2 is lost");
 });

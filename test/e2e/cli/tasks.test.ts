@@ -27,9 +27,11 @@ afterAll(() => node.dispose());
 describe("submit", () => {
   test("says what became of it, with a reason where it waits", async () => {
     const line = await cli.output("submit", "bash_task", "-e", "DEFAULT_COMMAND=true");
-    expect(line).toMatch(/^[0-9a-f]{8} (?:starts|runs) on rabbit\n$/);
+    expect(line).toMatch(/^[0-9a-f]{8} is (?:starting|running) on rabbit\n$/);
     const waits = await cli.output("submit", "bash_task", "--tags", "gpu");
-    expect(waits).toMatch(/^([0-9a-f]{8}) waits: no live node has tag gpu \(blanket why \1\)\n$/);
+    expect(waits).toMatch(
+      /^([0-9a-f]{8}) is waiting: no live node has tag gpu \(blanket why \1\)\n$/,
+    );
     expect(await cli.output("submit", "bash_task", "--in", "10m")).toMatch(
       / starts in (?:10m|599s)\n$/,
     );
@@ -79,8 +81,8 @@ describe("submit", () => {
     [["bash_task", "-e", "{"], "-e starts with { but is not valid JSON"],
     [["bash_task", "-e", '{"a": {"b": 1}}'], "environment.a"],
     [["bash_task", "--prority", "1"], "has no flag --prority; did you mean --priority?"],
-    [["bash_task", "-f", "/no/such/file"], "can't be uploaded (it is not there)"],
-    [["bash_task", "-f", "/dev/null:../x"], "can't be uploaded"],
+    [["bash_task", "-f", "/no/such/file"], "cannot upload /no/such/file (no such file)"],
+    [["bash_task", "-f", "/dev/null:../x"], "cannot upload"],
     [["bash_task", "--at", "never"], '--at is "never"'],
   ])("%j is refused with exit 2", async (args, sentence) => {
     const ended = await cli.blanket("submit", ...args);
@@ -96,7 +98,7 @@ describe("run", () => {
     const ended = await cli.blanket("run", "--follow", "--", ...words);
     expect(ended).toMatchObject({ code: 1, out: "to  out\n" });
     expect(ended.err).toMatch(
-      /^[0-9a-f]{8} (?:starts|runs) on rabbit\nto err\nblanket: .*: exit 4;/,
+      /^[0-9a-f]{8} is (?:starting|running) on rabbit\nto err\nblanket: .*: exit 4;/,
     );
     expect((await cli.blanket("run", "--follow", "--exit-code", "-q", "--", "exit 9")).code).toBe(
       9,
@@ -109,7 +111,8 @@ describe("run", () => {
     started.child.kill("SIGINT");
     const ended = await started.ended;
     expect(ended.code).toBe(130);
-    const [, id = ""] = /\n([0-9a-f]{8}) goes on; `blanket logs -f/.exec(ended.err) ?? [];
+    const [, id = ""] =
+      /\n([0-9a-f]{8}) was not cancelled; follow it with `blanket logs -f/.exec(ended.err) ?? [];
     await node.reaches(id, "RUNNING");
     await cli.output("cancel", id);
   });
@@ -117,7 +120,7 @@ describe("run", () => {
   test("asks for -- where flags of the command came before it", async () => {
     expect(await cli.blanket("run", "ls", "-l")).toMatchObject({
       code: 2,
-      err: "blanket: `blanket run` has no flag -l; put -- before the command that is to run.\n",
+      err: "blanket: `blanket run` has no flag -l; put -- before the command that you want to run.\n",
     });
   });
 });
@@ -126,14 +129,16 @@ describe("changes", () => {
   test("cancel ends a running task", async () => {
     const id = await cli.sleeping();
     await node.reaches(id, "RUNNING");
-    expect(await cli.output("cancel", short(id))).toMatch(/^[0-9a-f]{8} stopped on rabbit after /);
+    expect(await cli.output("cancel", short(id))).toMatch(
+      /^[0-9a-f]{8} was stopped on rabbit after /,
+    );
     expect(await cli.blanket("cancel", id)).toMatchObject({ code: 5 });
   });
 
   test("pause keeps a task, resume lets it go", async () => {
     const id = await cli.submitted("bash_task", "--tags", "gpu");
     expect(await cli.output("pause", id)).toBe(`${short(id)} is paused\n`);
-    expect(await cli.output("resume", id)).toContain("waits: no live node has tag gpu");
+    expect(await cli.output("resume", id)).toContain("is waiting: no live node has tag gpu");
     expect((await cli.blanket("resume", id)).code).toBe(5);
     await cli.output("rm", id);
   });
@@ -177,7 +182,7 @@ describe("changes", () => {
 describe("wait", () => {
   test("waits for the end, for a state, or for so long", async () => {
     const id = await cli.sleeping();
-    expect(await cli.output("wait", id, "--for", "RUNNING")).toContain("runs on rabbit");
+    expect(await cli.output("wait", id, "--for", "RUNNING")).toContain("is running on rabbit");
     expect(await cli.blanket("wait", id, "--timeout", "0.1")).toMatchObject({ code: 1 });
     const waiting = cli.blanket("wait", id);
     await cli.output("cancel", id);

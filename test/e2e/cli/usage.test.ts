@@ -25,7 +25,7 @@ afterAll(() => node.dispose());
 describe("whoever is asked for nothing", () => {
   test("a node that is not there: exit 3, which URL and what to try", async () => {
     const port = await freePort();
-    const sentence = `blanket: nothing answers at http://127.0.0.1:${port}. Start a node with \`blanket node\`, or name another with -u or BLANKET_URL.\n`;
+    const sentence = `blanket: cannot connect to http://127.0.0.1:${port}. Start a node with \`blanket node\`, or choose another with -u or BLANKET_URL.\n`;
     for (const command of [["ps"], ["show", "1"], ["submit", "bash_task"], ["ls", "nodes"]]) {
       expect(await cli.blanket(...command, "-p", String(port))).toEqual({
         code: 3,
@@ -36,18 +36,18 @@ describe("whoever is asked for nothing", () => {
   });
 
   test.each([
-    [["frobnicate"], "there is no command frobnicate; `blanket help` lists all."],
-    [["shwo", "1"], "there is no command shwo; did you mean show?"],
-    [["hlep"], "there is no command hlep; did you mean help?"],
+    [["frobnicate"], "unknown command frobnicate; run `blanket help` to list the commands."],
+    [["shwo", "1"], "unknown command shwo; did you mean show?"],
+    [["hlep"], "unknown command hlep; did you mean help?"],
     [["ps", "--sates", "ERROR"], "`blanket ps` has no flag --sates; did you mean --states?"],
-    [["ls", "nodes", "-o", "tall"], '--output is "tall"; write wide, plain, json, name.'],
-    [["show", ""], "ID is empty; write one, or see whether the variable"],
+    [["ls", "nodes", "-o", "tall"], '--output is "tall"; use one of wide, plain, json, name.'],
+    [["show", ""], "ID is empty; if it comes from a shell variable"],
     [["rm", "0e4f", ""], "ID is empty; "],
-    [["show"], "`blanket show` needs ID; `blanket show --help` shows how."],
-    [["ps", "x"], '`blanket ps` does not take "x"'],
+    [["show"], "`blanket show` requires ID; see `blanket show --help`."],
+    [["ps", "x"], 'unexpected argument "x"'],
     [["ps", "-l"], "--limit expects a value."],
-    [["ls", "what"], "`blanket ls` does not list what"],
-    [["rm"], "`blanket rm` needs ID"],
+    [["ls", "what"], "`blanket ls` cannot list what"],
+    [["rm"], "`blanket rm` requires ID"],
     [["--slots", "many"], '--slots is "many"'],
   ])("%j is refused with exit 2", async (args, sentence) => {
     const ended = await cli.blanket(...args);
@@ -88,14 +88,14 @@ describe("node", () => {
     await one.reaches(task.id, "RUNNING");
     await one.kill("SIGTERM");
     expect(one.process.exitCode).toBe(0);
-    expect(one.output()).toContain("The node stops; 1 task goes on running");
+    expect(one.output()).toContain("1 task will keep running");
     const again = await one.restart(["--slots", "1", "--name", "otter", "--stop-tasks"]);
     onTestFinished(() => again.kill("SIGKILL"));
     await eventually("it tells what it found", () => again.output().includes("found  1 running"));
     expect((await again.task(task.id)).state).toBe("RUNNING");
     await again.kill("SIGINT");
     expect(again.process.exitCode).toBe(0);
-    expect(again.output()).toContain("The node stops and ends 1 task.");
+    expect(again.output()).toContain("Stopping the node and 1 task.");
   });
 
   test("a data directory or port that is taken: exit 2 and a command that works", async () => {

@@ -110,7 +110,7 @@ describe("worker", () => {
 
   test("holds workers until it is ended", async () => {
     const started = cli.start(["worker", "-t", "unix,bash,python,python2,python27", "-n", "2"]);
-    await eventually("it says so", () => started.out().includes("Ctrl-C ends them."));
+    await eventually("it says so", () => started.out().includes("Ctrl-C to remove them."));
     expect(started.out()).toMatch(/^2 workers on rabbit with unix bash python python2 python27: /);
     expect((await attached()).map(({ kind }) => kind)).toEqual(["attached", "attached"]);
     started.child.kill("SIGINT");

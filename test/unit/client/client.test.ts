@@ -143,7 +143,7 @@ describe("tasks", () => {
     const missing = { path: join(directory, "none"), destination: "none" };
     const error = await failureOf(client.submit({ type: "bash_task" }, [missing]));
     expect(error).toMatchObject({ code: "UPLOAD_INVALID" });
-    expect(error.message).toContain("(it is not there)");
+    expect(error.message).toContain("(no such file)");
     const itself = { path: directory, destination: "d" };
     expect((await failureOf(client.submit({ type: "bash_task" }, [itself]))).message).toContain(
       "(it is not a regular file)",
@@ -254,10 +254,7 @@ describe("failures", () => {
   test.each([".", ".."])("a task called %s is none, and not what lies above it", async (id) => {
     for (const act of [client.task(id), client.removeTask(id), client.cancelTask(id)]) {
       const { code, message } = await failureOf(act);
-      expect([code, message]).toEqual([
-        "COMMAND_INVALID",
-        `nothing is called ${id} here; write a name or id.`,
-      ]);
+      expect([code, message]).toEqual(["COMMAND_INVALID", `"${id}" is not a valid name or id.`]);
     }
   });
 
@@ -289,19 +286,19 @@ describe("failures", () => {
     const url = `http://127.0.0.1:${await freePort()}`;
     expect(await failureOf(createClient({ url }).nodes())).toMatchObject({
       code: "NODE_UNREACHABLE",
-      message: `nothing answers at ${url}. Start a node with \`blanket node\`, or name another with -u or BLANKET_URL.`,
+      message: `cannot connect to ${url}. Start a node with \`blanket node\`, or choose another with -u or BLANKET_URL.`,
     });
   });
 
   test("something else there: it is said", async () => {
     const asking = await serveWith((_request, reply) => reply.end("<html>"));
-    expect((await failureOf(asking.nodes())).message).toContain("is no Blanket node");
+    expect((await failureOf(asking.nodes())).message).toContain("is not a Blanket node");
     const other = await serveWith((_request, reply) => reply.writeHead(404).end("not found"));
-    expect((await failureOf(other.nodes())).message).toContain("is no Blanket node");
+    expect((await failureOf(other.nodes())).message).toContain("is not a Blanket node");
     const server = createSocketServer((socket) => socket.end("SSH-2.0-OpenSSH_9.9\r\n"));
     onTestFinished(() => void server.close());
     const ssh = createClient({ url: `http://127.0.0.1:${await listen(server)}` });
-    expect((await failureOf(ssh.nodes())).message).toContain("is no Blanket node");
+    expect((await failureOf(ssh.nodes())).message).toContain("is not a Blanket node");
   });
 
   test("an answer that breaks off is said", async () => {
@@ -309,7 +306,7 @@ describe("failures", () => {
       reply.writeHead(200, { "content-length": 100 });
       reply.write("[", () => reply.destroy());
     });
-    expect((await failureOf(asking.nodes())).message).toContain("broke off");
+    expect((await failureOf(asking.nodes())).message).toContain("was lost");
   });
 
   test("many questions at once share some connections", async () => {
@@ -342,10 +339,10 @@ describe("failures", () => {
     const task = { type: "t" };
     for (const act of [asking.submit(task), asking.submitAll([task]), asking.retryTask("0e")]) {
       expect((await failureOf(act)).message).toBe(
-        `the connection to ${asking.url} broke off; it may have taken the task, so look with \`blanket ps\` before you ask again.`,
+        `the connection to ${asking.url} was lost; the node may have accepted the task, so check \`blanket ps\` before you try again.`,
       );
     }
-    expect((await failureOf(asking.cancelTask("0e"))).message).toContain("broke off; ask again");
+    expect((await failureOf(asking.cancelTask("0e"))).message).toContain("was lost; try again");
   });
 
   test("null, as `ps --json` prints it, is no key", async () => {
@@ -355,8 +352,8 @@ describe("failures", () => {
       reply.destroy();
     });
     const printed = JSON.parse('{ "type": "t", "key": null }') as NewTask;
-    await expect(asking.submitAll([printed])).rejects.toThrow("broke off");
-    await expect(asking.submit(printed)).rejects.toThrow("broke off");
+    await expect(asking.submitAll([printed])).rejects.toThrow("was lost");
+    await expect(asking.submit(printed)).rejects.toThrow("was lost");
     expect(asked).toBe(2);
   });
 
@@ -385,7 +382,7 @@ describe("addresses", () => {
   test.each(["", "ftp://rabbit", "http://", "http://rabbit/?a=1", "http://a b"])(
     "%j is refused",
     (text) => {
-      expect(() => parseBaseUrl(text)).toThrow("is no address of a node; write http://HOST:PORT");
+      expect(() => parseBaseUrl(text)).toThrow("is not a valid node address; use http://HOST:PORT");
     },
   );
 });

@@ -20,7 +20,7 @@ test("silence is given up", async () => {
   onTestFinished(() => void server.close());
   const url = `http://127.0.0.1:${await listen(server)}`;
   const asking = createClient({ url, timeoutMs: 50 });
-  await expect(asking.nodes()).rejects.toThrow("does not answer in time");
+  await expect(asking.nodes()).rejects.toThrow("timed out");
 });
 
 test("an answer that is read slowly is no silence", async () => {

@@ -29,7 +29,7 @@ async function offered(line: string, url = rest.url): Promise<readonly string[]>
 
 test("commands, with what they do", async () => {
   expect(await offered("blanket ")).toEqual(Object.keys(commands));
-  expect(await answerLine("blanket show", {})).toBe("show\tShow everything known of a task.\n");
+  expect(await answerLine("blanket show", {})).toBe("show\tShow the details of a task.\n");
   expect(await offered("blanket help ver")).toEqual(["version"]);
   expect(await offered("blanket nothing ")).toEqual([]);
 });

@@ -58,15 +58,15 @@ const sound: Answers = {
 it("is content with a sound node", () => {
   expect(renderFindings(examine(sound), { colour: false })).toBe(
     `ok  node     rabbit runs 0.1.0 on Node v24.21.0, linux-x64
-ok  keeper   koffi is loaded: commands start by posix_spawn
-ok  disk     50.0 of 100.0 GiB are free, kept tasks take 1.5
-ok  files    1,048,576 may be open at once
-ok  ports    REST at http://127.0.0.1:8773, other nodes at /ip4/192.0.2.7/tcp/8774
-ok  clocks   at most 40ms from those of other nodes
+ok  keeper   koffi is loaded, so commands start with posix_spawn
+ok  disk     50.0 of 100.0 GiB free, archived tasks use 1.5 GiB
+ok  files    the open file limit is 1,048,576
+ok  ports    REST at http://127.0.0.1:8773, peer traffic at /ip4/192.0.2.7/tcp/8774
+ok  clocks   within 40ms of the other nodes
 ok  types    1 of 1 can run here
-ok  records  the same here and on 1 more
-ok  peers    otter: round trip 1.0ms, tasks equal 2s ago, 3 gaps in its news
-All is well.
+ok  records  in sync with 1 other node
+ok  peers    otter: round trip 1.0ms, in sync 2s ago, 3 missed broadcasts
+No problems found.
 `,
   );
 });
@@ -77,31 +77,31 @@ const away = { state: "dead", lastSeenAt: "2026-11-24T10:06:00.000Z" } as const;
 
 describe("a fault", () => {
   it.each<[string, Partial<Answers>]>([
-    ["Node 24 is the oldest that will do", { version: { ...version, node: "v22.1.0" } }],
+    ["upgrade to Node 24", { version: { ...version, node: "v22.1.0" } }],
     ["the disk is full", { status: { ...status, problems: ["the disk is full"] } }],
-    ["make room", { status: { ...status, disk: { freeBytes: 1, totalBytes: 1e12 } } }],
-    ["raise it with ulimit -n", { status: { ...status, openFilesMax: 256 } }],
+    ["free up space", { status: { ...status, disk: { freeBytes: 1, totalBytes: 1e12 } } }],
+    ["ulimit -n", { status: { ...status, openFilesMax: 256 } }],
     ["no other node can reach", { status: { ...status, network: { addresses: [] } } }],
     ["otter is 3s behind this node", { nodes: [rabbit, { ...otter, clockOffsetMs: -3_000 }] }],
-    ["render does not load: command is missing", { types: [broken] }],
-    ["otter is away since 4m", { nodes: [rabbit, { ...otter, ...away }] }],
-    ["otter has had other tasks for 1m", { nodes: [rabbit, { ...otter, lag: 60 }] }],
+    ["render is invalid: command is missing", { types: [broken] }],
+    ["otter has been unreachable for 4m", { nodes: [rabbit, { ...otter, ...away }] }],
+    ["otter has been out of sync for 1m", { nodes: [rabbit, { ...otter, lag: 60 }] }],
   ])("is told: %s", (text, answers) => {
     const findings = examine({ ...sound, ...answers });
     const bad = findings.filter(({ state }) => state === "bad");
     expect(bad).toMatchObject([{ text: expect.stringContaining(text) }]);
-    expect(renderFindings(findings, { colour: false })).toMatch(/\n1 thing is wrong\.\n$/);
+    expect(renderFindings(findings, { colour: false })).toMatch(/\n1 problem found\.\n$/);
   });
 });
 
 it.each<[string, Partial<Answers>]>([
-  ["commands are started by fork", { status: { ...status, runner: { spawner: "fork" } } }],
-  ["render can't run here: the node lacks gpu", { types: [{ ...type, tags: ["gpu"] }] }],
+  ["commands start with fork", { status: { ...status, runner: { spawner: "fork" } } }],
+  ["render cannot run here: the node lacks gpu", { types: [{ ...type, tags: ["gpu"] }] }],
   [
-    "no answer yet, tasks not equal yet",
+    "no response yet, not in sync yet",
     { nodes: [rabbit, { ...otter, rttMs: null, equalAt: null }] },
   ],
-  ["only otter has its file", { types: [{ ...type, nodes: { otter: "beef" } }] }],
+  ["exists only on otter", { types: [{ ...type, nodes: { otter: "beef" } }] }],
 ])("notes what is no fault: %s", (text, answers) => {
   const told = examine({ ...sound, ...answers }).filter(({ state }) => state !== "ok");
   expect(told).toMatchObject([{ state: "note", text: expect.stringContaining(text) }]);

@@ -37,9 +37,9 @@ describe("where a node is", () => {
   });
 
   test.each([
-    [{ url: "a", port: "1" }, "--url and --port both name a node; give one."],
-    [{ port: "0" }, '--port is "0"; write a whole number from 1 to 65535.'],
-    [{ port: "80a" }, '--port is "80a"; write a whole number from 1 to 65535.'],
+    [{ url: "a", port: "1" }, "--url and --port cannot be used together."],
+    [{ port: "0" }, '--port is "0"; use a whole number from 1 to 65535.'],
+    [{ port: "80a" }, '--port is "80a"; use a whole number from 1 to 65535.'],
   ])("%j is refused", (flags, sentence) => {
     expect(() => readConnection(flags, {})).toThrow(sentence);
   });
@@ -60,18 +60,21 @@ describe("which tasks", () => {
 
   test.each([
     [{ states: "RUNNIN" }, '--states is "RUNNIN"; did you mean RUNNING?'],
-    [{ states: "what" }, "states are SCHEDULED, BLOCKED"],
-    [{ states: "" }, '--states is ""; name at least one, or leave it out for all.'],
-    [{ types: "," }, '--types is ","; name at least one'],
-    [{ requiredTags: "" }, '--requiredTags is ""; name at least one'],
-    [{ limit: "0" }, '--limit is "0"; write a whole number from 1 to 10000.'],
+    [{ states: "what" }, "use one of SCHEDULED, BLOCKED"],
+    [
+      { states: "" },
+      '--states is ""; pass at least one value, or omit the flag to match everything.',
+    ],
+    [{ types: "," }, '--types is ","; pass at least one'],
+    [{ requiredTags: "" }, '--requiredTags is ""; pass at least one'],
+    [{ limit: "0" }, '--limit is "0"; use a whole number from 1 to 10000.'],
   ])("%j is refused", (flags, sentence) => {
     expect(() => readFilter(flags)).toThrow(sentence);
   });
 
   test("one form of output at a time", () => {
-    expect(() => readPsOptions({ json: true, quiet: true })).toThrow("exclude each other");
-    expect(() => readPsOptions({ json: true, output: "wide" })).toThrow("exclude each other");
+    expect(() => readPsOptions({ json: true, quiet: true })).toThrow("use only one of");
+    expect(() => readPsOptions({ json: true, output: "wide" })).toThrow("use only one of");
   });
 });
 

@@ -34,17 +34,18 @@ test.each(Object.keys(commands))("%s is explained in lines of 60 columns", (id) 
 
 test("a page shows what a command takes, what each flag does, and how to use it", () => {
   const page = renderHelp({ ...(outlines["get"] as Outlines[string]), flags: [] }, undefined);
-  expect(page).toBe(`Fetch all files of a task, from whichever node has them.
+  expect(page).toBe(`Download a task's files.
 
 USAGE
   blanket get ID [DIR]
 
 ARGUMENTS
-  ID     An id or its first digits; \`last\` is the newest task.
-  [DIR]  A new or empty directory, a FILE.tar.gz, or - for a tar.gz on stdout.
-         Default: the id's first digits.
+  ID     Task id or unique prefix. \`last\` is the newest task.
+  [DIR]  A new or empty directory, a FILE.tar.gz, or - to write a tarball to
+         stdout. Default: a directory named after the short task id.
 
-Logs are among them. What breaks off leaves nothing behind.
+Downloads the task's directory, including its logs, from the node that has it.
+If the download fails, the partial files are removed.
 
 EXAMPLES
   blanket get 0e4f

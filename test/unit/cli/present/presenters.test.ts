@@ -31,15 +31,15 @@ describe("sentences", () => {
   test.each([
     [
       { reason: "both slots on rabbit are busy" },
-      "waits: both slots on rabbit are busy (blanket why 0e4f61d2)",
+      "is waiting: both slots on rabbit are busy (blanket why 0e4f61d2)",
     ],
-    [{}, "waits"],
+    [{}, "is waiting"],
     [{ state: "SCHEDULED", notBefore: "2026-11-24T10:20:00.000Z" }, "starts in 10m"],
-    [{ state: "CLAIMED", node: "rabbit" }, "starts on rabbit"],
-    [{ ...started, state: "RUNNING" }, "runs on rabbit"],
+    [{ state: "CLAIMED", node: "rabbit" }, "is starting on rabbit"],
+    [{ ...started, state: "RUNNING" }, "is running on rabbit"],
     [
       { ...started, state: "RUNNING", progress: 5, progressNote: "\u001B[2Jgone" },
-      "runs on rabbit: 5 %   [2Jgone",
+      "is running on rabbit: 5 %   [2Jgone",
     ],
     [{ ...ended, state: "SUCCESS" }, "succeeded on rabbit after 14s"],
     [{ ...ended, state: "ERROR", exitCode: 3 }, "failed on rabbit after 14s: exit 3"],
@@ -47,7 +47,7 @@ describe("sentences", () => {
     [{ ...ended, state: "TIMEDOUT", timeout: 14 }, "timed out on rabbit after 14s"],
     [
       { state: "STOPPED", reason: "cancelled before it started" },
-      "stopped: cancelled before it started",
+      "was stopped: cancelled before it started",
     ],
     [{ state: "EXPIRED" }, "expired before it started"],
     [{ state: "PAUSED" }, "is paused"],
@@ -61,7 +61,7 @@ describe("sentences", () => {
 
   test("a key that made the task before is said", () => {
     expect(submittedSentence(shownTask(), false, now)).toBe(
-      "0e4f61d2 was there already under this key: waits",
+      "0e4f61d2 already exists with this key and is waiting",
     );
   });
 
@@ -245,19 +245,19 @@ describe("blanket dev", () => {
       pid: 40 + number,
     }));
     expect(renderDevCluster(nodes, "/tmp/blanket-dev-a")).toBe(
-      `2 nodes run, with all data in /tmp/blanket-dev-a:
+      `Started 2 nodes, with data in /tmp/blanket-dev-a:
   dev-1  http://127.0.0.1:8783  process 41
   dev-2  http://127.0.0.1:8793  process 42
 In another terminal:
   export BLANKET_URL=http://127.0.0.1:8783
   blanket ls nodes
   blanket run --follow -- 'echo hello from $BLANKET_NODE'
-  kill -9 42  # dev-2 is gone at once
-Ctrl-C ends the nodes with their tasks and removes the directory.
+  kill -9 42  # simulate a crash of dev-2
+Press Ctrl-C to stop the nodes and their tasks and delete the data.
 `,
     );
     const alone = renderDevCluster(nodes.slice(0, 1), "/tmp/blanket-dev-a");
-    expect(alone).toContain("1 node runs, ");
+    expect(alone).toContain("Started 1 node, ");
     expect(alone).not.toContain("kill");
   });
 });
@@ -281,11 +281,11 @@ describe("blanket node", () => {
   test("greets with what is so", () => {
     expect(renderGreeting(greeting, pipe, "/home/ann")).toBe(
       `blanket 0.1.0 · node rabbit · cluster of 1
-REST   http://127.0.0.1:8773   (API pages: /docs)
+REST   http://127.0.0.1:8773   (API docs: /docs)
 peers  192.168.1.20:8774, Noise, secret from ~/.local/share/blanket
 runs   2 slots · 5 task types · tags linux bash
 Try it in another terminal: blanket run --follow -- echo hello
-Add a machine: run \`blanket token\` here, then there \`blanket node --join TOKEN\`.
+To add a machine, run \`blanket token\` here and \`blanket node --join TOKEN\` there.
 `,
     );
     expect(
@@ -305,10 +305,10 @@ Add a machine: run \`blanket token\` here, then there \`blanket node --join TOKE
       ),
     ).toBe(
       `blanket 0.1.0 · node rabbit · cluster of 3
-REST   http://127.0.0.1:9000   (API pages: /docs)
+REST   http://127.0.0.1:9000   (API docs: /docs)
 runs   nothing (0 slots) · 1 task type
-broken one, two do not load (blanket validate -u http://127.0.0.1:9000)
-found  3 running and 1,200 waiting from before
+broken one, two failed to load (blanket validate -u http://127.0.0.1:9000)
+found  3 running and 1,200 waiting from the previous run
 Try it in another terminal: blanket run -u http://127.0.0.1:9000 --follow -- echo hello
 `,
     );
@@ -316,7 +316,7 @@ Try it in another terminal: blanket run -u http://127.0.0.1:9000 --follow -- ech
 
   test("does not count a cluster that it is only joining", () => {
     const [first] = renderGreeting({ ...greeting, members: undefined }, pipe, "/home").split("\n");
-    expect(first).toBe("blanket 0.1.0 · node rabbit · joins a cluster");
+    expect(first).toBe("blanket 0.1.0 · node rabbit · joining a cluster");
   });
 
   test("keeps to the terminal's width", () => {
@@ -328,14 +328,14 @@ Try it in another terminal: blanket run -u http://127.0.0.1:9000 --follow -- ech
     const local = { ...greeting, peerAddresses: ["/ip6/::1/tcp/8774"], dataDirectory: "/data" };
     const text = renderGreeting(local, pipe, "/home/ann");
     expect(text).toContain("\npeers  [::1]:8774, Noise, secret from /data\n");
-    expect(text).not.toContain("Add a machine");
+    expect(text).not.toContain("To add a machine");
   });
 
   test("says on leaving what goes on and how to end it", () => {
-    expect(renderFarewell(0, false)).toBe("The node stops. No task is running.");
-    expect(renderFarewell(1, false)).toContain("1 task goes on running");
+    expect(renderFarewell(0, false)).toBe("Stopping the node. No tasks are running.");
+    expect(renderFarewell(1, false)).toContain("1 task will keep running");
     expect(renderFarewell(2, false)).toContain(
-      "To end them: start it again and `blanket cancel all`",
+      "To stop them, restart the node and run `blanket cancel all`",
     );
     expect(renderFarewell(2, true)).toContain("ends 2 tasks");
   });
@@ -352,12 +352,12 @@ describe("--template", () => {
   });
 
   test.each([
-    ["{{.sate}}", "--template: there is no field sate; did you mean state?"],
+    ["{{.sate}}", "--template: unknown field sate; did you mean state?"],
     [
       "{{range .}}",
-      "--template: {{range .}} is no field; write {{.id}}, with a name that --json shows.",
+      "--template: {{range .}} is not a field reference; use the form {{.id}} with a field name from --json.",
     ],
-    ["{{.id", "--template: it has {{ without }}."],
+    ["{{.id", "--template: found {{ without a closing }}."],
   ])("%s is refused", (template, sentence) => {
     expect(() => renderTemplate(template, rows)).toThrow(sentence);
   });

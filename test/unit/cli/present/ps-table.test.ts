@@ -112,11 +112,11 @@ describe("blanket ps", () => {
 
   test("says so where there is nothing, and where the list is cut off", () => {
     expect(renderPsTable([], [node("rabbit", 1, 1)], recent, pipe)).toBe(
-      "nothing runs or waits, and nothing has ended in the last hour (-a lists all) · 1 of 1 slot free on 1 node\n",
+      "no active tasks, and none ended in the last hour (use -a to list all) · 1 of 1 slot free on 1 node\n",
     );
     const two = { filter: { limit: 2 }, all: true } as const;
     expect(renderPsTable(tasks.slice(2, 4), nodes, two, pipe)).toContain(
-      "2 ended · 3 of 4 slots free on 2 nodes · only the newest 2 are listed (-l 20 for more)\n",
+      "2 ended · 3 of 4 slots free on 2 nodes · showing the newest 2 (use -l 20 for more)\n",
     );
   });
 });

@@ -22,15 +22,15 @@ describe("blanket why", () => {
       { ...rabbit, reason: "lacks gpu" },
       { ...badger, reason: "runs it when it is back" },
     ];
-    const said = `0e4f61d2 render waits: no live node has tag gpu
-  rabbit  alive    lacks gpu
-  badger  away 4m  runs it when it is back
-It starts by itself as soon as one of them can run it.
+    const said = `0e4f61d2 render is waiting: no live node has tag gpu
+  rabbit  alive           lacks gpu
+  badger  unreachable 4m  runs it when it is back
+The task will start as soon as a node can run it.
 `;
     const render = (tagsToRun: readonly string[] | null): string =>
       renderWhy({ task, summary, nodes, tagsToRun }, pipe);
     expect(render(null)).toBe(said);
-    const advice = "To change what it needs: blanket edit 0e4f61d2 --tags";
+    const advice = "To change its tags: blanket edit 0e4f61d2 --tags";
     expect(render(["linux", "node:rabbit"])).toBe(`${said}${advice} linux,node:rabbit\n`);
     expect(render([])).toBe(`${said}${advice} ''\n`);
   });
@@ -41,10 +41,10 @@ It starts by itself as soon as one of them can run it.
     const nodes = [{ ...badger, reason: "lacks gpu" }];
     expect(renderWhy({ task, summary, nodes, tagsToRun: null }, pipe)).toBe(
       `0e4f61d2 is held: its only voter is away (badger)
-  badger  away 4m  lacks gpu
-If that is for good, you decide:
-  blanket retry --force 0e4f61d2   submits it anew: it may then run twice
-  blanket cancel --force 0e4f61d2  gives it up
+  badger  unreachable 4m  lacks gpu
+If the nodes will not return, you can:
+  blanket retry --force 0e4f61d2   submit the task again (it may run twice)
+  blanket cancel --force 0e4f61d2  give up on the task
 `,
     );
   });
@@ -52,7 +52,7 @@ If that is for good, you decide:
   test("says how a task stands that does not wait, or is about to start", () => {
     const running = shownTask({ ...started, state: "RUNNING" });
     expect(renderWhy({ task: running, summary: "", nodes: [], tagsToRun: null }, pipe)).toBe(
-      "0e4f61d2 runs on rabbit\n",
+      "0e4f61d2 is running on rabbit\n",
     );
     const nodes = [{ ...rabbit, reason: "" }];
     expect(renderWhy({ task: shownTask(), summary: "", nodes, tagsToRun: null }, pipe)).toBe(

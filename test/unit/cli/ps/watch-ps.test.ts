@@ -76,7 +76,7 @@ test("a node that is away leaves the last page, with a line that says so", async
   const ended = watchPs(client, readPsOptions({}), terminal, controller.signal);
   await eventually("a page is drawn", () => page.includes("slots free"));
   await own.stop();
-  await eventually("the page says it", () => page.includes("blanket: nothing answers"));
+  await eventually("the page says it", () => page.includes("blanket: cannot connect"));
   expect(page).toContain("slots free");
   controller.abort();
   await ended;

@@ -50,7 +50,7 @@ describe("a page", () => {
       "bbbbbbbb  bash_task  RUNNING  rabbit  60s  30s",
       "and 1,203 more",
     ]);
-    expect(renderTop({ nodes, groups: [] }, wide)[0]).toMatch(/^nothing runs or waits · /);
+    expect(renderTop({ nodes, groups: [] }, wide)[0]).toMatch(/^no running or waiting tasks · /);
   });
 
   test.each([1, 2, 5, 9, 24])("of %i rows has no more lines than that", (rows) => {
