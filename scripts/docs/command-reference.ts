@@ -7,6 +7,7 @@ import {
 import { nodeFlags } from "../../src/cli/flags/node-flags.ts";
 import { makeOutlines } from "../../src/cli/outline/make-outlines.ts";
 import {
+  byGroup,
   formsOf,
   labelOf,
   type Outline,
@@ -15,17 +16,19 @@ import {
 
 /** Flags that many commands share are described once. */
 const groups = [
-  { heading: "Flags that find a node", flags: outlined(connectionFlags) },
-  { heading: "Flags that choose tasks", flags: outlined(filterFlags) },
-  { heading: "Flags that configure a node", flags: outlined(nodeFlags) },
+  { heading: "Connection flags", flags: outlined(connectionFlags) },
+  { heading: "Filter flags", flags: outlined(filterFlags) },
+  { heading: "Node flags", flags: outlined(nodeFlags) },
 ];
 
-/** All commands, each with a section of its own. */
+/** The generated part of docs/cli.md: the shared flags, then every command under its group. */
 export async function renderCommandReference(): Promise<string> {
-  const outlines = Object.entries(await makeOutlines());
-  const shared = groups.map(({ heading, flags }) => `## ${heading}\n\n${flagTable(flags)}`);
-  const sections = outlines.map(([id, outline]) => renderSection(id, outline));
-  return `${[...shared, ...sections].join("\n\n")}\n`;
+  const shared = groups.map(({ heading, flags }) => `### ${heading}\n\n${flagTable(flags)}`);
+  const sections = byGroup(await makeOutlines()).flatMap(([heading, commands]) => [
+    `## ${heading}`,
+    ...commands.map(([id, outline]) => renderSection(id, outline)),
+  ]);
+  return `${["## Shared flags", ...shared, ...sections].join("\n\n")}\n`;
 }
 
 function outlined(flags: FlagTable): readonly OutlinedFlag[] {
@@ -35,13 +38,13 @@ function outlined(flags: FlagTable): readonly OutlinedFlag[] {
 function renderSection(id: string, { usage, args, flags, ...texts }: Outline): string {
   const has = (wanted: OutlinedFlag) =>
     flags.some(({ name, summary }) => name === wanted.name && summary === wanted.summary);
-  // One of them alone has the name by chance; one that differs is told here.
+  // A single match may be a coincidence. A flag that differs from the shared one is listed here.
   const shared = groups.filter((group) => group.flags.filter(has).length > 1);
   const links = shared.map(({ heading }) => `[${heading.toLowerCase()}](#${anchorOf(heading)})`);
   const names = new Set(shared.flatMap((group) => group.flags.filter(has).map(({ name }) => name)));
   const own = flags.filter(({ name }) => !names.has(name));
   const parts = [
-    `## blanket ${id}`,
+    `### blanket ${id}`,
     `    blanket ${usage}`,
     asMarkdown(texts.summary),
     asMarkdown(texts.description),
@@ -50,7 +53,7 @@ function renderSection(id: string, { usage, args, flags, ...texts }: Outline): s
       args.map((argument) => [labelOf(argument), argument.summary]),
     ),
     flagTable(own),
-    links.length === 0 ? "" : `It also has the ${links.join(" and the ")}.`,
+    links.length === 0 ? "" : `Also accepts the ${links.join(" and the ")}.`,
     texts.examples.map((example) => `    ${example}`).join("\n"),
   ];
   return parts.filter((part) => part !== "").join("\n\n");
@@ -68,10 +71,10 @@ function table(heading: string, rows: readonly (readonly [string, string])[]): s
   const escaped = rows.map(([name, text]) =>
     `| \`${name}\` | ${asMarkdown(text)} |`.replaceAll(/(?<=\S)\|(?=\S)/g, "\\|"),
   );
-  return [`| ${heading} | |`, "|---|---|", ...escaped].join("\n");
+  return [`| ${heading} | description |`, "|---|---|", ...escaped].join("\n");
 }
 
-/** Pages that the text names become links, flags and variables become code. */
+/** Turns docs/ paths into links, and flags and variables into code spans. */
 function asMarkdown(text: string): string {
   return text
     .split("\n\n")
@@ -80,10 +83,18 @@ function asMarkdown(text: string): string {
 }
 
 function linked(text: string): string {
+  // Odd parts are already code spans.
+  return text
+    .split(/(`[^`]*`)/)
+    .map((part, index) => (index % 2 === 1 ? part : markUp(part)))
+    .join("");
+}
+
+function markUp(text: string): string {
   return text
     .replaceAll(
       /\bdocs\/([a-z-]+)\.md(#[a-z-]+)?/g,
-      (_all, page: string, place = "") => `[${page}](${page}.md${place})`,
+      (_all, page: string, place = "") => `[${page}.md](${page}.md${place})`,
     )
     .replaceAll(
       /(?<![`\w$-])(?:--[a-z][\w-]*|\$[A-Z_]+(?:=1|\/\w+)?)(?![`\w])/g,

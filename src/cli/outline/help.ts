@@ -1,18 +1,39 @@
 import { displayWidth } from "../present/width.ts";
-import { formsOf, labelOf, type Outline, type Outlines } from "./outline.ts";
+import { byGroup, formsOf, labelOf, type Outline, type Outlines } from "./outline.ts";
 
 /** Longer lines are hard to read, however wide the terminal is. */
 const columnsMax = 100;
 /** A longer label gets a line of its own. */
 const labelColumnsMax = 30;
 
+const description = "Blanket runs commands as tasks on a peer-to-peer cluster of your machines.";
+
+/** These must work as typed, in this order, on a fresh install. */
+const firstSteps = [
+  ["blanket node", "start a node and leave it running"],
+  ["blanket run --follow -- echo hello", "in another terminal, run a task"],
+  ["blanket ps", "list recent tasks"],
+] as const;
+
 /** `blanket help`. */
 export function renderCommands(outlines: Outlines, columns: number | undefined): string {
-  const rows = Object.entries(outlines).map(([id, { summary }]) => [id, summary] as const);
-  const intro =
-    "Runs commands on your machines: equal nodes, no master, no broker.\n\n" +
-    "`blanket help COMMAND` explains a command; `blanket` alone runs a node.\n";
-  return `${intro}\n${list("COMMANDS", rows, columns)}`;
+  const exampleWidth = Math.max(...firstSteps.map(([line]) => line.length));
+  const examples = firstSteps.map(([line, note]) => `  ${line.padEnd(exampleWidth)}  # ${note}\n`);
+  // Pad every name to the same width, so that the groups line up.
+  const nameWidth = Math.max(...Object.keys(outlines).map((id) => id.length));
+  const groups = byGroup(outlines).map(([heading, commands]) =>
+    list(
+      heading.toUpperCase(),
+      commands.map(([id, { summary }]) => [id.padEnd(nameWidth), summary]),
+      columns,
+    ),
+  );
+  return [
+    `${wrap(description, columns)}\n`,
+    `EXAMPLES\n${examples.join("")}`,
+    ...groups,
+    `${wrap("Run `blanket COMMAND --help` for a command's flags and examples.", columns)}\n`,
+  ].join("\n");
 }
 
 /** `blanket help COMMAND`. */

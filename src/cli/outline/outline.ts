@@ -2,6 +2,8 @@ import type { Command } from "@oclif/core/command";
 
 /** A command's self-description, shared by help, completion and docs/cli.md. */
 export interface Outline {
+  /** The heading that the command is listed under. */
+  readonly group: string;
   readonly summary: string;
   /** The command line without flags, such as `get ID [DIR]`. */
   readonly usage: string;
@@ -31,7 +33,17 @@ export interface OutlinedFlag {
 /** Keyed by command name. */
 export type Outlines = Readonly<Record<string, Outline>>;
 
-export function outlineOf(id: string, command: typeof Command): Outline {
+/** Groups the commands by heading, keeping their order. */
+export function byGroup(
+  outlines: Outlines,
+): readonly (readonly [
+  heading: string,
+  commands: readonly (readonly [id: string, outline: Outline])[],
+])[] {
+  return [...Map.groupBy(Object.entries(outlines), ([, { group }]) => group)];
+}
+
+export function outlineOf(id: string, group: string, command: typeof Command): Outline {
   const args = Object.entries(command.args).map(([name, argument]) => ({
     name,
     isMany: argument.multiple === true,
@@ -39,6 +51,7 @@ export function outlineOf(id: string, command: typeof Command): Outline {
     summary: argument.description ?? "",
   }));
   return {
+    group,
     summary: command.summary ?? "",
     usage: String(command.usage ?? [id, ...args.map(labelOf)].join(" ")),
     description: command.description ?? "",

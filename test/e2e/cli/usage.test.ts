@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { createCli, type Cli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePort, startTestNode, type TestNode } from "../../support/node.ts";
+import { shell, startShell } from "../../support/shell.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 
 let node: TestNode;
@@ -71,6 +72,28 @@ describe("whoever is asked for nothing", () => {
     expect(await cli.output("help")).toContain("submit ");
     expect(await cli.output("submit", "--help")).toBe(await cli.output("help", "submit"));
     expect(await cli.output("-n", "2", "--help")).toBe(await cli.output("help", "node"));
+  });
+});
+
+test("the three examples of --help work as typed", async () => {
+  const [start = "", run = "", list = ""] =
+    (await cli.output("--help")).match(/^ {2}blanket .+$/gm) ?? [];
+  // Keep the node away from the default port and the user's data.
+  const environment = {
+    BLANKET_HTTP: String(await freePort()),
+    BLANKET_DATA: await tempDirectory(),
+    BLANKET_URL: "",
+  };
+  const started = startShell(`exec ${start}`, environment);
+  onTestFinished(async () => {
+    started.child.kill();
+    await started.ended;
+  });
+  await eventually("the node is ready", () => started.out().includes("REST "));
+  expect(await shell(run, environment)).toMatchObject({ code: 0, out: "hello\n" });
+  expect(await shell(list, environment)).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("SUCCESS"),
   });
 });
 

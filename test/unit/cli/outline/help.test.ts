@@ -4,7 +4,7 @@
  */
 import { beforeAll, expect, test } from "vitest";
 
-import { commands } from "../../../../src/cli/command-table.ts";
+import { commandGroups, commands } from "../../../../src/cli/command-table.ts";
 import { renderCommands, renderHelp } from "../../../../src/cli/outline/help.ts";
 import type { Outlines } from "../../../../src/cli/outline/outline.ts";
 import { readOutlines } from "../../../../src/cli/outline/read-outlines.ts";
@@ -14,11 +14,20 @@ beforeAll(async () => {
   outlines = await readOutlines();
 });
 
-test("the list has every command", () => {
-  const lines = renderCommands(outlines, 80).split("\n");
-  for (const id of Object.keys(commands)) {
-    expect(lines).toContainEqual(expect.stringMatching(new RegExp(`^  ${id} +[A-Z]`)));
-  }
+test("the overview has a description, three examples, and every command in one group", () => {
+  const [description, examples = "", ...rest] = renderCommands(outlines, 80).split("\n\n");
+  expect(description).toMatch(/^Blanket .+\.$/);
+  expect(examples).toMatch(/^EXAMPLES(?:\n {2}blanket .+){3}$/);
+  const groups = rest.slice(0, -1).map((group) => group.split("\n"));
+  expect(groups.map(([heading]) => heading)).toEqual([
+    "RUN TASKS",
+    "INSPECT",
+    "MANAGE THE CLUSTER",
+  ]);
+  // A summary that wraps onto a second line also fails here.
+  const listed = groups.map(([, ...rows]) => rows.map((row) => /^ {2}(\w+) +[A-Z]/.exec(row)?.[1]));
+  expect(listed).toEqual(Object.values(commandGroups).map((group) => Object.keys(group)));
+  expect(listed.flat()).toEqual(Object.keys(commands));
 });
 
 test.each(Object.keys(commands))("%s is explained in lines of 60 columns", (id) => {
