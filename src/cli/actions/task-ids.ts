@@ -10,7 +10,7 @@ export const idsArgument = wordArgument({
   multiple: true,
   required: true,
   description:
-    "Task ids or unique prefixes. `last` is the newest task, `all` selects tasks with the filter flags, and - reads ids from stdin.",
+    "Task ids or unique prefixes. `last` is the newest task, `all` is every task that matches the filter flags, and - reads ids from stdin.",
 });
 
 export const idArgument = wordArgument({

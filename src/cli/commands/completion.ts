@@ -25,7 +25,7 @@ export class Completion extends Command {
     "source <(blanket completion zsh)",
   ];
   static override args = {
-    shell: wordArgument({ description: "bash, zsh or fish." }),
+    shell: wordArgument({ description: "One of bash, zsh or fish." }),
   };
   static override flags = oclifFlags({});
 

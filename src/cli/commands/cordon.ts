@@ -5,7 +5,8 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 
 export class Cordon extends Command {
   static override summary = "Stop nodes from accepting new tasks.";
-  static override description = "Running tasks continue. To undo this, run `blanket uncordon`.";
+  static override description =
+    "Running tasks continue. The node stays cordoned until you run `blanket uncordon`.";
   static override examples = ["blanket cordon otter"];
   static override args = { node: nodesArgument };
   static override flags = oclifFlags(nodeChangeFlags);

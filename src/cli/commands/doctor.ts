@@ -13,7 +13,7 @@ export class Doctor extends Command {
   static override summary = "Check a node for problems.";
   static override description = [
     "Checks the Blanket and Node.js versions, the keeper, disk space, the open file limit, ports, clocks, task types and replication. Each result is ok, note (informational) or bad. Exits with code 1 if any result is bad.",
-    "    bad   records  badger has been unreachable for 4m; if it is permanently gone, run blanket rm node badger\n    note  types    render cannot run here: the node lacks gpu",
+    "    bad   clocks   badger is 4s behind this node; sync both clocks with NTP\n    note  types    render cannot run here: the node lacks gpu",
   ].join("\n\n");
   static override examples = ["blanket doctor", "blanket doctor -u otter:8773"];
   static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });

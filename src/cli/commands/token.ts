@@ -19,7 +19,7 @@ const tokenFlags = {
     kind: "text",
     value: "SCOPE",
     summary:
-      "Scope of the new token: read (view only), submit (also submit and change tasks, and so run commands) or admin (full access).",
+      "Scope of the new token: read, submit or admin. read can only view. submit can also submit and change tasks, which lets it run commands. admin can do everything.",
   },
   expires: {
     kind: "text",

@@ -98,7 +98,7 @@ export const filterFlags = {
   maxTags: {
     kind: "text",
     value: "TAGS",
-    summary: "Match only if no tag outside this comma-separated list is present.",
+    summary: "Match only if every tag is in this comma-separated list.",
   },
   limit: {
     kind: "text",

@@ -6,7 +6,7 @@ const columnsMax = 100;
 /** A longer label gets a line of its own. */
 const labelColumnsMax = 30;
 
-const description = "Blanket runs commands as tasks on a peer-to-peer cluster of your machines.";
+const tagline = "Blanket runs commands as tasks on a peer-to-peer cluster of your machines.";
 
 /** These must work as typed, in this order, on a fresh install. */
 const firstSteps = [
@@ -29,7 +29,7 @@ export function renderCommands(outlines: Outlines, columns: number | undefined):
     ),
   );
   return [
-    `${wrap(description, columns)}\n`,
+    `${wrap(tagline, columns)}\n`,
     `EXAMPLES\n${examples.join("")}`,
     ...groups,
     `${wrap("Run `blanket COMMAND --help` for a command's flags and examples.", columns)}\n`,
@@ -42,6 +42,7 @@ export function renderHelp(outline: Outline, columns: number | undefined): strin
   const paragraphs = description.split("\n\n").map((paragraph) => wrap(paragraph, columns));
   return [
     `${wrap(summary, columns)}\n`,
+    description === "" ? "" : `${paragraphs.join("\n\n")}\n`,
     `USAGE\n  blanket ${usage}\n`,
     list(
       "ARGUMENTS",
@@ -56,7 +57,6 @@ export function renderHelp(outline: Outline, columns: number | undefined): strin
       ]),
       columns,
     ),
-    description === "" ? "" : `${paragraphs.join("\n\n")}\n`,
     `EXAMPLES\n${examples.map((example) => `  ${example}\n`).join("")}`,
   ]
     .filter((part) => part !== "")

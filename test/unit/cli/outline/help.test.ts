@@ -45,6 +45,9 @@ test("a page shows what a command takes, what each flag does, and how to use it"
   const page = renderHelp({ ...(outlines["get"] as Outlines[string]), flags: [] }, undefined);
   expect(page).toBe(`Download a task's files.
 
+Downloads the task's directory, including its logs, from the node that has it.
+If the download fails, the partial files are removed.
+
 USAGE
   blanket get ID [DIR]
 
@@ -52,9 +55,6 @@ ARGUMENTS
   ID     Task id or unique prefix. \`last\` is the newest task.
   [DIR]  A new or empty directory, a FILE.tar.gz, or - to write a tarball to
          stdout. Default: a directory named after the short task id.
-
-Downloads the task's directory, including its logs, from the node that has it.
-If the download fails, the partial files are removed.
 
 EXAMPLES
   blanket get 0e4f

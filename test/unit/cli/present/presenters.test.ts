@@ -337,7 +337,7 @@ Try it in another terminal: blanket run -u http://127.0.0.1:9000 --follow -- ech
     expect(renderFarewell(2, false)).toContain(
       "To stop them, restart the node and run `blanket cancel all`",
     );
-    expect(renderFarewell(2, true)).toContain("ends 2 tasks");
+    expect(renderFarewell(2, true)).toContain("Stopping the node and 2 tasks");
   });
 });
 

@@ -56,7 +56,7 @@ If the nodes will not return, you can:
     );
     const nodes = [{ ...rabbit, reason: "" }];
     expect(renderWhy({ task: shownTask(), summary: "", nodes, tagsToRun: null }, pipe)).toBe(
-      "0e4f61d2 waits\n  rabbit  alive  can run it\n",
+      "0e4f61d2 is waiting\n  rabbit  alive  can run it\n",
     );
   });
 });
