@@ -36,7 +36,7 @@ const exportFlags = {
 export class Export extends Command {
   static override summary = "Export ended tasks and their files.";
   static override description = [
-    "Writes the tasks to tasks.jsonl, one JSON object per line, and each task's files to ID.tar.gz. Earlier attempts go to ID@1.tar.gz, ID@2.tar.gz and so on. Exits with code 1 if some files cannot be downloaded or the node has damaged records. See docs/backup.md.",
+    "Writes the tasks to tasks.jsonl, one JSON object per line, and each task's files to ID.tar.gz. Earlier attempts go to ID@1.tar.gz, ID@2.tar.gz and so on. Exits with code 1 if some files cannot be downloaded or the node has damaged records. See docs/backup.md#export-and-import.",
     "An export contains unmasked environment variables, which may include secrets. You must run it on the node's machine or use an access token with the admin scope.",
   ].join("\n\n");
   static override examples = [

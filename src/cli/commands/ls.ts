@@ -44,7 +44,7 @@ export class Ls extends Command {
   static override summary = "List tasks, task types, workers or nodes.";
   static override description = [
     "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls workers` shows the workers on all nodes and their current tasks.",
-    "`ls nodes` shows each node's free slots, the time since its last message (SEEN), its round-trip time (RTT) and its replication lag in seconds (LAG). See docs/monitoring.md for the other columns.",
+    "`ls nodes` shows each node's free slots, the time since its last message (SEEN), its round-trip time (RTT) and its replication lag in seconds (LAG). See docs/clusters.md#node-status for the other columns.",
     "--states also filters workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left). --types applies only to tasks.",
   ].join("\n\n");
   static override examples = [

@@ -13,7 +13,7 @@ export class Node extends Command {
   static override summary = "Start a node in the foreground.";
   static override description = [
     "`blanket` without a command does the same. No configuration is required. Flags override environment variables, which override the config file. Run `blanket config` to see the result, and see docs/config.md for all settings.",
-    "To join a cluster, run `blanket token` on a member and pass the token to --join. Prefer @FILE or - (stdin): a token on the command line is hidden from the process list after startup, but it stays in your shell history. The node remembers its cluster, so later starts do not need --join. See docs/clusters.md.",
+    "To join a cluster, run `blanket token` on a member and pass the token to --join. Prefer @FILE or - (stdin): a token on the command line is hidden from the process list after startup, but it stays in your shell history. The node remembers its cluster, so later starts do not need --join. See docs/clusters.md#create-a-cluster.",
     "--join also accepts a member's address, as HOST:PORT or a multiaddr. In that case, provide the cluster secret (64 hex digits) with --secret-file, $BLANKET_SECRET or the config file.",
     "Ctrl-C or SIGTERM shuts the node down gracefully. Its tasks keep running unless you pass --stop-tasks. A second signal exits immediately.",
     "The node exits with code 2 if its port or data directory is in use, or if a live member of the cluster has the same name. It exits with code 5 if its data directory holds tasks from another cluster, or if the cluster already has 128 members.",

@@ -43,7 +43,7 @@ export class Token extends Command {
   static override summary = "Print a join token, or manage access tokens.";
   static override description = [
     "Without arguments, prints a join token for `blanket node --join`. It contains the cluster secret and this node's addresses, and it never expires. Anyone who has it can run commands on every node, so you can get it only on the node's machine or with an admin access token.",
-    "`create`, `ls` and `rm` manage access tokens. Clients on other machines pass an access token with --token or $BLANKET_TOKEN. See docs/security.md.",
+    "`create`, `ls` and `rm` manage access tokens. Clients on other machines pass an access token with --token or $BLANKET_TOKEN. See docs/security.md#access-tokens.",
     "An access token is valid on every node, and you can revoke it on any node. `rm` lists the nodes that it could not reach; they accept the token until they reconnect.",
   ].join("\n\n");
   static override usage = "token [create|ls|rm NAME…]";
