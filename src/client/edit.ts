@@ -1,19 +1,12 @@
-import type { OnLost } from "../core/task/spec.ts";
+import type { UserFieldsEditBody } from "../contract/rest/user-fields.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
 
 /** The request body of an edit (`EditBody` in the contract). null clears a field. */
-export interface TaskChanges {
+export interface TaskChanges extends UserFieldsEditBody {
   readonly environment?: Readonly<Record<string, unknown>>;
   readonly tags?: readonly string[];
-  readonly priority?: number;
-  /** RFC 3339, or Unix seconds. */
-  readonly notBefore?: string | number | null;
-  readonly expires?: string | number | null;
-  /** Seconds, or a duration such as `1h30m`. */
-  readonly timeout?: string | number | null;
-  readonly onLost?: OnLost;
   /** Uploads to remove, by destination. */
   readonly files?: Readonly<Record<string, null>>;
 }

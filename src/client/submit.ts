@@ -1,26 +1,19 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
-import type { OnLost } from "../core/task/spec.ts";
+import type { UserFieldsBody } from "../contract/rest/user-fields.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
 
 /** The request body of a submission (`SubmitBody` in the contract). */
-export interface NewTask {
+export interface NewTask extends UserFieldsBody {
   readonly type: string;
   /** Values must be scalars. The node rejects any other value and names the variable. */
   readonly environment?: Readonly<Record<string, unknown>>;
   readonly tags?: readonly string[];
   /** Idempotency key: makes the submission safe to retry. */
   readonly key?: string;
-  readonly priority?: number;
-  /** RFC 3339, or Unix seconds. */
-  readonly notBefore?: string | number;
-  readonly expires?: string | number;
-  /** Seconds, or a duration such as `1h30m`. */
-  readonly timeout?: string | number;
-  readonly onLost?: OnLost;
 }
 
 export interface SubmittedTask {

@@ -3,7 +3,8 @@ import type { JournalEntry, RunFacts } from "./journal.ts";
 import type { Command } from "./register/commands.ts";
 import type { Outcome, Value } from "./register/value.ts";
 import { commandAfter, outcomeOf } from "./retry.ts";
-import type { OnLost, RetryPolicy } from "./task/spec.ts";
+import type { RetryPolicy } from "./task/spec.ts";
+import type { OnLost } from "./task/user-fields.ts";
 
 /** Everything known about an attempt that this node may have started before it restarted. */
 export interface RecoveryInput {

@@ -1,7 +1,8 @@
 import type { RunEnd } from "./journal.ts";
 import type { Command } from "./register/commands.ts";
 import type { Outcome } from "./register/value.ts";
-import type { OnLost, RetryPolicy } from "./task/spec.ts";
+import type { RetryPolicy } from "./task/spec.ts";
+import type { OnLost } from "./task/user-fields.ts";
 
 /** Converts the keeper's report into the outcome that the register stores. */
 export function outcomeOf(end: RunEnd): Outcome {

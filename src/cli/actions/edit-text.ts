@@ -2,6 +2,7 @@ import type { TaskChanges } from "../../client/edit.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { userFieldViewNames } from "../../core/task/user-fields.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -15,8 +16,8 @@ ${JSON.stringify(fieldsOf(task), undefined, 2)}
 }
 
 function fieldsOf(task: TaskView): Fields {
-  const { defaultEnv, tags, priority, notBefore, expires, timeout, onLost } = task;
-  return { environment: defaultEnv, tags, priority, notBefore, expires, timeout, onLost };
+  const options = userFieldViewNames.map((name) => [name, task[name]] as const);
+  return { environment: task.defaultEnv, tags: task.tags, ...Object.fromEntries(options) };
 }
 
 /**

@@ -11,13 +11,8 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readList } from "../flags/read-flag.ts";
-import {
-  readPriority,
-  readStart,
-  readUpload,
-  readVariables,
-  startFlags,
-} from "../flags/task-flags.ts";
+import { readUpload, readVariables } from "../flags/task-flags.ts";
+import { userFieldFlags, readUserFields } from "../flags/user-fields.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { print } from "../terminal/terminal.ts";
@@ -37,8 +32,7 @@ const editFlags = {
     summary:
       "Replace all required tags, including those from the task type. Pass '' to remove them.",
   },
-  priority: { kind: "text", value: "N", summary: "Tasks with a higher priority start first." },
-  ...startFlags,
+  ...userFieldFlags,
   file: {
     kind: "texts",
     char: "f",
@@ -81,14 +75,13 @@ export class Edit extends Command {
 }
 
 function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
-  const { env = [], unset = [], tags, priority, "rm-file": gone = [] } = flags;
-  const notBefore = readStart(flags.in, flags.at, Date.now());
+  const { env = [], unset = [], tags, "rm-file": gone = [] } = flags;
+
   const environment = { ...withNull(unset), ...readVariables(env, process.env) };
   return {
     ...(Object.keys(environment).length === 0 ? {} : { environment }),
     ...(tags === undefined ? {} : { tags: readList(tags) }),
-    ...(priority === undefined ? {} : { priority: readPriority(priority) }),
-    ...(notBefore === undefined ? {} : { notBefore }),
+    ...readUserFields(flags, Date.now()),
     ...(gone.length === 0 ? {} : { files: withNull(gone) }),
   };
 }

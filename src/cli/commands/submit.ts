@@ -7,13 +7,8 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readList, refuseFlags } from "../flags/read-flag.ts";
-import {
-  readPriority,
-  readStart,
-  readUpload,
-  readVariables,
-  startFlags,
-} from "../flags/task-flags.ts";
+import { readUpload, readVariables } from "../flags/task-flags.ts";
+import { userFieldFlags, readUserFields } from "../flags/user-fields.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 
 const submitFlags = {
@@ -47,13 +42,7 @@ const submitFlags = {
     value: "TAGS",
     summary: "Comma-separated tags that a worker must have, in addition to the type's tags.",
   },
-  priority: {
-    kind: "text",
-    value: "N",
-    summary: "Tasks with a higher priority start first.",
-    fallback: "0",
-  },
-  ...startFlags,
+  ...userFieldFlags,
   from: {
     kind: "text",
     value: "FILE",
@@ -84,15 +73,14 @@ export class Submit extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Submit);
-    const notBefore = readStart(flags.in, flags.at, Date.now());
-    const { key, tags, priority, from } = flags;
+
+    const { key, tags, from } = flags;
     const type = typeOf(args.type, flags.type);
     const fields = {
       environment: readVariables(flags.env ?? [], process.env),
       ...(key === undefined ? {} : { key }),
       ...(tags === undefined ? {} : { tags: readList(tags) }),
-      ...(priority === undefined ? {} : { priority: readPriority(priority) }),
-      ...(notBefore === undefined ? {} : { notBefore }),
+      ...readUserFields(flags, Date.now()),
     };
     if (from !== undefined) {
       refuseForMany(flags);

@@ -1,12 +1,8 @@
 import { existsSync } from "node:fs";
 
 import type { UploadFile } from "../../client/multipart.ts";
-import { durationAdvice, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { parseTime, timeAdvice } from "../../core/parse-time.ts";
-import { rfc3339 } from "../../core/rfc3339.ts";
-import type { FlagTable } from "./flag-table.ts";
-import { invalidFlag, readWholeNumber } from "./read-flag.ts";
+import { invalidFlag } from "./read-flag.ts";
 
 /**
  * Parses `-e` values: `NAME=VALUE`, a bare `NAME` (copied from `environment`), or a JSON object,
@@ -62,45 +58,6 @@ export function readUpload(word: string): UploadFile {
   const destination = path === word ? word.slice(word.lastIndexOf("/") + 1) : word.slice(colon + 1);
   if (path !== "" && destination !== "") return { path, destination };
   throw invalidFlag("-f", word, "use PATH, or PATH:DEST to set the path in the task's directory");
-}
-
-/** Read by {@link readStart}. */
-export const startFlags = {
-  in: { kind: "text", value: "TIME", summary: "Delay the start by this duration, such as 10m." },
-  at: {
-    kind: "text",
-    value: "TIME",
-    summary: "Delay the start until this time (RFC 3339 or Unix seconds).",
-  },
-} as const satisfies FlagTable;
-
-/**
- * Returns the earliest start time in RFC 3339, from `--in` (a delay) or `--at` (a time).
- *
- * @throws COMMAND_INVALID
- */
-export function readStart(
-  delay: string | undefined,
-  at: string | undefined,
-  now: number,
-): string | undefined {
-  if (delay !== undefined && at !== undefined) {
-    throw new BlanketError("COMMAND_INVALID", "--in and --at cannot be used together.");
-  }
-  if (delay !== undefined) {
-    const ms = parseDuration(delay);
-    if (ms === undefined) throw invalidFlag("--in", delay, durationAdvice);
-    return rfc3339(now + ms);
-  }
-  if (at === undefined) return undefined;
-  const time = parseTime(at);
-  if (time === undefined) throw invalidFlag("--at", at, timeAdvice);
-  return rfc3339(time);
-}
-
-/** @throws COMMAND_INVALID */
-export function readPriority(text: string): number {
-  return readWholeNumber("--priority", text, -1_000_000_000, 1_000_000_000);
 }
 
 const plainWord = /^[\w@%+:,./-]+$/;

@@ -105,6 +105,14 @@ export const ballot = Type.Object({
 
 export const fileReference = Type.Object({ path: text, sha256: text, sizeBytes: count });
 
+export const userFields = Type.Object({
+  priority: Type.Integer(),
+  notBefore: Type.Optional(milliseconds),
+  expires: Type.Optional(milliseconds),
+  timeoutMs: Type.Optional(milliseconds),
+  onLost: Type.Union([Type.Literal("hold"), Type.Literal("rerun"), Type.Literal("skip")]),
+});
+
 export const spec = compiledOnce(
   Type.Object({
     type: text,
@@ -114,11 +122,7 @@ export const spec = compiledOnce(
     // Request fingerprint: detects reuse of an idempotency key with different fields.
     givenHash: Type.Optional(text),
     nonce: Type.Optional(text),
-    priority: Type.Integer(),
-    notBefore: Type.Optional(milliseconds),
-    expires: Type.Optional(milliseconds),
-    timeoutMs: Type.Optional(milliseconds),
-    onLost: Type.Union([Type.Literal("hold"), Type.Literal("rerun"), Type.Literal("skip")]),
+    ...userFields.properties,
     retry: Type.Object({
       attempts: count,
       backoff: Type.Union([

@@ -5,7 +5,7 @@ import { environmentError, readEnvironment } from "../../core/task-type/environm
 import type { TaskEdit } from "../../core/task/edit.ts";
 import { EditBody } from "../routes/edit.ts";
 import { invalid, parseTags } from "../schema/text-checks.ts";
-import { parseTimeField, parseTimeout } from "./submission.ts";
+import { parseUserFieldChanges } from "./user-fields.ts";
 import { describeValidationError } from "./validation-error.ts";
 
 /** The parsed body of `PATCH /task/:id`. New files are passed separately. */
@@ -23,28 +23,13 @@ const shape = Compile(EditBody);
 export function parseEdit(body: unknown): ParsedEdit {
   const environment = environmentOf(body);
   if (!shape.Check(body)) throw shapeError(body);
-  const { tags, priority, notBefore, expires, timeout, onLost, files } = body;
+  const { tags, files } = body;
   return {
     ...(environment === undefined ? {} : { environment }),
     ...(tags === undefined ? {} : { tags: parseTags(tags) }),
-    ...(priority === undefined ? {} : { priority }),
-    ...given("notBefore", notBefore, (time) => parseTimeField("notBefore", time)),
-    ...given("expires", expires, (time) => parseTimeField("expires", time)),
-    ...given("timeoutMs", timeout, parseTimeout),
-    ...(onLost === undefined ? {} : { onLost }),
+    ...parseUserFieldChanges(body),
     ...(files === undefined ? {} : { removedFiles: Object.keys(files) }),
   };
-}
-
-/** Parses an optional field that can be cleared with null. */
-function given<Name extends string, T>(
-  name: Name,
-  value: T | null | undefined,
-  parse: (value: T) => number | undefined,
-): { readonly [N in Name]?: number | null } {
-  if (value === undefined) return {};
-  const parsed = value === null ? null : (parse(value) ?? null);
-  return { [name]: parsed } as { readonly [N in Name]?: number | null };
 }
 
 /** Runs before schema validation, because its errors name the variable and the fix. */

@@ -1,13 +1,13 @@
 import { Compile } from "typebox/compile";
 
-import { durationAdvice, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { parseTime, timeAdvice } from "../../core/parse-time.ts";
 import { environmentError, readEnvironment } from "../../core/task-type/environment.ts";
 import type { Submission } from "../../core/task/submission.ts";
+import { canNeverStart } from "../../core/task/user-fields.ts";
 import { SubmitBody } from "../routes/submit.ts";
 import { exceedsBytes, hasControlCharacter, invalid, parseTags } from "../schema/text-checks.ts";
+import { parseUserFields } from "./user-fields.ts";
 import { describeValidationError } from "./validation-error.ts";
 
 /** The parsed body of `POST /task/`. Uploaded files are passed separately. */
@@ -27,13 +27,11 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
   const given = withoutNulls(body);
   const environment = environmentOf(given);
   if (!shape.Check(given)) throw shapeError(given);
-  const { type, priority, onLost } = given;
+  const { type } = given;
   checkType(type);
   const key = parseKey(given.key, headerKey);
-  const notBefore = parseTimeField("notBefore", given.notBefore);
-  const expires = parseTimeField("expires", given.expires);
-  const timeoutMs = parseTimeout(given.timeout);
-  if (notBefore !== undefined && expires !== undefined && expires <= notBefore) {
+  const fields = parseUserFields(given);
+  if (canNeverStart(fields)) {
     throw invalid(
       "expires",
       "expires must be later than notBefore, or the task could never start.",
@@ -44,11 +42,7 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
     environment,
     tags: parseTags(given.tags),
     ...(key === undefined ? {} : { key }),
-    ...(priority === undefined ? {} : { priority }),
-    ...(notBefore === undefined ? {} : { notBefore }),
-    ...(expires === undefined ? {} : { expires }),
-    ...(timeoutMs === undefined ? {} : { timeoutMs }),
-    ...(onLost === undefined ? {} : { onLost }),
+    ...fields,
   };
 }
 
@@ -117,30 +111,4 @@ function parseKey(field: string | undefined, header: string | undefined): string
     );
   }
   return key;
-}
-
-/** Returns unix milliseconds. @throws FIELD_INVALID */
-export function parseTimeField(
-  field: string,
-  given: string | number | undefined,
-): number | undefined {
-  if (given === undefined) return undefined;
-  const time = parseTime(given);
-  if (time !== undefined) return time;
-  throw invalid(
-    field,
-    `${field} is ${JSON.stringify(given).slice(0, 80)}, which is not a valid time; ${timeAdvice}.`,
-  );
-}
-
-/** Returns milliseconds. @throws FIELD_INVALID */
-export function parseTimeout(given: string | number | undefined): number | undefined {
-  if (given === undefined) return undefined;
-  const ms = parseDuration(given);
-  if (ms !== undefined) return ms;
-  const shown = JSON.stringify(given).slice(0, 80);
-  throw invalid(
-    "timeout",
-    `timeout is ${shown}, which is not a valid duration; ${durationAdvice}.`,
-  );
 }

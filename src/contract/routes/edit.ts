@@ -1,17 +1,11 @@
 import { Type } from "typebox";
 
+import { editProperties } from "../rest/user-fields.ts";
 import type { Route } from "./route.ts";
 import { IdParams, partAnswer, plainBody, RangeHeader, revisionTag, taskFaults } from "./shared.ts";
-import { OnLostChoice, Task } from "./task.ts";
+import { Task } from "./task.ts";
 
 const Scalar = Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Null()]);
-const time = (which: string) =>
-  Type.Optional(
-    Type.Union([Type.String(), Type.Number(), Type.Null()], {
-      description: `${which} RFC 3339 (2026-11-24T10:00:00Z) or unix seconds; null clears it.`,
-      examples: ["2026-11-24T10:00:00Z"],
-    }),
-  );
 
 /**
  * The body of `PATCH /task/:id`, or its multipart `data` part. Omitted fields keep their values, as
@@ -31,23 +25,7 @@ export const EditBody = Type.Object(
         examples: [["linux"]],
       }),
     ),
-    priority: Type.Optional(
-      Type.Integer({
-        minimum: -1_000_000_000,
-        maximum: 1_000_000_000,
-        description: "Higher runs first.",
-      }),
-    ),
-    notBefore: time("Do not start the task before this time."),
-    expires: time("Do not start the task after this time."),
-    timeout: Type.Optional(
-      Type.Union([Type.Number(), Type.String(), Type.Null()], {
-        description:
-          'Seconds or a duration such as "1h30m". 0 disables the timeout; null restores the type\'s.',
-        examples: ["1h30m"],
-      }),
-    ),
-    onLost: Type.Optional(OnLostChoice),
+    ...editProperties,
     files: Type.Optional(
       Type.Record(Type.String(), Type.Null(), {
         description:

@@ -1,18 +1,12 @@
 import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
+import { submitProperties } from "../rest/user-fields.ts";
 import type { Route } from "./route.ts";
 import { ErrorAnswer, exampleKey, taskFaults } from "./shared.ts";
-import { OnLostChoice, Task } from "./task.ts";
+import { Task } from "./task.ts";
 
 const Scalar = Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Null()]);
-const time = (which: string) =>
-  Type.Optional(
-    Type.Union([Type.String(), Type.Number()], {
-      description: `${which} RFC 3339 (2026-11-24T10:00:00Z) or unix seconds.`,
-      examples: ["2026-11-24T10:00:00Z"],
-    }),
-  );
 
 /** The body of `POST /task/`, or its multipart `data` part. A null field counts as absent. */
 export const SubmitBody = Type.Object(
@@ -36,23 +30,7 @@ export const SubmitBody = Type.Object(
         description: "Idempotency key. Submitting the same key again returns the existing task.",
       }),
     ),
-    priority: Type.Optional(
-      Type.Integer({
-        minimum: -1_000_000_000,
-        maximum: 1_000_000_000,
-        description: "Higher runs first. Default: the type's priority, or 0.",
-      }),
-    ),
-    notBefore: time("Do not start the task before this time."),
-    expires: time("Do not start the task after this time."),
-    timeout: Type.Optional(
-      Type.Union([Type.Number(), Type.String()], {
-        description:
-          'Overrides the type\'s timeout: seconds or a duration such as "1h30m". 0 disables it.',
-        examples: ["1h30m"],
-      }),
-    ),
-    onLost: Type.Optional(OnLostChoice),
+    ...submitProperties,
   },
   {
     additionalProperties: false,

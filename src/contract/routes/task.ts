@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 
 import { taskStates, type TaskState } from "../../core/task/state.ts";
+import { viewProperties } from "../rest/user-fields.ts";
 import { exampleId, exampleKey, Rfc3339, UnixSeconds } from "./shared.ts";
 
 export const State = Type.Enum([...taskStates] as TaskState[], {
@@ -8,9 +9,6 @@ export const State = Type.Enum([...taskStates] as TaskState[], {
   description: "SUCCESS, ERROR, TIMEDOUT, STOPPED, EXPIRED, SKIPPED and LOST are final.",
   examples: ["WAITING"],
 });
-
-/** The policy for a claimed task whose outcome cannot be determined. */
-export const OnLostChoice = Type.Enum(["hold", "rerun", "skip"]);
 
 /** The example task is still waiting, so these times are 0. */
 const notYet = { ...UnixSeconds, examples: [0] };
@@ -69,13 +67,12 @@ export const Task = Type.Object(
       description: "SHA-256 of the task type file that was used.",
       examples: [""],
     }),
-    timeout: Type.Number({ description: "In seconds; 0 means no timeout.", examples: [3600] }),
-    priority: Type.Integer({ description: "Higher runs first." }),
+    ...viewProperties,
     key: Type.Union([Type.String(), Type.Null()], {
       description: "The idempotency key.",
       examples: [exampleKey],
     }),
-    onLost: OnLostChoice,
+
     attempt: Type.Integer({ description: "The number of attempts so far." }),
     attempts: Type.Array(Attempt, { examples: [[]] }),
     exitCode: maybeInteger("The last attempt's exit code, if it exited normally."),
@@ -98,8 +95,6 @@ export const Task = Type.Object(
     finishedAt: maybeTime,
     lastUpdatedTs: UnixSeconds,
     lastUpdatedAt: Rfc3339,
-    notBefore: maybeTime,
-    expires: maybeTime,
   },
   { title: "Task" },
 );

@@ -12,6 +12,7 @@ import {
   taskRecord,
   text,
   texts,
+  userFields,
 } from "../records/task-schemas.ts";
 import { accessToken } from "../records/token-schema.ts";
 import { listOf } from "../schema/list-of.ts";
@@ -26,13 +27,7 @@ const submission = Type.Object({
   environment: namedTexts,
   tags: texts,
   key: Type.Optional(text),
-  priority: Type.Optional(Type.Integer()),
-  notBefore: Type.Optional(milliseconds),
-  expires: Type.Optional(milliseconds),
-  timeoutMs: Type.Optional(milliseconds),
-  onLost: Type.Optional(
-    Type.Union([Type.Literal("hold"), Type.Literal("rerun"), Type.Literal("skip")]),
-  ),
+  ...Type.Partial(userFields).properties,
   files: listOf(fileReference),
 });
 

@@ -1,5 +1,6 @@
 import type { RetentionRule } from "../task/retention.ts";
-import type { OnLost, RetryPolicy } from "../task/spec.ts";
+import type { RetryPolicy } from "../task/spec.ts";
+import type { OnLost } from "../task/user-fields.ts";
 import type { Template } from "./template.ts";
 
 /** The declared `type` of a variable. */

@@ -1,21 +1,17 @@
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
-import type { FileReference, OnLost, TaskSpec } from "./spec.ts";
+import type { FileReference, TaskSpec } from "./spec.ts";
+import { type UserFieldChanges, changeUserFields, canNeverStart } from "./user-fields.ts";
 
 /**
  * Changes to an unclaimed task. An absent field is left unchanged and null clears it. Times are in
  * unix milliseconds.
  */
-export interface TaskEdit {
+export interface TaskEdit extends UserFieldChanges {
   /** Merged by name: null removes a variable, and variables not listed are kept. */
   readonly environment?: Readonly<Record<string, string | null>>;
   /** Replaces all required tags, including those that came from the type. */
   readonly tags?: readonly string[];
-  readonly priority?: number;
-  readonly notBefore?: number | null;
-  readonly expires?: number | null;
-  readonly timeoutMs?: number | null;
-  readonly onLost?: OnLost;
   /** Uploads to add. Each replaces an existing upload with the same path. */
   readonly files?: readonly FileReference[];
   /** Paths of uploads to remove. */
@@ -28,11 +24,8 @@ export interface TaskEdit {
  * @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE, FIELD_INVALID if the edit conflicts with the spec
  */
 export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
-  const { notBefore: _notBefore, expires: _expires, timeoutMs: _timeoutMs, ...rest } = spec;
-  const notBefore = changed(spec.notBefore, edit.notBefore);
-  const expires = changed(spec.expires, edit.expires);
-  const timeoutMs = changed(spec.timeoutMs, edit.timeoutMs);
-  if (notBefore !== undefined && expires !== undefined && expires <= notBefore) {
+  const changed = changeUserFields(spec, edit);
+  if (canNeverStart(changed)) {
     throw new BlanketError(
       "FIELD_INVALID",
       "expires must be later than notBefore, or the task could never start; change one or both.",
@@ -40,20 +33,12 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
     );
   }
   return {
-    ...rest,
+    ...changed,
     environment: changedEnvironment(spec.environment, edit.environment ?? {}),
     tags: edit.tags === undefined ? spec.tags : [...new Set(edit.tags)].toSorted(),
-    priority: edit.priority ?? spec.priority,
-    onLost: edit.onLost ?? spec.onLost,
-    ...(notBefore === undefined ? {} : { notBefore }),
-    ...(expires === undefined ? {} : { expires }),
-    ...(timeoutMs === undefined ? {} : { timeoutMs }),
+
     files: changedFiles(spec.files, edit),
   };
-}
-
-function changed(before: number | undefined, given: number | null | undefined): number | undefined {
-  return given === undefined ? before : (given ?? undefined);
 }
 
 function changedEnvironment(

@@ -1,5 +1,5 @@
 import { formatDuration } from "../duration.ts";
-import type { OnLost } from "./spec.ts";
+import type { OnLost } from "./user-fields.ts";
 
 /** How long a node must be unreachable before its attempts count as lost, if `onLost` allows it. */
 export const ownerAwayMs = 30_000;

@@ -1,10 +1,7 @@
-import type { Canonical } from "../canonical.ts";
-import { canonicalBytes } from "../canonical.ts";
+import { type Canonical, canonicalBytes } from "../canonical.ts";
 import { hexOf, type Hash } from "../ids.ts";
 import type { Retention } from "./retention.ts";
-
-/** The policy for a claimed task whose outcome cannot be determined (docs/protocol.md). */
-export type OnLost = "hold" | "rerun" | "skip";
+import type { UserFields } from "./user-fields.ts";
 
 /** Controls automatic retries. Copied from the task type at submission. */
 export interface RetryPolicy {
@@ -40,7 +37,7 @@ export interface FileReference {
 }
 
 /** The definition of a task. Set at submission, and editable only before the task is claimed. */
-export interface TaskSpec {
+export interface TaskSpec extends UserFields {
   readonly type: string;
   /** The task's own variables. The type's defaults are merged in at execution. */
   readonly environment: Readonly<Record<string, string>>;
@@ -55,15 +52,6 @@ export interface TaskSpec {
   readonly givenHash?: string;
   /** Identifies which of several submissions with the same key created the task. */
   readonly nonce?: string;
-  /** Higher runs first. */
-  readonly priority: number;
-  /** The task is not claimed before this time, in unix milliseconds. */
-  readonly notBefore?: number;
-  /** The task is not claimed after this time, in unix milliseconds. */
-  readonly expires?: number;
-  /** Overrides the type's timeout, in milliseconds; 0 means none. */
-  readonly timeoutMs?: number;
-  readonly onLost: OnLost;
   readonly retry: RetryPolicy;
   readonly files: readonly FileReference[];
   /** Copied at submission, so that all nodes apply the same retention. */

@@ -1,5 +1,6 @@
-import type { FileReference, OnLost } from "./spec.ts";
+import type { FileReference } from "./spec.ts";
 import type { TaskState } from "./state.ts";
+import type { UserFieldsView } from "./user-fields.ts";
 
 export interface AttemptView {
   readonly attempt: number;
@@ -17,7 +18,7 @@ export interface AttemptView {
  * A task as the REST API returns it. Fields from the original Blanket keep its empty values (0 and
  * ""); newer fields are null when unset. `…Ts` fields are unix seconds and `…At` are RFC 3339.
  */
-export interface TaskView {
+export interface TaskView extends UserFieldsView {
   readonly id: string;
   readonly type: string;
   readonly state: TaskState;
@@ -35,11 +36,7 @@ export interface TaskView {
   /** The task's directory on `node`. Empty if it does not exist yet or its path is unknown. */
   readonly resultDir: string;
   readonly typeDigest: string;
-  /** Seconds; 0 means none. */
-  readonly timeout: number;
-  readonly priority: number;
   readonly key: string | null;
-  readonly onLost: OnLost;
   readonly attempt: number;
   readonly attempts: readonly AttemptView[];
   readonly exitCode: number | null;
@@ -58,6 +55,4 @@ export interface TaskView {
   readonly finishedAt: string | null;
   readonly lastUpdatedTs: number;
   readonly lastUpdatedAt: string;
-  readonly notBefore: string | null;
-  readonly expires: string | null;
 }

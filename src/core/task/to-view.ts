@@ -4,6 +4,7 @@ import { rfc3339 } from "../rfc3339.ts";
 import type { Started, TaskRecord } from "./record.ts";
 import { isFinal, type TaskState } from "./state.ts";
 import type { AttemptView, TaskView } from "./task-view.ts";
+import { userFieldsView } from "./user-fields.ts";
 
 /** The progress that the task last reported. Kept in memory only. */
 export interface Progress {
@@ -45,9 +46,9 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     resultDir: context.resultDirectory,
     node: nodeOf(value, started, context),
     ...runFields(record, started, context),
-    priority: spec.priority,
+
     key: spec.key ?? null,
-    onLost: spec.onLost,
+
     attempt: value.n,
     attempts: attemptsOf(record, outcome, context),
     ...endFields(outcome),
@@ -77,7 +78,7 @@ function runFields(record: TaskRecord, started: Started | undefined, context: Vi
     pid: started?.pid ?? 0,
     workerId: started?.worker ?? "",
     typeDigest: started?.typeDigest ?? context.type.digest,
-    timeout: timeoutMs / 1_000,
+    ...userFieldsView(spec, timeoutMs),
   };
 }
 
@@ -86,7 +87,7 @@ function timeFields(
   started: Started | undefined,
   outcome: Outcome | undefined,
 ) {
-  const { value, spec } = record.decided;
+  const { value } = record.decided;
   const finishedAt = value.phase === "CLOSED" ? (outcome?.at ?? record.createdAt) : undefined;
   const updatedAt = Math.max(record.createdAt, started?.at ?? 0, finishedAt ?? 0);
   return {
@@ -98,8 +99,6 @@ function timeFields(
     finishedAt: timeText(finishedAt),
     lastUpdatedTs: seconds(updatedAt),
     lastUpdatedAt: rfc3339(updatedAt),
-    notBefore: timeText(spec.notBefore),
-    expires: timeText(spec.expires),
   };
 }
 

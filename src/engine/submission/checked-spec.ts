@@ -1,6 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
+import { pickUserFields } from "../../core/task/user-fields.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { callNode } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
@@ -24,7 +25,9 @@ export async function checkedSpec(
   const checker = checkerFor(deps, submission.type);
   if (checker === undefined) return specOf(deps, submission, submittedBy);
   const question = { kind: "check", submission, submittedBy } as const;
-  return (await callNode(deps, checker, question, "spec")).spec;
+  const { spec } = await callNode(deps, checker, question, "spec");
+  // An older node leaves out the options that it does not know.
+  return { ...spec, ...pickUserFields(submission) };
 }
 
 /** A node that could check a submission whose type is not here. */

@@ -9,6 +9,7 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { RetentionRule } from "../../core/task/retention.ts";
 import { specSizeBytes, type TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
+import { pickUserFields, withoutTimes } from "../../core/task/user-fields.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 
 interface SubmissionSpecDeps {
@@ -80,7 +81,7 @@ function specFrom(
   type: TaskType,
   submittedBy: string,
 ): TaskSpec {
-  const { key, notBefore, expires, timeoutMs, files } = submission;
+  const { key, files } = submission;
   const given = submission.key === undefined ? undefined : givenHash(hash, submission);
   return {
     type: submission.type,
@@ -88,11 +89,9 @@ function specFrom(
     tags: [...new Set([...type.tags, ...submission.tags])].toSorted(),
     ...(key === undefined ? {} : { key }),
     ...(given === undefined ? {} : { givenHash: given }),
-    priority: submission.priority ?? type.priority,
-    ...(notBefore === undefined ? {} : { notBefore }),
-    ...(expires === undefined ? {} : { expires }),
-    ...(timeoutMs === undefined ? {} : { timeoutMs }),
-    onLost: submission.onLost ?? type.onLost,
+    priority: type.priority,
+    onLost: type.onLost,
+    ...pickUserFields(submission),
     retry: type.retry,
     files: files.map(({ path, sha256, sizeBytes }) => ({ path, sha256, sizeBytes })),
     submittedBy,
@@ -123,7 +122,7 @@ export function asksForSame(
  * take files in the order in which they are given.
  */
 function givenHash(hash: EnginePorts["hash"], submission: Submission): string {
-  const { notBefore: _notBefore, expires: _expires, files, ...chosen } = submission;
+  const { files, ...chosen } = withoutTimes(submission);
   const parts = files.map(({ path, sha256 }) => [path, sha256]);
   return hexOf(hash(canonicalBytes({ ...chosen, tags: chosen.tags.toSorted(), files: parts })));
 }

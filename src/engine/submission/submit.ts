@@ -5,6 +5,7 @@ import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
+import { withoutTimes } from "../../core/task/user-fields.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
@@ -77,13 +78,7 @@ async function accept(deps: SubmitterDeps, spec: TaskSpec, retryOf?: TaskId): Pr
 async function retry(deps: SubmitterDeps, of: TaskRecord, submittedBy: string): Promise<Accepted> {
   refuseWhenFull(deps);
   await bringUploads(deps, of, of.decided.spec.files);
-  const {
-    key: _key,
-    givenHash: _givenHash,
-    notBefore: _notBefore,
-    expires: _expires,
-    ...rest
-  } = of.decided.spec;
+  const { key: _key, givenHash: _givenHash, ...rest } = withoutTimes(of.decided.spec);
   return accept(deps, { ...rest, submittedBy }, of.id);
 }
 

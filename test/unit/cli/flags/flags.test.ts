@@ -15,12 +15,8 @@ import { parseFlags } from "../../../../src/cli/fast/parse-flags.ts";
 import { readFilter } from "../../../../src/cli/flags/filter.ts";
 import { psFlags } from "../../../../src/cli/flags/flag-table.ts";
 import { screenFor } from "../../../../src/cli/flags/output-form.ts";
-import {
-  readStart,
-  readUpload,
-  readVariables,
-  shellLine,
-} from "../../../../src/cli/flags/task-flags.ts";
+import { readUpload, readVariables, shellLine } from "../../../../src/cli/flags/task-flags.ts";
+import { readStart } from "../../../../src/cli/flags/user-fields.ts";
 import { readPsOptions } from "../../../../src/cli/ps/ps.ts";
 
 describe("where a node is", () => {

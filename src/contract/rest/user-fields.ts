@@ -1,0 +1,138 @@
+import { Type, type Static, type TOptional, type TSchema } from "typebox";
+
+import { parseDuration, durationAdvice } from "../../core/duration.ts";
+import { parseTime, timeAdvice } from "../../core/parse-time.ts";
+import type {
+  UserFieldName,
+  UserFields,
+  UserFieldsView,
+  UserFieldChanges,
+} from "../../core/task/user-fields.ts";
+import { Rfc3339 } from "../routes/shared.ts";
+import { invalid } from "../schema/text-checks.ts";
+
+/** One of a task's options in the REST API. Request schemas, parsers and client types derive from it. */
+interface RestField<Name extends UserFieldName, Body extends TSchema, View extends TSchema> {
+  /** Its name in the spec. */
+  readonly field: Name;
+  readonly body: Body;
+  readonly description: string;
+  /** What an edit that sets it to null does. Absent if it cannot be cleared. */
+  readonly onNull?: string;
+  readonly view: View;
+  /** @throws FIELD_INVALID */
+  parse(given: Static<Body>): Required<UserFields>[Name];
+}
+
+function restField<Name extends UserFieldName, Body extends TSchema, View extends TSchema>(
+  declaration: RestField<Name, Body, View>,
+) {
+  return declaration;
+}
+
+function timeField<Name extends "notBefore" | "expires">(field: Name, description: string) {
+  return restField({
+    field,
+    body: Type.Union([Type.String(), Type.Number()], { examples: ["2026-11-24T10:00:00Z"] }),
+    description: `${description} RFC 3339 (2026-11-24T10:00:00Z) or unix seconds.`,
+    onNull: "clears it",
+    view: Type.Union([Rfc3339, Type.Null()]),
+    parse: (given) => parseTime(given) ?? refuse(field, given, `a valid time; ${timeAdvice}`),
+  });
+}
+
+const onLostChoice = Type.Enum(["hold", "rerun", "skip"]);
+
+/** Keyed by the name in requests and responses. */
+const restFields = {
+  priority: restField({
+    field: "priority",
+    body: Type.Integer({ minimum: -1_000_000_000, maximum: 1_000_000_000 }),
+    description: "Higher runs first. A new task defaults to its type's priority, or 0.",
+    view: Type.Integer({ description: "Higher runs first." }),
+    parse: (given) => given,
+  }),
+  notBefore: timeField("notBefore", "Do not start the task before this time."),
+  expires: timeField("expires", "Do not start the task after this time."),
+  timeout: restField({
+    field: "timeoutMs",
+    body: Type.Union([Type.Number(), Type.String()], { examples: ["1h30m"] }),
+    description:
+      'Overrides the type\'s timeout: seconds or a duration such as "1h30m". 0 disables it.',
+    onNull: "restores the type's timeout",
+    view: Type.Number({ description: "In seconds; 0 means no timeout.", examples: [3600] }),
+    parse: (given) =>
+      parseDuration(given) ?? refuse("timeout", given, `a valid duration; ${durationAdvice}`),
+  }),
+  onLost: restField({
+    field: "onLost",
+    body: onLostChoice,
+    description: "What to do if the task's node is lost: hold the task, rerun it, or skip it.",
+    view: onLostChoice,
+    parse: (given) => given,
+  }),
+} satisfies Record<keyof UserFieldsView, unknown>;
+
+type RestFields = typeof restFields;
+type RestName = keyof RestFields;
+type AnyField = RestField<UserFieldName, TSchema, TSchema>;
+type NullIfOptional<Name extends RestName> = Extract<
+  UserFieldChanges[RestFields[Name]["field"]],
+  null
+>;
+
+/** The options in the body of a submission. */
+export type UserFieldsBody = { readonly [Name in RestName]?: Static<RestFields[Name]["body"]> };
+
+/** The options in the body of an edit. */
+export type UserFieldsEditBody = {
+  readonly [Name in RestName]?: Static<RestFields[Name]["body"]> | NullIfOptional<Name>;
+};
+
+type Properties<Body> = {
+  [Name in keyof Body]-?: TOptional<Type.TUnsafe<Exclude<Body[Name], undefined>>>;
+};
+
+const entries = Object.entries(restFields) as [RestName, AnyField][];
+
+function mapFields(toSchema: (field: AnyField) => TSchema): unknown {
+  return Object.fromEntries(entries.map(([name, field]) => [name, toSchema(field)]));
+}
+
+export const submitProperties = mapFields(({ body, description }) =>
+  Type.Optional(Type.With(body, { description })),
+) as Properties<UserFieldsBody>;
+
+export const editProperties = mapFields(({ body, description, onNull }) => {
+  if (onNull === undefined) return Type.Optional(Type.With(body, { description }));
+  const { examples } = body as { readonly examples?: unknown[] };
+  const options = { description: `${description} null ${onNull}.`, ...(examples && { examples }) };
+  return Type.Optional(
+    Type.Union([...(Type.IsUnion(body) ? body.anyOf : [body]), Type.Null()], options),
+  );
+}) as Properties<UserFieldsEditBody>;
+
+export const viewProperties = mapFields(({ view }) => view) as {
+  [Name in RestName]: RestFields[Name]["view"];
+};
+
+/** Converts the options of a validated submission to their stored form. @throws FIELD_INVALID */
+export function parseUserFields(body: UserFieldsBody): Partial<UserFields> {
+  return parseUserFieldChanges(body) as Partial<UserFields>;
+}
+
+/** The same for an edit, in which null stays null. @throws FIELD_INVALID */
+export function parseUserFieldChanges(body: UserFieldsEditBody): UserFieldChanges {
+  const parsed = entries.flatMap(([name, { field, parse }]) => {
+    const given = body[name];
+    return given === undefined ? [] : [[field, given === null ? null : parse(given)]];
+  });
+  return Object.fromEntries(parsed) as UserFieldChanges;
+}
+
+function refuse(name: string, given: unknown, expected: string): never {
+  throw invalid(
+    name,
+    `${name} is ${JSON.stringify(given).slice(0, 80)}, which is not ${expected}.`,
+  );
+}

@@ -1,0 +1,92 @@
+import { rfc3339 } from "../rfc3339.ts";
+
+// The options that a user sets on a task. The spec, the submission, the edit and the view are all
+// derived from this file. docs/contributing.md lists the other places that a new option needs.
+
+/** The policy for a claimed task whose outcome cannot be determined (docs/protocol.md). */
+export type OnLost = "hold" | "rerun" | "skip";
+
+/** The options as they are stored in a task's spec. Use only whole numbers. */
+export interface UserFields {
+  /** Higher runs first. */
+  readonly priority: number;
+  /** The task is not claimed before this time, in unix milliseconds. */
+  readonly notBefore?: number;
+  /** The task is not claimed after this time, in unix milliseconds. */
+  readonly expires?: number;
+  /** Overrides the type's timeout; 0 means none. */
+  readonly timeoutMs?: number;
+  readonly onLost: OnLost;
+}
+
+export type UserFieldName = keyof UserFields;
+
+/** An edit of the options: an absent field is unchanged, and null clears an optional one. */
+export type UserFieldChanges = {
+  readonly [Name in UserFieldName]?:
+    | Required<UserFields>[Name]
+    | (undefined extends UserFields[Name] ? null : never);
+};
+
+interface FieldRule {
+  /**
+   * An absolute time. A manual retry drops it. It does not tell two submissions under one key apart,
+   * because clients compute it anew from a delay each time.
+   */
+  readonly isTime?: true;
+}
+
+const rules: Readonly<Record<UserFieldName, FieldRule>> = {
+  priority: {},
+  notBefore: { isTime: true },
+  expires: { isTime: true },
+  timeoutMs: {},
+  onLost: {},
+};
+
+const names = Object.keys(rules) as readonly UserFieldName[];
+
+/** The options as the REST API returns them. `timeoutMs` is the one in effect. */
+export function userFieldsView(fields: UserFields, timeoutMs: number) {
+  return {
+    priority: fields.priority,
+    notBefore: fields.notBefore === undefined ? null : rfc3339(fields.notBefore),
+    expires: fields.expires === undefined ? null : rfc3339(fields.expires),
+    timeout: timeoutMs / 1_000,
+    onLost: fields.onLost,
+  };
+}
+
+export type UserFieldsView = Readonly<ReturnType<typeof userFieldsView>>;
+
+export const userFieldViewNames = Object.keys(
+  userFieldsView({ priority: 0, onLost: "hold" }, 0),
+) as readonly (keyof UserFieldsView)[];
+
+/** The options that are set in `source`, without its other properties. */
+export function pickUserFields(source: Partial<UserFields>): Partial<UserFields> {
+  const given = names.filter((name) => source[name] !== undefined);
+  return Object.fromEntries(given.map((name) => [name, source[name]]));
+}
+
+export function changeUserFields<T extends Partial<UserFields>>(
+  before: T,
+  changes: UserFieldChanges,
+): T {
+  const after: Record<string, unknown> = { ...before };
+  for (const name of names) {
+    if (changes[name] === null) delete after[name];
+    else if (changes[name] !== undefined) after[name] = changes[name];
+  }
+  return after as T;
+}
+
+export function withoutTimes<T extends Partial<UserFields>>(source: T): T {
+  const times = names.filter((name) => rules[name].isTime);
+  return changeUserFields(source, Object.fromEntries(times.map((name) => [name, null])));
+}
+
+/** Whether the task would expire before it may start. */
+export function canNeverStart({ notBefore, expires }: Partial<UserFields>): boolean {
+  return notBefore !== undefined && expires !== undefined && expires <= notBefore;
+}
