@@ -41,6 +41,7 @@ export const errorKinds = {
   CLUSTER_FOREIGN: "conflict",
   TASK_GONE: "conflict",
   TOKEN_EXISTS: "conflict",
+  FEATURE_UNSUPPORTED: "conflict",
   TOKEN_REQUIRED: "unauthenticated",
   TOKEN_INVALID: "unauthenticated",
   TASK_CHANGED: "outdated",

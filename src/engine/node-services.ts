@@ -139,6 +139,7 @@ function createConsensusServices(deps: ConsensusDeps, { dropExpiredKey }: NodeCa
   });
   const votes: Votes = createVotes({
     self,
+    features: options.features,
     store,
     clock,
     replica,

@@ -15,6 +15,7 @@ import { createTomlTypes } from "../adapters/types-toml/types-toml.ts";
 import type { KeptCluster } from "../contract/config/cluster.ts";
 import type { NodeConfig, NodeOptions, RunningNode } from "../contract/config/config.ts";
 import { peerAddressOf } from "../contract/config/peer-address.ts";
+import { supportedFeatures } from "../core/features.ts";
 import type { NodeId } from "../core/ids.ts";
 import { commit, version } from "../core/version.ts";
 import type { EnginePorts } from "../engine/base/ports.ts";
@@ -87,6 +88,7 @@ async function build(
     logBytesMax: config.logBytesMax,
     retention: config.retention,
     daemonPid: process.pid,
+    features: supportedFeatures,
     version: versionInfo,
     config: { ...shownConfig(config) },
     joinToken: () => joinToken(cluster, network.addresses()),

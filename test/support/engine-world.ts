@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { openLevelStore } from "../../src/adapters/store-level/store-level.ts";
 import { createTomlTypes } from "../../src/adapters/types-toml/types-toml.ts";
+import { supportedFeatures } from "../../src/core/features.ts";
 import type { NodeId } from "../../src/core/ids.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
@@ -148,6 +149,7 @@ const engineOptions: EngineOptions = {
   logBytesMax: 1_000_000,
   retention: {},
   daemonPid: 4_242,
+  features: supportedFeatures,
   version: { version: "0", commit: null, node: "v24", platform: "test" },
   config: {},
   joinToken: () => "blanket1_test",

@@ -123,6 +123,7 @@ export const spec = compiledOnce(
     givenHash: Type.Optional(text),
     nonce: Type.Optional(text),
     ...userFields.properties,
+    requires: Type.Optional(texts),
     retry: Type.Object({
       attempts: count,
       backoff: Type.Union([

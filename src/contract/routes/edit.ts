@@ -60,7 +60,14 @@ const edits = {
   }),
   answers: { 200: Task },
   answerHeaders: revisionTag,
-  errors: [...taskFaults, "FILE_UNKNOWN", "TRANSITION_ILLEGAL", "TASK_CHANGED", "TASK_UNDECIDED"],
+  errors: [
+    ...taskFaults,
+    "FEATURE_UNSUPPORTED",
+    "FILE_UNKNOWN",
+    "TRANSITION_ILLEGAL",
+    "TASK_CHANGED",
+    "TASK_UNDECIDED",
+  ],
 } as const satisfies Partial<Route>;
 
 export const editTask = {

@@ -45,6 +45,10 @@ export const Node = Type.Object(
     slots: Type.Object({ total: Type.Integer(), free: Type.Integer() }),
     addresses: Type.Array(Type.String({ examples: ["/ip4/192.168.1.20/tcp/8774"] })),
     version: Type.String({ examples: ["0.1.0"] }),
+    features: Type.Array(Type.String(), {
+      description: "Features that tasks can require, and that this node supports.",
+      examples: [[]],
+    }),
     boot: Type.Integer({ description: "How many times the node has started." }),
     lastSeenAt: Rfc3339,
     load: Type.Array(Type.Number()),

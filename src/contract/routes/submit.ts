@@ -104,6 +104,7 @@ export const submitTask = {
   answerHeaders: { Location: "The task's path. Not set when an array is submitted." },
   errors: [
     ...taskFaults,
+    "FEATURE_UNSUPPORTED",
     "KEY_REUSED",
     "QUEUE_FULL",
     "STREAMS_TOO_MANY",

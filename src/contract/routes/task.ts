@@ -51,6 +51,10 @@ export const Task = Type.Object(
       description: "Tags that a worker must have to run the task.",
       examples: [["bash", "unix"]],
     }),
+    requires: Type.Array(Type.String(), {
+      description: "Features that a node must support to run the task.",
+      examples: [[]],
+    }),
     defaultEnv: Type.Record(Type.String(), Type.String(), {
       description:
         "The type's defaults merged with the task's variables. Values that look like secrets are masked.",

@@ -175,7 +175,13 @@ export const retryTask = {
   query: force("Also of one that is held: it may then run twice."),
   answers: { 201: Task },
   answerHeaders: { Location: "The path of the new task." },
-  errors: ["TRANSITION_ILLEGAL", "TASK_UNDECIDED", "QUEUE_FULL", "NODE_AWAY"],
+  errors: [
+    "TRANSITION_ILLEGAL",
+    "TASK_UNDECIDED",
+    "QUEUE_FULL",
+    "NODE_AWAY",
+    "FEATURE_UNSUPPORTED",
+  ],
 } as const satisfies Route;
 
 const percent = Type.Number({

@@ -28,6 +28,7 @@ const submission = Type.Object({
   tags: texts,
   key: Type.Optional(text),
   ...Type.Partial(userFields).properties,
+  requires: Type.Optional(texts),
   files: listOf(fileReference),
 });
 

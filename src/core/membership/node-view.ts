@@ -30,6 +30,7 @@ export interface NodeView {
   readonly slots: { readonly total: number; readonly free: number };
   readonly addresses: readonly string[];
   readonly version: string;
+  readonly features: readonly string[];
   /** The number of times the node has started. */
   readonly boot: number;
   /** RFC 3339. */

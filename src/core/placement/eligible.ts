@@ -1,7 +1,14 @@
+import { type Requirements, userTags } from "../features.ts";
+import type { TaskSpec } from "../task/spec.ts";
+
 /** The requirements that a worker must meet to run a task. */
-export interface Needs {
+export interface Needs extends Requirements {
   readonly type: string;
   readonly tags: readonly string[];
+}
+
+export function needsOf({ type, tags, requires }: TaskSpec): Needs {
+  return { type, tags: userTags(tags), ...(requires && { requires }) };
 }
 
 /** Keeps the order of `needed`. */
@@ -15,5 +22,5 @@ export function hasTags(needed: readonly string[], has: ReadonlySet<string>): bo
 
 /** Equal needs give equal keys. Tasks with the same key share a ready queue. */
 export function needsKey(needs: Needs): string {
-  return JSON.stringify([needs.type, needs.tags]);
+  return JSON.stringify([needs.type, needs.tags, needs.requires]);
 }

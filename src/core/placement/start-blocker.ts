@@ -1,3 +1,4 @@
+import { supports } from "../features.ts";
 import { type Clocks, claimableInMs } from "../task/claimable-at.ts";
 import { traitsOf } from "../task/kind.ts";
 import type { TaskRecord } from "../task/record.ts";
@@ -13,12 +14,16 @@ export type StartBlocker =
   | { readonly kind: "recovering" }
   | { readonly kind: "expired" }
   /** Its start time or its retry delay has not passed. */
-  | { readonly kind: "delayed"; readonly waitMs: number };
+  | { readonly kind: "delayed"; readonly waitMs: number }
+  /** It requires a feature that this node lacks. Another node may run it. */
+  | { readonly kind: "unsupported" };
 
 /** What a node knows about a task besides its record. */
 export interface StartFacts extends Clocks {
   readonly heldReason?: string | undefined;
   readonly isRecovering?: boolean;
+  /** The features that this node supports. */
+  readonly features?: readonly string[];
 }
 
 type StartRecord = Pick<TaskRecord, "decided" | "seq" | "forced">;
@@ -38,5 +43,6 @@ export function startBlocker(record: StartRecord, facts: StartFacts): StartBlock
   if (facts.isRecovering === true) return { kind: "recovering" };
   if (isExpired) return { kind: "expired" };
   const waitMs = claimableInMs(record, facts);
-  return waitMs > 0 ? { kind: "delayed", waitMs } : undefined;
+  if (waitMs > 0) return { kind: "delayed", waitMs };
+  return supports(spec, facts.features) ? undefined : { kind: "unsupported" };
 }

@@ -1,7 +1,13 @@
 import { BlanketError } from "../errors.ts";
+import { missingFeatures } from "../features.ts";
 import { limits } from "../limits.ts";
-import type { FileReference, TaskSpec } from "./spec.ts";
-import { type UserFieldChanges, changeUserFields, canNeverStart } from "./user-fields.ts";
+import { withRequirements, type FileReference, type TaskSpec } from "./spec.ts";
+import {
+  type UserFieldChanges,
+  changeUserFields,
+  canNeverStart,
+  featuresOfFields,
+} from "./user-fields.ts";
 
 /**
  * Changes to an unclaimed task. An absent field is left unchanged and null clears it. Times are in
@@ -32,13 +38,15 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
       { field: edit.expires === undefined ? "notBefore" : "expires" },
     );
   }
-  return {
+  const edited = {
     ...changed,
     environment: changedEnvironment(spec.environment, edit.environment ?? {}),
-    tags: edit.tags === undefined ? spec.tags : [...new Set(edit.tags)].toSorted(),
-
+    tags: edit.tags === undefined ? spec.tags : [...new Set(edit.tags)],
     files: changedFiles(spec.files, edit),
   };
+  // Clearing an option also drops the requirement that came with it.
+  const others = missingFeatures(spec, featuresOfFields(spec));
+  return withRequirements(edited, [...others, ...featuresOfFields(edited)]);
 }
 
 function changedEnvironment(

@@ -1,4 +1,5 @@
 import { type Canonical, canonicalBytes } from "../canonical.ts";
+import { type Requirements, userTags, featureTag } from "../features.ts";
 import { hexOf, type Hash } from "../ids.ts";
 import type { Retention } from "./retention.ts";
 import type { UserFields } from "./user-fields.ts";
@@ -37,7 +38,7 @@ export interface FileReference {
 }
 
 /** The definition of a task. Set at submission, and editable only before the task is claimed. */
-export interface TaskSpec extends UserFields {
+export interface TaskSpec extends UserFields, Requirements {
   readonly type: string;
   /** The task's own variables. The type's defaults are merged in at execution. */
   readonly environment: Readonly<Record<string, string>>;
@@ -58,6 +59,14 @@ export interface TaskSpec extends UserFields {
   readonly retention?: Retention;
   /** The name of the submitter's access token, or `local`. */
   readonly submittedBy: string;
+}
+
+/** Returns `spec` with exactly these requirements, and with their tags. */
+export function withRequirements(spec: TaskSpec, features: readonly string[]): TaskSpec {
+  const requires = [...new Set(features)].toSorted();
+  const tags = [...userTags(spec.tags), ...requires.map(featureTag)].toSorted();
+  const { requires: _before, ...rest } = spec;
+  return { ...rest, tags, ...(requires.length === 0 ? {} : { requires }) };
 }
 
 /** SHA-256 of the whole spec in hexadecimal. Register values refer to a spec by this hash. */

@@ -28,6 +28,8 @@ export interface TaskView extends UserFieldsView {
   /** The last checkpoint that an attempt saved for later attempts. */
   readonly checkpoint: string | null;
   readonly tags: readonly string[];
+  /** Features that a node must support to run the task. */
+  readonly requires: readonly string[];
   /** The merged environment. Values are masked if their names look like secrets. */
   readonly defaultEnv: Readonly<Record<string, string>>;
   readonly pid: number;

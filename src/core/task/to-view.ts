@@ -1,3 +1,4 @@
+import { userTags } from "../features.ts";
 import type { NodeId } from "../ids.ts";
 import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
@@ -42,7 +43,8 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     reason: context.reason ?? outcome?.reason ?? null,
     ...progressFields(context),
     checkpoint: record.checkpoint?.text ?? null,
-    tags: spec.tags,
+    tags: userTags(spec.tags),
+    requires: spec.requires ?? [],
     resultDir: context.resultDirectory,
     node: nodeOf(value, started, context),
     ...runFields(record, started, context),

@@ -34,6 +34,8 @@ interface FieldRule {
    * because clients compute it anew from a delay each time.
    */
   readonly isTime?: true;
+  /** The feature that a task with this option requires. Set it if ignoring the option is wrong. */
+  readonly feature?: string;
 }
 
 const rules: Readonly<Record<UserFieldName, FieldRule>> = {
@@ -79,6 +81,11 @@ export function changeUserFields<T extends Partial<UserFields>>(
     else if (changes[name] !== undefined) after[name] = changes[name];
   }
   return after as T;
+}
+
+/** The features that the options set in `source` require. */
+export function featuresOfFields(source: Partial<UserFields>): readonly string[] {
+  return names.flatMap((name) => (source[name] === undefined ? [] : (rules[name].feature ?? [])));
 }
 
 export function withoutTimes<T extends Partial<UserFields>>(source: T): T {

@@ -1,5 +1,7 @@
+import { missingFeatures, describeFeatures } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { whyNotHere } from "../../core/placement/why-not-here.ts";
 import { tagsToRun, type WorkerGroup } from "../../core/placement/why.ts";
@@ -38,9 +40,8 @@ export async function explainTask(
 }
 
 function tagsFor(deps: ExplainDeps, { decided }: TaskRecord): readonly string[] | null {
-  const { spec } = decided;
-  const fault = clusterTypeFault(deps, spec.type);
-  return tagsToRun(spec, fault, workerGroups(deps, spec.type)) ?? null;
+  const needs = needsOf(decided.spec);
+  return tagsToRun(needs, clusterTypeFault(deps, needs.type), workerGroups(deps, needs)) ?? null;
 }
 
 function nodeWhy(deps: ExplainDeps, record: TaskRecord, node: NodeView): NodeWhy {
@@ -72,20 +73,22 @@ function isThere(state: NodeView["state"]): boolean {
 
 /** Why it does not claim a task that anybody may; empty where nothing is in the way. */
 function reasonOf(deps: ExplainDeps, record: TaskRecord, node: NodeView): string {
-  const { spec } = record.decided;
+  const needs = needsOf(record.decided.spec);
+  const missing = missingFeatures(needs, node.features);
+  if (missing.length > 0) return `does not support ${describeFeatures(missing)}; upgrade it`;
   const seen = deps.members.find(node.id as NodeId);
   const isOwn = node.id === deps.options.nodeId;
   const fault = isOwn
-    ? typeFault(deps.ports.types.lookup(spec.type))
-    : seen?.member.types[spec.type] === undefined
+    ? typeFault(deps.ports.types.lookup(needs.type))
+    : seen?.member.types[needs.type] === undefined
       ? "missing"
       : undefined;
   const others = seen === undefined ? [] : groupsOf(seen);
   const groups = isOwn ? deps.workers.summary() : others;
   if (!isThere(node.state)) {
-    return whyNotHere(spec, fault, groups.map(idle)) || "could run it: it does when it is back";
+    return whyNotHere(needs, fault, groups.map(idle)) || "could run it: it does when it is back";
   }
-  return node.cordoned ? "is cordoned" : whyNotHere(spec, fault, groups);
+  return node.cordoned ? "is cordoned" : whyNotHere(needs, fault, groups);
 }
 
 /** Of a node that is away it matters what it can do, not what it was doing. */

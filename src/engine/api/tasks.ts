@@ -11,6 +11,7 @@ import { isWithKeeper, type Runs } from "../execution/runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
 import { openUpload } from "../files/open-upload.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Listing } from "../query/listing.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
@@ -81,8 +82,11 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       const make = async (of: TaskRecord) =>
         presenter.show((await deps.submitter.retry(of, submittedBy)).record);
       if (isOver) return make(found);
-      if (isForced) return taskActions.replace(found.id, make);
-      throw illegal(found, presenter, "has not ended and can't be retried; cancel it first");
+      if (!isForced)
+        throw illegal(found, presenter, "has not ended and can't be retried; cancel it first");
+      // Checked before the task is given up, which cannot be undone.
+      assertClusterSupports(deps, found.decided.spec);
+      return taskActions.replace(found.id, make);
     },
     async progress(idOrPrefix, percent, note, attempt) {
       const record = await deps.lookup.record(idOrPrefix);

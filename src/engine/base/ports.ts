@@ -33,6 +33,8 @@ export interface EngineOptions {
   /** Tags of the node's own workers. */
   readonly tags: readonly string[];
   readonly slots: number;
+  /** The features that this node supports (see core/features.ts). */
+  readonly features: readonly string[];
   /** Addresses by which the cluster may be found, beside those that are known from before. */
   readonly seeds: readonly string[];
   /** The part of the daemon's own environment that tasks get. */

@@ -1,5 +1,6 @@
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { supports } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { RegisterState } from "../../core/register/acceptor-state.ts";
 import {
@@ -60,6 +61,8 @@ export interface Votes {
 
 export interface VotesDeps {
   readonly self: NodeId;
+  /** This node casts no first vote on a task that requires any other feature. */
+  readonly features: readonly string[];
   readonly store: Store;
   readonly clock: Clock;
   readonly replica: Replica;
@@ -112,6 +115,8 @@ export function createVotes(deps: VotesDeps): Votes {
       if (request?.voters.includes(deps.self) !== true) return write([]);
       const { id, epoch } = request;
       while (!isHeld(state, id, epoch)) await fetchVote(state, id, epoch);
+      const isFirst = state.votes.get(id)?.get(epoch) === undefined;
+      if (isFirst && !supports(record.decided.spec, deps.features)) return write([]);
       return write(owed(state, request));
     },
     release: (id) => letGo(state, id),

@@ -1,5 +1,5 @@
 import type { TaskId } from "../../core/ids.ts";
-import { hasTags, type Needs } from "../../core/placement/eligible.ts";
+import { hasTags, type Needs, needsOf } from "../../core/placement/eligible.ts";
 import {
   createReadyQueues,
   type ReadyQueues,
@@ -131,6 +131,7 @@ function waitFor(state: State, task: LiveTask, blocker: StartBlocker): void {
     case "recovering":
       return;
     case "paused":
+    case "unsupported":
       return watchExpiry(state, task);
     case "held":
       return void state.held.add(task.id);
@@ -188,7 +189,8 @@ function pickFor(state: State, group: SlotGroup, worker: Worker): boolean {
     // Check again: timers can fire late, and an edit may just have changed what the task needs.
     const blocker = deps.startGate.blocker(task.working);
     if (blocker !== undefined) waitFor(state, task, blocker);
-    else if (accepts(task.working.decided.spec) && callbacks.take(task, worker)) return true;
+    else if (accepts(needsOf(task.working.decided.spec)) && callbacks.take(task, worker))
+      return true;
     else state.timers.at(deps.ports.clock.now() + claimAgainMs, task.id);
   }
   return false;
@@ -217,7 +219,7 @@ function freeWorkerFor(state: State, needs: Needs): Worker | undefined {
 }
 
 function waitingTask({ id, createdAt, fast, decided }: TaskRecord): WaitingTask {
-  const { type, tags, priority } = decided.spec;
+  const { priority } = decided.spec;
   const isNamed = fast !== undefined && decided.value.n === 0;
-  return { id, priority, createdAt, needs: { type, tags }, ...(isNamed ? { fast } : {}) };
+  return { id, priority, createdAt, needs: needsOf(decided.spec), ...(isNamed ? { fast } : {}) };
 }

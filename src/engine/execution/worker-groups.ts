@@ -1,6 +1,8 @@
+import { supports } from "../../core/features.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
+import type { Needs } from "../../core/placement/eligible.ts";
 import type { TypeFault, WorkerGroup } from "../../core/placement/why.ts";
-import type { EnginePorts } from "../base/ports.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Members } from "../membership/members.ts";
 import { typeFault } from "./attempt-plan.ts";
@@ -8,6 +10,7 @@ import type { Workers } from "./workers.ts";
 
 interface WorkerGroupsDeps {
   readonly ports: EnginePorts;
+  readonly options: EngineOptions;
   readonly session: Session;
   readonly members: Members;
   readonly workers: Workers;
@@ -20,17 +23,20 @@ interface WorkerGroupsDeps {
  * many as it can.
  */
 export function workerGroups(
-  { workers, members, ports, session }: WorkerGroupsDeps,
-  type: string,
+  { workers, members, ports, options, session }: WorkerGroupsDeps,
+  needs: Needs,
 ): readonly WorkerGroup[] {
+  const { type } = needs;
   const { isCordoned } = session;
   const lacksOwn = typeFault(ports.types.lookup(type)) !== undefined;
-  const own = session.isSyncing
-    ? []
-    : workers.summary().map((group) => ({ ...group, isCordoned, lacksType: lacksOwn }));
+  const own =
+    session.isSyncing || !supports(needs, options.features)
+      ? []
+      : workers.summary().map((group) => ({ ...group, isCordoned, lacksType: lacksOwn }));
   const others = members.others().flatMap((id) => {
     const seen = members.find(id);
-    if (seen === undefined || seen.member.syncing) return [];
+    if (seen === undefined || seen.member.syncing || !supports(needs, seen.member.features))
+      return [];
     const lacksType = seen.member.types[type] === undefined;
     const isOtherCordoned = seen.member.cordoned;
     return groupsOf(seen).map((group) => ({ ...group, lacksType, isCordoned: isOtherCordoned }));

@@ -1,3 +1,4 @@
+import { type Requirements, supports } from "../../core/features.ts";
 import type { Hash, NodeId, TaskId } from "../../core/ids.ts";
 import { shortNodeId } from "../../core/membership/member.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
@@ -55,11 +56,11 @@ export interface Members {
    * Voters for a task: this node and two others where three are fit, else this node alone
    * (PROTOCOL section 5).
    */
-  votersFor(id: TaskId, without: ReadonlySet<NodeId>): readonly NodeId[];
+  votersFor(id: TaskId, required: Requirements, without: ReadonlySet<NodeId>): readonly NodeId[];
   /** Those from whom an answer is likely to come first, before the others. */
   quickestFirst(nodes: readonly NodeId[]): readonly NodeId[];
   /** Another node that may decide about a task in the place of this one. */
-  heirOf(id: TaskId): NodeId | undefined;
+  heirOf(id: TaskId, required: Requirements): NodeId | undefined;
   /** Why these voters can't decide now, as a phrase; undefined where enough of them are there. */
   whyUndecided(voters: readonly NodeId[]): string | undefined;
   /** Puts the record on another node's disk, where one is there. */
@@ -124,9 +125,9 @@ export function createMembers(deps: MembersDeps): Members {
     },
     eligible: (needs) => eligible(state, needs),
     runnerFor: (id, needs) => runnerFor(state, id, needs),
-    votersFor: (id, without) => votersFor(state, id, without),
+    votersFor: (id, required, without) => votersFor(state, id, required, without),
     quickestFirst: (nodes) => quickestFirst(state, nodes),
-    heirOf: (id) => fitFor(state, id, new Set())[0],
+    heirOf: (id, required) => fitFor(state, id, required, new Set())[0],
     whyUndecided: (voters) => whyUndecided(state, voters),
     copy: (record) => copy(state, record),
   };
@@ -195,9 +196,14 @@ function runnerFor(state: State, id: TaskId, needs: Needs): NodeId | undefined {
   )[0];
 }
 
-function votersFor(state: State, id: TaskId, without: ReadonlySet<NodeId>): readonly NodeId[] {
+function votersFor(
+  state: State,
+  id: TaskId,
+  required: Requirements,
+  without: ReadonlySet<NodeId>,
+): readonly NodeId[] {
   const { self } = state.deps;
-  const [second, third] = fitFor(state, id, without);
+  const [second, third] = fitFor(state, id, required, without);
   return second === undefined || third === undefined ? [self] : [self, second, third];
 }
 
@@ -219,10 +225,15 @@ function quickestFirst(state: State, nodes: readonly NodeId[]): readonly NodeId[
 }
 
 /** The others that may vote on a task, the first ones first. */
-function fitFor(state: State, id: TaskId, without: ReadonlySet<NodeId>): readonly NodeId[] {
+function fitFor(
+  state: State,
+  id: TaskId,
+  required: Requirements,
+  without: ReadonlySet<NodeId>,
+): readonly NodeId[] {
   const { self, hash } = state.deps;
   const fit = all(state)
-    .filter((seen) => isFit(state.deps, seen))
+    .filter((seen) => isFit(state.deps, seen) && supports(required, seen.member.features))
     .map(idOfSeen);
   const chosen = fit.filter((node) => node !== self && !without.has(node));
   return rendezvousOrder(hash, id, chosen);
@@ -274,9 +285,10 @@ function idOfSeen({ member }: SeenMember): NodeId {
   return member.id;
 }
 
-function couldRun(seen: SeenMember, { type, tags }: Needs): boolean {
+function couldRun(seen: SeenMember, needs: Needs): boolean {
   const { member } = seen;
+  const { type, tags } = needs;
   if (!isAlive(seen) || member.cordoned || member.syncing) return false;
-  if (member.types[type] === undefined) return false;
+  if (member.types[type] === undefined || !supports(needs, member.features)) return false;
   return member.groups.some((group) => group.slots > 0 && hasTags(tags, new Set(group.tags)));
 }

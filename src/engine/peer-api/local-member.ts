@@ -44,6 +44,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         syncing: isSyncing || served === undefined,
         results: options.resultsDirectory,
         storeless: storeProblem !== undefined,
+        features: options.features,
       };
     },
     vitals() {

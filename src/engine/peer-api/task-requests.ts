@@ -1,3 +1,4 @@
+import { supports } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { RpcResponse, NodeRequest, RpcRequest, TaskRequest } from "../../core/peer/rpc.ts";
 import { answerComparison } from "../../core/reconcile/comparison.ts";
@@ -94,6 +95,9 @@ async function handleTaskRequest(
   const { votes, leases, trie, replica } = deps;
   switch (question.kind) {
     case "register": {
+      // The proposer then turns to other voters.
+      if (!supports(question.draft?.decided.spec ?? {}, deps.options.features))
+        return { kind: "busy" };
       const known = await keyedTask(deps, question.draft);
       if (known !== undefined) return { kind: "records", records: [known] };
       const reply = await votes.answer(question.request, question.draft);

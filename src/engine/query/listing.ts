@@ -1,3 +1,4 @@
+import { userTags } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -211,7 +212,7 @@ async function recordsOf(
 function mentions(record: TaskRecord, wanted: string): boolean {
   const text = wanted.toLowerCase();
   const { spec } = record.decided;
-  const places = [record.id, spec.type, spec.key ?? "", ...spec.tags];
+  const places = [record.id, spec.type, spec.key ?? "", ...userTags(spec.tags)];
   return [...places, ...Object.values(spec.environment)].some((place) =>
     place.toLowerCase().includes(text),
   );

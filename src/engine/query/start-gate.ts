@@ -38,7 +38,11 @@ export interface StartGate {
 
 export function createStartGate(deps: StartGateDeps): StartGate {
   const { ports, members, unrecorded } = deps;
-  const common = (): StartFacts => ({ now: ports.clock.now(), time: members.time });
+  const common = (): StartFacts => ({
+    now: ports.clock.now(),
+    time: members.time,
+    features: deps.options.features,
+  });
   const factsOf = (record: TaskRecord): StartFacts => ({
     ...common(),
     heldReason: record.decided.value.phase === "CLOSED" ? undefined : heldReason(deps, record),

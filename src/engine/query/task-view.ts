@@ -1,3 +1,5 @@
+import { describeFeatures } from "../../core/features.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
 import { typeEnvironment } from "../../core/task-type/environment.ts";
 import { maskSecrets } from "../../core/task-type/mask.ts";
@@ -13,6 +15,7 @@ import type { Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
+import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { StartGate } from "./start-gate.ts";
 
@@ -94,8 +97,13 @@ function reasonFor(deps: PresenterDeps, record: TaskRecord, state: TaskState): s
   if (state === "LOST" && value.phase !== "CLOSED") return givenUpReason;
   if (state === "SCHEDULED") return value.n > 0 ? whyBetween(deps, record) : null;
   if (state !== "WAITING") return null;
-  const why = whyWaiting(spec, clusterTypeFault(deps, spec.type), workerGroups(deps, spec.type));
-  return why === "" ? null : why;
+  const needs = needsOf(spec);
+  const why = whyWaiting(needs, clusterTypeFault(deps, spec.type), workerGroups(deps, needs));
+  if (why === "") return null;
+  const features = featuresSomeNodeLacks(deps, needs);
+  return features.length === 0
+    ? why
+    : `${why} (counting only nodes that support ${describeFeatures(features)})`;
 }
 
 /** Why no other attempt has begun. One that did not end was given back for want of files. */

@@ -1,3 +1,4 @@
+import { supports } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
@@ -124,6 +125,7 @@ function commandFor(deps: FailoverDeps, { working }: LiveTask): Command | undefi
   const { members, options } = deps;
   const voters = votersOf(working);
   if (!voters.includes(options.nodeId)) return undefined;
+  if (!supports(working.decided.spec, options.features)) return undefined;
   if (members.whyUndecided(voters) !== undefined) return undefined;
   if (working.forced) return closingCommand(deps, working);
   const patienceMs = ownRank(deps, voters) * rankWaitMs;
@@ -185,6 +187,6 @@ function betterVoters(
   const gone = voters.filter((voter) => (members.awayMs(voter) ?? 0) >= voterAwayMs + patienceMs);
   const isWell = voters.length >= 3 && gone.length === 0;
   if (isWell) return undefined;
-  const to = members.votersFor(record.id, new Set(gone));
+  const to = members.votersFor(record.id, spec, new Set(gone));
   return to.length < 3 ? undefined : to;
 }

@@ -65,7 +65,7 @@ function fileCount({ working }: LiveTask): number {
 /** One that the heir can't take in time stays. */
 async function give(deps: HandoffDeps, task: LiveTask, isTimeLeft: () => boolean): Promise<void> {
   const { members, decisions, ports } = deps;
-  const heir = members.heirOf(task.id);
+  const heir = members.heirOf(task.id, task.working.decided.spec);
   if (heir === undefined) return;
   try {
     if (!(await seedVoters(deps, task, [heir])) || !isTimeLeft()) return;

@@ -1,3 +1,4 @@
+import { userTags } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { Value } from "../../core/register/value.ts";
 import { createSortedList, type SortedList } from "../../core/sorted-list.ts";
@@ -158,7 +159,7 @@ function rowOf(state: State, record: TaskRecord): Row {
     leavesAt: leavesAt(record),
     bucket: bucketOf(value, record),
     type: sharedText(state, spec.type),
-    tags: shared(state, spec.tags),
+    tags: shared(state, userTags(spec.tags)),
     owner: ownerOf(state, value),
     blobs: spec.files.length === 0 ? noBlobs : spec.files.map((file) => file.sha256),
     record,

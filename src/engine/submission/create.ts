@@ -1,6 +1,7 @@
 import { assert, BlanketError } from "../../core/errors.ts";
 import { taskIdOf, type NodeId, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -76,7 +77,7 @@ async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<T
     const id = taskIdOf(ports.hash, source);
     const voters =
       spec.files.length === 0
-        ? members.votersFor(id, silent)
+        ? members.votersFor(id, spec, silent)
         : await votersWithFiles(state.deps, id, spec, silent);
     const one = begin(state, { id, seq, spec, voters, ...(retryOf && { retryOf }) });
     const spread = await follow(state, one);
@@ -93,15 +94,15 @@ async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<T
 async function votersWithFiles(
   deps: CreatorDeps,
   id: TaskId,
-  { files }: TaskSpec,
+  spec: TaskSpec,
   silent: Set<NodeId>,
 ): Promise<readonly NodeId[]> {
   const { members, options } = deps;
   for (;;) {
-    const voters = members.votersFor(id, silent);
+    const voters = members.votersFor(id, spec, silent);
     const { others, needed } = otherVoters(options.nodeId, voters);
     if (needed === 0) return voters;
-    const holders = await holdFiles(deps, others, needed, files);
+    const holders = await holdFiles(deps, others, needed, spec.files);
     if (holders.length >= needed) return voters;
     for (const voter of others) if (!holders.includes(voter)) silent.add(voter);
   }
@@ -115,8 +116,8 @@ function begin(state: State, wanted: Omit<NewTask, "createdAt" | "fast">): Try {
   const createdAt = ports.clock.now();
   // A start time must be checked against a quorum's clocks, and the fast path skips that phase.
   const isOpen = spec.notBefore === undefined && deps.startGate.blockerOfNew(spec) === undefined;
-  const free = isOpen ? picker.freeWorkerFor(spec) : undefined;
-  const runner = free === undefined ? members.runnerFor(id, spec) : options.nodeId;
+  const free = isOpen ? picker.freeWorkerFor(needsOf(spec)) : undefined;
+  const runner = free === undefined ? members.runnerFor(id, needsOf(spec)) : options.nodeId;
   const worker = mayClaimAtOnce(wanted) ? free : undefined;
   const created = newRecord(
     { hash: ports.hash, self: options.nodeId, boot: session.boot },

@@ -105,7 +105,7 @@ function wantedVoters(state: State): readonly NodeId[] | undefined {
   const gone = now.voters.filter((id) => (members.awayMs(id) ?? 0) >= voterAwayMs + patienceMs);
   const isWell = now.voters.length >= 3 && gone.length === 0;
   if (isWell && !isStuck) return undefined;
-  const to = members.votersFor(keySpace.id, new Set(gone));
+  const to = members.votersFor(keySpace.id, {}, new Set(gone));
   if (to.length >= 3) return to;
   return isStuck ? now.voters : undefined;
 }

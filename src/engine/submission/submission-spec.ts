@@ -7,9 +7,9 @@ import { checkSubmission, environmentError } from "../../core/task-type/environm
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { RetentionRule } from "../../core/task/retention.ts";
-import { specSizeBytes, type TaskSpec } from "../../core/task/spec.ts";
+import { withRequirements, specSizeBytes, type TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
-import { pickUserFields, withoutTimes } from "../../core/task/user-fields.ts";
+import { pickUserFields, withoutTimes, featuresOfFields } from "../../core/task/user-fields.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 
 interface SubmissionSpecDeps {
@@ -28,9 +28,16 @@ export function specOf(
 ): TaskSpec {
   const type = checkedType(ports, submission);
   const retention = retentionOf(options.retention, type.retention);
-  const spec = { ...specFrom(ports, submission, type, submittedBy), ...retention };
+  const spec = withRequirements(
+    { ...specFrom(ports, submission, type, submittedBy), ...retention },
+    requiredBy(submission),
+  );
   refuseTooLarge(spec);
   return spec;
+}
+
+export function requiredBy(submission: Submission): readonly string[] {
+  return [...(submission.requires ?? []), ...featuresOfFields(submission)];
 }
 
 /** @throws SPEC_TOO_LARGE */

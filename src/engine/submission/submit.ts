@@ -1,6 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { taskIdOf, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
 import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
@@ -11,10 +12,12 @@ import type { Session } from "../base/session.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { bringUploads } from "../files/open-upload.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import { checkedSpec } from "./checked-spec.ts";
 import type { Creator } from "./create.ts";
+import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
 
 interface SubmitterDeps {
@@ -56,7 +59,10 @@ async function submit(
 ): Promise<Accepted> {
   const { ports } = deps;
   refuseWhenFull(deps);
+  // Checked first, because the node that checks the type would drop what it does not know.
+  assertClusterSupports(deps, { requires: requiredBy(submission) });
   const spec = await checkedSpec(deps, submission, submittedBy);
+  assertClusterSupports(deps, spec);
   if (spec.key !== undefined) {
     const source = { kind: "key", namespace: "", key: spec.key } as const;
     const keyed = await deps.keyedSubmitter.submit(taskIdOf(ports.hash, source), {
@@ -77,6 +83,7 @@ async function accept(deps: SubmitterDeps, spec: TaskSpec, retryOf?: TaskId): Pr
 
 async function retry(deps: SubmitterDeps, of: TaskRecord, submittedBy: string): Promise<Accepted> {
   refuseWhenFull(deps);
+  assertClusterSupports(deps, of.decided.spec);
   await bringUploads(deps, of, of.decided.spec.files);
   const { key: _key, givenHash: _givenHash, ...rest } = withoutTimes(of.decided.spec);
   return accept(deps, { ...rest, submittedBy }, of.id);
@@ -84,9 +91,10 @@ async function retry(deps: SubmitterDeps, of: TaskRecord, submittedBy: string): 
 
 function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
   const { ports, members, options } = deps;
+  const needs = needsOf(spec);
   const fault = clusterTypeFault(deps, spec.type);
-  const groups = workerGroups(deps, spec.type);
-  const unrunnable = isUnrunnable(spec, fault, groups) ? [whyWaiting(spec, fault, groups)] : [];
+  const groups = workerGroups(deps, needs);
+  const unrunnable = isUnrunnable(needs, fault, groups) ? [whyWaiting(needs, fault, groups)] : [];
   const own = ports.types.lookup(spec.type)?.digest;
   const differing = members.others().filter((id) => {
     const digest = members.find(id)?.member.types[spec.type];

@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { missingFeatures } from "../../core/features.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import type { Content, OpenValue } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
@@ -11,6 +12,7 @@ import type { Decisions } from "../consensus/decisions.ts";
 import { isOnlyVoter } from "../consensus/only-voter.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
+import { assertNodeSupports, assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
@@ -136,7 +138,10 @@ function editing(
       if (revisions?.includes(value.rev) === false) {
         throw changedMeanwhile(record, "was changed since you looked");
       }
-      const spec = editSpec(record.decided.spec, edit);
+      const before = record.decided.spec;
+      assertNodeSupports(deps, before);
+      const spec = editSpec(before, edit);
+      assertClusterSupports(deps, { requires: missingFeatures(spec, before.requires) });
       const content = { hash: specHash(deps.ports.hash, spec), spec };
       return { value, content, paused: value.paused };
     },

@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 
+import { supportedFeatures } from "../../../src/core/features.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
 import { createEngine, type EndReason, type Engine } from "../../../src/engine/engine.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
@@ -72,6 +73,10 @@ export interface Machine {
   loseKey(): void;
   /** The next daemon has that key: the machine is a copy of the one that it belongs to. */
   takeKey(of: NodeId): void;
+  /** The features that the installed version supports. */
+  features(): readonly string[];
+  /** Installs a version with these features. Only without a daemon. */
+  install(features: readonly string[]): void;
   restorePower(): void;
 }
 
@@ -130,6 +135,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
   let isSuspended = false;
   let daemon: Daemon | undefined;
   let daemons = 0;
+  let features = supportedFeatures;
   let metrics = createPlainMetrics();
 
   function newKeeper(): SimKeeper {
@@ -164,7 +170,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     const { tags, slots, seeds } = options;
     const resultsDirectory = `/${name}/results`;
     const own = { nodeId: nodeId(), name, tags, slots, seeds: seeds(nodeId()), resultsDirectory };
-    const engine = createEngine(ports, { ...commonOptions, ...own });
+    const engine = createEngine(ports, { ...commonOptions, ...own, features });
     const life: Daemon = { process, store, engine, servesFrom: undefined, endReason: undefined };
     void engine.over.then((reason) => {
       life.endReason = reason;
@@ -269,6 +275,10 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       identity += 1;
       copiedKey = undefined;
     },
+    features: () => features,
+    install(next) {
+      if (daemon === undefined) features = next;
+    },
     takeKey(of) {
       copiedKey = of;
     },
@@ -292,6 +302,7 @@ const commonOptions = {
   logBytesMax: 1_000_000,
   retention: {},
   daemonPid: 4_242,
+
   joinToken: () => "token",
   version: { version: "0", commit: null, node: "v24", platform: "simulation" },
   config: {},

@@ -70,6 +70,12 @@ const rules: readonly Rule[] = [
     return hasCome(cluster, record, notBefore) ? undefined : "its time has not come (F11)";
   },
 
+  function isSupported({ machine, request }) {
+    const { requires = [] } = machine.disk().get("task", request.id)?.decided.spec ?? {};
+    const missing = requires.find((feature) => !machine.features().includes(feature));
+    return missing && `its node does not support the feature ${missing} (I14)`;
+  },
+
   function hasNoTwin({ twins }) {
     return twins > 0 ? "its submission was started under another id (F25)" : undefined;
   },

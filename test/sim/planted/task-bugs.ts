@@ -8,7 +8,7 @@ export const taskBugs: Bugs = {
       {
         file: "src/engine/submission/submit-keyed.ts",
         text: "const now = deps.keySpace.voters();\n  if (now === undefined) throw",
-        fault: `const now = { epoch: 0, voters: deps.members.votersFor(id, new Set()) };
+        fault: `const now = { epoch: 0, voters: deps.members.votersFor(id, {}, new Set()) };
   if (now === undefined) throw`,
       },
       {
@@ -269,6 +269,17 @@ export const taskBugs: Bugs = {
         file: "src/core/membership/merge-update.ts",
         text: 'if (lead > 0) return disown(state, "cloned");',
         fault: "",
+      },
+    ],
+  },
+  "feature-ignored": {
+    story: "older-node-returns",
+    what: "a node claims a task that requires a feature that it lacks (I14)",
+    changes: [
+      {
+        file: "src/core/placement/start-blocker.ts",
+        text: 'supports(spec, facts.features) ? undefined : { kind: "unsupported" }',
+        fault: "undefined",
       },
     ],
   },

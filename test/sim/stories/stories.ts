@@ -6,6 +6,7 @@ import { memberStories } from "./member-stories.ts";
 import { moveStories } from "./move-stories.ts";
 import { ownerStories } from "./owner-stories.ts";
 import type { Story } from "./story.ts";
+import { versionStories } from "./version-stories.ts";
 import { voterStories } from "./voter-stories.ts";
 
 export const stories: Readonly<Record<string, Story>> = {
@@ -15,6 +16,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...moveStories,
   ...clockStories,
   ...diskStories,
+  ...versionStories,
 };
 
 /** Leads the cluster of a seed through a story; chance decides how long everything takes. */

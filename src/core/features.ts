@@ -1,0 +1,50 @@
+// The feature gate (docs/protocol.md#features). An older node keeps fields that it does not know,
+// but would run the task without them. So a spec lists the features that it requires, and nodes
+// announce the features that they support.
+
+/** Append only: a name that was released must keep its meaning. */
+export const supportedFeatures: readonly string[] = [];
+
+/** A spec, or anything else that may require features. */
+export interface Requirements {
+  /** Sorted, and absent if empty. */
+  readonly requires?: readonly string[];
+}
+
+export function missingFeatures(
+  { requires = [] }: Requirements,
+  supported: readonly string[] = [],
+): readonly string[] {
+  return requires.filter((feature) => !supported.includes(feature));
+}
+
+export function supports(
+  required: Requirements,
+  supported: readonly string[] | undefined,
+): boolean {
+  return missingFeatures(required, supported).length === 0;
+}
+
+/** "the feature a" or "the features a, b". */
+export function describeFeatures(features: readonly string[]): string {
+  return `the ${features.length === 1 ? "feature" : "features"} ${features.join(", ")}`;
+}
+
+/**
+ * Version 0.1.0 ignores `requires`, so each required feature is also a tag. The tag contains a
+ * space, which users' tags cannot, so no worker of that version ever has it.
+ */
+const tagPrefix = "feature ";
+
+export function featureTag(feature: string): string {
+  return tagPrefix + feature;
+}
+
+/** The tags that users set, see and match workers by. */
+export function userTags(tags: readonly string[]): readonly string[] {
+  return tags.some(isFeatureTag) ? tags.filter((tag) => !isFeatureTag(tag)) : tags;
+}
+
+function isFeatureTag(tag: string): boolean {
+  return tag.startsWith(tagPrefix);
+}

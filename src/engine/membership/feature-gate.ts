@@ -1,0 +1,61 @@
+import { BlanketError } from "../../core/errors.ts";
+import {
+  type Requirements,
+  supports,
+  missingFeatures,
+  describeFeatures,
+} from "../../core/features.ts";
+import type { Member } from "../../core/membership/member.ts";
+import type { EngineOptions } from "../base/ports.ts";
+import type { Members } from "./members.ts";
+
+interface FeatureGateDeps {
+  readonly options: EngineOptions;
+  readonly members: Members;
+}
+
+/** A feature may be used only while every live node supports it. @throws FEATURE_UNSUPPORTED */
+export function assertClusterSupports(deps: FeatureGateDeps, required: Requirements): void {
+  if (!supports(required, [])) assertAllSupport(liveNodes(deps), required);
+}
+
+/** @throws FEATURE_UNSUPPORTED */
+export function assertNodeSupports({ options }: FeatureGateDeps, required: Requirements): void {
+  assertAllSupport([options], required);
+}
+
+export function featuresSomeNodeLacks(
+  deps: FeatureGateDeps,
+  required: Requirements,
+): readonly string[] {
+  if (supports(required, [])) return [];
+  return [...new Set(liveNodes(deps).flatMap((node) => missingFeatures(required, node.features)))];
+}
+
+function liveNodes({
+  options,
+  members,
+}: FeatureGateDeps): readonly Pick<Member, "name" | "features">[] {
+  return [options, ...members.others().flatMap((id) => members.find(id)?.member ?? [])];
+}
+
+function assertAllSupport(
+  all: readonly Pick<Member, "name" | "features">[],
+  required: Requirements,
+): void {
+  const lacking = all.filter((node) => !supports(required, node.features));
+  if (lacking.length === 0) return;
+  const nodes = lacking.map(({ name }) => name).toSorted();
+  const features = [
+    ...new Set(lacking.flatMap((node) => missingFeatures(required, node.features))),
+  ];
+  const advice =
+    nodes.length === 1
+      ? "does not support; upgrade that node"
+      : "do not support; upgrade those nodes";
+  throw new BlanketError(
+    "FEATURE_UNSUPPORTED",
+    `the task requires ${describeFeatures(features)}, which ${nodes.join(", ")} ${advice} first.`,
+    { features, nodes },
+  );
+}
