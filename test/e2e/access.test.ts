@@ -41,7 +41,7 @@ describe.skipIf(outside === undefined)("from another machine", () => {
 
   it("nothing is answered without a token, and the advice works", async () => {
     const refused = await here.blanket("ps", "-u", url());
-    expectFailed(refused, 5, "`blanket token create`, and give it with --token or BLANKET_TOKEN");
+    expectFailed(refused, 5, "`blanket token create`, and pass it with --token or BLANKET_TOKEN");
     expect((await there(await tokenFor("read"), "ps", "-q")).code).toBe(0);
   });
 
@@ -55,7 +55,7 @@ describe.skipIf(outside === undefined)("from another machine", () => {
     expectFailed(await there(submitter, "token"), 5, "--scope admin");
     expect(await here.output("token", "ls")).toMatch(/ci +submit +\S+ ago by local +in 29d/);
     expect(await here.output("token", "rm", "ci")).toBe("ci was revoked\n");
-    expectFailed(await there(submitter, "ps"), 5, "not good, or no longer");
+    expectFailed(await there(submitter, "ps"), 5, "invalid, expired or revoked");
     expect((await there(await tokenFor("admin"), "token")).out).toMatch(/^blanket1_\S+\n$/);
     expect(node.output()).toMatch(/"kind":"audit","who":"ci","what":"POST \/task\/"/);
     expect(node.output()).not.toContain(submitter);
@@ -84,7 +84,7 @@ describe("a task", () => {
     const [token = "", ...statuses] = log.trim().split("\n").toReversed();
     expect(statuses.toReversed()).toEqual(["200", "200", "403", "403", "403"]);
     const late = await here.blanket("show", id, "--token", token);
-    expectFailed(late, 5, "not good, or no longer");
+    expectFailed(late, 5, "invalid, expired or revoked");
   });
 });
 

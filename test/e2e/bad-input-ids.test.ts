@@ -142,7 +142,7 @@ describe("a change", () => {
     await expectRefused(await node.request("PUT", `/task/${running}/progress`, {}), {
       status: 400,
       code: "FIELD_INVALID",
-      says: "the field progress is missing; give a number from 0 to 100",
+      says: "the field progress is missing; it must be a number from 0 to 100",
     });
   });
 });

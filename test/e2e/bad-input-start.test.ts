@@ -73,7 +73,7 @@ describe("an address", () => {
     const taken = await cli.blanket("node", "--data", data, "--http", String(port));
     expectFailed(taken, 2, `127.0.0.1:${port} is already in use`);
     const foreign = await cli.blanket("node", "--data", data, "--http", "192.0.2.1:9");
-    expectFailed(foreign, 2, "nothing can listen at 192.0.2.1:9");
+    expectFailed(foreign, 2, "cannot listen on 192.0.2.1:9");
     expect(existsSync(data)).toBe(false);
   });
 });
@@ -177,7 +177,7 @@ describe("a data directory", () => {
 describe("a configuration", () => {
   it.each([
     ["slots = = 3", /node\.toml:1:\d+: /],
-    ["slots = 2\nslotz = 3", "slotz is not a key: did you mean slots?"],
+    ["slots = 2\nslotz = 3", "unknown key slotz: did you mean slots?"],
     ["slots = -1", "slots"],
     ["upload_bytes_max = 0", "upload_bytes_max"],
     ['http = "nowhere"', "which is not a valid listen address; use HOST:PORT"],

@@ -77,14 +77,14 @@ const submissions: readonly (Refusal & {
     body: Buffer.from('{"type": "bash_task", "key": "\xff"}', "latin1"),
     status: 400,
     code: "BODY_MALFORMED",
-    says: "send JSON in UTF-8",
+    says: "is not UTF-8",
   },
   {
     name: "a text",
     body: '"bash_task"',
     status: 400,
     code: "BODY_MALFORMED",
-    says: 'must be a JSON object, and is "bash_task"; write the fields between { and }',
+    says: 'must be a JSON object, not "bash_task"',
   },
   {
     name: "no type",
@@ -191,7 +191,11 @@ describe("a submission with", () => {
 
   it("a body larger than any is refused", async () => {
     const body = JSON.stringify({ type: "bash_task", key: "x".repeat(600 * 1_024) });
-    const refusal = { status: 413, code: "BODY_TOO_LARGE", says: "has at most 512 KiB" } as const;
+    const refusal = {
+      status: 413,
+      code: "BODY_TOO_LARGE",
+      says: "is larger than 512 KiB",
+    } as const;
     await expectRefused(await post({ body }), refusal);
     await expectRefused(await post({ body: form(body) }), refusal);
     await expectRefused(await post({ body: form(new Blob([body])) }), refusal);

@@ -44,12 +44,12 @@ const badFiles: readonly BadFile[] = [
   {
     name: "mistyped",
     text: "command = 'true'\ntimeouts = 5\n",
-    says: ":2:1: timeouts is not a key: did you mean timeout?",
+    says: ":2:1: unknown key timeouts: did you mean timeout?",
   },
   {
     name: "wrong-kind",
     text: "command = 'true'\ntimeout = \"soon\"\n",
-    says: ":2:1: timeout is not a duration: use seconds, or",
+    says: ":2:1: timeout is not a valid duration: use seconds, or",
   },
   {
     name: "two-command",

@@ -51,17 +51,17 @@ function filesBelow(name: string): readonly string[] {
 }
 
 const names: readonly (readonly [name: string, says: string])[] = [
-  ["../escaped", 'has a part "..", which names no file'],
-  ["a/../../escaped", 'has a part "..", which names no file'],
-  ["..", 'has a part "..", which names no file'],
-  [".", 'has a part ".", which names no file'],
-  ["/tmp/escaped", "is absolute; name a place in the task's directory"],
-  ["C:/escaped", "is absolute; name a place in the task's directory"],
-  ["a//b", "has an empty part; write one / between parts"],
-  ["blanket.stdout.log", "is written by Blanket itself; choose another name"],
-  ["blanket.stderr.log", "is written by Blanket itself; choose another name"],
-  ["Blanket.Stdout.LOG", "is written by Blanket itself; choose another name"],
-  ["blanket.stdout.log/inside", "is written by Blanket itself; choose another name"],
+  ["../escaped", 'contains the segment ".."'],
+  ["a/../../escaped", 'contains the segment ".."'],
+  ["..", 'contains the segment ".."'],
+  [".", 'contains the segment "."'],
+  ["/tmp/escaped", "is absolute"],
+  ["C:/escaped", "is absolute"],
+  ["a//b", "has an empty segment"],
+  ["blanket.stdout.log", "is reserved by Blanket; choose another name"],
+  ["blanket.stderr.log", "is reserved by Blanket; choose another name"],
+  ["Blanket.Stdout.LOG", "is reserved by Blanket; choose another name"],
+  ["blanket.stdout.log/inside", "is reserved by Blanket; choose another name"],
 ];
 
 describe("a file part named", () => {
@@ -73,10 +73,10 @@ describe("a file part named", () => {
   });
 
   it.each([
-    ["with a backslash", String.raw`..\escaped`, "holds a backslash; write / between parts"],
+    ["with a backslash", String.raw`..\escaped`, "contains a backslash"],
     ["longer than any path", "x".repeat(1_025), "is longer than 1024 bytes"],
-    ["with a part longer than any name", "x".repeat(256), "has a part longer than 255 bytes"],
-    ["with a control character", "a\u0001b", "holds a control character"],
+    ["with a part longer than any name", "x".repeat(256), "has a segment longer than 255 bytes"],
+    ["with a control character", "a\u0001b", "contains a control character"],
   ])("%s is refused", async (_what, name, says) => {
     const file = { name: name.replaceAll("\\", "\\\\"), content: "hello\n", filename: "x" };
     const refusal = { status: 400, code: "UPLOAD_INVALID", says } as const;
@@ -84,9 +84,9 @@ describe("a file part named", () => {
   });
 
   it.each([
-    ["the same", "a", "a", "is there twice; give each file its own name"],
-    ["the directory of another", "a/b", "a", "is a file here and a directory there"],
-    ["a file below another", "a", "a/b", "is a file here and a directory there"],
+    ["the same", "a", "a", "appears twice"],
+    ["the directory of another", "a/b", "a", "both a file and a directory"],
+    ["a file below another", "a", "a/b", "both a file and a directory"],
   ])("%s as before is refused", async (_what, first, second, says) => {
     const files = [first, second].map((name) => ({ name, content: "", filename: "x" }));
     const refusal = { status: 400, code: "UPLOAD_INVALID", says } as const;
@@ -100,7 +100,7 @@ describe("a form", () => {
     await expectRefused(await post(form), {
       status: 400,
       code: "UPLOAD_INVALID",
-      says: "the part data with the task's fields is missing; send -F data=",
+      says: "no part named data; send the task's fields as -F data=",
     });
   });
 
@@ -109,7 +109,7 @@ describe("a form", () => {
     await expectRefused(await post({ headers, body: body.slice(0, -20) }), {
       status: 400,
       code: "UPLOAD_INVALID",
-      says: "broke off; send it again",
+      says: "was interrupted",
     });
   });
 
@@ -120,7 +120,7 @@ describe("a form", () => {
     const refusal = {
       status: 413,
       code: "UPLOAD_TOO_LARGE",
-      says: "the file big.bin is larger than 1 MiB, the most that is taken; let the command fetch",
+      says: "the file big.bin is larger than 1 MiB",
     } as const;
     await expectRefused(await post(multipartBody([task, file])), refusal);
     await expectRefused(await post(multipartBody([file, task])), refusal);
@@ -130,9 +130,9 @@ describe("a form", () => {
 
 describe("blanket submit -f", () => {
   it.each([
-    ["small:../escaped", 'has a part "..", which names no file'],
-    ["small:/tmp/escaped", "is absolute; name a place in the task's directory"],
-    ["small:blanket.stderr.log", "is written by Blanket itself; choose another name"],
+    ["small:../escaped", 'contains the segment ".."'],
+    ["small:/tmp/escaped", "is absolute"],
+    ["small:blanket.stderr.log", "is reserved by Blanket; choose another name"],
     ["nowhere.txt", "nowhere.txt (no such file); pass a readable file"],
     ["", "(it is not a regular file); pass a readable file"],
   ])("%s exits with 2", async (file, says) => {
@@ -146,7 +146,7 @@ describe("blanket submit -f", () => {
     writeFileSync(big, "");
     truncateSync(big, 40 * bytesMax);
     const ended = await createCli(node.url).blanket("submit", "bash_task", "-f", big);
-    expectFailed(ended, 2, "the file big.bin is larger than 1 MiB, the most that is taken");
+    expectFailed(ended, 2, "the file big.bin is larger than 1 MiB");
   });
 });
 

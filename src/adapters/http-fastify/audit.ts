@@ -10,9 +10,9 @@ declare module "fastify" {
 }
 
 /**
- * Writes down who changed what, from where, and with which result. Left out are requests of nobody
- * that is known, which changed nothing, and what tasks say of themselves. It is done before an
- * answer is sent: a caller who hangs up at once must not get away with it.
+ * Logs each mutating request with its caller, address and status. Skips unauthenticated requests,
+ * which changed nothing, and the routes on which tasks report about themselves. Runs before the
+ * response is sent, so that a caller cannot avoid the log by disconnecting.
  */
 export function auditChanges(app: FastifyInstance, log: Log): void {
   app.decorateRequest("isAudited", false);
@@ -22,7 +22,9 @@ export function auditChanges(app: FastifyInstance, log: Log): void {
   });
 }
 
-/** The same for a change whose answer may come hours later, or never where the node dies first. */
+/**
+ * Logs a request once. Call it early if the response may take hours, since the node may die first.
+ */
 export function audit(log: Log, request: FastifyRequest, reply: FastifyReply): void {
   const { caller, callerAddress, method, url, routeOptions } = request;
   const isChange =
@@ -40,7 +42,6 @@ export function audit(log: Log, request: FastifyRequest, reply: FastifyReply): v
   });
 }
 
-/** The new task's path, where there is one. */
 function madeBy(location: unknown): { readonly made?: string } {
   return typeof location === "string" ? { made: location } : {};
 }

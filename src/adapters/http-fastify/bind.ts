@@ -2,15 +2,14 @@ import { createServer } from "node:net";
 
 import { BlanketError } from "../../core/errors.ts";
 
-/** Where to listen. */
 export interface BindOptions {
   readonly host: string;
-  /** 0 takes any free one. */
+  /** 0 picks a free port. */
   readonly port: number;
 }
 
 /**
- * Whether REST could listen there now: asked before anything is made for a node that can't start.
+ * Checks the address early, so that a node that cannot start creates no files.
  *
  * @throws PORT_TAKEN, CONFIG_INVALID
  */
@@ -20,12 +19,11 @@ export async function assertCanListen(options: BindOptions): Promise<void> {
   if (cause !== undefined) throw bindError(cause, { ...options, host });
 }
 
-/** `localhost` may be IPv6 for the one who listens and IPv4 for the one who asks. */
+/** `localhost` may resolve to IPv6 for the server and to IPv4 for the client. */
 export function listenedHost(host: string): string {
   return host === "localhost" ? "127.0.0.1" : host;
 }
 
-/** What `listen` failed with, in our words. */
 export function bindError(cause: unknown, { host, port }: BindOptions): BlanketError {
   const code = (cause as NodeJS.ErrnoException | null)?.code;
   const at = `${host}:${port}`;
@@ -33,14 +31,14 @@ export function bindError(cause: unknown, { host, port }: BindOptions): BlanketE
     case "EADDRINUSE":
       return new BlanketError(
         "PORT_TAKEN",
-        `something listens at ${at} already, maybe another node; name another port with --http.`,
+        `${at} is already in use, possibly by another node; choose another port with --http.`,
         { host, port },
         cause,
       );
     case "EACCES":
       return new BlanketError(
         "CONFIG_INVALID",
-        `the system does not let this user listen at ${at}; use a port from 1024 on.`,
+        `permission denied to listen on ${at}; use a port of 1024 or higher.`,
         { host, port },
         cause,
       );
@@ -48,14 +46,14 @@ export function bindError(cause: unknown, { host, port }: BindOptions): BlanketE
     default:
       return new BlanketError(
         "CONFIG_INVALID",
-        `nothing can listen at ${at} (${code ?? "unknown error"}); use an address of this machine, such as 127.0.0.1.`,
+        `cannot listen on ${at} (${code ?? "unknown error"}); use an address of this machine, such as 127.0.0.1.`,
         { host, port },
         cause,
       );
   }
 }
 
-/** Why nothing can listen there; undefined where it can. */
+/** Tries to listen on the address and returns the error, if any. */
 export function whyNot(host: string, port: number): Promise<Error | undefined> {
   return new Promise((resolve) => {
     const probe = createServer();

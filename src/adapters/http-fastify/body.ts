@@ -6,9 +6,9 @@ import { parseJson } from "../../contract/rest/json-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 
 /**
- * JSON is read whatever the Content-Type says: `curl -d` claims a form. So all types but multipart
- * are dropped before the router looks, and every body arrives at its handler as bytes; handlers
- * that want none never fail on one.
+ * Accepts JSON under any Content-Type, because `curl -d` labels its body as a form. Every type
+ * except multipart is dropped before parsing and bodies reach handlers as bytes, so a handler that
+ * ignores its body never fails on it.
  */
 export function acceptAnyBody(app: FastifyInstance): void {
   app.removeAllContentTypeParsers();
@@ -17,7 +17,7 @@ export function acceptAnyBody(app: FastifyInstance): void {
   });
 }
 
-/** For the first hook of a request: see {@link acceptAnyBody}. */
+/** Call this from a request's first hook; see {@link acceptAnyBody}. */
 export function forgetContentType(request: FastifyRequest): void {
   const { headers } = request.raw;
   const type = headers["content-type"];
@@ -28,25 +28,21 @@ function isMultipart(contentType: string): boolean {
   return /^\s*multipart\/form-data\s*(?:;|$)/i.test(contentType);
 }
 
-/**
- * The JSON of a request's body; undefined where it has none.
- *
- * @throws BODY_MALFORMED
- */
+/** Returns undefined if the request has no body. @throws BODY_MALFORMED */
 export function readJsonBody(request: FastifyRequest, example: string): unknown {
   const { body } = request;
   if (body instanceof Uint8Array && body.length > 0) return parseJson(decodeUtf8(body), example);
   if (!request.isMultipart()) return undefined;
   throw new BlanketError(
     "BODY_MALFORMED",
-    `this route takes no form; send JSON, such as ${example}.`,
+    `this route does not accept multipart bodies; send JSON, such as ${example}.`,
   );
 }
 
-/** Bytes as text. A byte that is not UTF-8 is refused, not replaced. @throws BODY_MALFORMED */
+/** Rejects invalid UTF-8 instead of replacing it. @throws BODY_MALFORMED */
 export function decodeUtf8(bytes: Uint8Array): string {
   if (!isUtf8(bytes)) {
-    throw new BlanketError("BODY_MALFORMED", "the body is not UTF-8; send JSON in UTF-8.");
+    throw new BlanketError("BODY_MALFORMED", "the body is not UTF-8; encode the JSON as UTF-8.");
   }
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
 }

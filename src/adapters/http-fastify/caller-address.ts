@@ -3,17 +3,16 @@ import { isIPv6 } from "node:net";
 
 import { isLoopback } from "../../contract/config/peer-address.ts";
 
-/** Where a request comes from. */
 export interface Origin {
   readonly address: string;
-  /** From a program on the node's own machine, which asks for itself. */
+  /** The request came from this machine and was not forwarded by a proxy. */
   readonly isLocal: boolean;
 }
 
 /**
- * A proxy on the same machine asks from loopback for whoever is behind it: what it passes on is not
- * local, and comes from the address that it has put last. Others could write there what they like,
- * so that only a proxy on this machine is believed.
+ * A reverse proxy on this machine connects over loopback on behalf of remote clients. Its requests
+ * are not local, and their address is the last entry of X-Forwarded-For. Anyone can forge that
+ * header, so it is trusted only on loopback connections.
  */
 export function originOf({ socket, headers }: IncomingMessage): Origin {
   const address = (socket.remoteAddress ?? "").replace(/^::ffff:/i, "");
@@ -31,7 +30,7 @@ export function originOf({ socket, headers }: IncomingMessage): Origin {
 const forwardHeaders = ["x-forwarded-for", "x-forwarded-host", "x-real-ip", "forwarded", "via"];
 const addressLengthMax = 64;
 
-/** Who counts as one caller: a single host gets 2^64 addresses of IPv6. */
+/** The rate-limit key. IPv6 addresses are grouped by /64, since one host can have all of those. */
 export function networkOf(address: string): string {
   if (!isIPv6(address)) return address;
   const [start = "", end] = address.split("::");

@@ -12,19 +12,19 @@ import { networkOf, originOf, type Origin } from "./caller-address.ts";
 
 declare module "fastify" {
   interface FastifyRequest {
-    /** Undefined where it was refused before that was known. */
+    /** Undefined if the request was rejected before authentication. */
     caller: Caller | undefined;
-    /** Kept, since a connection that has closed has none. */
+    /** Saved here because a closed socket has no address. */
     callerAddress: string;
   }
 }
 
 export interface CallerOptions {
-  /** Let callers from other machines in without a token. */
+  /** Accept remote callers without a token. */
   readonly insecure: boolean;
-  /** Change nothing for anybody. */
+  /** Reject mutating requests. */
   readonly readOnly: boolean;
-  /** Requests a second from one address of another machine; 0 is no limit. */
+  /** The limit per remote address; 0 disables it. */
   readonly requestsPerSecondMax: number;
 }
 
@@ -39,7 +39,7 @@ interface Door extends Deps, CallerOptions {
   readonly requests: RateLimit;
 }
 
-/** Finds out of each request who asks, and refuses those who may not. */
+/** Authenticates, authorizes and rate-limits every request. */
 export function admitCallers(app: FastifyInstance, deps: Deps, options: CallerOptions): void {
   const { requestsPerSecondMax: countMax } = options;
   const door: Door = {
@@ -64,20 +64,22 @@ export function admitCallers(app: FastifyInstance, deps: Deps, options: CallerOp
   });
 }
 
-/** Who submits, in tasks. */
+/** The value for a task's `submittedBy`. */
 export function submitterOf({ caller }: FastifyRequest): string {
   return caller === undefined ? "" : callerName(caller);
 }
 
 /**
- * Keeps from those whom `--insecure` alone lets in what would outlast it: who may join, and ask.
+ * Rejects callers that only `--insecure` admits. Guards the routes that expose secrets or grant
+ * access, whose effect would outlast that flag.
+ *
  * @throws CALLER_FOREIGN
  */
 export function refuseAnybody({ caller }: FastifyRequest): void {
   if (caller?.kind !== "anybody") return;
   throw new BlanketError(
     "CALLER_FOREIGN",
-    "who may join or ask is decided only on the node's own machine, or with an admin token; ask there, or make one there with `blanket token create --scope admin`.",
+    "even with --insecure, this request must come from the node's own machine or carry an admin token; create one there with `blanket token create --scope admin`.",
   );
 }
 
@@ -97,11 +99,11 @@ function admit(door: Door, request: FastifyRequest): void {
 function countRequest({ requests, clock }: Door, address: string): void {
   const [place, now] = [networkOf(address), clock.monotonic()];
   const waitMs = requests.waitMs(place, now);
-  if (waitMs > 0) throw tooMany("this address sends more requests than are taken", waitMs);
+  if (waitMs > 0) throw tooMany("too many requests from this address", waitMs);
   requests.count(place, now);
 }
 
-/** The word of `Authorization: Bearer WORD`; other schemes are for a proxy in front of the node. */
+/** Extracts the bearer token. Other schemes are ignored; they may be meant for a proxy. */
 function wordOf(header: string | undefined): string | undefined {
   return /^bearer +(\S+) *$/i.exec(header ?? "")?.[1];
 }
@@ -115,38 +117,38 @@ function withoutToken(
   if (insecure || routeOptions.config.contract?.isOpen === true) return { kind: "anybody" };
   throw new BlanketError(
     "TOKEN_REQUIRED",
-    "from another machine this node takes requests with an access token only; make one there with `blanket token create`, and give it with --token or BLANKET_TOKEN.",
+    "requests from other machines need an access token; create one on the node's machine with `blanket token create`, and pass it with --token or BLANKET_TOKEN.",
   );
 }
 
-/** Ten a minute: nobody types more, and to guess 32 random bytes takes for ever anyway. */
+/** Enough for typos. Guessing 32 random bytes is infeasible at any rate. */
 const wrongTokens = { countMax: 10, windowMs: 60_000 };
 
 /**
- * Callers on this machine neither count nor wait: they need no token, and so have none to guess. A
- * proxy that does not say for whom it asks has everybody behind it at their address.
+ * Local callers are exempt from the limit on invalid tokens: they need no token, so they gain
+ * nothing by guessing. Clients behind a proxy that omits X-Forwarded-For share its address.
  */
 function withToken(door: Door, word: string, { address, isLocal }: Origin): Caller {
   const { control, clock, log, wrongTokens: wrong } = door;
   const [place, now] = [networkOf(address), clock.monotonic()];
   const waitMs = isLocal ? 0 : wrong.waitMs(place, now);
-  // Also for good ones: or whoever guesses would see that one is.
-  if (waitMs > 0) throw tooMany("too many wrong access tokens came from this address", waitMs);
+  // Reject valid tokens too, or the response would reveal a correct guess.
+  if (waitMs > 0) throw tooMany("too many invalid access tokens from this address", waitMs);
   const bearer = control.bearerOf(word);
   if (bearer !== undefined) return bearer;
   if (!isLocal) {
     wrong.count(place, now);
     if (wrong.waitMs(place, now) > 0) {
-      log.warn("too many wrong access tokens from an address; it has to wait", { from: address });
+      log.warn("rate-limiting an address after too many invalid access tokens", { from: address });
     }
   }
   throw new BlanketError(
     "TOKEN_INVALID",
-    "this access token is not good, or no longer; `blanket token ls` on the node's own machine lists those that are.",
+    "the access token is invalid, expired or revoked; run `blanket token ls` on the node's machine to list the valid ones.",
   );
 }
 
-/** A route that says nothing takes `admin`: whoever forgets it opens nothing. */
+/** A route without a scope requires `admin`, so that an omission never opens it. */
 function refuseOutOfScope(caller: Caller, { routeOptions, params, is404 }: FastifyRequest): void {
   const { scope = "admin", isForTasks, isOpen } = routeOptions.config.contract ?? {};
   if (isOpen === true) return;
@@ -158,13 +160,13 @@ function refuseOutOfScope(caller: Caller, { routeOptions, params, is404 }: Fasti
       if (isForTasks === true && (params as { readonly id?: string }).id === caller.id) return;
       throw new BlanketError(
         "SCOPE_EXCEEDED",
-        "the token of a task is for what that task says of itself; use an access token for all else.",
+        "a task's token can only read that task and report its progress or checkpoint; use an access token for other requests.",
       );
     case "token":
       if (is404 || covers(caller.scope, scope)) return;
       throw new BlanketError(
         "SCOPE_EXCEEDED",
-        `this takes an access token of scope ${scope}, and ${caller.name} has ${caller.scope}; make one with \`blanket token create --scope ${scope}\`.`,
+        `this request needs scope ${scope}, but the token ${caller.name} has scope ${caller.scope}; create one with \`blanket token create --scope ${scope}\`.`,
         { scope },
       );
   }
@@ -177,13 +179,13 @@ function isReading({ method }: FastifyRequest): boolean {
 function readOnly(): BlanketError {
   return new BlanketError(
     "API_READ_ONLY",
-    "this node was started with --read-only and changes nothing; ask another node.",
+    "this node was started with --read-only; send changes to another node.",
   );
 }
 
 function tooMany(why: string, waitMs: number): BlanketError {
   const retryAfterSeconds = Math.ceil(waitMs / 1_000);
-  return new BlanketError("REQUESTS_TOO_MANY", `${why}; ask again in ${retryAfterSeconds} s.`, {
+  return new BlanketError("REQUESTS_TOO_MANY", `${why}; retry in ${retryAfterSeconds} s.`, {
     retryAfterSeconds,
   });
 }

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 
-/** What Node's own parser refuses before there is a request, by its error code. */
+/** Responses for errors from Node's HTTP parser, by error code. */
 const refusals: Readonly<Record<string, readonly [status: string, sentence: string]>> = {
   HPE_HEADER_OVERFLOW: [
     "431 Request Header Fields Too Large",
@@ -12,7 +12,7 @@ const refusals: Readonly<Record<string, readonly [status: string, sentence: stri
   ],
 };
 
-/** Answers what is not HTTP, in the form that all errors have, and closes. */
+/** Responds to an unparsable request in the standard error format, then closes the socket. */
 export function answerClientError(error: NodeJS.ErrnoException, socket: Socket): void {
   if (error.code === "ECONNRESET" || !socket.writable) {
     socket.destroy();
@@ -20,7 +20,7 @@ export function answerClientError(error: NodeJS.ErrnoException, socket: Socket):
   }
   const [status, sentence] = refusals[error.code ?? ""] ?? [
     "400 Bad Request",
-    "the request is not HTTP/1.1; check the client.",
+    "the request is not valid HTTP/1.1; check the client.",
   ];
   const body = JSON.stringify({ error: sentence, code: "BODY_MALFORMED", details: {} });
   socket.end(

@@ -2,13 +2,13 @@ import { constants, gzip } from "node:zlib";
 
 import type { FastifyInstance } from "fastify";
 
-/** Characters from which on an answer is compressed; a single task has some 1,200. */
+/** The minimum length to compress, in characters. A single task has about 1,200. */
 const worthwhile = 16 * 1_024;
 
 /**
- * Compresses long texts, lists above all, for those who take gzip: browsers and `curl
- * --compressed`, not our own command line. Off the loop, and at its fastest, which already takes
- * nine tenths away.
+ * Compresses long responses, mainly lists, for clients that accept gzip (browsers and `curl
+ * --compressed`, but not our CLI). Runs off the event loop at the fastest level, which already
+ * saves about 90%.
  */
 export function compressAnswers(app: FastifyInstance): void {
   app.addHook("onSend", (request, reply, payload, done) => {
@@ -32,7 +32,7 @@ export function compressAnswers(app: FastifyInstance): void {
   });
 }
 
-/** `gzip;q=0` is how a client says that it does not. */
+/** `gzip;q=0` means that the client does not accept gzip. */
 function takesGzip(accepted: string | string[] | undefined): boolean {
   return /(?:^|,)\s*(?:gzip|\*)\s*(?:;\s*q=(?!0(?:\.0*)?\s*(?:,|$))[\d.]+\s*)?(?:,|$)/i.test(
     String(accepted ?? ""),

@@ -9,10 +9,9 @@ import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
 import { discardRest } from "./unread.ts";
 
-/** Seconds after which a refusal for lack of room or of the store is worth another try. */
+/** The default `Retry-After` for 429 and 503 responses. */
 const retryAfterSeconds = 1;
 
-/** An error as REST answers it. */
 interface Refusal {
   readonly status: number;
   readonly body: Static<typeof ErrorAnswer>;
@@ -23,9 +22,7 @@ interface ErrorPorts {
   readonly metrics: Metrics;
 }
 
-/**
- * The one place where errors become answers. What is our own fault is logged, without its request.
- */
+/** Converts any error to a response. Internal errors are logged, without the request's data. */
 export function refuse(
   { log, metrics }: ErrorPorts,
   error: unknown,
@@ -33,12 +30,11 @@ export function refuse(
 ): Refusal {
   const { code, message, details } = toBlanketError(error);
   const status = httpStatus(code);
-  if (status === 500) log.error("a request failed", { method, route: routeOptions.url, error });
+  if (status === 500) log.error("request failed", { method, route: routeOptions.url, error });
   else if (status !== 404) metrics.count("requests_refused_total", [code]);
   return { status, body: { error: message, code, details } };
 }
 
-/** Answers with what was thrown. */
 export function createErrorHandler(ports: ErrorPorts) {
   return (error: unknown, request: FastifyRequest, reply: FastifyReply): void => {
     const { status, body } = refuse(ports, error, request);
@@ -55,7 +51,9 @@ export function createErrorHandler(ports: ErrorPorts) {
   };
 }
 
-/** `connection`: fastify would cut one whose body it did not read; see {@link discardRest}. */
+/**
+ * Includes `connection`: fastify sets it to close after an unread body; see {@link discardRest}.
+ */
 const bodyHeaders = [
   "connection",
   "content-length",
@@ -65,8 +63,8 @@ const bodyHeaders = [
 ];
 
 /**
- * An answer begun for a file must not lend its headers to an error, but for the size of a file that
- * ends before the range: who resumes a download learns from it that all is there.
+ * Removes headers that were set for a file response. A 416 keeps `content-range`, which shows a
+ * client resuming a download that it already has the whole file.
  */
 function removeBodyHeaders(reply: FastifyReply, status: number): void {
   for (const name of bodyHeaders) {
@@ -82,40 +80,43 @@ function toBlanketError(error: unknown): BlanketError {
   if (known !== undefined) return new BlanketError(known[0], known[1], {}, error);
   const { statusCode } = foreign;
   if (typeof statusCode === "number" && statusCode >= 400 && statusCode < 500) {
-    const sentence = "the request is malformed; send it again as docs/rest.md describes.";
+    const sentence = "the request is malformed; see docs/rest.md for the expected format.";
     return new BlanketError("BODY_MALFORMED", sentence, {}, error);
   }
-  const sentence = "something went wrong inside the node; its log says what.";
+  const sentence = "internal error; see the node's log for details.";
   return new BlanketError("INTERNAL", sentence, {}, error);
 }
 
 const kib = limits.bodyBytesMax / 1_024;
 const uploadCount: readonly [ErrorCode, string] = [
   "UPLOAD_TOO_LARGE",
-  `an upload has at most ${limits.uploadFilesMax} files; pack them into one archive.`,
+  `an upload is limited to ${limits.uploadFilesMax} files; pack them into one archive.`,
 ];
 
-/** What fastify and its multipart parser refuse by themselves, in our words. */
+/** Our codes and messages for the errors of fastify and its multipart parser. */
 const frameworkErrors: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   FST_ERR_CTP_BODY_TOO_LARGE: [
     "BODY_TOO_LARGE",
-    `a body has at most ${kib} KiB; upload large content as a file (-F name=@file).`,
+    `the body is larger than ${kib} KiB; upload large content as a file (-F name=@file).`,
   ],
   FST_ERR_CTP_INVALID_CONTENT_LENGTH: [
     "BODY_MALFORMED",
-    "the body is not as long as its Content-Length says; send it again.",
+    "the body's length does not match Content-Length; send it again.",
   ],
-  FST_ERR_BAD_URL: ["QUERY_INVALID", "the path is not valid percent-encoding; write % as %25."],
-  FST_ERR_MAX_PARAM_LENGTH: ["ROUTE_UNKNOWN", "the path is longer than any that is served."],
+  FST_ERR_BAD_URL: ["QUERY_INVALID", "the path has invalid percent-encoding; write % as %25."],
+  FST_ERR_MAX_PARAM_LENGTH: ["ROUTE_UNKNOWN", "the path is too long."],
   FST_REQ_FILE_TOO_LARGE: [
     "UPLOAD_TOO_LARGE",
-    `a file has at most ${limits.uploadBytesMax / 1_048_576} MiB.`,
+    `an uploaded file is limited to ${limits.uploadBytesMax / 1_048_576} MiB.`,
   ],
   FST_PARTS_LIMIT: uploadCount,
   FST_FILES_LIMIT: uploadCount,
-  FST_FIELDS_LIMIT: ["UPLOAD_INVALID", "an upload has one form field, data, and file parts."],
-  FST_MP_PREMATURE_CLOSE: ["UPLOAD_INVALID", "the upload broke off; send it again."],
-  FST_PROTO_VIOLATION: ["UPLOAD_INVALID", "a part has a name that can't be used; rename it."],
+  FST_FIELDS_LIMIT: [
+    "UPLOAD_INVALID",
+    "the upload has too many form fields; send only the field data and file parts.",
+  ],
+  FST_MP_PREMATURE_CLOSE: ["UPLOAD_INVALID", "the upload was interrupted; send it again."],
+  FST_PROTO_VIOLATION: ["UPLOAD_INVALID", "a part has a reserved name; rename it."],
   FST_INVALID_JSON_FIELD_ERROR: [
     "BODY_MALFORMED",
     'the form field data is not JSON; send -F data=\'{"type": "bash_task"}\'.',

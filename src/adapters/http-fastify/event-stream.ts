@@ -6,13 +6,13 @@ import { formatLogPosition, type LogChoice } from "../../contract/rest/log-posit
 import type { LogEvent } from "../../ports/control/logs.ts";
 import type { Hold } from "./hold.ts";
 
-/** Bytes that wait for a slow reader before its source is asked for no more. */
+/** The bytes buffered for a slow reader before backpressure pauses the source. */
 const waitingBytes = 64 * 1024;
 
-/** A server-sent events comment: keeps a connection alive, and tells a dead one. */
+/** An SSE comment. It keeps the connection alive and exposes a dead one. */
 export const heartbeat = ":\n\n";
 
-/** One event; a line end in `data` becomes one of the event's lines, as the format wants it. */
+/** Formats one SSE event. Each line of `data` becomes its own `data:` line, as SSE requires. */
 export function formatEvent(event: {
   readonly name?: string;
   readonly id?: string;
@@ -25,7 +25,7 @@ export function formatEvent(event: {
   return `${name}${id}${lines.map((line) => `data: ${line}\n`).join("")}\n`;
 }
 
-/** An event of a log. Where both files are read, each line says which one by the event's name. */
+/** If both streams are read, the event name identifies each line's stream. */
 export function formatLogEvent(event: LogEvent, choice: LogChoice): string {
   switch (event.kind) {
     case "line": {
@@ -40,10 +40,7 @@ export function formatLogEvent(event: LogEvent, choice: LogChoice): string {
   }
 }
 
-/**
- * Answers with a stream of events. The source is asked for the next one only while the client
- * takes them; when it has gone, `hold` aborts.
- */
+/** Sends an SSE response with backpressure. Aborts `hold` when the client disconnects. */
 export function sendEvents(
   reply: FastifyReply,
   hold: Hold,
@@ -54,7 +51,7 @@ export function sendEvents(
     hold.abort();
     hold.release();
   });
-  // Begins it now: destroyed before its first read, a generator would not run its clean-up.
+  // Start the generator now: if destroyed before its first read, it would skip its cleanup.
   stream.read(0);
   return reply
     .header("cache-control", "no-store")

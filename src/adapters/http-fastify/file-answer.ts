@@ -7,21 +7,21 @@ import type { ResultFile } from "../../ports/files.ts";
 import { fileType, textType } from "./file-type.ts";
 import type { Hold } from "./hold.ts";
 
-/** Puts what a task wrote under a policy that lets nothing of it run or load. */
+/** Task output is untrusted, so browsers must not run it or let it load anything. */
 function sandbox(reply: FastifyReply): void {
   reply.header("content-security-policy", "sandbox; default-src 'none'");
   reply.header("cache-control", "no-store");
 }
 
-/** Answers with text that a task wrote. */
+/** Sends task output as sandboxed plain text. */
 export function plainText(reply: FastifyReply, content: string): FastifyReply {
   sandbox(reply);
   return reply.type(textType).send(content);
 }
 
 /**
- * Answers with a download whose length nobody knows yet; one that fails on the way is cut off. When
- * it is over, or its reader has gone, `hold` aborts.
+ * Streams a download of unknown length; a failure midway closes the connection. Aborts `hold` when
+ * the stream ends or the client disconnects.
  */
 export function sendArchive(
   reply: FastifyReply,
@@ -40,8 +40,8 @@ export function sendArchive(
 }
 
 /**
- * Answers with a file that a task wrote, from `offset` or as a `Range` asks. A file that shrinks
- * meanwhile cuts the connection, since its length has been told.
+ * Sends a task's file, from `offset` or for the requested `Range`. If the file shrinks meanwhile,
+ * the connection is closed, because Content-Length has already been sent.
  */
 export function sendFile(
   reply: FastifyReply,
@@ -65,7 +65,7 @@ function disposition(isDownload: boolean, name: string): string {
   return `${isDownload ? "attachment" : "inline"}; filename*=UTF-8''${encoded}`;
 }
 
-/** Which bytes are asked for; sets status and headers of a range. @throws RANGE_OUTSIDE */
+/** Resolves the byte range, and sets the status and headers for it. @throws RANGE_OUTSIDE */
 function partOf(
   reply: FastifyReply,
   sizeBytes: number,
@@ -73,14 +73,14 @@ function partOf(
 ): { readonly start: number; readonly end: number } {
   if (offset !== undefined) return { start: Math.min(offset, sizeBytes), end: sizeBytes };
   const match = /^bytes=(\d{0,15})-(\d{0,15})$/.exec(reply.request.headers.range ?? "");
-  // Several ranges, or another unit: the whole file is an allowed answer.
+  // For multiple ranges or another unit, HTTP allows returning the whole file.
   if (match === null || (match[1] === "" && match[2] === "")) return { start: 0, end: sizeBytes };
   const [, first = "", last = ""] = match;
   const start = first === "" ? Math.max(0, sizeBytes - Number(last)) : Number(first);
   const end = first === "" || last === "" ? sizeBytes : Math.min(sizeBytes, Number(last) + 1);
   if (start >= end) {
     reply.header("content-range", `bytes */${sizeBytes}`);
-    const sentence = `the file has ${sizeBytes} bytes, and none in that range; ask for others.`;
+    const sentence = `the range is outside the file, which has ${sizeBytes} bytes; request a range within it.`;
     throw new BlanketError("RANGE_OUTSIDE", sentence, { sizeBytes });
   }
   reply.code(206).header("content-range", `bytes ${start}-${end - 1}/${sizeBytes}`);
@@ -95,5 +95,5 @@ async function* bytesOf(node: ResultFile, start: number, end: number): AsyncGene
     left -= chunk.length;
     if (left <= 0) return;
   }
-  throw new Error("the file has become shorter while it was read");
+  throw new Error("the file shrank while it was being read");
 }

@@ -1,9 +1,6 @@
 export const textType = "text/plain; charset=utf-8";
 
-/**
- * Types that a browser may show: none of them runs anything, and with `nosniff` it takes none for
- * another.
- */
+/** Types that are safe to show inline: none runs code, and `nosniff` prevents reinterpretation. */
 const shownTypes: Readonly<Record<string, string>> = {
   txt: textType,
   log: textType,
@@ -29,8 +26,8 @@ const shownTypes: Readonly<Record<string, string>> = {
 };
 
 /**
- * Types of downloads: the sandbox lets no viewer or player load. HTML, SVG, XML, scripts and styles
- * are left out, since a page could take them in and run them.
+ * Types sent as attachments, because the sandbox blocks viewers and players. HTML, SVG, XML,
+ * scripts and styles are not listed, because a page could include and run them.
  */
 const savedTypes: Readonly<Record<string, string>> = {
   csv: "text/csv; charset=utf-8",
@@ -62,7 +59,6 @@ const savedTypes: Readonly<Record<string, string>> = {
 
 const types = new Map(Object.entries({ ...shownTypes, ...savedTypes }));
 
-/** How a file of this name that a task wrote is given out. */
 export function fileType(name: string): { readonly type: string; readonly isDownload: boolean } {
   const extension = name.slice(name.lastIndexOf(".") + 1).toLowerCase();
   const type = types.get(extension) ?? "application/octet-stream";

@@ -3,17 +3,15 @@ import { hostname } from "node:os";
 
 import { BlanketError } from "../../core/errors.ts";
 
-/** What the guard looks at: the headers of a request. */
 export type Headers = Readonly<Record<string, string | readonly string[] | undefined>>;
 
-/** How many Host headers are remembered as good; more than any honest client writes. */
+/** The size of the cache of valid Host headers; more than legitimate clients need. */
 const rememberedHosts = 64;
 
 /**
- * Keeps web pages out. A page of another site can make its visitor's browser send requests here,
- * and by DNS rebinding can even read the answers under a name of its own; so a request must name
- * this node by an address or a name that is its own, and must not come from another origin.
- * Programs send no Origin and pass.
+ * Blocks cross-site requests and DNS rebinding. Another site can make a visitor's browser send
+ * requests here, and with rebinding can also read the responses. So Host must be an IP address or
+ * one of this node's names, and Origin must match it. Non-browser clients send no Origin and pass.
  */
 export function createGuard(hostNames: readonly string[]): (headers: Headers) => void {
   const names = new Set(["localhost", ...hostNames, ...ownNames()].map(canonicalName));
@@ -28,7 +26,7 @@ export function createGuard(hostNames: readonly string[]): (headers: Headers) =>
     }
     throw new BlanketError(
       "HOST_FOREIGN",
-      `this node is not called ${quoted(host)}; ask it by its IP address or as localhost, or add the name to host_names in its configuration.`,
+      `${quoted(host)} is not a name of this node; use its IP address or localhost, or add the name to host_names in its configuration.`,
       { host: host.slice(0, 260) },
     );
   }
@@ -41,7 +39,7 @@ export function createGuard(hostNames: readonly string[]): (headers: Headers) =>
   };
 }
 
-/** Same origin is what the browser asked by the very same name and port. */
+/** The origin must have exactly the same name and port as the Host header. */
 function checkOrigin(origin: string, host: string): void {
   const match = /^https?:\/\/([^/]+)$/i.exec(origin);
   if (match?.[1]?.toLowerCase() !== host.toLowerCase()) throw foreign(quoted(origin));
@@ -50,17 +48,17 @@ function checkOrigin(origin: string, host: string): void {
 function foreign(who: string): BlanketError {
   return new BlanketError(
     "ORIGIN_FOREIGN",
-    `a page of ${who} may not use this node, since whoever uses it runs commands; use the command line, curl, or a page of the node itself.`,
+    `cross-origin requests from ${who} are blocked because this API runs commands; use the CLI, curl or a page served by this node.`,
   );
 }
 
-/** The name or address in a Host header, without port and brackets. */
+/** The name or address in a Host header, without the port or brackets. */
 function hostOf(host: string): string | undefined {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:/?#@[\]\s]+))(?::\d{1,5})?$/.exec(host);
   return match?.[1] ?? match?.[2];
 }
 
-/** The machine's name, whole and up to its first dot. */
+/** The machine's full and short host names. */
 function ownNames(): readonly string[] {
   const name = hostname();
   return [name, name.split(".")[0] ?? name];

@@ -1,16 +1,14 @@
 import type { FastifyReply } from "fastify";
 
-/** Something held open on behalf of a client: a stream, or an answer that waits. */
+/** A long-lived response: a stream or a long poll. */
 export interface Hold {
   /** Aborts when the connection closes or the server stops. */
   readonly signal: AbortSignal;
-  /** Aborts it from here. */
   abort(): void;
-  /** Must be called at the end. */
+  /** Must be called when the response ends. */
   release(): void;
 }
 
-/** Everything that is held open. */
 export interface Holds {
   hold(reply: FastifyReply): Hold;
   open(): number;

@@ -5,7 +5,7 @@ import type { Metrics } from "../../ports/metrics.ts";
 import { forgetContentType } from "./body.ts";
 import type { createGuard } from "./guard.ts";
 
-/** Before anything of a request is read: may it be asked at all, and is there still somebody? */
+/** Before the body is read, checks Host and Origin, and rejects requests during shutdown. */
 export function guardRequests(
   app: FastifyInstance,
   guard: ReturnType<typeof createGuard>,
@@ -25,7 +25,7 @@ export function guardRequests(
   });
 }
 
-/** Streams and waits last as long as their client wants: only what is answered at once is timed. */
+/** Records latency, except for streams and long polls, whose duration the client chooses. */
 export function timeAnswers(app: FastifyInstance, metrics: Metrics): void {
   app.addHook("onResponse", (request, reply, done) => {
     const isHeld =
@@ -35,7 +35,7 @@ export function timeAnswers(app: FastifyInstance, metrics: Metrics): void {
   });
 }
 
-/** A connection whose answer came after the stop began would idle on until the deadline. */
+/** Closes connections that become idle during shutdown; they would stay until the deadline. */
 export function closeAnswered(app: FastifyInstance, stopping: AbortSignal): void {
   app.addHook("onResponse", (_request, _reply, done) => {
     if (stopping.aborted) setImmediate(() => app.server.closeIdleConnections());
@@ -46,5 +46,8 @@ export function closeAnswered(app: FastifyInstance, stopping: AbortSignal): void
 /** @throws NODE_STOPPING */
 export function refuseStopping(stopping: AbortSignal): void {
   if (!stopping.aborted) return;
-  throw new BlanketError("NODE_STOPPING", "the node stops; ask another one, or this one later.");
+  throw new BlanketError(
+    "NODE_STOPPING",
+    "the node is shutting down; use another node or retry later.",
+  );
 }

@@ -34,29 +34,30 @@ import { acceptUploads } from "./upload.ts";
 import { validateQueries } from "./validation.ts";
 
 export interface HttpOptions extends BindOptions, CallerOptions {
-  /** Names, beside localhost and the machine's own, under which REST may be asked. */
+  /** Accepted Host names, in addition to localhost and the machine's own. */
   readonly hostNames: readonly string[];
-  /** One uploaded file. */
+  /** The limit for each uploaded file. */
   readonly uploadBytesMax: number;
-  /** Absent: plain HTTP. */
+  /** Undefined for plain HTTP. */
   readonly tls: TlsFiles | undefined;
 }
 
-/** REST of a node. */
 export interface HttpServer {
   /** @throws PORT_TAKEN, CONFIG_INVALID */
   start(): Promise<{ readonly url: string; readonly port: number }>;
-  /** Ends streams and waits, lets answers finish, and cuts what is left after `deadlineMs`. */
+  /**
+   * Ends streams and long polls, lets other requests finish, and closes the rest at the deadline.
+   */
   stop(deadlineMs: number): Promise<void>;
 }
 
-/** A whole request must have come within this; the largest upload then needs 1.2 MB/s. */
+/** The time to receive a whole request. The largest upload needs 1.2 MB/s to fit. */
 const requestTimeoutMs = 15 * 60_000;
 const headersTimeoutMs = 15_000;
 const timeoutsCheckedEveryMs = 5_000;
-/** Longer than a proxy or client keeps an idle connection, so that it is they who close it. */
+/** Longer than the idle timeouts of proxies and clients, so that they close first. */
 const keepAliveTimeoutMs = 72_000;
-/** A path parameter: a whole result path is one. */
+/** Large, because a whole result path is a single parameter. */
 const paramLengthMax = 8_192;
 
 const serverOptions = {
@@ -64,14 +65,13 @@ const serverOptions = {
   keepAliveTimeout: keepAliveTimeoutMs,
   headersTimeout: headersTimeoutMs,
   connectionsCheckingInterval: timeoutsCheckedEveryMs,
-  // Answered by the guard, in the form that all errors have.
+  // The guard rejects a missing Host in the standard error format.
   requireHostHeader: false,
 };
 
-/** Puts the product behind HTTP. */
 export function createHttpServer(deps: HttpDeps, options: HttpOptions): HttpServer {
   const stopping = new AbortController();
-  /** All of them: the server itself does not know those that have not finished their handshake. */
+  /** Tracked here, because the server does not know sockets that are still in the TLS handshake. */
   const sockets = new Set<Socket>();
   let app: FastifyInstance | undefined;
   let tls: Tls | undefined;
@@ -128,7 +128,7 @@ async function build(
     keepAliveTimeout: keepAliveTimeoutMs,
     exposeHeadRoutes: true,
     forceCloseConnections: "idle",
-    // Answered by the hook below, in the form that all errors have.
+    // `guardRequests` returns the 503 in the standard error format.
     return503OnClosing: false,
     routerOptions: { ignoreTrailingSlash: true, maxParamLength: paramLengthMax },
     ...(tls === undefined ? { http: serverOptions } : { serverFactory: tls.serve }),

@@ -2,7 +2,7 @@ import { exceedsBytes } from "../../contract/schema/text-checks.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 
-/** What a task says in a phrase about itself. @throws FIELD_INVALID where that is long */
+/** Checks the note of a progress or finish report. @throws FIELD_INVALID if it is too long */
 export function checkNote(note: string | undefined): void {
   if (note === undefined || !exceedsBytes(note, limits.progressNoteBytesMax)) return;
   throw new BlanketError(

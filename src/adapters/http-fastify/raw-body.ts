@@ -2,7 +2,7 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { BlanketError } from "../../core/errors.ts";
 
-/** Serves routes whose bodies are files, of any size and type: see {@link rawBody}. */
+/** Registers routes whose body is a file of any size and type; see {@link rawBody}. */
 export async function serveRawBodies(
   app: FastifyInstance,
   serveRoutes: (scope: FastifyInstance) => void,
@@ -14,11 +14,16 @@ export async function serveRawBodies(
   });
 }
 
-/** The bytes of a body as they come, to go to disk. @throws UPLOAD_INVALID where it breaks off */
+/** Streams the request body. @throws UPLOAD_INVALID if it is interrupted */
 export async function* rawBody({ raw }: FastifyRequest): AsyncGenerator<Uint8Array> {
   try {
     yield* raw;
   } catch (cause) {
-    throw new BlanketError("UPLOAD_INVALID", "the upload broke off; send it again.", {}, cause);
+    throw new BlanketError(
+      "UPLOAD_INVALID",
+      "the upload was interrupted; send it again.",
+      {},
+      cause,
+    );
   }
 }

@@ -8,7 +8,6 @@ import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
 import type { Holds } from "./hold.ts";
 
-/** The ports behind REST. */
 export interface HttpDeps {
   readonly control: Control;
   readonly log: Log;
@@ -16,11 +15,10 @@ export interface HttpDeps {
   readonly clock: Clock;
 }
 
-/** What every group of routes is given. */
 export interface RouteDeps<Part> extends Omit<HttpDeps, "control"> {
   /** The part of {@link Control} that the group serves. */
   readonly control: Part;
-  /** For what stays open longer than it takes to answer. */
+  /** Tracks streams and long polls. */
   readonly holds: Holds;
   /** Aborted once the server stops. */
   readonly stopping: AbortSignal;
@@ -31,7 +29,7 @@ type Part<R extends Route, K extends "params" | "query"> = R[K] extends TSchema
   ? Static<R[K]>
   : unknown;
 
-/** A request of one route. `body` is the bytes as they came: see body.ts. */
+/** A request typed for one route. `body` holds the raw bytes; see body.ts. */
 export type RequestOf<R extends Route> = FastifyRequest<{
   Params: Part<R, "params">;
   Querystring: Part<R, "query">;
@@ -40,12 +38,12 @@ export type RequestOf<R extends Route> = FastifyRequest<{
 
 declare module "fastify" {
   interface FastifyContextConfig {
-    /** What the contract says of a route; fastify hands it to hooks. */
+    /** The route's definition, which fastify passes to hooks. */
     contract?: Route;
   }
 }
 
-/** Every route as it is served from now on: what the reference is made of. */
+/** Collects all routes registered after this call, for the API reference. */
 export function collectRoutes(app: FastifyInstance): readonly Route[] {
   const routes: Route[] = [];
   app.addHook("onRoute", ({ config, method }) => {
@@ -56,7 +54,7 @@ export function collectRoutes(app: FastifyInstance): readonly Route[] {
 
 const noQuery = Type.Object({}, { additionalProperties: false });
 
-/** Puts a handler behind a route of the contract. */
+/** Registers a handler for a route definition. */
 export function serve<const R extends Route>(
   app: FastifyInstance,
   route: R,

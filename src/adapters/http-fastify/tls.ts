@@ -9,28 +9,28 @@ import type { Log } from "../../ports/log.ts";
 
 /** Absolute paths of PEM files. */
 export interface TlsFiles {
-  /** The certificate, and those between it and its root. */
+  /** The certificate, followed by any intermediate certificates. */
   readonly certificate: string;
   readonly key: string;
 }
 
-/** A server that speaks TLS. */
 export interface Tls {
   serve(listener: RequestListener): Server;
-  /** Looks for new certificates no longer. */
+  /** Stops polling for renewed certificates. */
   stop(): void;
 }
 
-/** Seldom enough to cost nothing, and soon enough for a certificate that is renewed by the day. */
+/** Rare enough to be cheap, and frequent enough for certificates that are renewed daily. */
 const lookEveryMs = 30_000;
 
-/** As long as a request's headers may take. */
+/** The same as the timeout for request headers. */
 const handshakeTimeoutMs = 15_000;
 
 /**
- * Certificates that are renewed come into use without a restart, from the next connection on; until
- * both files are good, the old ones stay.
- * @throws CONFIG_INVALID where the files can't be read, or don't belong together
+ * Creates a TLS server that reloads renewed certificates for new connections. The old pair stays in
+ * use until both new files are valid.
+ *
+ * @throws CONFIG_INVALID if the files cannot be read or do not match
  */
 export async function openTls(
   files: TlsFiles,
@@ -44,7 +44,9 @@ export async function openTls(
 
   function look(): void {
     renew()
-      .catch((error: unknown) => log.warn("the new certificate can't be used yet", { error }))
+      .catch((error: unknown) =>
+        log.warn("cannot load the new TLS certificate; keeping the old one", { error }),
+      )
       .finally(() => {
         if (!isStopped) cancel = clock.after(lookEveryMs, look);
       });
@@ -55,7 +57,7 @@ export async function openTls(
     if (found.cert.equals(pair.cert) && found.key.equals(pair.key)) return;
     server.setSecureContext(found);
     pair = found;
-    log.info("REST has a new certificate", { certificate: files.certificate });
+    log.info("reloaded the TLS certificate", { certificate: files.certificate });
   }
 
   return {
@@ -81,7 +83,7 @@ async function readPair(files: TlsFiles): Promise<Pair> {
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new BlanketError(
       "CONFIG_INVALID",
-      `the certificate ${files.certificate} and the key ${files.key} can't be used (${reason}); name two PEM files that belong together.`,
+      `cannot use the certificate ${files.certificate} with the key ${files.key} (${reason}); give a matching pair of PEM files.`,
       { ...files },
       cause,
     );

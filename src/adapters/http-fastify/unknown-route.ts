@@ -2,12 +2,12 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { BlanketError } from "../../core/errors.ts";
 
-/** The methods that each served path takes, for those who ask with another. */
+/** The methods of each path, for the `Allow` header. */
 export interface ServedPaths {
   methodsOf(url: string): readonly string[];
 }
 
-/** Collects every route as it is added; the router itself can't be asked by path alone. */
+/** Collects routes as they are registered, because the router cannot be queried by path alone. */
 export function collectPaths(app: FastifyInstance): ServedPaths {
   const served: { readonly pattern: RegExp; readonly methods: readonly string[] }[] = [];
   app.addHook("onRoute", ({ url, method }) => {
@@ -29,8 +29,8 @@ export function collectPaths(app: FastifyInstance): ServedPaths {
 }
 
 /**
- * Answers what no route takes. OPTIONS says which methods a path has and nothing more: there is no
- * CORS here, so a preflight finds no permission.
+ * Handles unmatched requests. OPTIONS returns only the allowed methods. There are no CORS headers,
+ * so a preflight always fails.
  */
 export function answerUnknownRoutes(app: FastifyInstance, paths: ServedPaths): void {
   app.setNotFoundHandler((request: FastifyRequest, reply: FastifyReply) => {
@@ -41,8 +41,8 @@ export function answerUnknownRoutes(app: FastifyInstance, paths: ServedPaths): v
     const named = `${method} ${url.split("?", 1)[0]?.slice(0, 200) ?? ""}`;
     const sentence =
       methods.length > 0
-        ? `there is no route ${named}; this path takes ${methods.join(", ")}.`
-        : `there is no route ${named}; /docs shows those there are.`;
+        ? `unknown route ${named}; this path accepts ${methods.join(", ")}.`
+        : `unknown route ${named}; see /docs for all routes.`;
     throw new BlanketError("ROUTE_UNKNOWN", sentence, { allow: methods });
   });
 }

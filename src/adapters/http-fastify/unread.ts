@@ -1,12 +1,11 @@
 import type { IncomingMessage } from "node:http";
 
-/** How much of a refused body is read away before the connection is cut. */
+/** The bytes of a rejected body to discard before the connection is closed. */
 const discardedBytesMax = 64 * 1024 * 1024;
 
 /**
- * Reads away what a client still sends of a request that has its answer. Closing at once would
- * reset the connection, and the client might lose the answer that says why; most clients stop
- * sending when they see it.
+ * Drains the rest of a request that already has its response. Closing at once would reset the
+ * connection, and the client might lose the error. Most clients stop sending when they see it.
  */
 export function discardRest(request: IncomingMessage): void {
   if (request.complete || request.destroyed) return;

@@ -9,7 +9,7 @@ import type { FileReference } from "../../core/task/spec.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import { decodeUtf8 } from "./body.ts";
 
-/** A multipart submission whose files are stored already. */
+/** A multipart submission whose files have been stored. */
 export interface Upload {
   readonly data: unknown;
   readonly files: readonly FileReference[];
@@ -24,14 +24,13 @@ interface UploadDeps {
 const dataPart = "data";
 const dataExample = `-F data='{"type": "bash_task"}'`;
 
-/** Lets routes read multipart bodies part by part. */
 export async function acceptUploads(app: FastifyInstance): Promise<void> {
   await app.register(multipart, {
     throwFileSizeLimit: false,
     limits: {
       fieldNameSize: limits.uploadPathBytesMax + 1,
       fieldSize: limits.bodyBytesMax,
-      // Counted here too, with better words: these only bound what the parser itself does.
+      // Only a backstop for the parser: `storeFile` enforces the limits with better messages.
       fileSize: Number.MAX_SAFE_INTEGER,
       files: limits.uploadFilesMax + 2,
       fields: limits.uploadFilesMax,
@@ -41,9 +40,9 @@ export async function acceptUploads(app: FastifyInstance): Promise<void> {
 }
 
 /**
- * Reads a multipart submission: the task's fields from the part `data`, be it a field or a file,
- * and every other file part into the store under its field name. Parts come in any order; what was
- * stored when a later part fails is named by no task and goes with the next clean-up.
+ * Reads a multipart submission. The part `data`, a field or a file, holds the task's fields; every
+ * other file part is stored under its field name. Parts may arrive in any order. If a later part
+ * fails, the stored files are unreferenced and the next cleanup deletes them.
  *
  * @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE, BODY_MALFORMED, BODY_TOO_LARGE
  */
@@ -53,25 +52,27 @@ export async function readUpload(request: FastifyRequest, deps: UploadDeps): Pro
   let data: { readonly value: unknown } | undefined;
   for await (const part of parsed(request.parts())) {
     if (part.fieldname === dataPart) {
-      if (data !== undefined) throw invalid("there are two parts named data; send one.");
+      if (data !== undefined) throw invalid("the upload has two parts named data; send only one.");
       data = { value: await readData(part) };
     } else {
       files.push(await storeFile(part, paths, files.length, deps));
     }
   }
   if (data !== undefined) return { data: data.value, files };
-  throw invalid(`the part data with the task's fields is missing; send ${dataExample}.`);
+  throw invalid(`the upload has no part named data; send the task's fields as ${dataExample}.`);
 }
 
-/** A file of a multipart body whose bytes are still to come. */
+/** A file part that has not been read yet. */
 export interface UploadPart {
   readonly name: string;
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
 /**
- * Reads a multipart body whose first part is `data`; the files are read as they are asked for, one
- * after the other, and stored nowhere. @throws UPLOAD_INVALID, BODY_MALFORMED, BODY_TOO_LARGE
+ * Reads a multipart body whose first part is `data`. The caller streams the files in order; they
+ * are not stored.
+ *
+ * @throws UPLOAD_INVALID, BODY_MALFORMED, BODY_TOO_LARGE
  */
 export async function dataFirst(
   request: FastifyRequest,
@@ -79,7 +80,7 @@ export async function dataFirst(
   const parts = parsed(request.parts());
   const first = await parts.next();
   if (first.done === true || first.value.fieldname !== dataPart) {
-    throw invalid("the first part must be data; send the files behind it.");
+    throw invalid("the first part must be data; send the files after it.");
   }
   return { data: await readData(first.value), files: filesOf(parts) };
 }
@@ -88,7 +89,8 @@ async function* filesOf(
   parts: AsyncIterable<MultipartFile | MultipartValue>,
 ): AsyncGenerator<UploadPart> {
   for await (const part of parts) {
-    if (part.type !== "file") throw invalid(`the part ${part.fieldname} is no file; send a file.`);
+    if (part.type !== "file")
+      throw invalid(`the part ${part.fieldname} is not a file; send it as a file part.`);
     yield { name: part.fieldname, bytes: parsed(part.file) };
   }
 }
@@ -102,7 +104,7 @@ async function readData(part: MultipartFile | MultipartValue): Promise<unknown> 
     return parseJson(decodeUtf8(Buffer.concat(chunks)), dataExample);
   }
   if (part.valueTruncated) throw dataTooLarge();
-  // The parser has decoded it where its part says that it is JSON.
+  // The parser has already decoded a part whose Content-Type is JSON.
   return typeof part.value === "string" ? parseJson(part.value, dataExample) : part.value;
 }
 
@@ -115,20 +117,20 @@ async function storeFile(
   const path = paths.add(part.fieldname ?? "");
   if (part.type !== "file") {
     throw invalid(
-      `the form field ${JSON.stringify(path)} is no file; write -F ${path}=@FILE, and the task's fields into data.`,
+      `the form field ${JSON.stringify(path)} is not a file; use -F ${path}=@FILE for a file, and put the task's fields in data.`,
     );
   }
   if (count >= limits.uploadFilesMax) {
     throw new BlanketError(
       "UPLOAD_TOO_LARGE",
-      `an upload has at most ${limits.uploadFilesMax} files; pack them into one archive.`,
+      `an upload is limited to ${limits.uploadFilesMax} files; pack them into one archive.`,
       { filesMax: limits.uploadFilesMax },
     );
   }
   return storeUpload(path, part.file, deps);
 }
 
-/** Puts the bytes of one file into the store. @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE */
+/** @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE */
 export async function storeUpload(
   path: string,
   chunks: AsyncIterable<Uint8Array>,
@@ -137,14 +139,14 @@ export async function storeUpload(
   const tooLarge = () =>
     new BlanketError(
       "UPLOAD_TOO_LARGE",
-      `the file ${path} is larger than ${sizeText(uploadBytesMax)}, the most that is taken; let the command fetch it instead.`,
+      `the file ${path} is larger than ${sizeText(uploadBytesMax)}; have the task download it instead.`,
       { path, bytesMax: uploadBytesMax },
     );
   const blob = await control.upload(bounded(chunks, uploadBytesMax, tooLarge));
   return { path, ...blob };
 }
 
-/** What the multipart parser gives, with its own errors in our words: it throws bare ones. */
+/** Converts the multipart parser's errors that have no code to UPLOAD_INVALID. */
 async function* parsed<T>(items: AsyncIterable<T>): AsyncGenerator<T> {
   try {
     yield* items;
@@ -152,7 +154,7 @@ async function* parsed<T>(items: AsyncIterable<T>): AsyncGenerator<T> {
     if (cause instanceof Error && "code" in cause) throw cause;
     throw new BlanketError(
       "UPLOAD_INVALID",
-      "the upload is not the multipart/form-data that it claims to be, or broke off; send it again.",
+      "the upload is not valid multipart/form-data, or was interrupted; send it again.",
       {},
       cause,
     );
@@ -180,7 +182,7 @@ function sizeText(bytes: number): string {
 function dataTooLarge(): BlanketError {
   return new BlanketError(
     "BODY_TOO_LARGE",
-    `the part data has at most ${limits.bodyBytesMax / 1_024} KiB; send large content as a file (-F name=@file).`,
+    `the part data is larger than ${limits.bodyBytesMax / 1_024} KiB; send large content as a file (-F name=@file).`,
     { bytesMax: limits.bodyBytesMax },
   );
 }

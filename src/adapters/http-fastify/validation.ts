@@ -9,9 +9,9 @@ import { describeValidationError } from "../../contract/rest/validation-error.ts
 import { BlanketError } from "../../core/errors.ts";
 
 /**
- * Queries are checked by their TypeBox schema, after texts were made numbers and booleans where it
- * says so. (The compiler's own conversion for queries makes 1 of 1.5 and 0 of an empty text: it is
- * told that this is a body, which it takes as it is.) Most requests have no query and pass at once.
+ * Validates queries against their TypeBox schemas, after `queryValues` has converted numbers and
+ * booleans. The compiler's own conversion turns 1.5 into 1 and "" into 0, so the query is passed as
+ * a body, which it does not convert. An empty query, the common case, skips validation.
  */
 export function validateQueries(app: FastifyInstance): void {
   app.setValidatorCompiler<TSchema>((route) => {
@@ -32,11 +32,7 @@ export function validateQueries(app: FastifyInstance): void {
   });
 }
 
-/**
- * Checks a decoded body against its schema.
- *
- * @throws FIELD_INVALID, BODY_MALFORMED
- */
+/** Returns a validator for decoded bodies. It throws FIELD_INVALID or BODY_MALFORMED. */
 export function createBodyCheck<const S extends TSchema>(schema: S) {
   const shape = Compile(schema);
   return (body: unknown) => {

@@ -1,9 +1,9 @@
-/** Feeds text that arrives in pieces to `onLine`, one whole line at a time. */
+/** Accepts chunks of text and calls `onLine` for each complete line. */
 export type LineSplitter = (piece: string) => void;
 
 /**
- * Cuts a stream of text at its newlines. Once a line is longer than `charactersMax`, `onTooLong` is
- * called once and the rest of the stream is ignored: where the next line begins is not known.
+ * Splits a stream at newlines. If a line exceeds `charactersMax`, calls `onTooLong` once and
+ * ignores the rest of the stream, because the start of the next line is unknown.
  */
 export function createLineSplitter(
   onLine: (line: string) => void,

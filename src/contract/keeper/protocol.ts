@@ -12,85 +12,78 @@ import {
 } from "./line-fields.ts";
 
 /**
- * What daemon and keeper say to each other over a Unix socket: one JSON object a line. The two may
- * be of different versions, since a keeper outlives an upgrade of the daemon: they understand each
- * other where this number is the same. Lines of an unknown kind, and unknown fields, are ignored.
+ * The version of the protocol between daemon and keeper: JSON Lines over a Unix socket. A keeper
+ * outlives a daemon upgrade, so the two may be different releases; they are compatible if this
+ * number is equal. Unknown kinds and fields are ignored.
  */
 export const keeperProtocol = 1;
 
-/** What a daemon says. Only after its `hello` does the keeper take it for its daemon. */
+/** Messages from the daemon. The keeper treats a connection as its daemon only after `hello`. */
 export type DaemonLine =
   | { readonly kind: "hello"; readonly protocol: number; readonly version: string }
   | StartLine
   | (RunName & { readonly kind: "stop"; readonly graceMs: number })
-  /** Leases the run until then, as {@link extendedLease} has it. */
+  /** Extends the run's lease; see {@link extendedLease}. */
   | (RunName & { readonly kind: "extend"; readonly untilMs: number })
-  /**
-   * Asks what became of an attempt. One that the keeper does not know never starts from then on.
-   */
+  /** Queries an attempt. If the keeper does not know it, the keeper will never start it. */
   | (RunName & { readonly kind: "inquire" })
-  /** Its end is stored: the keeper may forget it. */
+  /** The daemon has stored the outcome, so the keeper may forget the run. */
   | (RunName & { readonly kind: "acknowledge" })
-  /** All but these that has ended is stored, or nobody's any more: the keeper may forget it. */
+  /** Recovery is complete: the keeper may forget every ended run that is not in `open`. */
   | { readonly kind: "recovered"; readonly open: readonly RunName[] };
 
-/** Asks for a start; a repeated one is answered with what is known of the attempt. */
+/** Starts an attempt. Idempotent: a repeat returns the attempt's known state. */
 export interface StartLine extends RunName {
   readonly kind: "start";
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
-  /** Absolute. */
+  /** An absolute path. */
   readonly directory: string;
-  /** 0 is none. */
+  /** 0 means no timeout. */
   readonly timeoutMs: number;
   readonly killGraceMs: number;
   /**
-   * It may live until then, in milliseconds since the kernel started, sleep included
-   * (CLOCK_BOOTTIME): the clock that two processes of a machine share. Absent: no lease.
+   * The lease deadline, in milliseconds since boot including suspend (CLOCK_BOOTTIME), a clock that
+   * all processes of a machine share. Absent if the run has no lease.
    */
   readonly leaseUntilMs?: number;
 }
 
-/** What a keeper says. `hello` comes first, unasked. */
+/** Messages from the keeper. It sends `hello` first, unprompted. */
 export type KeeperLine =
   | KeeperHello
   | (RunName & { readonly kind: "started"; readonly pid: number; readonly at: number })
   | (RunName & { readonly kind: "ended"; readonly end: RunEnd })
   | (RunName & { readonly kind: "voided"; readonly reason: string })
-  /** The answer to `inquire`. */
+  /** The response to `inquire`. */
   | (RunName & { readonly kind: "facts"; readonly facts: RunFacts })
-  /** The last word: another daemon has come, and is told everything from now on. */
+  /** The last message: another daemon has connected and receives all further messages. */
   | { readonly kind: "replaced" };
 
-/** A keeper's first line: who it is, and what it speaks. */
 export interface KeeperHello {
   readonly kind: "hello";
   readonly protocol: number;
   readonly version: string;
   readonly pid: number;
   readonly spawner: "posix_spawn" | "fork";
-  /** Whether it ends leased runs. The first keepers did not, and do not say so either. */
+  /** Whether the keeper enforces leases. Early keepers did not, and omit this field. */
   readonly leases: boolean;
 }
 
-/** When a lease is over that is extended: never sooner than before, but 0 ends it for good. */
+/** The new lease deadline. It never moves earlier, except that 0 ends the lease permanently. */
 export function extendedLease(leaseUntilMs: number | undefined, untilMs: number): number {
   return untilMs === 0 || leaseUntilMs === 0 ? 0 : Math.max(leaseUntilMs ?? 0, untilMs);
 }
 
-/**
- * A line that says nothing to this version, or is broken; both are counted and otherwise ignored.
- */
+/** An unknown or malformed line. Both are counted and otherwise ignored. */
 export type IgnoredLine =
   | { readonly kind: "unknown"; readonly name: string }
   | { readonly kind: "malformed"; readonly reason: string };
 
-/** The line as it goes over the socket, with its newline. */
 export function encodeLine(line: DaemonLine | KeeperLine): string {
   return `${JSON.stringify(line)}\n`;
 }
 
-/** What a daemon said in `line`. */
 export function parseDaemonLine(line: string): DaemonLine | IgnoredLine {
   return parsed(line, (kind, fields) => {
     switch (kind) {
@@ -116,7 +109,6 @@ export function parseDaemonLine(line: string): DaemonLine | IgnoredLine {
   });
 }
 
-/** What a keeper said in `line`. */
 export function parseKeeperLine(line: string): KeeperLine | IgnoredLine {
   return parsed(line, (kind, fields) => {
     switch (kind) {
@@ -166,7 +158,7 @@ function parsed<T extends { readonly kind: string }>(
 function startOf(fields: Fields): StartLine {
   const { argv } = fields;
   if (!Array.isArray(argv) || argv.length === 0 || !argv.every(isText)) {
-    throw new LineFault("argv is not a list of texts");
+    throw new LineFault("argv is not a non-empty array of strings");
   }
   const environment = objectOf(fields["environment"], "environment");
   for (const name in environment) textOf(environment, name);
@@ -185,8 +177,8 @@ function startOf(fields: Fields): StartLine {
 }
 
 function runNamesOf({ open }: Fields): readonly RunName[] {
-  if (!Array.isArray(open)) throw new LineFault("open is not a list");
-  return open.map((name) => runNameOf(objectOf(name, "what is open")));
+  if (!Array.isArray(open)) throw new LineFault("open is not an array");
+  return open.map((name) => runNameOf(objectOf(name, "an entry of open")));
 }
 
 function isText(value: unknown): value is string {
@@ -204,5 +196,5 @@ function factsOf(fields: Fields): RunFacts {
     case "ended":
       return { kind, ...seen, end: endOf(fields, "end") };
   }
-  throw new LineFault("facts are of an unknown kind");
+  throw new LineFault("facts has an unknown kind");
 }

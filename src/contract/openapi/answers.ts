@@ -7,15 +7,14 @@ import { errorCodesOf } from "./error-codes.ts";
 import { exampleOf } from "./example.ts";
 import type { JsonSchema } from "./json-schema.ts";
 
-/** An answer of one status. */
+/** An OpenAPI response object. */
 export interface Answer {
   readonly description: string;
   readonly headers?: Readonly<Record<string, AnswerHeader>>;
-  /** By media type; absent where there is no body. */
+  /** By media type; absent if there is no body. */
   readonly content?: Readonly<Record<string, Content>>;
 }
 
-/** A body of one media type. */
 export interface Content {
   readonly schema: JsonSchema;
   readonly example?: unknown;
@@ -26,29 +25,29 @@ interface AnswerHeader {
   readonly schema: JsonSchema;
 }
 
-/** What each status means, where its schema does not say it. */
+/** Default descriptions, for responses whose schema has none. */
 const phrases: Readonly<Record<number, string>> = {
-  200: "Done.",
-  201: "Made.",
-  202: "Taken in, but not decided yet.",
-  204: "Nothing to say.",
-  400: "Malformed.",
-  401: "A token is missing or no good.",
-  403: "Not allowed.",
-  404: "There is no such thing.",
-  409: "Not possible in its state.",
-  412: "Changed meanwhile.",
-  413: "Too large.",
-  416: "Outside the file.",
-  421: "The `Host` is none of this node's names.",
-  422: "Well-formed, and yet impossible.",
-  429: "A limit is reached.",
-  500: "A fault of Blanket, which the node's log describes.",
-  503: "Not possible right now.",
-  504: "The time to wait has passed.",
+  200: "Success.",
+  201: "Created.",
+  202: "Accepted, but not complete yet.",
+  204: "No content.",
+  207: "At least one task was rejected; each entry has its own status.",
+  400: "The request is invalid.",
+  401: "The access token is missing or invalid.",
+  403: "The request is not allowed.",
+  404: "Not found.",
+  409: "The request conflicts with the current state.",
+  412: "The task has changed since it was read.",
+  413: "The request is too large.",
+  416: "The range is outside the file.",
+  421: "The `Host` header is not a name of this node.",
+  422: "The task type is unknown or invalid.",
+  429: "A limit has been reached.",
+  500: "An internal error; see the node's log.",
+  503: "Temporarily unavailable.",
+  504: "The wait timed out.",
 };
 
-/** Every answer of a route, by status. */
 export function describeAnswers(
   route: Route,
   components: Components,
@@ -81,7 +80,7 @@ function success(
   };
 }
 
-/** A union of JSON and text has a media type for each: see `Route.answers`. */
+/** A union of JSON and non-JSON bodies gets one entry per media type; see `Route.answers`. */
 function contentOf(schema: JsonSchema, components: Components): Readonly<Record<string, Content>> {
   const isMixed = schema.anyOf?.some(({ contentMediaType }) => contentMediaType !== undefined);
   const parts = isMixed === true ? (schema.anyOf ?? []) : [schema];
@@ -95,7 +94,10 @@ function contentOf(schema: JsonSchema, components: Components): Readonly<Record<
 
 function refusal(status: number, codes: readonly ErrorCode[], components: Components): Answer {
   const schema = components.refer(ErrorAnswer as JsonSchema);
-  const retryAfter = { description: "Seconds.", schema: { type: "integer" } };
+  const retryAfter = {
+    description: "Seconds to wait before retrying.",
+    schema: { type: "integer" },
+  };
   return {
     description: `${phrases[status] ?? ""} ${codes.map((code) => `\`${code}\``).join(", ")}`,
     ...(status === 429 || status === 503 ? { headers: { "Retry-After": retryAfter } } : {}),

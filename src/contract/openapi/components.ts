@@ -1,14 +1,13 @@
 import { assert } from "../../core/errors.ts";
 import { mapSchemas, type JsonSchema } from "./json-schema.ts";
 
-/** The schemas that have a title: listed once, and referred to wherever they are used. */
+/** Collects the schemas that have a `title`, so that each is listed once and referenced. */
 export interface Components {
   readonly schemas: Readonly<Record<string, JsonSchema>>;
-  /** The schema as the document has it: with a reference for each titled one, itself too. */
+  /** Replaces each titled schema, including the argument itself, with a `$ref` and records it. */
   refer(schema: JsonSchema): JsonSchema;
 }
 
-/** None yet: each schema that is referred to adds what it names. */
 export function createComponents(): Components {
   const schemas: Record<string, JsonSchema> = {};
 
@@ -19,7 +18,7 @@ export function createComponents(): Components {
     const known = (schemas[title] ??= plain);
     assert(
       JSON.stringify(known) === JSON.stringify(plain),
-      `two schemas of REST are called ${title}`,
+      `two different REST schemas have the title ${title}`,
     );
     return { $ref: `#/components/schemas/${title}` };
   }

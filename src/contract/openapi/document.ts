@@ -4,7 +4,7 @@ import { createComponents } from "./components.ts";
 import type { JsonSchema } from "./json-schema.ts";
 import { accessToken, describeOperation, type Operation } from "./operation.ts";
 
-/** REST described as OpenAPI 3.1, as far as Blanket reads its own document. */
+/** The subset of OpenAPI 3.1 that Blanket generates and reads. */
 export interface OpenapiDocument {
   readonly openapi: string;
   readonly info: {
@@ -25,10 +25,9 @@ export interface OpenapiDocument {
 const bearer = {
   type: "http",
   scheme: "bearer",
-  description: "From other machines: what `blanket token create` tells.",
+  description: "Required from other machines. Create a token with `blanket token create`.",
 };
 
-/** The OpenAPI document of these routes. */
 export function describeRoutes(routes: readonly Route[], version: string): OpenapiDocument {
   const components = createComponents();
   const paths: Record<string, Record<string, Operation>> = {};
@@ -44,7 +43,7 @@ export function describeRoutes(routes: readonly Route[], version: string): Opena
       title: "Blanket",
       version,
       description:
-        "Runs commands on your machines. Any node of a cluster answers, and all answer alike.",
+        "Blanket runs commands on your machines. Every node of a cluster serves the same API.",
       license: { name: "MIT", identifier: "MIT" },
     },
     servers: [{ url: "/" }],

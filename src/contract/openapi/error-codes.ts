@@ -1,7 +1,7 @@
 import type { ErrorCode } from "../../core/errors.ts";
 import type { Route } from "../routes/route.ts";
 
-/** What anything may be refused with. */
+/** Errors that any route can return. */
 const everywhere: readonly ErrorCode[] = [
   "TOKEN_REQUIRED",
   "TOKEN_INVALID",
@@ -15,7 +15,7 @@ const everywhere: readonly ErrorCode[] = [
   "INTERNAL",
 ];
 
-/** What the search for the one that a path names may end with, by the beginning of the path. */
+/** Errors from resolving the id in a path, by path prefix. */
 const searches: Readonly<Record<string, readonly ErrorCode[]>> = {
   "/task/:id": ["TASK_UNKNOWN", "ID_AMBIGUOUS", "RECORD_DAMAGED"],
   "/results/:id": ["TASK_UNKNOWN", "ID_AMBIGUOUS", "RECORD_DAMAGED"],
@@ -24,13 +24,13 @@ const searches: Readonly<Record<string, readonly ErrorCode[]>> = {
   "/token/:id": ["TOKEN_UNKNOWN", "ID_AMBIGUOUS"],
 };
 
-/** Every code that a route may answer with: what follows from its table, and what it names. */
+/** All error codes of a route: those implied by its definition and those that it lists. */
 export function errorCodesOf(route: Route): readonly ErrorCode[] {
   const { path, method, body, errors = [] } = route;
   const subject = path.split("/", 3).join("/");
   const codes: readonly ErrorCode[] = [
     "QUERY_INVALID",
-    // A body that nobody wants is read away, and may still be too large or cut.
+    // An ignored body is still read, so it can still be too large or truncated.
     ...(method === "GET" ? [] : (["BODY_MALFORMED", "BODY_TOO_LARGE", "API_READ_ONLY"] as const)),
     ...(body === undefined || "contentMediaType" in body ? [] : (["FIELD_INVALID"] as const)),
     ...(searches[subject] ?? []),

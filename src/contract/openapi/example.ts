@@ -1,8 +1,8 @@
 import type { JsonSchema } from "./json-schema.ts";
 
 /**
- * A value that fits a schema: the first of its `examples`, else one made of its parts. Of an
- * object that is sent, what may be left out is left out (`isSparse`).
+ * Returns the first of the schema's `examples`, or builds a value from its parts. `isSparse` omits
+ * optional properties, which suits request bodies.
  */
 export function exampleOf(schema: JsonSchema, isSparse = false): unknown {
   const { examples, anyOf } = schema;

@@ -1,4 +1,4 @@
-/** What the document reads of a JSON Schema; TypeBox writes plain ones. */
+/** The subset of JSON Schema that the OpenAPI generator reads. TypeBox emits plain JSON Schema. */
 export interface JsonSchema {
   readonly $ref?: string;
   readonly title?: string;
@@ -18,7 +18,7 @@ export interface JsonSchema {
   readonly anyOf?: readonly JsonSchema[];
 }
 
-/** The same schema with each one directly in it changed; what is no schema in it stays. */
+/** Returns a copy of `schema` with `change` applied to each direct subschema. */
 export function mapSchemas(
   schema: JsonSchema,
   change: (inner: JsonSchema) => JsonSchema,

@@ -5,10 +5,9 @@ import type { Components } from "./components.ts";
 import { exampleOf } from "./example.ts";
 import type { JsonSchema } from "./json-schema.ts";
 
-/** What the document calls the one way to say who asks. */
+/** The name of the document's only security scheme. */
 export const accessToken = "accessToken";
 
-/** One method of one path. */
 export interface Operation {
   readonly operationId: string;
   readonly tags: readonly string[];
@@ -20,13 +19,12 @@ export interface Operation {
   };
   readonly responses: Readonly<Record<string, Answer>>;
   /**
-   * The scope that an access token needs, or `{}`: nothing, on the node's own machine. Empty where
-   * nobody needs one.
+   * The required token scope, with `{}` as the alternative for local callers, who need no token.
+   * Empty for public routes.
    */
   readonly security: readonly { readonly [accessToken]?: readonly Scope[] }[];
 }
 
-/** A part of the path, the query or the headers. */
 export interface Parameter {
   readonly name: string;
   readonly in: "path" | "query" | "header";
@@ -36,7 +34,6 @@ export interface Parameter {
   readonly example: unknown;
 }
 
-/** What the document says of a route. */
 export function describeOperation(route: Route, components: Components): Operation {
   return {
     operationId: operationId(route),
@@ -53,7 +50,7 @@ export function describeOperation(route: Route, components: Components): Operati
   };
 }
 
-/** Headings of the reference, by the first part of a path. */
+/** Section headings of the API reference, by the first path segment. */
 const groups: Readonly<Record<string, string>> = {
   events: "Events",
   task: "Tasks",
@@ -65,7 +62,7 @@ const groups: Readonly<Record<string, string>> = {
   token: "Access tokens",
 };
 
-/** What generated clients call it: `putTaskIdCancel` of `PUT /task/:id/cancel`. */
+/** The method name in generated clients: `PUT /task/:id/cancel` becomes `putTaskIdCancel`. */
 function operationId({ method, path }: Route): string {
   const words = path.replace("*", "path").match(/[A-Za-z]+/g) ?? [];
   const capitalised = words.map((word) => word.charAt(0).toUpperCase() + word.slice(1));
@@ -94,9 +91,9 @@ function describeBody(
 ): Pick<Operation, "requestBody"> {
   if (body === undefined) return {};
   const { anyOf, contentMediaType = "application/json" }: JsonSchema = body;
-  // What may come as a list comes alone in a form.
+  // A multipart body holds a single item, even if the JSON body may be an array.
   const one: JsonSchema = anyOf?.[0] ?? body;
-  // What the query may say as well need not be in a body.
+  // The body is optional if the query can supply all of its required fields.
   const { properties: asked = {} }: JsonSchema = query ?? {};
   const required = (one.required ?? []).some((name) => !(name in asked));
   const example = exampleOf(body, true);
@@ -107,7 +104,7 @@ function describeBody(
     additionalProperties: {
       type: "string",
       contentMediaType: "application/octet-stream",
-      description: "A file, under the path that it has in the task's directory.",
+      description: "A file. The part's name is its path in the task's directory.",
     },
   };
   return {

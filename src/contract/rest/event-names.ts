@@ -6,8 +6,8 @@ import { splitCommas } from "../schema/text-checks.ts";
 const groups = [...new Set(eventNames.map(groupOf))];
 
 /**
- * Which events `?types=` asks for: names, or what stands before their colon for all that begin so.
- * An empty list asks for all.
+ * Parses `?types=`: event names, or groups (the part before the colon). An empty list selects all
+ * events.
  *
  * @throws QUERY_INVALID
  */
@@ -21,10 +21,10 @@ function namesOf(word: string): readonly EventName[] {
   if (named.length > 0) return named;
   const close = didYouMean(word, [...eventNames, ...groups]);
   const advice =
-    close === undefined ? `they are ${eventNames.join(", ")}.` : `did you mean ${close}?`;
+    close === undefined ? `valid events are ${eventNames.join(", ")}.` : `did you mean ${close}?`;
   throw new BlanketError(
     "QUERY_INVALID",
-    `there is no event ${JSON.stringify(word.slice(0, 80))}; ${advice}`,
+    `unknown event ${JSON.stringify(word.slice(0, 80))}; ${advice}`,
     { field: "types" },
   );
 }

@@ -1,17 +1,14 @@
 import type { EventPosition, HeardFrom } from "../../core/events/position.ts";
 
 /**
- * The id of an event: `NODE.BOOT.NUMBER` for each node that can go on from there, with `~` between
- * them. Readers hand it back as it is; what its parts mean is between nodes.
+ * Formats an event id: `NODE.BOOT.NUMBER` for each node that can resume the stream from there,
+ * joined by `~`. The id is opaque to clients.
  */
 export function formatEventPosition(position: EventPosition): string {
   return position.map(({ node, boot, number }) => `${node}.${boot}.${number}`).join("~");
 }
 
-/**
- * Reads an id of {@link formatEventPosition}, as `Last-Event-ID` brings it; undefined if it is
- * none.
- */
+/** Parses a `Last-Event-ID` header. Returns undefined if it is malformed. */
 export function parseEventPosition(text: string): EventPosition | undefined {
   const parts = text.trim().split("~").map(parsePart);
   return parts.every((part) => part !== undefined) ? parts : undefined;

@@ -9,7 +9,7 @@ import { ImportBody } from "../routes/export-import.ts";
 const shape = Compile(ImportBody);
 const recordShape = Compile(taskRecord);
 
-/** What `POST /task/import` is given. @throws FIELD_INVALID for what no export has written */
+/** Parses the body of `POST /task/import`. @throws FIELD_INVALID */
 export function parseImportedTaskBody(body: unknown): ImportedTaskBody {
   if (shape.Check(body) && recordShape.Check(body.record)) {
     const { record, nodes } = body;
@@ -18,21 +18,21 @@ export function parseImportedTaskBody(body: unknown): ImportedTaskBody {
   }
   throw new BlanketError(
     "FIELD_INVALID",
-    "this is no ended task of an export; send a line of `GET /task/export` as it is.",
+    "the body is not an exported, ended task; send one unmodified line of `GET /task/export`.",
     { field: "record" },
   );
 }
 
 const archiveName = /^([0-9a-f-]{36})(?:@(\d{1,7}))?\.tar\.gz$/;
 
-/** The file in an export that holds an attempt's directory: the newest has the id alone. */
+/** The name of an attempt's tarball in an export. The latest attempt has no `@n` suffix. */
 export function archiveNameOf(id: string, attempt?: number): string {
   return `${id}${attempt === undefined ? "" : `@${attempt}`}.tar.gz`;
 }
 
 /**
- * The file in a node's archive that holds an attempt's directory. A key gives one id to all that it
- * makes, days apart: these have their day in the name.
+ * The name of an attempt's tarball in a node's archive. A reused idempotency key produces the same
+ * id again days later, so the names of keyed tasks include the creation date.
  */
 export function keptArchiveOf(task: ExportedTask, attempt: number): string {
   const { id, key, createdAt } = task;
@@ -40,14 +40,14 @@ export function keptArchiveOf(task: ExportedTask, attempt: number): string {
   return archiveNameOf(name, attempt === task.attempt ? undefined : attempt);
 }
 
-/** Which attempt of the task a file of that name holds. @throws UPLOAD_INVALID */
+/** Returns the attempt number for a tarball's name. @throws UPLOAD_INVALID */
 export function attemptOfArchive({ record }: ImportedTaskBody, name: string): number {
   const [, id, attempt] = archiveName.exec(name) ?? [];
   const { n } = record.decided.value;
   if (id === record.id) return attempt === undefined ? Math.max(1, n) : Number(attempt);
   throw new BlanketError(
     "UPLOAD_INVALID",
-    `${JSON.stringify(name.slice(0, 80))} holds no results of ${record.id}; name the part ${archiveNameOf(record.id)}.`,
+    `${JSON.stringify(name.slice(0, 80))} is not a results tarball of task ${record.id}; name the part ${archiveNameOf(record.id)}.`,
     { name },
   );
 }

@@ -1,8 +1,10 @@
 import { errorKinds, type ErrorCode, type ErrorKind } from "../../core/errors.ts";
 
 /**
- * The HTTP status of each kind of failure (CONTRACT section 2). The last four kinds belong to the
- * command line: meeting one behind REST is a fault of ours or of a peer, never of the caller.
+ * `usage`, `failed` and `unreachable` are CLI errors. If one reaches REST, this node or a peer is
+ * at fault, never the caller.
+ *
+ * @see docs/errors.md
  */
 const statusOfKind: Readonly<Record<ErrorKind, number>> = {
   malformed: 400,
@@ -24,7 +26,6 @@ const statusOfKind: Readonly<Record<ErrorKind, number>> = {
   unreachable: 502,
 };
 
-/** The HTTP status that REST answers an error code with. */
 export function httpStatus(code: ErrorCode): number {
   return statusOfKind[errorKinds[code]];
 }

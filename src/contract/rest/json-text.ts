@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 
 /**
- * What a JSON text says. `example` is a text that would have done, for the sentence.
+ * Parses a request body. `example` is a valid body to show in the error message.
  *
  * @throws BODY_MALFORMED
  */
@@ -12,7 +12,7 @@ export function parseJson(text: string, example: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : "it does not parse";
+    const why = cause instanceof Error ? cause.message : "parse error";
     throw new BlanketError(
       "BODY_MALFORMED",
       `the body is not JSON (${why.replaceAll(/\s+/g, " ")}); send JSON, such as ${example}.`,
@@ -22,7 +22,6 @@ export function parseJson(text: string, example: string): unknown {
   }
 }
 
-/** The error for a request that says nothing. */
 export function emptyBody(example: string): BlanketError {
   return new BlanketError("BODY_MALFORMED", `the body is empty; send JSON, such as ${example}.`);
 }

@@ -1,17 +1,16 @@
-/** Bytes of each file of a log that a reader has seen: `LogPosition` of ports/control. */
+/** The bytes of each stream that a reader has seen. Mirrors `LogPosition` in the control port. */
 export interface LogOffsets {
   readonly stdout: number;
   readonly stderr: number;
-  /** Absent is the first. */
+  /** Defaults to 1. */
   readonly attempt?: number;
 }
 
-/** Which files of a log are read. */
 export type LogChoice = "stdout" | "stderr" | "both";
 
 /**
- * The id of a log event: a byte offset, or `OUT-ERR` where both files are read, with `@n` behind it
- * from the second attempt on.
+ * Formats a log event's id: a byte offset, or `OUT-ERR` for both streams, followed by `@n` from the
+ * second attempt on.
  */
 export function formatLogPosition(position: LogOffsets, choice: LogChoice): string {
   const { stdout, stderr, attempt = 1 } = position;
@@ -19,9 +18,7 @@ export function formatLogPosition(position: LogOffsets, choice: LogChoice): stri
   return attempt > 1 ? `${offsets}@${attempt}` : offsets;
 }
 
-/**
- * Reads an id of {@link formatLogPosition}, as `Last-Event-ID` brings it; undefined if it is none.
- */
+/** Parses a `Last-Event-ID` header. Returns undefined if it is malformed. */
 export function parseLogPosition(text: string, choice: LogChoice): LogOffsets | undefined {
   const match = /^(\d{1,15})(?:-(\d{1,15}))?(?:@([1-9]\d{0,8}))?$/.exec(text.trim());
   const hasBoth = match?.[2] !== undefined;

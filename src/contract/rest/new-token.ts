@@ -5,21 +5,24 @@ import { durationAdvice, parseDuration } from "../../core/duration.ts";
 import type { NewTokenBody } from "../routes/access.ts";
 import { invalid } from "../schema/text-checks.ts";
 
-/** Stands in the log, in tasks and on command lines as it is. */
+/** Token names appear unescaped in logs, in tasks and on command lines. */
 const namePattern = /^[A-Za-z0-9](?:[\w.@-]{0,62}[A-Za-z0-9])?$/;
 
-/** What a checked body of `POST /token/` asks for. @throws FIELD_INVALID */
+/** @throws FIELD_INVALID */
 export function parseNewToken({ scope, name, expires }: Static<typeof NewTokenBody>): NewToken {
   if (name !== undefined && !namePattern.test(name)) {
     throw invalid(
       "name",
-      "name can't name an access token; use up to 64 letters, digits, dots, dashes and @, such as ci or ann@desk.",
+      "name is not a valid token name; use up to 64 letters, digits, dots, dashes and @, such as ci or ann@desk.",
     );
   }
   const lifeMs = expires === undefined ? undefined : parseDuration(expires);
   if (expires !== undefined && (lifeMs === undefined || lifeMs === 0)) {
     const shown = JSON.stringify(expires).slice(0, 80);
-    throw invalid("expires", `expires is ${shown}, which is no duration; ${durationAdvice}.`);
+    throw invalid(
+      "expires",
+      `expires is ${shown}, which is not a valid duration; ${durationAdvice}.`,
+    );
   }
   return {
     scope,

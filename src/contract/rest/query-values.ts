@@ -3,9 +3,9 @@ interface ParameterSchema {
 }
 
 /**
- * A query's texts as the values that their schema wants: numbers where it says number or integer,
- * booleans (true, false, 1, 0) where it says boolean. A text that is no such value stays what it
- * is, for the schema to refuse: never rounded, never taken for 0.
+ * Converts query strings to the numbers and booleans (true, false, 1, 0) that the schema expects. A
+ * string that does not convert is left for the schema to reject; it is never rounded or treated as
+ * 0.
  */
 export function queryValues(
   schema: { readonly properties?: Readonly<Record<string, ParameterSchema>> },
@@ -24,7 +24,7 @@ function valueOf(type: string | undefined, given: unknown): unknown {
   switch (type) {
     case "integer":
     case "number":
-      // 16 digits hold the largest safe integer; what is past it, the schemas' bounds refuse.
+      // The largest safe integer has 16 digits. The schemas' bounds reject larger values.
       return /^-?\d{1,16}(?:\.\d{1,15})?$/.test(given) ? Number(given) : given;
     case "boolean":
       return booleans.get(given) ?? given;

@@ -5,7 +5,7 @@ import { parseTime } from "../../core/parse-time.ts";
 import type { TaskPosition } from "../../core/task/filter.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 
-/** The place of a task in listings as a text: `1795514400000-<id>`, the same on every node. */
+/** A pagination cursor, such as `1795514400000-<id>`. It is valid on every node. */
 export function formatTaskCursor({ createdAt, id }: TaskView): string {
   return `${parseTime(createdAt)}-${id}`;
 }
@@ -16,15 +16,14 @@ export function parseTaskCursor(text: string): TaskPosition {
   if (isTaskId(id)) return { createdAt: Number(createdAt), id };
   throw new BlanketError(
     "QUERY_INVALID",
-    "cursor is none that a page gave; take it from its Link header, or leave it out to begin.",
+    "cursor is invalid; use the one from the previous page's Link header, or omit it for the first page.",
     { field: "cursor" },
   );
 }
 
 /**
- * The ids of the first `count` tasks of a list, asked for in pages so that others get their turn
- * between them. Each begins behind the last task of the one before: some may have left the list
- * meanwhile, and by number others would be passed over.
+ * Fetches the ids of the first `count` tasks in pages, so that other requests can run in between.
+ * Uses a cursor, because an offset would skip tasks when earlier ones leave the list.
  */
 export async function idsInPages(
   count: number,

@@ -10,19 +10,18 @@ import type { listTasks } from "../routes/tasks.ts";
 import { splitCommas } from "../schema/text-checks.ts";
 import { parseTaskCursor } from "./task-cursor.ts";
 
-/** What `GET /task/` asks. */
 export interface ParsedTaskQuery {
   readonly filter: TaskFilter;
   readonly page: TaskPage;
-  /** Only how many there are is asked. */
+  /** Return only the number of matches. */
   readonly count: boolean;
 }
 
 const times = ["createdAfter", "createdBefore", "finishedAfter", "finishedBefore"] as const;
 
 /**
- * Makes values of a checked query. An empty list does not restrict, but for `maxTags`: there it
- * leaves the tasks without tags.
+ * Parses a query that has passed schema validation. An empty list does not filter, except that an
+ * empty `maxTags` matches only tasks without tags.
  *
  * @throws QUERY_INVALID
  */
@@ -57,7 +56,7 @@ function list(text: string | undefined): readonly string[] | undefined {
   return parts.length === 0 ? undefined : parts;
 }
 
-/** Where one node and several are named, a task has to be of both. */
+/** If both `node` and `nodes` are given, a task must match both. */
 function parseNodes({
   node,
   nodes,
@@ -73,10 +72,10 @@ function parseState(text: string): TaskState {
   if (state !== undefined) return state;
   const close = didYouMean(wanted, taskStates);
   const advice =
-    close === undefined ? `they are ${taskStates.join(", ")}.` : `did you mean ${close}?`;
+    close === undefined ? `valid states are ${taskStates.join(", ")}.` : `did you mean ${close}?`;
   throw new BlanketError(
     "QUERY_INVALID",
-    `there is no state ${JSON.stringify(text.slice(0, 80))}; ${advice}`,
+    `unknown state ${JSON.stringify(text.slice(0, 80))}; ${advice}`,
     { field: "states" },
   );
 }
@@ -88,13 +87,13 @@ function parseTimes(
   for (const name of times) {
     const text = query[name];
     if (text === undefined) continue;
-    // A plus sign in a query means a space: +02:00 arrives as " 02:00".
+    // A plus sign in a query decodes to a space, so +02:00 arrives as " 02:00".
     const time = parseTime(text.replace(/ (\d\d:\d\d)$/, "+$1"));
     if (time === undefined) {
       const given = JSON.stringify(text.slice(0, 80));
       throw new BlanketError(
         "QUERY_INVALID",
-        `${name} is ${given}, which is no time; ${timeAdvice}.`,
+        `${name} is ${given}, which is not a valid time; ${timeAdvice}.`,
         { field: name },
       );
     }

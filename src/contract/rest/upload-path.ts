@@ -3,7 +3,7 @@ import { limits } from "../../core/limits.ts";
 import { logOrderName } from "../../core/log/order.ts";
 import { exceedsBytes, hasControlCharacter } from "../schema/text-checks.ts";
 
-/** What the runner itself writes at the root of a task's directory. */
+/** Files that Blanket writes at the root of a task's directory. */
 const ownedNames: ReadonlySet<string> = new Set([
   "blanket.stdout.log",
   "blanket.stderr.log",
@@ -11,28 +11,27 @@ const ownedNames: ReadonlySet<string> = new Set([
   logOrderName,
 ]);
 
-/** The longest name of one file or directory on the file systems of today. */
+/** NAME_MAX on common file systems. */
 const partBytesMax = 255;
 
-/** The paths of one upload: no two the same, and none inside a file. */
+/** The paths of one upload. Rejects duplicates, and paths used as both a file and a directory. */
 export interface UploadPaths {
-  /** Takes the field name of a file part. @throws UPLOAD_INVALID */
+  /** @throws UPLOAD_INVALID */
   add(fieldName: string): string;
 }
 
-/** Collects the places of the files of one task. */
 export function createUploadPaths(): UploadPaths {
   const files = new Set<string>();
   const directories = new Set<string>();
   return {
     add(fieldName) {
       const path = checkUploadPath(fieldName);
-      if (files.has(path)) throw refused(path, "is there twice; give each file its own name");
-      if (directories.has(path)) throw refused(path, "is a file here and a directory there");
+      if (files.has(path)) throw refused(path, "appears twice; give each file a different name");
+      if (directories.has(path)) throw refused(path, "is used as both a file and a directory");
       const parts = path.split("/");
       for (let count = 1; count < parts.length; count += 1) {
         const parent = parts.slice(0, count).join("/");
-        if (files.has(parent)) throw refused(parent, "is a file here and a directory there");
+        if (files.has(parent)) throw refused(parent, "is used as both a file and a directory");
         directories.add(parent);
       }
       files.add(path);
@@ -42,40 +41,40 @@ export function createUploadPaths(): UploadPaths {
 }
 
 /**
- * A field name as a path in the task's directory: relative, `/` between parts, nothing that leads
- * out of it, nothing that the runner writes there itself.
+ * Checks that a multipart field name is a safe path: relative, separated by `/`, inside the task's
+ * directory and not reserved by Blanket.
  *
  * @throws UPLOAD_INVALID
  */
 export function checkUploadPath(fieldName: string): string {
-  if (fieldName === "") throw refused("", "is empty; write -F NAME=@FILE");
+  if (fieldName === "") throw refused("", "is empty; use -F NAME=@FILE");
   if (exceedsBytes(fieldName, limits.uploadPathBytesMax)) {
     throw refused(fieldName, `is longer than ${limits.uploadPathBytesMax} bytes`);
   }
-  if (hasControlCharacter(fieldName)) throw refused(fieldName, "holds a control character");
+  if (hasControlCharacter(fieldName)) throw refused(fieldName, "contains a control character");
   if (fieldName.includes("\\"))
-    throw refused(fieldName, "holds a backslash; write / between parts");
+    throw refused(fieldName, "contains a backslash; use / as the separator");
   if (/^(?:\/|[A-Za-z]:\/)/.test(fieldName)) {
-    throw refused(fieldName, "is absolute; name a place in the task's directory");
+    throw refused(fieldName, "is absolute; use a path relative to the task's directory");
   }
   const parts = fieldName.split("/");
   for (const part of parts) {
-    if (part === "") throw refused(fieldName, "has an empty part; write one / between parts");
+    if (part === "") throw refused(fieldName, "has an empty segment; remove the extra /");
     if (part === "." || part === "..")
-      throw refused(fieldName, `has a part "${part}", which names no file`);
+      throw refused(fieldName, `contains the segment "${part}", which is not allowed`);
     if (exceedsBytes(part, partBytesMax)) {
-      throw refused(fieldName, `has a part longer than ${partBytesMax} bytes`);
+      throw refused(fieldName, `has a segment longer than ${partBytesMax} bytes`);
     }
   }
   if (ownedNames.has(parts[0]?.toLowerCase() ?? "")) {
-    throw refused(fieldName, "is written by Blanket itself; choose another name");
+    throw refused(fieldName, "is reserved by Blanket; choose another name");
   }
   return fieldName;
 }
 
 function refused(fieldName: string, why: string): BlanketError {
   const named = JSON.stringify(fieldName.slice(0, 80));
-  return new BlanketError("UPLOAD_INVALID", `the name of the file part ${named} ${why}.`, {
+  return new BlanketError("UPLOAD_INVALID", `the upload path ${named} ${why}.`, {
     name: fieldName.slice(0, limits.uploadPathBytesMax),
   });
 }

@@ -2,7 +2,7 @@ import type { TLocalizedValidationError } from "typebox/error";
 
 import { didYouMean } from "../../core/did-you-mean.ts";
 
-/** A JSON schema as sentences need it: the parts that our schemas use. */
+/** The subset of JSON Schema that these messages need. */
 interface SchemaFacts {
   readonly type?: "string" | "boolean" | "null" | "array" | "integer" | "number" | "object";
   readonly properties?: Readonly<Record<string, SchemaFacts>>;
@@ -13,15 +13,15 @@ interface SchemaFacts {
   readonly maximum?: number;
 }
 
-/** Why a value does not fit its schema: a sentence for people, the field for programs. */
+/** A message for people, and the name of the field for programs. */
 export interface ValidationError {
   readonly sentence: string;
   readonly field?: string;
 }
 
 /**
- * Puts what a schema found into one sentence. Our bodies and queries are flat objects, so that a
- * fault is about one top-level field. `what` is the word for one: "field", "query parameter".
+ * Turns schema errors into one message about one top-level field. `what` is the noun to use:
+ * "field" or "query parameter".
  */
 export function describeValidationError(
   schema: object,
@@ -33,7 +33,7 @@ export function describeValidationError(
   const known = Object.keys(facts.properties ?? {});
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     return {
-      sentence: `the body must be a JSON object, and is ${shown(value)}; write the fields between { and }.`,
+      sentence: `the body must be a JSON object, not ${shown(value)}.`,
     };
   }
   for (const error of errors) {
@@ -49,7 +49,9 @@ export function describeValidationError(
       return wrongField(field, facts.properties?.[field], Object.entries(value), what);
     }
   }
-  return { sentence: `the body is not what this route takes; it takes ${listed(known)}.` };
+  return {
+    sentence: `the body does not match this route's schema; valid fields are ${listed(known)}.`,
+  };
 }
 
 function fieldOf(error: TLocalizedValidationError): string | undefined {
@@ -61,18 +63,19 @@ function fieldOf(error: TLocalizedValidationError): string | undefined {
 function unknownField(field: string, known: readonly string[], what: string): ValidationError {
   const name = JSON.stringify(field.slice(0, 80));
   if (known.length === 0) {
-    return { field, sentence: `there is no ${what} ${name}; this route takes none.` };
+    return { field, sentence: `unknown ${what} ${name}; this route takes none.` };
   }
   const close = didYouMean(field, known);
-  const advice = close === undefined ? `it takes ${listed(known)}` : `did you mean ${close}?`;
+  const advice =
+    close === undefined ? `valid ${what}s are ${listed(known)}` : `did you mean ${close}?`;
   const end = advice.endsWith("?") ? "" : ".";
-  return { field, sentence: `there is no ${what} ${name}; ${advice}${end}` };
+  return { field, sentence: `unknown ${what} ${name}; ${advice}${end}` };
 }
 
 function missingField(names: readonly string[], facts: SchemaFacts, what: string): ValidationError {
   const field = names[0] ?? "";
   const wanted = expected(facts.properties?.[field]);
-  return { field, sentence: `the ${what} ${field} is missing; give ${wanted}.` };
+  return { field, sentence: `the ${what} ${field} is missing; it must be ${wanted}.` };
 }
 
 function wrongField(
@@ -83,42 +86,41 @@ function wrongField(
 ): ValidationError {
   const value = entries.find(([name]) => name === field)?.[1];
   if (what !== "field" && Array.isArray(value)) {
-    return { field, sentence: `the ${what} ${field} is given more than once; give it once.` };
+    return { field, sentence: `the ${what} ${field} appears more than once; send it only once.` };
   }
   return {
     field,
-    sentence: `the ${what} ${field} must be ${expected(schema)}, and is ${shown(value)}.`,
+    sentence: `the ${what} ${field} must be ${expected(schema)}, not ${shown(value)}.`,
   };
 }
 
-/** What a schema takes, in words. */
 function expected(schema: SchemaFacts | undefined): string {
   if (schema?.enum !== undefined) return `one of ${listed(schema.enum.map(String))}`;
   if (schema?.anyOf !== undefined) return schema.anyOf.map(expected).join(" or ");
   switch (schema?.type) {
     case "string":
-      return "a text";
+      return "a string";
     case "boolean":
       return "true or false";
     case "null":
       return "null";
     case "array":
-      return "a list of texts";
+      return "an array of strings";
     case "integer":
-      return `a whole number${range(schema)}`;
+      return `an integer${range(schema)}`;
     case "number":
       return `a number${range(schema)}`;
     case "object":
       return "an object";
     case undefined:
-      return "something else";
+      return "a valid value";
   }
 }
 
 function range({ minimum, maximum }: SchemaFacts): string {
   if (minimum === undefined || maximum === undefined) return "";
   return maximum === Number.MAX_SAFE_INTEGER
-    ? `, at least ${minimum}`
+    ? ` of at least ${minimum}`
     : ` from ${minimum} to ${maximum}`;
 }
 
@@ -126,10 +128,10 @@ function listed(names: readonly string[]): string {
   return names.join(", ");
 }
 
-/** A value as a sentence shows it: never more than a few words of it. */
+/** Abbreviates a value for an error message. */
 function shown(value: unknown): string {
   if (value === undefined) return "missing";
-  if (Array.isArray(value)) return "a list";
+  if (Array.isArray(value)) return "an array";
   if (typeof value === "object" && value !== null) return "an object";
   const text = JSON.stringify(value) ?? "nothing";
   return text.length > 60 ? `${text.slice(0, 60)}…` : text;

@@ -5,40 +5,42 @@ import type { Route } from "./route.ts";
 import { Rfc3339 } from "./shared.ts";
 
 const ScopeChoice = Type.Enum([...scopes] as Scope[], {
-  description: "read looks; submit also submits and changes tasks; admin does everything.",
+  description:
+    "`read` allows reading, `submit` also allows submitting and changing tasks, and `admin` allows everything.",
 });
 
-/** An access token as REST answers it: `TokenView` of core. */
+/** Mirrors `TokenView` in core. */
 const AccessToken = Type.Object(
   {
     id: Type.String({ examples: ["3f9a0c51d27be684"] }),
     name: Type.String({
-      description: "What its holder is called in `submittedBy` and in the log.",
+      description: "Identifies the caller in `submittedBy` and in the audit log.",
       examples: ["ci"],
     }),
     scope: ScopeChoice,
     createdAt: Rfc3339,
     createdBy: Type.String({ examples: ["local"] }),
     expiresAt: Type.Union([Rfc3339, Type.Null()], {
-      description: "Null: good until it is removed.",
+      description: "null if the token does not expire.",
     }),
   },
   { title: "AccessToken" },
 );
 
 const untold = Type.Array(Type.String(), {
-  description: "Nodes that have not confirmed it; they learn of it once they can be reached.",
+  description:
+    "Nodes that have not confirmed the change. They receive it when they are reachable again.",
   examples: [[]],
 });
 
-/** The body of `POST /token/`. */
 export const NewTokenBody = Type.Object(
   {
     scope: ScopeChoice,
-    name: Type.Optional(Type.String({ description: "Default: made from its id." })),
+    name: Type.Optional(Type.String({ description: "Default: derived from the token's id." })),
     expires: Type.Optional(
       Type.Union([Type.Number(), Type.String()], {
-        description: 'How long it is good: seconds, or a text such as "30d". Default: for ever.',
+        description:
+          'The token\'s lifetime: seconds or a duration such as "30d". Default: no expiry.',
       }),
     ),
   },
@@ -53,7 +55,7 @@ export const listAccessTokens = {
   method: "GET",
   path: "/token/",
   scope: "admin",
-  summary: "Lists access tokens, without their secrets.",
+  summary: "List access tokens, without their secrets.",
   answers: { 200: Type.Array(AccessToken) },
 } as const satisfies Route;
 
@@ -61,12 +63,12 @@ export const createAccessToken = {
   method: "POST",
   path: "/token/",
   scope: "admin",
-  summary: "Makes an access token; its secret is told only now.",
+  summary: "Create an access token. Its secret is returned only once.",
   body: NewTokenBody,
   answers: {
     201: Type.Interface([AccessToken], {
       token: Type.String({
-        description: "For `Authorization: Bearer`.",
+        description: "The secret. Send it as `Authorization: Bearer SECRET`.",
         examples: ["blanket_access_…"],
       }),
       untold,
@@ -79,10 +81,10 @@ export const removeAccessToken = {
   method: "DELETE",
   path: "/token/:id",
   scope: "admin",
-  summary: "Revokes an access token for good, at all nodes.",
+  summary: "Revoke an access token on all nodes.",
   params: Type.Object({
     id: Type.String({
-      description: "Its name, its id, or a beginning that no other id has.",
+      description: "A token's name, id or unique id prefix.",
       examples: ["ci"],
     }),
   }),

@@ -8,44 +8,54 @@ import { ErrorAnswer } from "./shared.ts";
 const list = (description: string) =>
   Type.Optional(
     Type.Union([Type.Array(Type.String()), Type.String()], {
-      description: `${description} A list, or one text with commas.`,
+      description: `${description} An array or a comma-separated string.`,
     }),
   );
 const time = Type.Optional(
-  Type.Union([Type.String(), Type.Number()], { description: "RFC 3339, or unix seconds." }),
+  Type.Union([Type.String(), Type.Number()], { description: "RFC 3339 or unix seconds." }),
 );
 
-/** The body of `POST /task/bulk`. Its filter has the fields of `GET /task/`. */
+/** The body of `POST /task/bulk`. `filter` has the same fields as the query of `GET /task/`. */
 export const BulkBody = Type.Object(
   {
     action: Type.Enum([...bulkActions] as BulkAction[]),
     filter: Type.Object(
       {
-        states: list("In any of these states; default: those that the action is for."),
-        types: list("Of any of these types."),
-        requiredTags: list("Naming all of these tags."),
-        maxTags: list("Naming no tags but these."),
+        states: list("Only tasks in these states. Default: the states that the action applies to."),
+        types: list("Only tasks of these types."),
+        requiredTags: list("Only tasks that have all of these tags."),
+        maxTags: list("Only tasks that have no tags other than these."),
         createdAfter: time,
         createdBefore: time,
         finishedAfter: time,
         finishedBefore: time,
-        node: Type.Optional(Type.String({ description: "Claimed by the node of this name." })),
-        nodes: list("Claimed by any of these nodes."),
+        node: Type.Optional(
+          Type.String({ description: "Only tasks claimed by the node with this name." }),
+        ),
+        nodes: list("Only tasks claimed by one of these nodes."),
         search: Type.Optional(
-          Type.String({ description: "Occurs in id, type, key, tags or environment values." }),
+          Type.String({
+            description:
+              "Only tasks with this string in their id, type, key, tags or environment values.",
+          }),
         ),
         limit: Type.Optional(
           Type.Integer({
             minimum: 0,
             maximum: limits.bulkTasksMax,
-            description: `At most so many; default ${limits.bulkTasksMax}.`,
+            description: `The maximum number of tasks to change. Default: ${limits.bulkTasksMax}.`,
           }),
         ),
-        reverseSort: Type.Optional(Type.Boolean({ description: "The newest first." })),
+        reverseSort: Type.Optional(Type.Boolean({ description: "Start with the newest tasks." })),
       },
-      { additionalProperties: false, description: "{} is every task that the action is for." },
+      {
+        additionalProperties: false,
+        description: "`{}` matches every task that the action applies to.",
+      },
     ),
-    dryRun: Type.Optional(Type.Boolean({ description: "Only say how many there are." })),
+    dryRun: Type.Optional(
+      Type.Boolean({ description: "Count the matching tasks without changing them." }),
+    ),
   },
   {
     additionalProperties: false,
@@ -58,14 +68,14 @@ export const changeTasks = {
   method: "POST",
   path: "/task/bulk",
   scope: "submit",
-  summary: "Cancels, removes, retries, pauses or resumes all tasks that a filter leaves.",
+  summary: "Cancel, remove, retry, pause or resume all tasks that match a filter.",
   body: BulkBody,
   answers: {
     200: Type.Object({
-      matched: Type.Integer({ description: "Tasks that the filter leaves, whatever its limit." }),
-      done: Type.Integer({ description: "Tasks that were changed." }),
+      matched: Type.Integer({ description: "The number of matching tasks, ignoring `limit`." }),
+      done: Type.Integer({ description: "The number of tasks changed." }),
       failures: Type.Array(Type.Interface([ErrorAnswer], { id: Type.String() }), {
-        description: "Tasks that were not, and why.",
+        description: "The tasks that could not be changed, each with its error.",
         examples: [[]],
       }),
     }),

@@ -7,7 +7,7 @@ export const showOpenapi = {
   method: "GET",
   path: "/openapi.json",
   isOpen: true,
-  summary: "All routes as an OpenAPI 3.1 document.",
+  summary: "Get this API reference as an OpenAPI 3.1 document.",
   answers: {
     200: Type.Object(
       {
@@ -23,6 +23,6 @@ export const showReference = {
   method: "GET",
   path: "/docs",
   isOpen: true,
-  summary: "The same as a page to read.",
-  answers: { 200: plainBody("text/html", "The page.", "<!doctype html>\n") },
+  summary: "Get this API reference as an HTML page.",
+  answers: { 200: plainBody("text/html", "The API reference.", "<!doctype html>\n") },
 } as const satisfies Route;

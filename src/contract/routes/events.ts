@@ -7,12 +7,13 @@ export const followEvents = {
   method: "GET",
   path: "/events",
   scope: "read",
-  summary: "What happens in the cluster, as server-sent events; goes on behind `Last-Event-ID`.",
+  summary: "Stream the cluster's events as server-sent events.",
   query: Type.Object(
     {
       types: Type.Optional({
         ...CommaList,
-        description: "Names of events, such as task:ended, or all that begin so: task, node.",
+        description:
+          "Comma-separated event names (`task:ended`) or groups (`task`, `node`, `worker`).",
         examples: ["task:ended,node"],
       }),
     },
@@ -21,7 +22,7 @@ export const followEvents = {
   headers: Type.Object({
     "Last-Event-ID": Type.Optional(
       Type.String({
-        description: "The id of the last event that was seen: go on behind it.",
+        description: "Resume after the event with this id.",
         examples: ["Kd3vQx7u.4.18211"],
       }),
     ),
@@ -29,7 +30,7 @@ export const followEvents = {
   answers: {
     200: plainBody(
       "text/event-stream",
-      "Events; `gap` says that some may be missing.",
+      "An event stream. A `gap` event means that events may have been missed.",
       'event: task:ended\nid: Kd3vQx7u.4.18211\ndata: {"event":"task:ended", …}\n\n',
     ),
   },

@@ -6,24 +6,24 @@ import { Task } from "./task.ts";
 
 const attempt = Type.Integer({
   minimum: 1,
-  description: "`attempt` of the task as it was given.",
+  description: "The task's `attempt` from the claim response.",
   examples: [1],
 });
 
-/** `Assignment` of the control port, which a test holds against it. */
+/** Mirrors `Assignment` in the control port; a test checks that the two match. */
 export const AssignmentAnswer = Type.Object(
   {
     task: Task,
     argv: Type.Array(Type.String(), {
-      description: "What a worker of the node would run: program and arguments.",
+      description: "The program and arguments that a built-in worker would run.",
       examples: [["/bin/bash", "-c", "make test"]],
     }),
     environment: Type.Record(Type.String(), Type.String(), {
-      description: "The task's variables and Blanket's own, nothing masked.",
+      description: "The task's variables and Blanket's own, with secrets unmasked.",
       examples: [{ DEFAULT_COMMAND: "make test" }],
     }),
     lease: Type.Number({
-      description: "Seconds within which the worker has to call again.",
+      description: "The worker must call the node again within this many seconds.",
       examples: [60],
     }),
   },
@@ -33,17 +33,17 @@ export const AssignmentAnswer = Type.Object(
 export const claimTask = {
   method: "POST",
   path: "/task/claim/:workerid",
-  summary: "Gives an external worker a task; 204 where there is none.",
+  summary: "Claim a task for an external worker. Returns 204 if none is available.",
   params: Type.Object({
     workerid: Type.String({
-      description: "Its id, from `POST /worker/`.",
+      description: "The worker's id, from `POST /worker/`.",
       examples: ["rabbit-external-1"],
     }),
   }),
   query: Type.Object(
     {
       wait: Type.Optional(
-        Type.String({ description: "How long to wait for one.", examples: ["30s"] }),
+        Type.String({ description: "How long to wait for a task.", examples: ["30s"] }),
       ),
     },
     { additionalProperties: false },
@@ -52,30 +52,28 @@ export const claimTask = {
   errors: ["WORKER_UNKNOWN", "ID_AMBIGUOUS", "TRANSITION_ILLEGAL"],
 } as const satisfies Route;
 
-/** The body of `PUT /task/:id/run`. */
 export const RunBody = Type.Object({ attempt }, { additionalProperties: false, title: "Begun" });
 
 export const runTask = {
   method: "PUT",
   path: "/task/:id/run",
-  summary: "Says that an external worker begins a task, and later that it still works on it.",
+  summary: "Report that an external worker has started a task. Repeat it as a heartbeat.",
   params: IdParams,
   body: RunBody,
   answers: { 200: Task },
   errors: ["TRANSITION_ILLEGAL"],
 } as const satisfies Route;
 
-/** The body of `PUT /task/:id/finish`. */
 export const FinishBody = Type.Object(
   {
     attempt,
     exitCode: Type.Optional(
-      Type.Integer({ minimum: 0, maximum: 255, description: "0 is SUCCESS." }),
+      Type.Integer({ minimum: 0, maximum: 255, description: "The exit code; 0 means SUCCESS." }),
     ),
     state: Type.Optional(
-      Type.Enum(["SUCCESS", "ERROR"], { description: "Where there is no exit code to tell." }),
+      Type.Enum(["SUCCESS", "ERROR"], { description: "The outcome, if there is no exit code." }),
     ),
-    note: Type.Optional(Type.String({ description: "Becomes the task's `reason`." })),
+    note: Type.Optional(Type.String({ description: "Stored as the task's `reason`." })),
   },
   {
     additionalProperties: false,
@@ -87,7 +85,7 @@ export const FinishBody = Type.Object(
 export const finishTask = {
   method: "PUT",
   path: "/task/:id/finish",
-  summary: "Says how a task of an external worker ended.",
+  summary: "Report the outcome of an external worker's task.",
   params: IdParams,
   body: FinishBody,
   answers: { 200: Task },
@@ -97,16 +95,16 @@ export const finishTask = {
 export const addToLog = {
   method: "POST",
   path: "/task/:id/log",
-  summary: "Adds the body, as it is, to the log of a task that an external worker runs.",
+  summary: "Append the request body to the log of an external worker's task.",
   params: IdParams,
   query: Type.Object(
     {
       attempt,
-      stream: Type.Optional(Type.Enum(["stdout", "stderr"], { description: "Default stdout." })),
+      stream: Type.Optional(Type.Enum(["stdout", "stderr"], { description: "Default: stdout." })),
     },
     { additionalProperties: false },
   ),
-  body: plainBody("application/octet-stream", "What the task wrote.", "frogs = 5\n"),
+  body: plainBody("application/octet-stream", "The output to append.", "frogs = 5\n"),
   answers: { 204: Type.Null() },
   errors: ["TRANSITION_ILLEGAL"],
 } as const satisfies Route;
@@ -114,13 +112,16 @@ export const addToLog = {
 export const addResult = {
   method: "PUT",
   path: "/results/:id/*",
-  summary: "Puts the body, as it is, among the results of a task that an external worker runs.",
+  summary: "Upload a result file for an external worker's task.",
   params: Type.Object({
     id: IdParams.properties.id,
-    "*": Type.String({ description: "Path in the task's directory.", examples: ["report.txt"] }),
+    "*": Type.String({
+      description: "A path relative to the task's directory.",
+      examples: ["report.txt"],
+    }),
   }),
   query: Type.Object({ attempt }, { additionalProperties: false }),
-  body: plainBody("application/octet-stream", "The file.", "frogs = 5\n"),
+  body: plainBody("application/octet-stream", "The file's contents.", "frogs = 5\n"),
   answers: { 204: Type.Null() },
   errors: ["UPLOAD_INVALID", "UPLOAD_TOO_LARGE", "TRANSITION_ILLEGAL"],
 } as const satisfies Route;

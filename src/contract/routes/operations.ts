@@ -4,7 +4,7 @@ import { taskStates, type TaskState } from "../../core/task/state.ts";
 import type { Route } from "./route.ts";
 import { plainBody } from "./shared.ts";
 
-/** Room on the disk that holds a node's data. */
+/** Space on the disk that holds the node's data directory. */
 export const Disk = Type.Object({
   freeBytes: Type.Number({ examples: [120_000_000_000] }),
   totalBytes: Type.Number({ examples: [500_000_000_000] }),
@@ -13,17 +13,16 @@ export const Disk = Type.Object({
 const Version = Type.Object({
   version: Type.String({ examples: ["0.1.0"] }),
   commit: Type.Union([Type.String(), Type.Null()]),
-  node: Type.String({ description: "Version of Node.js.", examples: ["v24.21.0"] }),
+  node: Type.String({ description: "The Node.js version.", examples: ["v24.21.0"] }),
   platform: Type.String({ examples: ["linux-x64"] }),
 });
-/** What runs on a node. */
 export type VersionView = Static<typeof Version>;
 
 export const showVersion = {
   method: "GET",
   path: "/version",
   scope: "read",
-  summary: "What runs here.",
+  summary: "Get this node's version and platform.",
   answers: { 200: Version },
 } as const satisfies Route;
 
@@ -31,7 +30,7 @@ export const showConfig = {
   method: "GET",
   path: "/config/",
   scope: "read",
-  summary: "The effective configuration, secrets masked.",
+  summary: "Get the effective configuration, with secrets masked.",
   answers: { 200: Type.Record(Type.String(), Type.Unknown(), { examples: [{ name: "rabbit" }] }) },
 } as const satisfies Route;
 
@@ -48,14 +47,16 @@ const Status = Type.Object(
     load: Type.Array(Type.Number()),
     disk: Disk,
     openFilesMax: Type.Integer(),
-    node: Type.String({ description: "Its name.", examples: ["rabbit"] }),
+    node: Type.String({ description: "The node's name.", examples: ["rabbit"] }),
     ready: Type.Boolean(),
     syncing: Type.Boolean(),
     problems: Type.Array(Type.String(), { examples: [[]] }),
     store: Type.Object(
       {
-        damaged: Type.Integer({ description: "Records that can't be believed." }),
-        corrupted: Type.Boolean({ description: "Whether records were lost, nobody knows which." }),
+        damaged: Type.Integer({ description: "The number of damaged records." }),
+        corrupted: Type.Boolean({
+          description: "Whether the store has lost records that it cannot identify.",
+        }),
       },
       { additionalProperties: true },
     ),
@@ -71,20 +72,19 @@ const Status = Type.Object(
     }),
     tasks: Type.Object(taskCounts, { examples: [{ WAITING: 1, RUNNING: 2 }] }),
     archiveBytes: Type.Integer({
-      description: "What the tasks take on disk that are kept here beyond their time.",
+      description: "Disk space used by the tasks archived on this node.",
     }),
     peers: Type.Array(Type.String({ examples: ["otter"] })),
   },
   { additionalProperties: true, title: "Status" },
 );
-/** How a node is doing. */
 export type StatusView = Static<typeof Status>;
 
 export const showStatus = {
   method: "GET",
   path: "/ops/status/",
   scope: "read",
-  summary: "How this node is doing.",
+  summary: "Get this node's status.",
   answers: { 200: Status },
 } as const satisfies Route;
 
@@ -92,7 +92,7 @@ export const showLiveness = {
   method: "GET",
   path: "/health/live",
   scope: "read",
-  summary: "Whether the process answers.",
+  summary: "Check that the process is responding.",
   answers: { 200: Type.Object({ live: Type.Boolean() }) },
 } as const satisfies Route;
 
@@ -100,7 +100,8 @@ export const showReadiness = {
   method: "GET",
   path: "/health/ready",
   scope: "read",
-  summary: "Whether it can take and run tasks; 503 with what is missing where it cannot.",
+  summary:
+    "Check that the node can accept and run tasks. Returns 503 with the problems if it cannot.",
   answers: { 200: Type.Object({ ready: Type.Boolean() }) },
 } as const satisfies Route;
 
@@ -108,7 +109,7 @@ export const showMetrics = {
   method: "GET",
   path: "/metrics",
   scope: "read",
-  summary: "Counters, gauges and histograms for Prometheus.",
+  summary: "Get metrics in Prometheus format.",
   answers: {
     200: plainBody(
       "text/plain",

@@ -3,30 +3,30 @@ import { Type } from "typebox";
 import type { Route } from "./route.ts";
 import { IdParams, partAnswer, plainBody, RangeHeader, Rfc3339 } from "./shared.ts";
 
-/** Output stays on the node that ran the task, and an attempt that there never was has none. */
+/** Output exists only on the node that ran the task, and only for attempts that exist. */
 const outputErrors = ["FILE_UNKNOWN", "NODE_AWAY", "PEER_UNREACHABLE"] as const;
 
 const attempt = Type.Optional(
   Type.Integer({
     minimum: 1,
     maximum: 1_000_000,
-    description: "Of which attempt, counted from 1; default: the newest.",
+    description: "The attempt number, starting at 1. Default: the latest.",
   }),
 );
 const StreamChoice = Type.Enum(["stdout", "stderr", "both"], {
-  description: "Of which file; default both.",
+  description: "The output stream to read. Default: both.",
 });
 
 export const followLog = {
   method: "GET",
   path: "/task/:id/log",
   scope: "read",
-  summary: "The log as server-sent events, one per line.",
+  summary: "Stream a task's log as server-sent events, one per line.",
   params: IdParams,
   query: Type.Object(
     {
       stream: Type.Optional(StreamChoice),
-      follow: Type.Optional(Type.Boolean({ description: "Go on until the task has ended." })),
+      follow: Type.Optional(Type.Boolean({ description: "Keep streaming until the task ends." })),
       attempt,
     },
     { additionalProperties: false },
@@ -34,7 +34,7 @@ export const followLog = {
   headers: Type.Object({
     "Last-Event-ID": Type.Optional(
       Type.String({
-        description: "The id of the last event that was seen: go on behind it.",
+        description: "Resume after the event with this id.",
         examples: ["11-0"],
       }),
     ),
@@ -42,7 +42,7 @@ export const followLog = {
   answers: {
     200: plainBody(
       "text/event-stream",
-      "Events; the last one is `end`.",
+      "An event stream. The last event is `end`.",
       'event: stdout\nid: 11-0\ndata: frogs = 5\n\nevent: end\ndata: {"state":"SUCCESS"}\n\n',
     ),
   },
@@ -53,19 +53,23 @@ export const tailLog = {
   method: "GET",
   path: "/task/:id/log/tail",
   scope: "read",
-  summary: "The last lines of the log as text.",
+  summary: "Get the last lines of a task's log.",
   params: IdParams,
   query: Type.Object(
     {
       n: Type.Optional(
-        Type.Integer({ minimum: 0, maximum: 10_000, description: "How many lines; default 100." }),
+        Type.Integer({
+          minimum: 0,
+          maximum: 10_000,
+          description: "The number of lines. Default: 100.",
+        }),
       ),
       stream: Type.Optional(StreamChoice),
       attempt,
     },
     { additionalProperties: false },
   ),
-  answers: { 200: plainBody("text/plain", "The lines.", "frogs = 5\n") },
+  answers: { 200: plainBody("text/plain", "The log lines.", "frogs = 5\n") },
   errors: outputErrors,
 } as const satisfies Route;
 
@@ -73,25 +77,27 @@ export const rawLog = {
   method: "GET",
   path: "/task/:id/log/raw",
   scope: "read",
-  summary: "The bytes of one log file from an offset on.",
+  summary: "Get the raw bytes of a task's stdout or stderr.",
   params: IdParams,
   query: Type.Object(
     {
       stream: Type.Optional(
-        Type.Enum(["stdout", "stderr"], { description: "Which file; default stdout." }),
+        Type.Enum(["stdout", "stderr"], {
+          description: "The output stream to read. Default: stdout.",
+        }),
       ),
       offset: Type.Optional(
         Type.Integer({
           minimum: 0,
           maximum: Number.MAX_SAFE_INTEGER,
-          description: "Bytes to leave out at its beginning.",
+          description: "The byte offset to start at.",
         }),
       ),
       attempt,
     },
     { additionalProperties: false },
   ),
-  answers: { 200: plainBody("text/plain", "The bytes.", "frogs = 5\n") },
+  answers: { 200: plainBody("text/plain", "The raw log.", "frogs = 5\n") },
   errors: outputErrors,
 } as const satisfies Route;
 
@@ -99,7 +105,7 @@ export const logOrder = {
   method: "GET",
   path: "/task/:id/log/order",
   scope: "read",
-  summary: "How many raw bytes each log file had whenever stdout went on after stderr.",
+  summary: "Get the byte offsets at which a task's output switched from stderr back to stdout.",
   params: IdParams,
   query: Type.Object({ attempt }, { additionalProperties: false }),
   answers: {
@@ -117,13 +123,13 @@ export const packResults = {
   method: "GET",
   path: "/task/:id/archive.tar.gz",
   scope: "read",
-  summary: "A task's whole directory as a tar.gz; equal files make equal bytes.",
+  summary: "Download a task's directory as a reproducible tar.gz.",
   params: IdParams,
   query: Type.Object({ attempt }, { additionalProperties: false }),
-  answers: { 200: plainBody("application/gzip", "The archive.") },
+  answers: { 200: plainBody("application/gzip", "The tarball.") },
   answerHeaders: {
     "X-Blanket-Tar-Bytes":
-      "About how many bytes it has once it is unzipped; absent where that takes long to find out.",
+      "The approximate uncompressed size. Omitted if it takes too long to compute.",
   },
   errors: outputErrors,
 } as const satisfies Route;
@@ -138,13 +144,15 @@ const DirectoryListing = Type.Array(
 );
 
 const ResultQuery = Type.Object({ attempt }, { additionalProperties: false });
-const cutHeader = { "X-Blanket-Cut": "How many entries are listed, where there are more." };
+const cutHeader = {
+  "X-Blanket-Cut": "Set to the number of entries returned if the listing is truncated.",
+};
 
 export const listResults = {
   method: "GET",
   path: "/results/:id",
   scope: "read",
-  summary: "Lists what is in a task's directory.",
+  summary: "List a task's directory.",
   params: IdParams,
   query: ResultQuery,
   answers: { 200: DirectoryListing },
@@ -156,18 +164,18 @@ export const showResult = {
   method: "GET",
   path: "/results/:id/*",
   scope: "read",
-  summary: "A file of a task's directory, or the list of what a directory there holds.",
+  summary: "Download a result file, or list a subdirectory.",
   params: Type.Object({
     ...IdParams.properties,
     "*": Type.String({
-      description: "Path in the task's directory.",
+      description: "A path relative to the task's directory.",
       examples: ["blanket.stdout.log"],
     }),
   }),
   query: ResultQuery,
   headers: RangeHeader,
   answers: {
-    200: Type.Union([DirectoryListing, plainBody("*/*", "The file.")]),
+    200: Type.Union([DirectoryListing, plainBody("*/*", "The file's contents.")]),
     206: partAnswer,
   },
   answerHeaders: cutHeader,

@@ -4,43 +4,43 @@ import type { Scope } from "../../core/access/scope.ts";
 import type { ErrorCode } from "../../core/errors.ts";
 
 /**
- * One route of REST. From these tables come validation, the types of handlers and of the client,
- * and the OpenAPI document. Paths are written as the router wants them (`:id`, a final `*`).
+ * A REST route. Validation, the handler and client types, and the OpenAPI document are all derived
+ * from these definitions. Paths use the router's syntax (`:id`, a trailing `*`).
  *
- * In schemas, `title` names what the document lists once and refers to, and the first of `examples`
- * is what it shows: a test asks a node with them, so that they are true.
+ * A schema with a `title` becomes a named OpenAPI component. The first of its `examples` appears in
+ * the document, and a test sends it to a node to check that it works.
  */
 export interface Route {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   readonly path: string;
-  /** One line for the reference. */
+  /** One line for the API reference. */
   readonly summary: string;
-  /** What an access token must have; absent: `admin`, so that nothing is open by oversight. */
+  /** The required token scope. Defaults to `admin`, so that an omission never opens a route. */
   readonly scope?: Scope;
-  /** Anybody may ask, without an access token too: it tells nothing of this cluster. */
+  /** Needs no access token, because it reveals nothing about the cluster. */
   readonly isOpen?: true;
-  /** A running task may ask it about itself, with the token from its environment. */
+  /** A running task may call it on itself, using `BLANKET_TASK_TOKEN`. */
   readonly isForTasks?: true;
-  /** An object of texts, one for each `:name` in the path. */
+  /** An object with one string for each `:name` in the path. */
   readonly params?: TSchema;
-  /** An object; what it does not name is refused. Absent where there is nothing to ask. */
+  /** An object; unknown parameters are rejected. Absent if the route takes none. */
   readonly query?: TSchema;
-  /** An object of the request headers that it reads, beside those that all routes do. */
+  /** The route-specific request headers. */
   readonly headers?: TSchema;
   /**
-   * What a JSON body must be, or a `Type.String` with a media type where it is taken as it comes;
-   * absent where a body is ignored.
+   * The schema of a JSON body, or a `Type.String` with a media type for a raw body. Absent if the
+   * body is ignored.
    */
   readonly body?: TSchema;
-  /** Whether the body may also be a form: the same in its part `data`, and files beside it. */
+  /** The body may also be multipart: the JSON in the part `data`, and files in other parts. */
   readonly takesFiles?: true;
   /**
-   * Schema of the answer by status; a text that is not JSON is a `Type.String` with a media type,
-   * and a union has one where the answer is JSON or such a text.
+   * Response schemas by status. A non-JSON response is a `Type.String` with a media type; a union
+   * covers a response that can be either.
    */
   readonly answers: Readonly<Record<number, TSchema>>;
-  /** What successful answers say in headers, by name. */
+  /** Descriptions of the headers of successful responses, by name. */
   readonly answerHeaders?: Readonly<Record<string, string>>;
-  /** What it may be refused with, beside what follows from its path and schemas. */
+  /** Error codes in addition to those implied by the path and schemas. */
   readonly errors?: readonly ErrorCode[];
 }

@@ -15,37 +15,47 @@ import {
 import { Task } from "./task.ts";
 
 const time = (which: string) =>
-  Type.Optional({ ...TimeText, description: `${which} this time: RFC 3339, or unix seconds.` });
+  Type.Optional({ ...TimeText, description: `${which} this time (RFC 3339 or unix seconds).` });
 
 const TaskQuery = Type.Object(
   {
     states: Type.Optional({
       ...CommaList,
-      description: "In any of these states.",
+      description: "Only tasks in these states.",
       examples: ["RUNNING,WAITING"],
     }),
     types: Type.Optional({
       ...CommaList,
-      description: "Of any of these types.",
+      description: "Only tasks of these types.",
       examples: ["bash_task"],
     }),
-    requiredTags: Type.Optional({ ...CommaList, description: "Naming all of these tags." }),
-    maxTags: Type.Optional({ ...CommaList, description: "Naming no tags but these." }),
-    createdAfter: time("Created at or after"),
-    createdBefore: time("Created before"),
-    finishedAfter: time("Ended at or after"),
-    finishedBefore: time("Ended before"),
+    requiredTags: Type.Optional({
+      ...CommaList,
+      description: "Only tasks that have all of these tags.",
+    }),
+    maxTags: Type.Optional({
+      ...CommaList,
+      description: "Only tasks that have no tags other than these.",
+    }),
+    createdAfter: time("Only tasks created at or after"),
+    createdBefore: time("Only tasks created before"),
+    finishedAfter: time("Only tasks that ended at or after"),
+    finishedBefore: time("Only tasks that ended before"),
     node: Type.Optional(
-      Type.String({ description: "Claimed by the node of this name.", examples: ["rabbit"] }),
+      Type.String({
+        description: "Only tasks claimed by the node with this name.",
+        examples: ["rabbit"],
+      }),
     ),
     nodes: Type.Optional({
       ...CommaList,
-      description: "Claimed by any of these nodes.",
+      description: "Only tasks claimed by one of these nodes.",
       examples: ["rabbit,otter"],
     }),
     search: Type.Optional(
       Type.String({
-        description: "Occurs in id, type, key, tags or environment values.",
+        description:
+          "Only tasks with this string in their id, type, key, tags or environment values.",
         examples: ["make"],
       }),
     ),
@@ -53,7 +63,7 @@ const TaskQuery = Type.Object(
       Type.Integer({
         minimum: 0,
         maximum: limits.listMax,
-        description: "How many at most; default 500.",
+        description: "The maximum number of tasks to return. Default: 500.",
         examples: [100],
       }),
     ),
@@ -61,18 +71,20 @@ const TaskQuery = Type.Object(
       Type.Integer({
         minimum: 0,
         maximum: Number.MAX_SAFE_INTEGER,
-        description: "How many to leave out before the first.",
+        description: "The number of tasks to skip.",
       }),
     ),
     cursor: Type.Optional(
       Type.String({
-        description: "Go on behind the page whose `Link` header gave this.",
+        description: "The cursor from the previous page's `Link` header.",
         examples: [`1795514400000-${exampleId}`],
       }),
     ),
-    reverseSort: Type.Optional(Type.Boolean({ description: "Newest first." })),
+    reverseSort: Type.Optional(Type.Boolean({ description: "Return the newest tasks first." })),
     count: Type.Optional(
-      Type.Boolean({ description: "Answer how many there are, whatever limit and offset say." }),
+      Type.Boolean({
+        description: "Return only the number of matching tasks, ignoring `limit` and `offset`.",
+      }),
     ),
   },
   { additionalProperties: false },
@@ -82,10 +94,10 @@ export const listTasks = {
   method: "GET",
   path: "/task/",
   scope: "read",
-  summary: "Lists tasks, oldest first.",
+  summary: "List tasks, oldest first.",
   query: TaskQuery,
   answers: { 200: Type.Union([Type.Array(Task), Type.Integer()]) },
-  answerHeaders: { Link: 'The next page, `rel="next"`; absent from the last one.' },
+  answerHeaders: { Link: 'The path of the next page (`rel="next"`). Absent on the last page.' },
 } as const satisfies Route;
 
 export const findTask = {
@@ -93,26 +105,27 @@ export const findTask = {
   path: "/task/:id",
   scope: "read",
   isForTasks: true,
-  summary: "Shows a task.",
+  summary: "Get a task.",
   params: IdParams,
   answers: { 200: Task },
   answerHeaders: revisionTag,
 } as const satisfies Route;
 
-/** `Why` of core, which a test holds against it. */
+/** Mirrors `Why` in core; a test checks that the two match. */
 export const WhyAnswer = Type.Object({
   task: Task,
-  summary: Type.String({ description: "Why, in a phrase; empty where nothing is in the way." }),
+  summary: Type.String({ description: "A short explanation; empty if nothing blocks the task." }),
   nodes: Type.Array(
     Type.Object({
-      node: Type.String({ description: "Its name." }),
+      node: Type.String({ description: "The node's name." }),
       state: Node.properties.state,
       lastSeenAt: Rfc3339,
-      reason: Type.String({ description: "Why this node does not run it." }),
+      reason: Type.String({ description: "Why this node is not running the task." }),
     }),
   ),
   tagsToRun: Type.Union([Type.Array(Type.String()), Type.Null()], {
-    description: "Those of its tags with which it could run; null where they are not in the way.",
+    description:
+      "A subset of the task's tags with which it could run; null if tags are not the problem.",
   }),
 });
 
@@ -120,7 +133,7 @@ export const explainTask = {
   method: "GET",
   path: "/task/:id/why",
   scope: "read",
-  summary: "Says of each node why it does not run a task.",
+  summary: "Explain why a task is not running.",
   params: IdParams,
   answers: { 200: WhyAnswer },
 } as const satisfies Route;
@@ -135,9 +148,9 @@ export const removeTask = {
   method: "DELETE",
   path: "/task/:id",
   scope: "submit",
-  summary: "Cancels a task if it has not ended, and removes it with its results.",
+  summary: "Remove a task and its results, cancelling it first if necessary.",
   params: IdParams,
-  query: force("Also where it is held and can't be cancelled."),
+  query: force("Remove the task even if it is HELD and cannot be cancelled."),
   answers: { 200: IdAnswer },
   errors: ["TRANSITION_ILLEGAL", "TASK_UNDECIDED"],
 } as const satisfies Route;
@@ -157,24 +170,27 @@ export const cancelTask = {
   method: "PUT",
   path: "/task/:id/cancel",
   scope: "submit",
-  summary: "Ends a task; answers when its processes are gone, or 202 where its node is away.",
+  summary:
+    "Cancel a task and wait for its processes to exit. Returns 202 if its node is unreachable.",
   params: IdParams,
-  query: force("Give it up where its node is away, whatever that may still run."),
+  query: force(
+    "Abandon the task if its node is unreachable. The command may still be running there.",
+  ),
   answers: { 200: Task, 202: Task },
   errors: ["TRANSITION_ILLEGAL", "TASK_UNDECIDED"],
 } as const satisfies Route;
-export const pauseTask = changesTask("pause", "Keeps a waiting task from starting.");
-export const resumeTask = changesTask("resume", "Lets a paused task start again.");
+export const pauseTask = changesTask("pause", "Pause a waiting task so that it does not start.");
+export const resumeTask = changesTask("resume", "Resume a paused task.");
 
 export const retryTask = {
   method: "PUT",
   path: "/task/:id/retry",
   scope: "submit",
-  summary: "Makes a new task like an ended one.",
+  summary: "Retry an ended task as a new task.",
   params: IdParams,
-  query: force("Also of one that is held: it may then run twice."),
+  query: force("Retry the task even if it is HELD. The command may then run twice."),
   answers: { 201: Task },
-  answerHeaders: { Location: "The path of the new task." },
+  answerHeaders: { Location: "The new task's path." },
   errors: [
     "TRANSITION_ILLEGAL",
     "TASK_UNDECIDED",
@@ -187,21 +203,21 @@ export const retryTask = {
 const percent = Type.Number({
   minimum: 0,
   maximum: 100,
-  description: "How far it is, in percent.",
+  description: "Percent complete.",
   examples: [62],
 });
 const note = Type.Optional(
-  Type.String({ description: "What the task is doing.", examples: ["linking"] }),
+  Type.String({ description: "A short description of the current step.", examples: ["linking"] }),
 );
 const attempt = Type.Optional(
   Type.Integer({
     minimum: 1,
-    description: "Only where this attempt runs still; else 409.",
+    description: "Return 409 unless this attempt is still running.",
     examples: [1],
   }),
 );
 
-/** The body of `PUT /task/:id/progress`; the query says the same for shells. */
+/** The body of `PUT /task/:id/progress`. Shell scripts can send the same fields in the query. */
 export const ProgressBody = Type.Object(
   { progress: percent, note, attempt },
   { additionalProperties: false },
@@ -212,7 +228,7 @@ export const tellProgress = {
   path: "/task/:id/progress",
   scope: "submit",
   isForTasks: true,
-  summary: "Tells how far a running task is, in its body or query.",
+  summary: "Report a running task's progress, in the body or the query.",
   params: IdParams,
   query: Type.Object(
     { progress: Type.Optional(percent), note, attempt },
@@ -223,11 +239,10 @@ export const tellProgress = {
   errors: ["TRANSITION_ILLEGAL"],
 } as const satisfies Route;
 
-/** The body of `PUT /task/:id/checkpoint`. */
 export const CheckpointBody = Type.Object(
   {
     checkpoint: Type.String({
-      description: `Where to go on, in ${limits.checkpointBytesMax} bytes at most.`,
+      description: `The state to resume from: at most ${limits.checkpointBytesMax} bytes.`,
       examples: ["frame 1200"],
     }),
     attempt,
@@ -240,7 +255,7 @@ export const saveCheckpoint = {
   path: "/task/:id/checkpoint",
   scope: "submit",
   isForTasks: true,
-  summary: "Stores a text that later attempts of a running task find in BLANKET_CHECKPOINT.",
+  summary: "Save a checkpoint. Later attempts of the task receive it in `BLANKET_CHECKPOINT`.",
   params: IdParams,
   body: CheckpointBody,
   answers: { 200: Task },

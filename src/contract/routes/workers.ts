@@ -5,62 +5,67 @@ import { workerStates } from "../../core/worker.ts";
 import type { Route } from "./route.ts";
 import { Rfc3339, plainBody, UnixSeconds } from "./shared.ts";
 
-/** A worker as REST answers it: `WorkerView` of core, which a test holds against it. */
+/** Mirrors `WorkerView` in core; a test checks that the two match. */
 export const Worker = Type.Object(
   {
     id: Type.String({ examples: ["rabbit-1"] }),
-    node: Type.String({ description: "Name of its node.", examples: ["rabbit"] }),
+    node: Type.String({ description: "The name of its node.", examples: ["rabbit"] }),
     tags: Type.Array(Type.String({ examples: ["linux"] })),
     state: Type.Enum(workerStates),
-    task: Type.Union([Type.String(), Type.Null()], { description: "The task that it runs." }),
-    pid: Type.Integer({ description: "Of its node's daemon." }),
+    task: Type.Union([Type.String(), Type.Null()], {
+      description: "The id of the task that it is running.",
+    }),
+    pid: Type.Integer({ description: "The process id of its node." }),
     startedTs: UnixSeconds,
     startedAt: Rfc3339,
     kind: Type.Enum(["node", "added", "attached", "external"], {
       description:
-        "Made by the node's slots, by a user, for as long as a connection lives, or a program elsewhere that asks for tasks.",
+        "`node`: one of the node's configured slots. `added`: added by a user. `attached`: exists while a connection stays open. `external`: a separate program that claims tasks.",
     }),
   },
   { title: "Worker" },
 );
 
-/** A worker in a path. */
 const WorkerParams = Type.Object({
   id: Type.String({
-    description: "A worker's id, or a prefix that no other has.",
+    description: "A worker's id or unique id prefix.",
     examples: ["rabbit-1"],
   }),
 });
 
-/** The body of `POST /worker/`. */
 export const AddWorkersBody = Type.Object(
   {
     tags: Type.Optional(
       Type.Union([Type.Array(Type.String()), Type.String()], {
-        description: "Capabilities; a list, or one text with commas.",
+        description: "The workers' tags: an array or a comma-separated string.",
       }),
     ),
     count: Type.Optional(
-      Type.Integer({ minimum: 1, maximum: limits.slotsMax, description: "Default 1." }),
+      Type.Integer({
+        minimum: 1,
+        maximum: limits.slotsMax,
+        description: "The number of workers. Default: 1.",
+      }),
     ),
     node: Type.Optional(
-      Type.String({ description: "By name or id; default: the node that is asked." }),
+      Type.String({ description: "The node to add them to, by name or id. Default: this node." }),
     ),
     attached: Type.Optional(
       Type.Boolean({
         description:
-          "Answer with an event stream that opens with `workers`; they end when it closes.",
+          "Keep the workers only while this connection is open. The response is an event stream that starts with a `workers` event.",
       }),
     ),
     external: Type.Optional(
       Type.Boolean({
-        description: "They are programs that ask for tasks with POST /task/claim/:workerid.",
+        description:
+          "Register external workers, which claim tasks with `POST /task/claim/:workerid`.",
       }),
     ),
     lease: Type.Optional(
       Type.Union([Type.Number(), Type.String()], {
         description:
-          "With `external`: a worker that is silent for so long is gone, and its task lost. Default 60s.",
+          "For external workers: after this long without a request, the worker is removed and its task is lost. Default: 60s.",
         examples: ["60s"],
       }),
     ),
@@ -76,7 +81,7 @@ export const listWorkers = {
   method: "GET",
   path: "/worker/",
   scope: "read",
-  summary: "Lists workers.",
+  summary: "List workers.",
   answers: { 200: Type.Array(Worker) },
 } as const satisfies Route;
 
@@ -84,14 +89,14 @@ export const addWorkers = {
   method: "POST",
   path: "/worker/",
   scope: "admin",
-  summary: "Adds workers (slots with tags).",
+  summary: "Add workers (slots with tags).",
   body: AddWorkersBody,
   answers: {
     201: Type.Union([
       Type.Array(Worker),
       plainBody(
         "text/event-stream",
-        "Where they are attached: an event `workers`, then comments.",
+        "For attached workers: a `workers` event, followed by keep-alive comments.",
         'event: workers\ndata: [{"id": "rabbit-3"}]\n\n',
       ),
     ]),
@@ -103,7 +108,7 @@ export const findWorker = {
   method: "GET",
   path: "/worker/:id",
   scope: "read",
-  summary: "Shows a worker.",
+  summary: "Get a worker.",
   params: WorkerParams,
   answers: { 200: Worker },
 } as const satisfies Route;
@@ -112,7 +117,7 @@ export const removeWorker = {
   method: "DELETE",
   path: "/worker/:id",
   scope: "admin",
-  summary: "Ends a worker after the task that it runs.",
+  summary: "Stop a worker after its current task.",
   params: WorkerParams,
   answers: { 200: Type.Object({ id: Worker.properties.id }) },
   errors: ["NODE_AWAY", "PEER_UNREACHABLE"],
@@ -129,13 +134,10 @@ const changesWorker = <Action extends string>(action: Action, summary: string) =
     errors: ["TRANSITION_ILLEGAL", "NODE_AWAY", "PEER_UNREACHABLE"],
   }) as const satisfies Route;
 
-export const stopWorker = changesWorker("stop", "Ends a worker after the task that it runs.");
-export const pauseWorker = changesWorker("pause", "Lets a worker take no more tasks.");
-export const resumeWorker = changesWorker(
-  "resume",
-  "Lets a worker take tasks again that is paused, or is to end after the one that it runs.",
-);
+export const stopWorker = changesWorker("stop", "Stop a worker after its current task.");
+export const pauseWorker = changesWorker("pause", "Pause a worker so that it takes no new tasks.");
+export const resumeWorker = changesWorker("resume", "Resume a worker that is paused or stopping.");
 export const restartWorker = changesWorker(
   "restart",
-  "As `resume`, and also for a worker that takes tasks already.",
+  "Resume a worker. Unlike `resume`, this also succeeds if the worker is already active.",
 );

@@ -1,6 +1,6 @@
 import Type, { type TSchema } from "typebox";
 
-/** A list that nobody changes. */
+/** A readonly array. */
 export function listOf<T extends TSchema>(schema: T) {
   return Type.Immutable(Type.Array(schema));
 }

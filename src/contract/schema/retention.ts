@@ -14,15 +14,15 @@ const duration = (description: string) =>
     }),
   );
 
-/** `[retention]` of a task type. */
+/** The `[retention]` table of a task type. */
 export const retentionSchema = Type.Object(
   {
-    success: duration("How long a task that succeeded stays with its files."),
-    error: duration("The same for one that ended in any other way."),
+    success: duration("How long to keep a successful task and its files."),
+    error: duration("How long to keep a task that ended in any other state."),
     keep: Type.Optional(
       Type.Enum(["nothing", "archive"], {
         description:
-          "What stays on the node that has a task's files when its time is over: `archive` keeps them packed.",
+          "With `archive`, the node that has a task's files saves them as a tarball when retention ends.",
         unset: '`"nothing"`',
       }),
     ),
@@ -30,34 +30,38 @@ export const retentionSchema = Type.Object(
       Type.Integer({
         minimum: 1,
         description:
-          "Bytes that the files of ended tasks may take on a node; those of the oldest go first.",
-        unset: "half of the disk, for all types together",
+          "Limit, in bytes per node, on the files of ended tasks. The oldest tasks' files are deleted first.",
+        unset: "half of the disk, shared by all types",
       }),
     ),
   },
-  { additionalProperties: false, description: "How long ended tasks stay, and how much of them." },
+  {
+    additionalProperties: false,
+    description: "How long to keep ended tasks, and how much disk space they may use.",
+  },
 );
 
-/** The same in a node's configuration, where a type leaves it out. */
+/** The `[retention]` table of a node's configuration. It supplies the keys that a type omits. */
 export const nodeRetentionSchema = Type.Object(
   {
     ...retentionSchema.properties,
     archive_max_bytes: Type.Optional(
       Type.Integer({
         minimum: 1,
-        description: "Bytes that kept tasks may take on this node; the oldest go first.",
+        description:
+          "Limit, in bytes, on the tasks archived on this node. The oldest are deleted first.",
         unset: "a quarter of the disk",
       }),
     ),
   },
   {
     additionalProperties: false,
-    description: "How long ended tasks stay whose type says nothing of it, and how much of them.",
-    unset: "as below",
+    description: "Retention settings for task types that do not set their own.",
+    unset: "see below",
   },
 );
 
-/** Makes a rule of the table; `note` is told the key and a sentence for what is wrong with it. */
+/** Converts the table to a rule, and calls `note` for each invalid key. */
 export function readRetention(
   { success, error, keep, max_bytes: bytesMax }: Static<typeof retentionSchema>,
   note: (key: string, sentence: string) => void,
@@ -80,6 +84,6 @@ function readStay(
   const ms = given === undefined ? undefined : parseDuration(given);
   if (given === undefined || (ms !== undefined && ms >= limits.retentionMsMin)) return ms;
   const least = formatDuration(limits.retentionMsMin);
-  note(key, `${key} must be a duration of at least ${least}: write one such as "30d".`);
+  note(key, `${key} must be a duration of at least ${least}, such as "30d".`);
   return undefined;
 }

@@ -1,7 +1,7 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
 
-/** What a compiled TypeBox schema tells of a value that does not fit. */
+/** A validation error from a compiled TypeBox schema. */
 export interface SchemaError {
   readonly keyword: string;
   /** JSON pointer into the value. */
@@ -9,23 +9,23 @@ export interface SchemaError {
   readonly params: object;
 }
 
-/** What sentences need to know beyond the errors. */
+/** Schema-specific wording. All paths are without array indexes, such as `environment.default`. */
 export interface KeyWords {
-  /** The keys that stand at a path without array indexes (`environment.default`), or undefined. */
+  /** The valid keys of the table at `path`. */
   keysAt(path: string): readonly string[] | undefined;
-  /** A sentence of its own for an unknown key, by the same kind of path. */
+  /** A custom message for an unknown key. */
   unknown(path: string): string | undefined;
-  /** A sentence of its own for a value that does not fit, by the same kind of path. */
+  /** A custom message for an invalid value. */
   misfit(path: string): string | undefined;
 }
 
-/** The problems that schema errors stand for: one sentence each, with the key's path. */
+/** Converts schema errors to messages, each with the path of its key. */
 export function schemaProblems(errors: readonly SchemaError[], words: KeyWords): TypeProblem[] {
   return errors.flatMap((error) => {
     const path = keyPath(error.instancePath);
     const params = error.params as Readonly<Record<string, unknown>>;
     switch (error.keyword) {
-      // The library tells an unknown key twice: as a value for which nothing is allowed, and so.
+      // TypeBox reports an unknown key twice: here and as `additionalProperties`.
       case "boolean":
         return [];
       case "additionalProperties":
@@ -48,7 +48,7 @@ function strings(value: unknown): readonly string[] {
   return Array.isArray(value) ? value.filter((item) => typeof item === "string") : [];
 }
 
-/** `/environment/default/0/name` as people write it: `environment.default[0].name`. */
+/** Converts `/environment/default/0/name` to `environment.default[0].name`. */
 function keyPath(pointer: string): string {
   return pointer
     .split("/")
@@ -76,12 +76,12 @@ function unknownKey(path: string, key: string, words: KeyWords): TypeProblem {
 function unknownMessage(path: string, key: string, words: KeyWords): string {
   const known = words.keysAt(bare(path)) ?? [];
   const close = didYouMean(key, known);
-  const where = path === "" ? "" : ` of ${path}`;
-  if (close !== undefined) return `${key} is not a key${where}: did you mean ${close}?`;
-  return `${key} is not a key${where}: remove it, or use one of ${known.join(", ")}.`;
+  const where = path === "" ? "" : ` in ${path}`;
+  if (close !== undefined) return `unknown key ${key}${where}: did you mean ${close}?`;
+  return `unknown key ${key}${where}: remove it, or use one of ${known.join(", ")}.`;
 }
 
-/** Words that follow the key, for the keywords that Blanket's schemas use. */
+/** The rest of the message after the key. Covers the keywords that Blanket's schemas use. */
 function misfit(keyword: string, params: Readonly<Record<string, unknown>>): string {
   switch (keyword) {
     case "type":
@@ -96,7 +96,7 @@ function misfit(keyword: string, params: Readonly<Record<string, unknown>>): str
     case "minItems":
       return "must not be empty";
     case "maxItems":
-      return `takes at most ${String(params["limit"])} entries`;
+      return `must have at most ${String(params["limit"])} entries`;
     case "pattern":
       return `does not match ${String(params["pattern"])}`;
     default:
@@ -105,11 +105,11 @@ function misfit(keyword: string, params: Readonly<Record<string, unknown>>): str
 }
 
 const typeNames: Readonly<Record<string, string>> = {
-  string: "a text",
+  string: "a string",
   number: "a number",
-  integer: "a whole number",
+  integer: "an integer",
   boolean: "true or false",
-  array: "a list",
+  array: "an array",
   object: "a table",
 };
 

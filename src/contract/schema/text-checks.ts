@@ -4,22 +4,20 @@ import { limits } from "../../core/limits.ts";
 const controlCharacter = /\p{Cc}/u;
 const notInTag = /[\s,\p{Cc}]/u;
 
-/** Bytes of a text in UTF-8. */
 export function utf8Bytes(text: string): number {
   return new TextEncoder().encode(text).length;
 }
 
-/** Whether a text takes more than `bytesMax` in UTF-8; short ones are not encoded to be counted. */
+/** Whether the UTF-8 encoding is longer than `bytesMax`. Skips encoding for short strings. */
 export function exceedsBytes(text: string, bytesMax: number): boolean {
   return text.length * 3 > bytesMax && utf8Bytes(text) > bytesMax;
 }
 
-/** Whether a text has a NUL, a line end, an escape or another control character. */
 export function hasControlCharacter(text: string): boolean {
   return controlCharacter.test(text);
 }
 
-/** The parts of a comma-separated text, trimmed, without the empty ones. */
+/** Splits at commas, trims each item and drops the empty ones. */
 export function splitCommas(text: string): readonly string[] {
   return text
     .split(",")
@@ -28,7 +26,7 @@ export function splitCommas(text: string): readonly string[] {
 }
 
 /**
- * Tags as given in a body: a list, or one text with commas; without repeats, in the order given.
+ * Parses an array or a comma-separated string of tags. Removes duplicates and keeps the order.
  *
  * @throws FIELD_INVALID
  */
@@ -36,37 +34,40 @@ export function parseTags(given: readonly string[] | string | undefined): readon
   if (given === undefined) return [];
   const tags = [...new Set(typeof given === "string" ? splitCommas(given) : given)];
   if (tags.length > limits.tagsMax) {
-    throw invalid("tags", `tags has ${tags.length} members, and ${limits.tagsMax} are the most.`);
+    throw invalid("tags", `tags has ${tags.length} entries; the limit is ${limits.tagsMax}.`);
   }
   for (const tag of tags) {
     if (tag === "" || notInTag.test(tag)) {
       const named = JSON.stringify(tag.slice(0, 80));
-      throw invalid("tags", `tags holds ${named}; a tag is a text without spaces and commas.`);
+      throw invalid(
+        "tags",
+        `the tag ${named} is invalid; a tag must be a non-empty string without spaces or commas.`,
+      );
     }
     if (exceedsBytes(tag, limits.tagBytesMax)) {
-      throw invalid("tags", `tags holds one longer than ${limits.tagBytesMax} bytes; shorten it.`);
+      throw invalid("tags", `a tag is longer than ${limits.tagBytesMax} bytes; shorten it.`);
     }
   }
   return tags;
 }
 
-/** @throws FIELD_INVALID for a checkpoint that is too long, or that no variable can hold */
+/** @throws FIELD_INVALID if it is too long or cannot be stored in an environment variable */
 export function checkCheckpoint(text: string): void {
   const { checkpointBytesMax } = limits;
   if (text.includes("\0") || /\p{Surrogate}/u.test(text)) {
     throw invalid(
       "checkpoint",
-      "checkpoint holds a NUL or half a character; send such bytes as base64.",
+      "checkpoint contains a NUL or an unpaired surrogate; encode binary data as base64.",
     );
   }
   if (!exceedsBytes(text, checkpointBytesMax)) return;
   throw invalid(
     "checkpoint",
-    `checkpoint is longer than ${checkpointBytesMax} bytes; keep the data elsewhere, and say here where it is.`,
+    `checkpoint is longer than ${checkpointBytesMax} bytes; store the data elsewhere and save only its location.`,
   );
 }
 
-/** The error for a field of a body that is of the right type and yet cannot be taken. */
+/** The error for a body field that has the right type but an invalid value. */
 export function invalid(field: string, sentence: string): BlanketError {
   return new BlanketError("FIELD_INVALID", sentence, { field });
 }

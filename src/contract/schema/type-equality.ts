@@ -1,6 +1,4 @@
-/**
- * Whether what a schema yields is what core asks for, no member forgotten, no optional one either.
- */
+/** True if a schema's static type equals a type in core, including all optional properties. */
 export type Agrees<Yielded, Asked> = [Yielded, Whole<Yielded>, Whole<Asked>] extends [
   Asked,
   Whole<Asked>,
@@ -9,7 +7,7 @@ export type Agrees<Yielded, Asked> = [Yielded, Whole<Yielded>, Whole<Asked>] ext
   ? true
   : false;
 
-/** `T` with every optional member asked for. */
+/** A recursive `Required<T>`. */
 type Whole<T> = T extends string | number | boolean
   ? T
   : { readonly [K in keyof T]-?: Whole<T[K]> };

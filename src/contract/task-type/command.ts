@@ -3,12 +3,11 @@ import { posixShellOf } from "../../core/task-type/executor.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
 import { parseTemplate, templateNames, type Template } from "../../core/task-type/template.ts";
 
-/** Either a type's command, or what keeps it from being one. */
 export type CommandReading =
   | { readonly kind: "command"; readonly command: Template }
   | { readonly kind: "problems"; readonly problems: readonly TypeProblem[] };
 
-/** Reads a type's command; line and column of its problems count inside its text. */
+/** Parses a type's command. Lines and columns of problems are relative to the command string. */
 export function readCommand(command: string, executor: string): CommandReading {
   const fault = unfit(command);
   if (fault !== undefined)
@@ -26,18 +25,20 @@ export function readCommand(command: string, executor: string): CommandReading {
 }
 
 function unfit(command: string): string | undefined {
-  if (command.trim() === "") return "command is blank: write what is to run.";
+  if (command.trim() === "") return "command is blank: set it to the command to run.";
   if (new TextEncoder().encode(command).length <= limits.commandBytesMax) return undefined;
-  return "command is longer than the system takes: put it into a script beside this file and name it in files_to_include.";
+  return "command exceeds the system's length limit: move it to a script next to this file and list the script in files_to_include.";
 }
 
-/** Blanket's own variables have no value yet when a command is put together. */
+/** `BLANKET_` variables are not set yet when the command template is expanded. */
 function lateNames(template: Template, executor: string): readonly Omit<TypeProblem, "key">[] {
   const quoted = posixShellOf(executor) !== undefined;
   return templateNames(template)
     .filter((name) => name.startsWith("BLANKET_"))
     .map((name) => {
       const advice = quoted ? `write $${name}` : `read ${name} from the environment`;
-      return { message: `{{.${name}}} has a value only while the task runs: ${advice}.` };
+      return {
+        message: `{{.${name}}} cannot be used, because the variable is only set while the task runs: ${advice}.`,
+      };
     });
 }

@@ -11,7 +11,6 @@ import { taskTypeWords } from "./messages.ts";
 import { taskTypeSchema, typeDefaults, type TaskTypeDocument } from "./schema.ts";
 import { readVariables, type Note } from "./variables.ts";
 
-/** Either the type that a file describes, or everything found wrong with it. */
 export type TaskTypeReading =
   | { readonly kind: "type"; readonly type: TaskType }
   | { readonly kind: "problems"; readonly problems: readonly TypeProblem[] };
@@ -19,9 +18,9 @@ export type TaskTypeReading =
 const validator = Compile(taskTypeSchema);
 
 /**
- * Reads a parsed TOML document (as JSON values) as the task type `name`. Problems carry the key's
- * path; line and column of a problem with `command` count inside that text, since only who read
- * the file knows where it stands there.
+ * Validates a parsed TOML document as the task type `name`. Each problem has the path of its key.
+ * For `command`, line and column are relative to that string, because only the caller knows its
+ * position in the file.
  */
 export function parseTaskType(name: string, document: unknown): TaskTypeReading {
   if (!validator.Check(document)) {
@@ -72,21 +71,21 @@ function readDuration(
 ): number {
   if (given === undefined) return fallbackMs;
   const ms = parseDuration(given);
-  if (ms === undefined) note(key, `${key} is not a duration: ${durationAdvice}.`);
+  if (ms === undefined) note(key, `${key} is not a valid duration: ${durationAdvice}.`);
   return ms ?? fallbackMs;
 }
 
-/** Names that later versions run in another way than as `X -c command`. */
+/** Reserved for later versions, which will not run them as `X -c command`. */
 const laterExecutors: readonly string[] = ["container", "slurm"];
 
 function readExecutor(document: TaskTypeDocument, note: Note): string {
   const executor = document.executor ?? typeDefaults.executor;
   if (laterExecutors.includes(executor)) {
-    note("executor", `executor ${executor} is not supported by this version yet: use a shell.`);
+    note("executor", `executor ${executor} is not supported by this version: use a shell.`);
   } else if (executor.includes("\0") || (/\s/.test(executor) && !executor.startsWith("/"))) {
     note(
       "executor",
-      `executor is one program without arguments, and ${JSON.stringify(executor)} is not: put options into the command (for example set -eu).`,
+      `executor must be one program without arguments, not ${JSON.stringify(executor)}: put options in the command (for example set -eu).`,
     );
   }
   return executor;
@@ -95,7 +94,7 @@ function readExecutor(document: TaskTypeDocument, note: Note): string {
 function readTags(tags: readonly string[], note: Note): readonly string[] {
   for (const tag of tags) {
     if (new TextEncoder().encode(tag).length > limits.tagBytesMax) {
-      const message = `a tag takes at most ${limits.tagBytesMax} bytes: shorten ${tag.slice(0, 20)}….`;
+      const message = `a tag is longer than ${limits.tagBytesMax} bytes: shorten ${tag.slice(0, 20)}….`;
       note("tags", message);
     }
   }
@@ -106,7 +105,10 @@ function readFiles(document: TaskTypeDocument, note: Note): TaskType["filesToInc
   return (document.files_to_include ?? []).map(([glob = "", destination = "."], index) => {
     const key = `files_to_include[${index}]`;
     if (!staysInside(glob)) {
-      note(key, `${key}: ${JSON.stringify(glob)} must be relative to the file and stay below it.`);
+      note(
+        key,
+        `${key}: ${JSON.stringify(glob)} must be a relative path inside this file's directory.`,
+      );
     }
     if (!staysInside(destination)) {
       note(key, `${key}: ${JSON.stringify(destination)} must stay inside the task's directory.`);

@@ -2,7 +2,7 @@ import { durationAdvice } from "../../core/duration.ts";
 import type { KeyWords } from "../schema/schema-problems.ts";
 import { taskTypeSchema } from "./schema.ts";
 
-/** Tables and keys of later versions: refused rather than ignored, since they promise something. */
+/** Reserved for later versions. Rejected, because ignoring them would silently drop a setting. */
 export const laterKeys: readonly string[] = [
   "resources",
   "concurrency",
@@ -24,7 +24,6 @@ const durations: readonly string[] = [
 ];
 const variableLists = ["environment.default", "environment.required", "environment.optional"];
 
-/** The words for task type files. */
 export const taskTypeWords: KeyWords = { keysAt, unknown, misfit };
 
 interface SchemaNode {
@@ -43,33 +42,34 @@ function keysAt(path: string): readonly string[] | undefined {
 
 function unknown(path: string): string | undefined {
   if (laterKeys.includes(path)) {
-    return `${path} is not supported by this version yet: remove it, the task would run without what it asks for.`;
+    return `${path} is not supported by this version: remove it, because it would have no effect.`;
   }
   if (path === "environment.required.value" || path === "environment.optional.value") {
-    return "only a variable of environment.default has a value: move it there, or remove the value.";
+    return "only variables in environment.default can have a value: move this variable there, or remove its value.";
   }
   return undefined;
 }
 
 function misfit(path: string): string | undefined {
-  if (durations.includes(path)) return `${path} is not a duration: ${durationAdvice}.`;
+  if (durations.includes(path)) return `${path} is not a valid duration: ${durationAdvice}.`;
   if (path === "environment")
-    return "environment must be a table: begin it with [[environment.default]].";
+    return "environment must be a table: start it with [[environment.default]].";
   if (variableLists.includes(path)) {
-    return `${path} must be a list of tables: begin each variable with [[${path}]].`;
+    return `${path} must be an array of tables: start each variable with [[${path}]].`;
   }
   if (path === "environment.default.value") {
-    return "a variable's value must be a text, a number, true or false.";
+    return "a variable's value must be a string, a number or a boolean.";
   }
-  if (path === "retry") return "retry must be a table: begin it with [retry].";
-  if (path === "retention") return "retention must be a table: begin it with [retention].";
-  if (path === "retention.max_bytes") return "retention.max_bytes must be a whole number of bytes.";
-  if (path === "retry.jitter")
-    return "retry.jitter is per cent: write a whole number from 0 to 100.";
-  if (path === "retry.on_exit") return "retry.on_exit must be a list of exit codes from 1 to 255.";
-  if (path === "tags") return 'tags must be a list of texts, such as ["unix", "gpu"].';
+  if (path === "retry") return "retry must be a table: start it with [retry].";
+  if (path === "retention") return "retention must be a table: start it with [retention].";
+  if (path === "retention.max_bytes")
+    return "retention.max_bytes must be an integer number of bytes.";
+  if (path === "retry.jitter") return "retry.jitter is a percentage: use an integer from 0 to 100.";
+  if (path === "retry.on_exit")
+    return "retry.on_exit must be an array of exit codes from 1 to 255.";
+  if (path === "tags") return 'tags must be an array of strings, such as ["unix", "gpu"].';
   if (path === "files_to_include") {
-    return 'files_to_include must be a list of pairs, such as [["data/*.csv", "input"]].';
+    return 'files_to_include must be an array of pairs, such as [["data/*.csv", "input"]].';
   }
   return undefined;
 }

@@ -7,10 +7,10 @@ import {
 } from "../../core/task-type/variable.ts";
 import type { TaskTypeDocument } from "./schema.ts";
 
-/** Where a reader of a document notes what is wrong with the value of a key. */
+/** Records a problem with the value of a key. */
 export type Note = (key: string, message: string) => void;
 
-/** The variables that a type declares: defaults, required ones, optional ones, as in the file. */
+/** Returns the default, required and optional variables, in that order. */
 export function readVariables(document: TaskTypeDocument, note: Note): readonly Variable[] {
   const { environment = {} } = document;
   const seen = new Set<string>();
@@ -34,8 +34,8 @@ export function readVariables(document: TaskTypeDocument, note: Note): readonly 
 
 function checkName(name: string, key: string, seen: Set<string>, note: Note): void {
   if (!isVariableName(name)) {
-    note(key, `${JSON.stringify(name)} is no name for a variable: ${nameAdvice}.`);
-  } else if (seen.has(name)) note(key, `${name} is declared twice: keep one.`);
+    note(key, `${JSON.stringify(name)} is not a valid variable name: ${nameAdvice}.`);
+  } else if (seen.has(name)) note(key, `${name} is declared twice: remove one declaration.`);
   seen.add(name);
 }
 

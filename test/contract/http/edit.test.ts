@@ -66,7 +66,7 @@ describe("PATCH /task/:id", () => {
     ["[]", "BODY_MALFORMED", /must be a JSON object/],
     ['{"type": "other"}', "FIELD_INVALID", /type cannot be changed/],
     ['{"priorty": 1}', "FIELD_INVALID", /did you mean priority/],
-    ['{"priority": null}', "FIELD_INVALID", /must be a whole number/],
+    ['{"priority": null}', "FIELD_INVALID", /must be an integer/],
     ['{"notBefore": "soon"}', "FIELD_INVALID", /valid time/],
     ['{"timeout": "soon"}', "FIELD_INVALID", /valid duration/],
     ['{"environment": {"A": {}}}', "ENVIRONMENT_INVALID", /environment\.A/],

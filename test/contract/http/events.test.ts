@@ -63,7 +63,7 @@ describe("GET /events", () => {
   it("refuses events that there are not, with advice", async () => {
     const answer = await rest.ask("GET", "/events?types=task:endet");
     expect(answer.json()).toMatchObject({
-      error: 'there is no event "task:endet"; did you mean task:ended?',
+      error: 'unknown event "task:endet"; did you mean task:ended?',
     });
   });
 });

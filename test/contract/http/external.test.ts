@@ -61,9 +61,9 @@ describe("POST /worker/ with external", () => {
   it.each([
     [{ external: true, lease: 0.5 }, /lease must be from 1s to 1d/],
     [{ external: true, lease: "soon" }, /lease must be/],
-    [{ external: true, node: "badger" }, /ask that node itself/],
+    [{ external: true, node: "badger" }, /send the request to that node/],
     [{ external: true, attached: true }, /attached/],
-    [{ lease: "60s" }, /lease is for workers with "external": true/],
+    [{ lease: "60s" }, /lease requires "external": true/],
   ])("refuses %j", async (body, sentence) => {
     const refusal = [400, "FIELD_INVALID", expect.stringMatching(sentence)];
     expect(await codeOf(ask("POST", "/worker/", body))).toEqual(refusal);
@@ -133,8 +133,8 @@ describe("what a worker tells of its task", () => {
   it.each([
     ["run", {}, /attempt/],
     ["run", { attempt: 0 }, /attempt/],
-    ["finish", { attempt: 1 }, /either exitCode or state/],
-    ["finish", { attempt: 1, exitCode: 0, state: "SUCCESS" }, /either exitCode or state/],
+    ["finish", { attempt: 1 }, /exactly one of exitCode and state/],
+    ["finish", { attempt: 1, exitCode: 0, state: "SUCCESS" }, /exactly one of exitCode and state/],
     ["finish", { attempt: 1, exitCode: 256 }, /exitCode/],
     ["finish", { attempt: 1, state: "LOST" }, /state/],
     ["finish", { attempt: 1, exitCode: 0, note: "x".repeat(201) }, /shorten/],

@@ -134,16 +134,22 @@ describe("a wrong body", () => {
     ["not JSON", '{"type": ', 400, "BODY_MALFORMED", /^the body is not JSON \(.+\); send JSON/],
     ["single quotes", "{'type': 'a'}", 400, "BODY_MALFORMED", /is not JSON/],
     ["empty", "", 400, "BODY_MALFORMED", /^the body is empty; send JSON/],
-    ["null", "null", 400, "BODY_MALFORMED", /must be a JSON object, and is null/],
-    ["a text", '"bash_task"', 400, "BODY_MALFORMED", /must be a JSON object, and is "bash_task"/],
+    ["null", "null", 400, "BODY_MALFORMED", /must be a JSON object, not null/],
+    ["a text", '"bash_task"', 400, "BODY_MALFORMED", /must be a JSON object, not "bash_task"/],
     ["no type", {}, 400, "FIELD_INVALID", /^the field type is missing; name a task type/],
-    ["a number as type", { type: 5 }, 400, "FIELD_INVALID", /type must be a text, and is 5\.$/],
+    ["a number as type", { type: 5 }, 400, "FIELD_INVALID", /type must be a string, not 5\.$/],
     ["an empty type", { type: " " }, 400, "FIELD_INVALID", /type is empty/],
     ["a path as type", { type: "../x" }, 400, "FIELD_INVALID", /not a path/],
     ["an unknown type", { type: "no_such_type" }, 422, "TYPE_UNKNOWN", /no_such_type/],
     ["a misspelt field", { type: "a", enviroment: {} }, 400, "FIELD_INVALID", /did you mean env/],
-    ["an unknown field", { type: "a", zzzzzz: 1 }, 400, "FIELD_INVALID", /it takes type, env/],
-    ["a proto", '{"type":"a","__proto__":{}}', 400, "FIELD_INVALID", /no field "__proto__"/],
+    [
+      "an unknown field",
+      { type: "a", zzzzzz: 1 },
+      400,
+      "FIELD_INVALID",
+      /valid fields are type, env/,
+    ],
+    ["a proto", '{"type":"a","__proto__":{}}', 400, "FIELD_INVALID", /unknown field "__proto__"/],
     ["a nested value", nested, 400, "ENVIRONMENT_INVALID", /^environment\.A is an object/],
     ["a list value", { type: "a", environment: { A: [] } }, 400, "ENVIRONMENT_INVALID", /\.A is a/],
     ["a NUL", '{"type":"a","environment":{"A":"\\u0000"}}', 400, "ENVIRONMENT_INVALID", /NUL/],
@@ -158,11 +164,11 @@ describe("a wrong body", () => {
     ],
     ["a NUL in a key", { type: "a", key: "\0" }, 400, "FIELD_INVALID", /control/],
     ["a long key", { type: "a", key: "ü".repeat(257) }, 400, "FIELD_INVALID", /1 to 512 bytes/],
-    ["tags of numbers", { type: "a", tags: [1] }, 400, "FIELD_INVALID", /tags must be a list of/],
+    ["tags of numbers", { type: "a", tags: [1] }, 400, "FIELD_INVALID", /tags must be an array of/],
     ["a tag with a space", { type: "a", tags: ["a b"] }, 400, "FIELD_INVALID", /"a b"/],
     ["an empty tag", { type: "a", tags: [""] }, 400, "FIELD_INVALID", /without spaces/],
-    ["a half priority", { type: "a", priority: 1.5 }, 400, "FIELD_INVALID", /a whole number from/],
-    ["a text priority", { type: "a", priority: "1" }, 400, "FIELD_INVALID", /and is "1"/],
+    ["a half priority", { type: "a", priority: 1.5 }, 400, "FIELD_INVALID", /an integer from/],
+    ["a text priority", { type: "a", priority: "1" }, 400, "FIELD_INVALID", /not "1"/],
     ["a timeout of words", { type: "a", timeout: "soon" }, 400, "FIELD_INVALID", /valid duration/],
     ["a negative timeout", { type: "a", timeout: -1 }, 400, "FIELD_INVALID", /timeout is -1/],
     [
@@ -262,7 +268,7 @@ describe("wait", () => {
   it("refuses other query parameters", async () => {
     const answer = await submit({ type: "bash_task" }, {}, "?wiat=1s");
     expect(answer.json()).toMatchObject({
-      error: 'there is no query parameter "wiat"; did you mean wait?',
+      error: 'unknown query parameter "wiat"; did you mean wait?',
     });
   });
 });

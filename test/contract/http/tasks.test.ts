@@ -90,26 +90,23 @@ describe("GET /task/", () => {
   });
 
   it.each([
-    ["limt=1", 'there is no query parameter "limt"; did you mean limit?'],
-    ["colour=x", /^there is no query parameter "colour"; it takes states, types/],
-    [
-      "limit=abc",
-      'the query parameter limit must be a whole number from 0 to 10000, and is "abc".',
-    ],
-    ["limit=-1", /must be a whole number from 0 to 10000/],
-    ["limit=10001", /must be a whole number from 0 to 10000/],
-    ["limit=1.5", /must be a whole number/],
-    ["limit=", /must be a whole number/],
-    ["limit=1&limit=2", "the query parameter limit is given more than once; give it once."],
-    ["offset=-1", /must be a whole number, at least 0/],
-    ["count=perhaps", /must be true or false, and is "perhaps"/],
-    ["states=RUNING", 'there is no state "RUNING"; did you mean RUNNING?'],
-    ["states=zzzzzzzzz", /there is no state "zzzzzzzzz"; they are SCHEDULED, /],
-    ["createdAfter=yesterday", /no time; use RFC 3339/],
-    ["createdAfter=2026-11-24", /no time; use RFC 3339/],
-    ["createdAfter=1764000000000", /no time/],
-    ["__proto__=1", /no query parameter "__proto__"/],
-    ["%00=1", /no query parameter/],
+    ["limt=1", 'unknown query parameter "limt"; did you mean limit?'],
+    ["colour=x", /^unknown query parameter "colour"; valid query parameters are states, types/],
+    ["limit=abc", 'the query parameter limit must be an integer from 0 to 10000, not "abc".'],
+    ["limit=-1", /must be an integer from 0 to 10000/],
+    ["limit=10001", /must be an integer from 0 to 10000/],
+    ["limit=1.5", /must be an integer/],
+    ["limit=", /must be an integer/],
+    ["limit=1&limit=2", "the query parameter limit appears more than once; send it only once."],
+    ["offset=-1", /must be an integer of at least 0/],
+    ["count=perhaps", /must be true or false, not "perhaps"/],
+    ["states=RUNING", 'unknown state "RUNING"; did you mean RUNNING?'],
+    ["states=zzzzzzzzz", /unknown state "zzzzzzzzz"; valid states are SCHEDULED, /],
+    ["createdAfter=yesterday", /valid time; use RFC 3339/],
+    ["createdAfter=2026-11-24", /valid time; use RFC 3339/],
+    ["createdAfter=1764000000000", /valid time/],
+    ["__proto__=1", /unknown query parameter "__proto__"/],
+    ["%00=1", /unknown query parameter/],
   ])("refuses ?%s", async (query, sentence) => {
     const answer = await rest.ask("GET", `/task/?${query}`);
     expect(answer.status).toBe(400);

@@ -89,7 +89,7 @@ describe("a node with a certificate", () => {
     const starting = startRest({ tls: { ...tls, key: other.key } });
     await expect(starting).rejects.toMatchObject({
       code: "CONFIG_INVALID",
-      message: expect.stringContaining("name two PEM files that belong together"),
+      message: expect.stringContaining("matching pair of PEM files"),
     });
     const nowhere = startRest({ tls: { ...tls, certificate: "/nowhere/cert.pem" } });
     await expect(nowhere).rejects.toMatchObject({ code: "CONFIG_INVALID" });

@@ -66,22 +66,22 @@ describe("an upload", () => {
 
   it.each<[string, RegExp]>([
     ["/etc/passwd", /is absolute/],
-    ["../up", /has a part "\.\.", which names no file/],
-    ["a/../../up", /has a part "\.\.", which names no file/],
-    ["a/./b", /has a part "\.", which names/],
-    ["a//b", /empty part/],
-    ["a/", /empty part/],
+    ["../up", /contains the segment "\.\."/],
+    ["a/../../up", /contains the segment "\.\."/],
+    ["a/./b", /contains the segment "\."/],
+    ["a//b", /empty segment/],
+    ["a/", /empty segment/],
     ["", /is empty/],
-    ["..", /has a part/],
+    ["..", /contains the segment/],
     ["a\\..\\b", /backslash/],
     ["C:/x", /is absolute/],
     ["a\tb", /control character/],
-    ["blanket.stdout.log", /written by Blanket itself/],
-    ["blanket.stderr.log", /written by Blanket itself/],
-    ["Blanket.STDOUT.log", /written by Blanket itself/],
-    ["blanket.progress", /written by Blanket itself/],
-    ["blanket.stdout.log/x", /written by Blanket itself/],
-    ["x".repeat(300), /part longer than 255 bytes/],
+    ["blanket.stdout.log", /reserved by Blanket/],
+    ["blanket.stderr.log", /reserved by Blanket/],
+    ["Blanket.STDOUT.log", /reserved by Blanket/],
+    ["blanket.progress", /reserved by Blanket/],
+    ["blanket.stdout.log/x", /reserved by Blanket/],
+    ["x".repeat(300), /segment longer than 255 bytes/],
     [`${"x/".repeat(600)}y`, /longer than 1024 bytes/],
   ])("named %j is refused", async (name, sentence) => {
     const { answer, submitted } = await upload([data, file(name)]);
@@ -93,10 +93,20 @@ describe("an upload", () => {
   });
 
   it.each<[string, Parts, string, RegExp]>([
-    ["two files of one name", [data, file("a"), file("a")], "UPLOAD_INVALID", /is there twice/],
-    ["a file as directory", [data, file("a"), file("a/b")], "UPLOAD_INVALID", /a directory there/],
-    ["a directory as file", [data, file("a/b"), file("a")], "UPLOAD_INVALID", /a directory there/],
-    ["no data", [file("a")], "UPLOAD_INVALID", /the part data .* is missing/],
+    ["two files of one name", [data, file("a"), file("a")], "UPLOAD_INVALID", /appears twice/],
+    [
+      "a file as directory",
+      [data, file("a"), file("a/b")],
+      "UPLOAD_INVALID",
+      /both a file and a directory/,
+    ],
+    [
+      "a directory as file",
+      [data, file("a/b"), file("a")],
+      "UPLOAD_INVALID",
+      /both a file and a directory/,
+    ],
+    ["no data", [file("a")], "UPLOAD_INVALID", /no part named data/],
     ["data twice", [data, data], "UPLOAD_INVALID", /two parts named data/],
     ["a field beside data", [data, { name: "a", content: "b" }], "UPLOAD_INVALID", /-F a=@FILE/],
     ["data that is not JSON", [{ ...data, content: "{" }], "BODY_MALFORMED", /not JSON/],
@@ -108,7 +118,7 @@ describe("an upload", () => {
       /not JSON/,
     ],
     ["wrong fields", [{ ...data, content: '{"tpye": "a"}' }], "FIELD_INVALID", /did you mean type/],
-    ["no part at all", [], "UPLOAD_INVALID", /is missing/],
+    ["no part at all", [], "UPLOAD_INVALID", /no part named data/],
   ])("with %s is refused", async (_name, parts, code, sentence) => {
     const { answer, submitted } = await upload(parts);
     expect(answer.status).toBe(400);

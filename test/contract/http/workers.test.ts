@@ -36,11 +36,11 @@ describe("POST /worker/", () => {
   });
 
   it.each([
-    [{ count: 0 }, 400, "FIELD_INVALID", /count must be a whole number from 1 to 1024, and is 0/],
+    [{ count: 0 }, 400, "FIELD_INVALID", /count must be an integer from 1 to 1024, not 0/],
     [{ count: 1_025 }, 400, "FIELD_INVALID", /from 1 to 1024/],
-    [{ count: "2" }, 400, "FIELD_INVALID", /and is "2"/],
+    [{ count: "2" }, 400, "FIELD_INVALID", /not "2"/],
     [{ tags: [1] }, 400, "FIELD_INVALID", /tags must be/],
-    [{ tags: ["a,b"] }, 400, "FIELD_INVALID", /without spaces and commas/],
+    [{ tags: ["a,b"] }, 400, "FIELD_INVALID", /without spaces or commas/],
     [{ tag: "a" }, 400, "FIELD_INVALID", /did you mean tags\?/],
     [{ attached: "yes" }, 400, "FIELD_INVALID", /true or false/],
     [{ node: "otter" }, 404, "NODE_UNKNOWN", /otter/],

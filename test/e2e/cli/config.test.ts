@@ -55,7 +55,7 @@ test("each key has its value and its source, and secrets are masked", async () =
 test("a mistake ends it as it would end the node", async () => {
   writeFileSync(join(here, "node.toml"), "slot = 3\n");
   expect(await config()).toMatchObject({ code: 2, out: "" });
-  expect((await config()).err).toContain("slot is not a key: did you mean slots?");
+  expect((await config()).err).toContain("unknown key slot: did you mean slots?");
 });
 
 test("a node says the same of itself, and logs what it left out", async () => {

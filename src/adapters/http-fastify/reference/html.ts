@@ -1,9 +1,9 @@
-/** Text that is HTML already. */
+/** Markup that is already escaped. */
 export interface Html {
   readonly markup: string;
 }
 
-/** Markup with values in it: what is no {@link Html} itself is escaped. */
+/** A template tag that escapes every value that is not {@link Html}. */
 export function html(
   parts: TemplateStringsArray,
   ...values: readonly (string | Html | readonly Html[])[]
@@ -11,7 +11,7 @@ export function html(
   return { markup: String.raw({ raw: parts }, ...values.map(markupOf)) };
 }
 
-/** A sentence in which `code` stands between backquotes, as the contract writes them. */
+/** Escapes a description and renders its backquoted spans as `<code>`. */
 export function prose(text: string): Html {
   const parts = text.split("`");
   return {

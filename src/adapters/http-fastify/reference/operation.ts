@@ -3,14 +3,13 @@ import { accessToken, type Operation } from "../../../contract/openapi/operation
 import { html, prose, type Html } from "./html.ts";
 import { fieldTable, typeText } from "./schema-table.ts";
 
-/** One operation with its place. */
 export interface PlacedOperation {
   readonly method: string;
   readonly path: string;
   readonly operation: Operation;
 }
 
-/** An operation, folded up under its summary. */
+/** Renders an operation as a collapsible section. */
 export function operationSection(placed: PlacedOperation, origin: string): Html {
   const { method, path, operation } = placed;
   const { operationId, summary, parameters, requestBody, responses, security } = operation;
@@ -28,15 +27,15 @@ export function operationSection(placed: PlacedOperation, origin: string): Html 
     <summary><b>${method}</b><code>${path}</code><span>${prose(summary)}</span></summary>
     <pre>${curlOf(placed, origin)}</pre>
     <p>
-      From other machines
-      ${scope === undefined ? "without an access token, too" : html`with an access token for <code>${scope}</code>`}.
+      Requests from other machines
+      ${scope === undefined ? "need no access token" : html`need an access token with scope <code>${scope}</code>`}.
     </p>
-    ${tables}${bodies.map(([type, { schema }]) => html`<p>Body, <code>${type}</code>: ${typeText(schema)}</p>`)}
+    ${tables}${bodies.map(([type, { schema }]) => html`<p>Request body (<code>${type}</code>): ${typeText(schema)}</p>`)}
     <table>
       <tr>
-        <th>answer</th>
-        <th></th>
-        <th></th>
+        <th>status</th>
+        <th>body</th>
+        <th>description</th>
       </tr>
       ${Object.entries(responses).map(answerRow)}
     </table>
@@ -58,7 +57,7 @@ function answerRow([status, { description, content = {} }]: readonly [string, An
   </tr>`;
 }
 
-/** The operation's example as a command to paste. */
+/** The operation's example as a curl command. */
 function curlOf({ method, path, operation }: PlacedOperation, origin: string): string {
   const { parameters } = operation;
   const filled = parameters

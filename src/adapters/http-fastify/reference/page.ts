@@ -7,20 +7,20 @@ import { schemaTable } from "./schema-table.ts";
 import { style } from "./style.ts";
 
 const styleHash = createHash("sha256").update(style).digest("base64");
-/** Put in as one piece: the hash counts every space between its tags. */
+/** Inserted as one value, because the CSP hash covers all whitespace between the tags. */
 const styleElement: Html = { markup: `<style>${style}</style>` };
 
-/** The page runs nothing and loads nothing: its own style is all that is let through. */
+/** The content security policy allows only the page's inline style. */
 export const pageHeaders = {
   "content-type": "text/html; charset=utf-8",
   "content-security-policy": `default-src 'none'; style-src 'sha256-${styleHash}'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`,
   "referrer-policy": "no-referrer",
 };
 
-/** Where the page's examples ask, until it is known. */
+/** A placeholder in the examples, replaced by each request's Host. */
 const someHost = "HOST:PORT";
 
-/** The document as a page to read, for whoever has asked this host. */
+/** Renders the page once. The returned function fills in the host. */
 export function renderPage(document: OpenapiDocument): (host: string) => string {
   const page = pageOf(document).markup;
   return (host) => page.replaceAll(someHost, () => html`${host}`.markup);
@@ -40,14 +40,14 @@ function pageOf({ info, paths, components }: OpenapiDocument): Html {
       <head>
         <meta charset="utf-8" />
         <meta name="viewport" content="width=device-width" />
-        <title>${info.title} ${info.version}: REST</title>
+        <title>${info.title} ${info.version} REST API</title>
         ${styleElement}
       </head>
       <body>
-        <h1>${info.title} ${info.version}</h1>
+        <h1>${info.title} ${info.version} REST API</h1>
         <p>
-          ${info.description} The same for programs: <a href="openapi.json">openapi.json</a>,
-          OpenAPI 3.1.
+          ${info.description} This reference is also available as OpenAPI 3.1:
+          <a href="openapi.json">openapi.json</a>.
         </p>
         ${groups.map(
           ([name, operations]) =>

@@ -1,7 +1,7 @@
 import type { JsonSchema } from "../../../contract/openapi/json-schema.ts";
 import { html, prose, type Html } from "./html.ts";
 
-/** A table of named values: parameters, or the fields of an object. */
+/** A table of parameters or of an object's fields. */
 export function fieldTable(
   head: string,
   fields: readonly {
@@ -24,13 +24,13 @@ export function fieldTable(
     <tr>
       <th>${head}</th>
       <th>type</th>
-      <th></th>
+      <th>description</th>
     </tr>
     ${rows}
   </table>`;
 }
 
-/** The fields of an object, or what else a schema is. */
+/** A field table for an object, or a short description for any other schema. */
 export function schemaTable(schema: JsonSchema): Html {
   const { properties = {}, required = [] } = schema;
   if (Object.keys(properties).length === 0) return html`<p>${typeText(schema)}</p>`;
@@ -42,7 +42,7 @@ export function schemaTable(schema: JsonSchema): Html {
   return fieldTable("field", fields);
 }
 
-/** A schema in a few words; one that has a name links to it. */
+/** A short description of a schema. A named schema becomes a link. */
 export function typeText(schema: JsonSchema): Html {
   const { $ref, anyOf, items, type, properties } = schema;
   if ($ref !== undefined) {
@@ -53,12 +53,12 @@ export function typeText(schema: JsonSchema): Html {
   if (anyOf !== undefined) {
     return html`${anyOf.map((one, index) => html`${index === 0 ? "" : " or "}${typeText(one)}`)}`;
   }
-  if (items !== undefined) return html`list of ${typeText(items)}`;
+  if (items !== undefined) return html`array of ${typeText(items)}`;
   if (properties !== undefined) return html`{ ${Object.keys(properties).join(", ")} }`;
-  return html`${type ?? "anything"}${boundsOf(schema)}`;
+  return html`${type ?? "any"}${boundsOf(schema)}`;
 }
 
 function boundsOf({ minimum, maximum }: JsonSchema): string {
-  if (minimum !== undefined && maximum !== undefined) return ` ${minimum} to ${maximum}`;
-  return minimum === undefined ? "" : ` from ${minimum}`;
+  if (minimum !== undefined && maximum !== undefined) return ` (${minimum} to ${maximum})`;
+  return minimum === undefined ? "" : ` (at least ${minimum})`;
 }

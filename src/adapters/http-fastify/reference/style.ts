@@ -1,4 +1,4 @@
-/** The page's look: readable without a script, by day and by night. */
+/** Supports light and dark mode without a script. */
 export const style = `
 :root { color-scheme: light dark; }
 :root { --line: light-dark(#ddd, #444); --soft: light-dark(#f5f5f3, #222); }

@@ -13,7 +13,6 @@ import { refuseAnybody, submitterOf } from "../callers.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { createBodyCheck } from "../validation.ts";
 
-/** Who may ask: access tokens. */
 export function serveAccess(app: FastifyInstance, { control }: RouteDeps<AccessControl>): void {
   serve(app, listAccessTokens, (_request, reply) => reply.send(control.accessTokens()));
   const checkBody = createBodyCheck(NewTokenBody);

@@ -20,7 +20,6 @@ type Failure = Static<(typeof changeTasks.answers)[200]>["failures"][number];
 
 const example = '{"action": "cancel", "filter": {"types": "render"}}';
 
-/** `POST /task/bulk`. */
 export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): void {
   const { control } = deps;
   const checkBody = createBodyCheck(BulkBody);
@@ -31,7 +30,7 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
     if (dryRun) return { matched, done: 0, failures: [] };
     const ids = await idsOf(control, filter, page);
     const failures: Failure[] = [];
-    // Several at a time, so that what waits for its processes does not hold up the others.
+    // Concurrent, so that a task whose processes are slow to exit does not delay the rest.
     await mapConcurrent(ids, limits.bulkAtOnceMax, async (id) => {
       try {
         await changes[action](control, id, submitterOf(request));
@@ -53,7 +52,7 @@ const changes: Readonly<Record<BulkAction, Change>> = {
   resume: (control, id) => control.resume(id),
 };
 
-/** As the query of `GET /task/` is read: there, lists and times are texts. */
+/** Reuses the query parser of `GET /task/`, which expects lists and times as strings. */
 function readFilter(action: BulkAction, given: Static<typeof BulkBody>["filter"]) {
   const { limit = limits.bulkTasksMax, reverseSort = false, ...fields } = given;
   const texts = Object.fromEntries(
@@ -67,13 +66,13 @@ function readFilter(action: BulkAction, given: Static<typeof BulkBody>["filter"]
 }
 
 /**
- * A query may have empty parameters, as a form sends them. Here they are most likely a variable
- * that is not set, and all tasks would be changed.
+ * A query may have empty parameters, because forms send them. In a bulk filter, an empty value is
+ * probably an unset shell variable, and ignoring it would change every task.
  */
 function emptyFilter(field: string): BlanketError {
   return new BlanketError(
     "FIELD_INVALID",
-    `the field ${field} is empty; leave it out if every task is meant.`,
+    `the field ${field} is empty; give it a value, or omit it to match all tasks.`,
     { field },
   );
 }

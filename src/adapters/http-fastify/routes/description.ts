@@ -6,8 +6,8 @@ import { version } from "../../../core/version.ts";
 import { serve } from "../serve.ts";
 
 /**
- * REST describes itself. What that takes is loaded with the first request for it: most nodes are
- * never asked. What comes of it is kept, since anybody may ask, and to make it keeps a node busy.
+ * Serves the API reference. Its modules load on the first request, since most nodes never get one.
+ * The result is cached, because the routes are public and generating it blocks the event loop.
  */
 export function serveDescription(app: FastifyInstance, routes: readonly Route[]): void {
   let kept: ReturnType<typeof describe> | undefined;

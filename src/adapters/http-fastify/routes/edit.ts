@@ -27,7 +27,6 @@ type Deps = RouteDeps<TaskControl & Pick<SubmitControl, "upload">>;
 
 const example = '{"environment": {"NAME": "value"}}';
 
-/** What may be changed of a task until it is claimed. */
 export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void> {
   const { control } = deps;
 
@@ -64,7 +63,7 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
   );
   await serveRawBodies(app, (scope) => {
     serve(scope, putTaskFile, async (request, reply) => {
-      // All other types were forgotten before.
+      // `forgetContentType` has removed every type except multipart.
       if (request.headers["content-type"] !== undefined) throw formInPlaceOfFile();
       const path = checkUploadPath(request.params["*"]);
       const file = await storeUpload(path, rawBody(request), deps);
@@ -73,7 +72,7 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
   });
 }
 
-/** Lets a client say with `If-Match` which revision it has seen. */
+/** Sets the ETag that a client can send back as `If-Match`. */
 export function withRevision(reply: FastifyReply, task: TaskView): TaskView {
   reply.header("etag", `"${task.revision}"`);
   return task;
@@ -82,6 +81,6 @@ export function withRevision(reply: FastifyReply, task: TaskView): TaskView {
 function formInPlaceOfFile(): BlanketError {
   return new BlanketError(
     "UPLOAD_INVALID",
-    "the body is a form, and would be stored as it is; send the file itself, as `curl -T FILE` does.",
+    "this route does not accept multipart bodies; send the file itself as the body, as `curl -T FILE` does.",
   );
 }

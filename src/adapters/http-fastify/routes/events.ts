@@ -9,7 +9,6 @@ import type { EventItem, EventControl } from "../../../ports/control/events.ts";
 import { formatEvent, sendEvents } from "../event-stream.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
-/** `GET /events`. */
 export function serveEvents(
   app: FastifyInstance,
   { control, holds }: RouteDeps<EventControl>,
@@ -32,7 +31,7 @@ async function* formatted(events: AsyncIterable<EventItem>): AsyncGenerator<stri
   for await (const item of events) yield formatItem(item);
 }
 
-/** An id without data: browsers keep it as the last one and tell nobody. */
+/** An idle item is an id without data: browsers record the id but dispatch no event. */
 function formatItem(item: EventItem): string {
   const id = formatEventPosition(item.position);
   if (item.kind === "idle") return `id: ${id}\n\n`;
@@ -45,7 +44,7 @@ function positionIn(header: string | string[] | undefined): EventPosition | unde
   if (position !== undefined) return position;
   throw new BlanketError(
     "QUERY_INVALID",
-    "Last-Event-ID is no id of an event; send one as it came, or leave it out to begin with what happens now.",
+    "Last-Event-ID is not a valid event id; send an id exactly as received, or omit the header to get only new events.",
     { field: "Last-Event-ID" },
   );
 }

@@ -15,7 +15,6 @@ import { dataFirst, type UploadPart } from "../upload.ts";
 
 const example = "a line of GET /task/export";
 
-/** Ended tasks on their way to another cluster, and from one. */
 export function serveExportImport(
   app: FastifyInstance,
   { control, holds, stopping }: RouteDeps<ExportControl>,
@@ -36,7 +35,7 @@ export function serveExportImport(
     const hold = holds.hold(reply);
     try {
       const tasks = await control.archived(filter, page.limit, hold.signal);
-      // A stop cuts the search short, and what was found by then is no answer.
+      // Shutdown aborts the search, and a partial result must not look complete.
       refuseStopping(stopping);
       return tasks;
     } finally {

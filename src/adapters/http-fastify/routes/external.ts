@@ -19,7 +19,6 @@ import { serve, type RouteDeps } from "../serve.ts";
 import { createBodyCheck } from "../validation.ts";
 import { parseWait } from "../wait.ts";
 
-/** What workers that are no part of a node ask for and tell. */
 export async function serveExternalWorkers(
   app: FastifyInstance,
   deps: RouteDeps<ExternalControl>,
@@ -81,7 +80,7 @@ function toldEnd({
   if ((exitCode === undefined) === (state === undefined)) {
     throw new BlanketError(
       "FIELD_INVALID",
-      'a task ends with either exitCode or state; send {"exitCode": 0} or {"state": "SUCCESS"} beside attempt.',
+      'send exactly one of exitCode and state, such as {"attempt": 1, "exitCode": 0} or {"attempt": 1, "state": "SUCCESS"}.',
       { field: "exitCode" },
     );
   }

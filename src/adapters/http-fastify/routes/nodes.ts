@@ -13,7 +13,6 @@ import type { NodeControl } from "../../../ports/control/nodes.ts";
 import { refuseAnybody } from "../callers.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
-/** The members of the cluster, and how to become one. */
 export function serveNodes(app: FastifyInstance, { control }: RouteDeps<NodeControl>): void {
   serve(app, listNodes, () => control.nodes());
   serve(app, findNode, ({ params }) => control.node(params.id));

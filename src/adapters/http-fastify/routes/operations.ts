@@ -12,7 +12,6 @@ import { BlanketError } from "../../../core/errors.ts";
 import type { NodeStatus, StatusControl } from "../../../ports/control/status.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
-/** What those who run a node ask. */
 export function serveOperations(
   app: FastifyInstance,
   { control, metrics }: RouteDeps<StatusControl>,
@@ -32,7 +31,7 @@ export function serveOperations(
 }
 
 function notReady({ problems, store, syncing }: NodeStatus): BlanketError {
-  const why = problems[0] ?? "it is starting or stopping; ask again.";
+  const why = problems[0] ?? "it is starting or stopping; retry later.";
   const whileOpen = syncing ? "NODE_SYNCING" : "NODE_STOPPING";
   const code = store.open ? whileOpen : "STORE_UNAVAILABLE";
   return new BlanketError(code, `the node is not ready: ${why}`, { problems });

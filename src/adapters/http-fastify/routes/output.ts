@@ -21,7 +21,6 @@ import { serve, type RouteDeps } from "../serve.ts";
 
 const tailDefault = 100;
 
-/** What tasks wrote: logs and results. */
 export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): void {
   const { control } = deps;
   serveFollow(app, deps);
@@ -61,7 +60,7 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
     const path = resultPath(rest);
     const node = await control.result(id, path, request.query.attempt);
     if (node.kind === "file") return sendFile(reply, { node, path });
-    // The list is a bare array, so that what is left out is said beside it.
+    // The body is a bare array, so truncation is reported in a header.
     if (node.isCut === true) reply.header("x-blanket-cut", node.entries.length);
     return listing(node);
   };
@@ -95,8 +94,8 @@ function serveFollow(app: FastifyInstance, { control, holds }: RouteDeps<LogCont
 }
 
 /**
- * Reads one event ahead, and begins at once: a source that was never begun could not clean up after
- * itself. The comment brings the headers to the client before there is anything to tell.
+ * Reads one event ahead and starts at once, because a source that never started cannot clean up.
+ * The initial heartbeat flushes the headers before the first log line.
  */
 async function* formatted(
   events: AsyncIterable<LogEvent>,
@@ -127,12 +126,12 @@ function startOf(header: string | string[] | undefined, choice: LogChoice): LogP
   const form = choice === "both" ? "OUT-ERR in bytes, such as 120-0" : "a byte offset, such as 120";
   throw new BlanketError(
     "QUERY_INVALID",
-    `Last-Event-ID is no id of this stream; send ${form}, or leave it out to begin at the start.`,
+    `Last-Event-ID is not valid for this stream; send ${form}, or omit the header to read from the start.`,
     { field: "Last-Event-ID" },
   );
 }
 
-/** The rest of the path as a path in the task's directory. @throws FILE_UNKNOWN */
+/** Validates the wildcard as a path in the task's directory. @throws FILE_UNKNOWN */
 function resultPath(rest: string): string {
   const path = rest.replace(/\/$/, "");
   const parts = path === "" ? [] : path.split("/");
@@ -141,7 +140,7 @@ function resultPath(rest: string): string {
   }
   throw new BlanketError(
     "FILE_UNKNOWN",
-    "the path leads nowhere in the task's directory; name a file in it, without empty parts and dots.",
+    'the path is not valid in a task\'s directory; remove empty, "." and ".." segments.',
   );
 }
 

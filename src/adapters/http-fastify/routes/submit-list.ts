@@ -12,9 +12,9 @@ import { refuse } from "../errors.ts";
 import type { RequestOf, RouteDeps } from "../serve.ts";
 
 /**
- * Submits the tasks of a list, each as if it had come alone: one that is refused does not hold up
- * the others. Those that are begun in one turn of the loop share a batch of the store; were it all
- * of them, the node would answer nobody for so long that the others take it for dead.
+ * Submits each task of an array independently, so a rejected one does not affect the rest.
+ * Submissions that start in the same event-loop turn share a store batch. Concurrency is limited,
+ * because starting all of them at once would block the node until its peers declare it dead.
  */
 export async function submitList(
   request: RequestOf<typeof submitTask>,
@@ -39,27 +39,27 @@ export async function submitList(
 }
 
 /**
- * A task with a key that is HELD from its beginning has one that can't be decided now. Any other is
- * accepted, though its voters may have gone since.
+ * 202 means that a keyed task is HELD because its key cannot be decided yet. Any other new task has
+ * been accepted, even if its voters have since become unreachable.
  */
 export function submittedStatus({ state, key }: TaskView, created: boolean): number {
   if (!created) return 200;
   return state === "HELD" && key !== null ? 202 : 201;
 }
 
-/** What is about one task can't be said of many. */
+/** Rejects options that only apply to a single task, and arrays that are too long. */
 function refuseForList({ query, headers }: RequestOf<typeof submitTask>, count: number): void {
   if (query.wait !== undefined) {
     throw new BlanketError(
       "QUERY_INVALID",
-      "wait is for one task; submit the list without it, and follow /events for the ends.",
+      "wait only applies to a single task; submit the array without it and follow /events instead.",
       { field: "wait" },
     );
   }
   if (headers["idempotency-key"] !== undefined) {
     throw new BlanketError(
       "FIELD_INVALID",
-      "the header Idempotency-Key is for one task; give each task of the list its own field key.",
+      "the Idempotency-Key header only applies to a single task; set the field key on each task instead.",
       { field: "key" },
     );
   }
@@ -67,7 +67,7 @@ function refuseForList({ query, headers }: RequestOf<typeof submitTask>, count: 
   if (count <= submissionsMax) return;
   throw new BlanketError(
     "BODY_TOO_LARGE",
-    `the list has ${count} tasks, and ${submissionsMax} are the most; send several lists.`,
+    `the array has ${count} tasks, but the limit is ${submissionsMax}; split it into several requests.`,
     { submissionsMax },
   );
 }

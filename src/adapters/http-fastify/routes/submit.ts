@@ -23,7 +23,6 @@ type Deps = RouteDeps<SubmitControl & Pick<TaskControl, "wait">>;
 
 const example = '{"type": "bash_task"}';
 
-/** `POST /task/`. */
 export function serveSubmit(app: FastifyInstance, deps: Deps): void {
   const { control } = deps;
   const wait = createWait(deps);
@@ -37,7 +36,7 @@ export function serveSubmit(app: FastifyInstance, deps: Deps): void {
     const status = submittedStatus(task, created);
     reply.header("location", `/task/${task.id}`).code(status);
     audit(deps.log, request, reply);
-    // One whose key can't be decided now may be another task's in the end.
+    // Do not wait on an undecided key: it may turn out to belong to another task.
     const isWaited = waitMs > 0 && status !== 202;
     const answered = isWaited ? await wait(task, waitMs, reply) : task;
     return { ...answered, warnings };
@@ -59,7 +58,7 @@ async function readSubmission(
   return { ...parseSubmission(data, key), files };
 }
 
-/** Holds an answer until its task has ended, the time has passed, or nobody waits any more. */
+/** Delays a response until the task ends, the timeout passes or the client disconnects. */
 function createWait({ control, clock, holds, stopping }: Deps) {
   let waits = 0;
 
@@ -84,7 +83,7 @@ function createWait({ control, clock, holds, stopping }: Deps) {
 function tooManyWaits({ id }: TaskView): BlanketError {
   return new BlanketError(
     "STREAMS_TOO_MANY",
-    `the task ${id} is submitted, but ${limits.waitsMax} requests wait here already; ask GET /task/${id} for its end.`,
+    `task ${id} was submitted, but ${limits.waitsMax} requests are already waiting on this node; poll GET /task/${id} instead.`,
     { id },
   );
 }
@@ -92,7 +91,7 @@ function tooManyWaits({ id }: TaskView): BlanketError {
 function nodeStops({ id }: TaskView): BlanketError {
   return new BlanketError(
     "NODE_STOPPING",
-    `the node stops; the task ${id} is submitted and stays so: ask GET /task/${id} later.`,
+    `task ${id} was submitted, but the node is shutting down; check GET /task/${id} later.`,
     { id },
   );
 }
@@ -100,7 +99,7 @@ function nodeStops({ id }: TaskView): BlanketError {
 function timeIsUp({ id }: TaskView, waitMs: number): BlanketError {
   return new BlanketError(
     "WAIT_TIMEOUT",
-    `the task ${id} is submitted and has not ended within ${waitMs / 1_000} s; ask GET /task/${id} later.`,
+    `task ${id} was submitted but did not end within ${waitMs / 1_000} s; check GET /task/${id} later.`,
     { id },
   );
 }

@@ -4,13 +4,12 @@ import { findTaskType, listTaskTypes } from "../../../contract/routes/task-types
 import type { ClusterType, TypeControl } from "../../../ports/control/task-types.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
-/** Task types. */
 export function serveTaskTypes(app: FastifyInstance, { control }: RouteDeps<TypeControl>): void {
   serve(app, listTaskTypes, async () => (await control.types()).map(answerOf));
   serve(app, findTaskType, async ({ params }) => answerOf(await control.type(params.name)));
 }
 
-/** What the file says comes first, so that no key of it can pass for what is known of the file. */
+/** The file's keys come first, so that they cannot override the metadata. */
 function answerOf({ document, name, configFile, digest, loadedAt, ...view }: ClusterType) {
   return {
     ...document,

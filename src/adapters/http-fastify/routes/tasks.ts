@@ -26,7 +26,7 @@ import { serve, type RouteDeps } from "../serve.ts";
 import { createBodyCheck } from "../validation.ts";
 import { withRevision } from "./edit.ts";
 
-/** Tasks but their submission and output. */
+/** Task routes other than submission, editing and output. */
 export function serveTasks(app: FastifyInstance, { control }: RouteDeps<TaskControl>): void {
   serve(app, listTasks, async ({ query, url }, reply) => {
     const { filter, page, count } = parseTaskQuery(query);
@@ -48,7 +48,7 @@ export function serveTasks(app: FastifyInstance, { control }: RouteDeps<TaskCont
   serve(app, explainTask, ({ params }) => control.why(params.id));
   serve(app, cancelTask, async ({ params, query }, reply) => {
     const task = await control.cancel(params.id, query.force ?? false);
-    // Held still: it ends when its node is back.
+    // A task that is still HELD ends when its node is reachable again.
     return reply.code(task.state === "HELD" ? 202 : 200).send(task);
   });
   serve(app, pauseTask, ({ params }) => control.pause(params.id));
@@ -75,7 +75,6 @@ export function serveTasks(app: FastifyInstance, { control }: RouteDeps<TaskCont
   });
 }
 
-/** The same question about what comes behind this task. */
 function nextPage(url: string, last: TaskView): string {
   const query = new URLSearchParams(url.split("?", 2)[1]);
   query.delete("offset");

@@ -27,10 +27,9 @@ import { createBodyCheck } from "../validation.ts";
 
 type Deps = RouteDeps<WorkerControl & Pick<ExternalControl, "addExternalWorkers">>;
 
-/** How often a connection that holds workers is tried. */
+/** The heartbeat interval on the connection of attached workers. */
 const heartbeatMs = 5_000;
 
-/** Workers: the slots of nodes. */
 export function serveWorkers(app: FastifyInstance, deps: Deps): void {
   const { control } = deps;
   serve(app, listWorkers, () => control.workers());
@@ -52,7 +51,7 @@ export function serveWorkers(app: FastifyInstance, deps: Deps): void {
       const added = await control.addExternalWorkers(tags, count, leaseOf(given));
       return reply.code(201).send(added);
     }
-    if (given.lease !== undefined) throw refused("lease", 'is for workers with "external": true');
+    if (given.lease !== undefined) throw refused("lease", 'requires "external": true');
     if (given.attached !== true) {
       return reply.code(201).send(await control.addWorkers(tags, count, given.node));
     }
@@ -62,11 +61,15 @@ export function serveWorkers(app: FastifyInstance, deps: Deps): void {
 
 const leaseMsDefault = 60_000;
 
-/** How long an external worker may be silent. @throws FIELD_INVALID */
+/** Returns an external worker's lease in milliseconds. @throws FIELD_INVALID */
 function leaseOf({ lease, attached, node }: Static<typeof AddWorkersBody>): number {
-  if (attached === true) throw refused("attached", "is for workers of the node; leave it out");
+  if (attached === true)
+    throw refused("attached", "cannot be combined with external; omit one of them");
   if (node !== undefined)
-    throw refused("node", "is not for external workers; ask that node itself");
+    throw refused(
+      "node",
+      "cannot be combined with external; send the request to that node instead",
+    );
   const leaseMs = lease === undefined ? leaseMsDefault : parseDuration(lease);
   const { workerLeaseMsMin: least, workerLeaseMsMax: most } = limits;
   if (leaseMs !== undefined && leaseMs >= least && leaseMs <= most) return leaseMs;
@@ -83,7 +86,7 @@ interface WantedWorkers {
   readonly node: string | undefined;
 }
 
-/** Answers with workers that live as long as the answer's connection. */
+/** Adds workers that exist for as long as the response's connection stays open. */
 async function holdWorkers(
   { control, clock, holds }: Deps,
   { tags, count, node }: WantedWorkers,
@@ -106,7 +109,7 @@ async function* workerEvents(
 ): AsyncGenerator<string> {
   yield formatEvent({ name: "workers", data: JSON.stringify(workers) });
   let wake: (() => void) | undefined;
-  // Once for all heartbeats: such a connection may live for months.
+  // One listener for all heartbeats, because the connection may last for months.
   signal.addEventListener("abort", () => wake?.(), { once: true });
   while (!signal.aborted) {
     await new Promise<void>((resolve) => {

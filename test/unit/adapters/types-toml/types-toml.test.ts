@@ -237,7 +237,7 @@ describe("a bad file", () => {
     utimesSync(file, new Date(), new Date(1_000));
     types.lookup("bad");
     expect(warnings()).toEqual([
-      `the task type bad cannot be used: ${file}:1:1: command must be a text. (and 1 more)`,
+      `the task type bad cannot be used: ${file}:1:1: command must be a string. (and 1 more)`,
     ]);
     write("own/bad.toml", "command = true");
     types.lookup("bad");

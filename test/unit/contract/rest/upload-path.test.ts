@@ -55,7 +55,7 @@ describe("createUploadPaths", () => {
     const paths = createUploadPaths();
     expect([paths.add("a/b"), paths.add("a/c"), paths.add("d")]).toEqual(["a/b", "a/c", "d"]);
     for (const name of ["a/b", "a", "d/e", "a/b/c"]) {
-      expect(() => paths.add(name)).toThrow("the name of the file part");
+      expect(() => paths.add(name)).toThrow("the upload path");
     }
   });
 });

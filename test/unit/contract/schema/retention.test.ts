@@ -20,9 +20,9 @@ it("durations are texts or seconds, and what is left out stays open", () => {
 it.each([
   [{ success: "59m" }, "retention.success must be a duration of at least 1h"],
   [{ error: "soon" }, "retention.error must be a duration of at least 1h"],
-  [{ error: true }, "retention.error is not a duration"],
+  [{ error: true }, "retention.error is not a valid duration"],
   [{ keep: "all" }, "retention.keep"],
-  [{ max_bytes: "much" }, "retention.max_bytes must be a whole number of bytes"],
+  [{ max_bytes: "much" }, "retention.max_bytes must be an integer number of bytes"],
   [{ sucess: "1d" }, "sucess"],
 ])("%j is refused", (retention, says) => {
   const reading = parseTaskType("any", { command: "true", retention });

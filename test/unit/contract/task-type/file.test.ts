@@ -132,7 +132,7 @@ describe("parseTaskType", () => {
     expect(problemsOf({})).toEqual([{ key: "command", message: "command is missing: add it." }]);
     expect(problemsOf({ command: "" })[0]?.message).toBe("command must not be empty.");
     expect(problemsOf({ command: " \n" })[0]?.message).toContain("command is blank");
-    expect(problemsOf({ command: 5 })[0]?.message).toBe("command must be a text.");
+    expect(problemsOf({ command: 5 })[0]?.message).toBe("command must be a string.");
     expect(problemsOf({ command: "é".repeat(70_000) })[0]?.message).toContain("files_to_include");
     expect(problemsOf([])).toEqual([{ message: "the file must be a table." }]);
   });
@@ -148,26 +148,26 @@ describe("parseTaskType", () => {
   });
 
   it.each([
-    [{ comand: "x" }, "comand: comand is not a key: did you mean command?"],
-    [{ zzz: 1 }, "zzz: zzz is not a key: remove it, or use one of command, executor"],
+    [{ comand: "x" }, "comand: unknown key comand: did you mean command?"],
+    [{ zzz: 1 }, "zzz: unknown key zzz: remove it, or use one of command, executor"],
     [
       { retry: { atempts: 2 } },
-      "retry.atempts: atempts is not a key of retry: did you mean attempts?",
+      "retry.atempts: unknown key atempts in retry: did you mean attempts?",
     ],
     [
       { environment: { defaults: [] } },
-      "environment.defaults: defaults is not a key of environment: did you mean default?",
+      "environment.defaults: unknown key defaults in environment: did you mean default?",
     ],
     [
       { environment: { required: [{ name: "A", value: "x" }] } },
-      "environment.required[0].value: only a variable of environment.default has a value",
+      "environment.required[0].value: only variables in environment.default can have a value",
     ],
     [
       { environment: { default: [{ name: "A", value: 1, desc: "x" }] } },
-      "environment.default[0].desc: desc is not a key of environment.default[0]",
+      "environment.default[0].desc: unknown key desc in environment.default[0]",
     ],
-    [{ "a/b~c": 1 }, "a/b~c: a/b~c is not a key"],
-    [{ __proto__x: 1, constructor: 1 }, "constructor is not a key"],
+    [{ "a/b~c": 1 }, "a/b~c: unknown key a/b~c"],
+    [{ __proto__x: 1, constructor: 1 }, "unknown key constructor"],
   ])("refuses the unknown key of %j", (document, start) => {
     expect(problemsWith(document).join("\n")).toContain(start);
   });
@@ -176,44 +176,47 @@ describe("parseTaskType", () => {
     "says that %s is for a later version",
     (key) => {
       expect(problemsWith({ [key]: {} })).toEqual([
-        `${key}: ${key} is not supported by this version yet: remove it, the task would run without what it asks for.`,
+        `${key}: ${key} is not supported by this version: remove it, because it would have no effect.`,
       ]);
     },
   );
 
   it.each([
-    [{ timeout: true }, "timeout: timeout is not a duration: use seconds"],
-    [{ timeout: "soon" }, "timeout: timeout is not a duration"],
-    [{ timeout: -1 }, "timeout: timeout is not a duration"],
-    [{ kill_grace: "10 parsecs" }, "kill_grace: kill_grace is not a duration"],
-    [{ retry: { delay: "x" } }, "retry.delay: retry.delay is not a duration"],
+    [{ timeout: true }, "timeout: timeout is not a valid duration: use seconds"],
+    [{ timeout: "soon" }, "timeout: timeout is not a valid duration"],
+    [{ timeout: -1 }, "timeout: timeout is not a valid duration"],
+    [{ kill_grace: "10 parsecs" }, "kill_grace: kill_grace is not a valid duration"],
+    [{ retry: { delay: "x" } }, "retry.delay: retry.delay is not a valid duration"],
     [{ retry: { delay: 9, max_delay: 5 } }, "retry.max_delay: retry.max_delay is shorter than"],
     [{ retry: { attempts: 0 } }, "retry.attempts: retry.attempts must be at least 1."],
     [{ retry: { attempts: 1001 } }, "retry.attempts: retry.attempts must be at most 1000."],
-    [{ retry: { attempts: 1.5 } }, "retry.attempts: retry.attempts must be a whole number."],
+    [{ retry: { attempts: 1.5 } }, "retry.attempts: retry.attempts must be an integer."],
     [{ retry: { backoff: "x" } }, "must be one of constant, linear, exponential."],
-    [{ retry: { jitter: 0.1 } }, "retry.jitter: retry.jitter is per cent"],
-    [{ retry: { on_exit: [0] } }, "retry.on_exit[0]: retry.on_exit must be a list of exit codes"],
-    [{ retry: { on_exit: [] } }, "retry.on_exit: retry.on_exit must be a list"],
-    [{ retry: 3 }, "retry: retry must be a table: begin it with [retry]."],
+    [{ retry: { jitter: 0.1 } }, "retry.jitter: retry.jitter is a percentage"],
+    [{ retry: { on_exit: [0] } }, "retry.on_exit[0]: retry.on_exit must be an array of exit codes"],
+    [{ retry: { on_exit: [] } }, "retry.on_exit: retry.on_exit must be an array"],
+    [{ retry: 3 }, "retry: retry must be a table: start it with [retry]."],
     [{ on_lost: "ignore" }, "on_lost: on_lost must be one of hold, rerun, skip."],
-    [{ priority: "high" }, "priority: priority must be a whole number."],
-    [{ priority: 1.5 }, "priority: priority must be a whole number."],
-    [{ tags: "unix" }, "tags: tags must be a list of texts"],
-    [{ tags: ["a b"] }, "tags[0]: tags must be a list of texts"],
-    [{ tags: ["a,b"] }, "tags[0]: tags must be a list of texts"],
-    [{ tags: [5] }, "tags[0]: tags must be a list of texts"],
-    [{ tags: ["x".repeat(129)] }, "tags: a tag takes at most 128 bytes"],
-    [{ executor: "bash -e" }, "executor: executor is one program without arguments"],
-    [{ executor: "slurm" }, "executor: executor slurm is not supported by this version yet"],
+    [{ priority: "high" }, "priority: priority must be an integer."],
+    [{ priority: 1.5 }, "priority: priority must be an integer."],
+    [{ tags: "unix" }, "tags: tags must be an array of strings"],
+    [{ tags: ["a b"] }, "tags[0]: tags must be an array of strings"],
+    [{ tags: ["a,b"] }, "tags[0]: tags must be an array of strings"],
+    [{ tags: [5] }, "tags[0]: tags must be an array of strings"],
+    [{ tags: ["x".repeat(129)] }, "tags: a tag is longer than 128 bytes"],
+    [{ executor: "bash -e" }, "executor: executor must be one program without arguments"],
+    [{ executor: "slurm" }, "executor: executor slurm is not supported by this version"],
     [{ executor: "" }, "executor: executor must not be empty."],
-    [{ description: 5 }, "description: description must be a text."],
+    [{ description: 5 }, "description: description must be a string."],
     [{ environment: [] }, "environment: environment must be a table"],
-    [{ environment: { default: {} } }, "begin each variable with [[environment.default]]."],
+    [{ environment: { default: {} } }, "start each variable with [[environment.default]]."],
     [{ environment: { default: [{ name: "A" }] } }, "environment.default[0].value is missing"],
-    [{ environment: { default: [{ name: "A", value: [] }] } }, "a variable's value must be a text"],
+    [
+      { environment: { default: [{ name: "A", value: [] }] } },
+      "a variable's value must be a string",
+    ],
     [{ environment: { required: [{}] } }, "environment.required[0].name is missing: add it."],
-    [{ environment: { required: [{ name: "A-B" }] } }, '"A-B" is no name for a variable'],
+    [{ environment: { required: [{ name: "A-B" }] } }, '"A-B" is not a valid variable name'],
     [{ environment: { optional: [{ name: "A", type: "int" }] } }, "must be one of string, integer"],
     [
       { environment: { default: [{ name: "A", value: "x", type: "integer" }] } },
@@ -225,12 +228,15 @@ describe("parseTaskType", () => {
     ],
     [
       { environment: { default: [{ name: "A", value: 1 }], optional: [{ name: "A" }] } },
-      "environment.optional[0].name: A is declared twice: keep one.",
+      "environment.optional[0].name: A is declared twice: remove one declaration.",
     ],
-    [{ files_to_include: ["x"] }, "files_to_include[0]: files_to_include must be a list of pairs"],
-    [{ files_to_include: [["a", "b", "c"]] }, "files_to_include must be a list of pairs"],
-    [{ files_to_include: [["/etc/*"]] }, "must be relative to the file and stay below it."],
-    [{ files_to_include: [["../x"]] }, "must be relative to the file and stay below it."],
+    [
+      { files_to_include: ["x"] },
+      "files_to_include[0]: files_to_include must be an array of pairs",
+    ],
+    [{ files_to_include: [["a", "b", "c"]] }, "files_to_include must be an array of pairs"],
+    [{ files_to_include: [["/etc/*"]] }, "must be a relative path inside this file's directory."],
+    [{ files_to_include: [["../x"]] }, "must be a relative path inside this file's directory."],
     [{ files_to_include: [["x", "../y"]] }, "must stay inside the task's directory."],
     [{ files_to_include: [["x", "/y"]] }, "must stay inside the task's directory."],
   ])("refuses %j", (document, start) => {

@@ -244,7 +244,7 @@ describe("mistakes", () => {
     [{ slots: "many" }, {}, '--slots is "many"; use an integer from 0'],
     [{ slots: "2000" }, {}, "--slots is"],
     [{ name: "a b" }, {}, '--name is "a b", which is not a valid node name'],
-    [{ tags: "a b" }, {}, '--tags: tags holds "a b"'],
+    [{ tags: "a b" }, {}, '--tags: the tag "a b" is invalid'],
     [{ data: "" }, {}, "--data is not a valid path"],
     [{}, { BLANKET_SLOTS: "-1" }, 'BLANKET_SLOTS is "-1"'],
     [{}, { BLANKET_UPLOAD_BYTES_MAX: "1G" }, 'BLANKET_UPLOAD_BYTES_MAX is "1G"; use a positive'],
@@ -257,12 +257,12 @@ describe("mistakes", () => {
 
   test("an unknown key is named, with the one that was meant", () => {
     const config = file("slot = 3\n");
-    expect(refusal({ config }).message).toBe(`${config}: slot is not a key: did you mean slots?`);
+    expect(refusal({ config }).message).toBe(`${config}: unknown key slot: did you mean slots?`);
   });
 
   test("a wrong type is named with its key", () => {
     const config = file('slots = "3"\n');
-    expect(refusal({ config }).message).toContain("slots must be a whole number");
+    expect(refusal({ config }).message).toContain("slots must be an integer");
   });
 
   test("what does not parse is named with line and column", () => {
