@@ -1,4 +1,4 @@
-"""Runs tasks of a Blanket node outside of it, with Python's standard library alone:
+"""An external worker for Blanket that uses only Python's standard library:
 
     python3 worker.py http://127.0.0.1:8773 linux,bash
 """
@@ -11,56 +11,58 @@ from urllib.request import Request, urlopen
 URL, TAGS = sys.argv[1:]
 
 
-def ask(method, path, body=None, patience=float("inf")):
-    """Any call may be made again: a node that restarts is asked until it answers."""
+def call(method, path, body=None, retry_seconds=float("inf")):
+    """Sends a request, and retries for up to `retry_seconds` while the node is unavailable."""
     data = json.dumps(body).encode() if isinstance(body, dict) else body
     since = time.monotonic()
     while True:
         try:
-            with urlopen(Request(URL + path, data, method=method), timeout=90) as answer:
-                return answer.read()
+            with urlopen(Request(URL + path, data, method=method), timeout=90) as response:
+                return response.read()
         except OSError as error:
             is_refused = isinstance(error, HTTPError) and error.code not in (429, 503)
-            if is_refused or time.monotonic() - since > patience:
+            if is_refused or time.monotonic() - since > retry_seconds:
                 raise
         time.sleep(1)
 
 
-def work(place, log, task, argv, environment, lease):
+def work(folder, log, task, argv, environment, lease):
     path, results = f"/task/{task['id']}", f"/results/{task['id']}/"
     attempt, query = {"attempt": task["attempt"]}, f"?attempt={task['attempt']}"
-    ask("PUT", f"{path}/run", attempt)  # Only once this is answered may it begin.
+    call("PUT", f"{path}/run", attempt)  # The work may start only after this succeeds.
     for file in task["files"]:
-        (place / file["path"]).parent.mkdir(parents=True, exist_ok=True)
-        (place / file["path"]).write_bytes(ask("GET", results + quote(file["path"])))
-    command = subprocess.Popen(argv, cwd=place, env={**os.environ, **environment, "BLANKET_URL": URL},
-                               stdout=log, stderr=log, start_new_session=True)
-    sent, is_over = 0, False
+        (folder / file["path"]).parent.mkdir(parents=True, exist_ok=True)
+        (folder / file["path"]).write_bytes(call("GET", results + quote(file["path"])))
+    env = {**os.environ, **environment, "BLANKET_URL": URL}
+    command = subprocess.Popen(argv, cwd=folder, env=env, stdout=log, stderr=log,
+                               start_new_session=True)
+    sent, is_done = 0, False
     try:
-        while not is_over:
-            is_over = command.poll() is not None
+        while not is_done:
+            is_done = command.poll() is not None
             while part := os.pread(log.fileno(), 256 * 1024, sent):
-                ask("POST", f"{path}/log{query}", part, lease)
+                call("POST", f"{path}/log{query}", part, lease)
                 sent += len(part)
-            ask("PUT", f"{path}/run", attempt, lease)  # Still at it.
-            time.sleep(0 if is_over else 0.5)
-        for file in filter(Path.is_file, place.rglob("*")):
-            ask("PUT", results + quote(str(file.relative_to(place))) + query, file.read_bytes())
-    except OSError:  # Cancelled, out of time, or not ours any more.
+            call("PUT", f"{path}/run", attempt, lease)  # Heartbeat.
+            time.sleep(0 if is_done else 0.5)
+        for file in filter(Path.is_file, folder.rglob("*")):
+            call("PUT", results + quote(str(file.relative_to(folder))) + query, file.read_bytes())
+    except OSError:  # Cancelled, timed out or reassigned, or the node is unreachable.
         if command.poll() is None:
             os.killpg(command.pid, signal.SIGKILL)
     code = command.wait()
-    ask("PUT", f"{path}/finish", {**attempt, "exitCode": code if code >= 0 else 128 - code})
+    call("PUT", f"{path}/finish", {**attempt, "exitCode": code if code >= 0 else 128 - code})
 
 
 worker = None
 while True:
     try:
         if worker is None:
-            worker = json.loads(ask("POST", "/worker/", {"tags": TAGS, "external": True}))[0]["id"]
-        if given := ask("POST", f"/task/claim/{worker}?wait=30s"):
-            with tempfile.TemporaryDirectory() as place, tempfile.TemporaryFile() as log:
-                work(Path(place), log, **json.loads(given))
+            registered = call("POST", "/worker/", {"tags": TAGS, "external": True})
+            worker = json.loads(registered)[0]["id"]
+        if claim := call("POST", f"/task/claim/{worker}?wait=30s"):
+            with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryFile() as log:
+                work(Path(folder), log, **json.loads(claim))
     except HTTPError as error:
         print(error.read().decode(), file=sys.stderr)
-        worker = None  # It was silent for too long, or the node has restarted.
+        worker = None  # The lease expired or the node restarted, so register again.
