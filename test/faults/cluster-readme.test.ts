@@ -1,124 +1,143 @@
 /**
- * Goal: the README's three commands make a cluster, and its quick start works at each node.
- * Method: typed as they stand there, on a host with ports, a home and a /tmp of its own; of the
- * quick start only the port is changed. Skipped where no namespaces can be made.
+ * Goal: the commands that the README and docs/clusters.md print make working clusters.
+ * Method: they are typed as printed, on hosts with their own names, ports and home directories.
+ * Skipped if network namespaces are unavailable.
  */
-import { spawn } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 
 import type { NodeView } from "../../src/core/membership/node-view.ts";
-import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "../support/eventually.ts";
 import { checkout } from "../support/fault-tree.ts";
 import { canUnshare } from "../support/hosts/can-unshare.ts";
 import { type Machine, startMachine } from "../support/hosts/machine.ts";
+import { startHostNetwork } from "../support/hosts/network.ts";
+import { openTerminal, printedCommands, type Terminal } from "../support/printed-commands.ts";
+import { allReturn, checkQuickStart, type Get } from "../support/quick-start.ts";
+import { tempDirectory } from "../support/temp-directory.ts";
 
-const readme = readFileSync(join(checkout, "README.md"), "utf8");
-const printedPort = 8773;
-const ports = [printedPort, 8783, 8793];
-const withinMs = 120_000;
+const readmePorts = [8773, 8783, 8793];
+const startedWithinMs = 120_000;
 
-let host: Machine;
-/** What is /tmp there. */
-let place: string;
+describe.skipIf(!canUnshare())("printed cluster commands", () => {
+  it("the README works from top to bottom", async () => {
+    const { host, terminal } = await startReadmeHost();
+    const nodes = readmePorts.map((port) => getFrom(host, port));
+    const shell = terminal();
+    let output = "";
+    for (const { line } of printedCommands({ page: "README.md" })) {
+      if (line === "npm ci && npm test") continue;
+      if (line === "blanket ls nodes") await allAlive(nodes);
+      if (line.startsWith("export BLANKET_URL=")) await killFirstNode(host);
+      // The checkout is installed already.
+      if (startsNode(line)) await startNode(terminal(), line.replace("npm ci && ", ""));
+      else output += await shell.run(line);
+    }
+    expect(output).toMatch(/^hello from a task$[^]*^hello from otter$[^]*^still running$/m);
+    expect(output).toMatch(/^\d+ README\.md$/m);
+  });
 
-describe.skipIf(!canUnshare())("a cluster in a minute", () => {
-  beforeAll(async () => {
-    place = mkdtempSync(join(tmpdir(), "blanket-readme-"));
-    for (const folder of ["home", "checkout"]) mkdirSync(join(place, folder));
-    writeFileSync(join(place, "home/blanket.json"), "{}");
-    writeFileSync(join(place, "home/data.json"), '{"type": "python_hello"}');
-    host = await startMachine("rabbit");
-    for (const line of printedUnder("A cluster in a minute")) {
-      const typed = type(line, printedPort);
-      await eventually("it greets", () => typed.out().includes("REST   http"), withinMs);
+  it("the original quick start works on each node of the README's cluster", async () => {
+    const { host, terminal } = await startReadmeHost();
+    const starts = printedCommands({ page: "README.md" }).filter(({ line }) => startsNode(line));
+    expect(starts).toHaveLength(3);
+    for (const { line } of starts) await startNode(terminal(), line.replace("npm ci && ", ""));
+    const nodes = readmePorts.map((port) => getFrom(host, port));
+    await allAlive(nodes);
+    for (const port of readmePorts) {
+      const shell = terminal((line) => line.replace(":8773", `:${port}`));
+      await shell.run('export PATH="$PWD/bin:$PATH" BLANKET_URL=http://localhost:8773');
+      await checkQuickStart(shell, nodes);
     }
   });
 
-  afterAll(async () => {
-    await host.dispose();
-    rmSync(place, { recursive: true, force: true });
-  });
+  it("four commands on three machines make a cluster", async () => {
+    const homes = await tempDirectory();
+    const { hosts, dispose } = await startHostNetwork(["rabbit", "otter", "badger"]);
+    onTestFinished(dispose);
+    const terminals = new Map(hosts.map((host) => [host.name, homeTerminal(host, homes)]));
+    const printed = printedCommands({ page: "docs/clusters.md", section: "Create a cluster" });
+    const commands = printed.filter(({ machine }) => machine !== undefined);
+    expect(commands).toHaveLength(4);
 
-  it("has three nodes that know each other", async () => {
-    await allAnswer("/node/", (nodes: readonly NodeView[]) => {
-      return nodes.filter(({ state, syncing }) => state === "alive" && !syncing).length === 3;
-    });
-    expect(await run("blanket ls nodes -q | sort", printedPort)).toBe("badger\notter\nrabbit\n");
-  });
+    for (const { machine = "", line } of commands) {
+      const terminal = terminals.get(machine);
+      if (terminal === undefined) throw new Error(`the page names an unknown machine: ${machine}`);
+      if (startsNode(line)) await startNode(terminal, line);
+      else {
+        await terminal.run(line);
+        for (const other of ["otter", "badger"]) {
+          copyFileSync(join(homes, machine, "join.token"), join(homes, other, "join.token"));
+        }
+      }
+    }
 
-  it.each(ports)("takes the quick start at port %i", async (port) => {
-    const [list = "", ps = "", ...rest] = printedUnder("Quick start");
-    expect(JSON.parse(await run(list, port))).toEqual([]);
-    expect(await run(ps, port)).toContain("free on 3 nodes");
-
-    const ids: string[] = [];
-    for (const line of rest.slice(0, -4)) ids.push(JSON.parse(await run(line, port)).id);
-    expect(ids).toHaveLength(5);
-    await allList(ids);
-
-    const [removeOne = "", removeNewest = "", removeAll = "", addWorker = ""] = rest.slice(-4);
-    await run(removeOne.replace("<id>", ids[0] ?? ""), port);
-    await run(removeNewest, port);
-    await allList(ids.slice(1, -1));
-    await run(removeAll, port);
-    await allList([]);
-
-    const worker = type(`exec ${addWorker}`, port);
-    await allAnswer("/worker/", (workers) => JSON.stringify(workers).includes("python27"));
-    worker.child.kill("SIGINT");
-    await allAnswer("/worker/", (workers) => !JSON.stringify(workers).includes("python27"));
+    await allAlive(hosts.map((host) => getFrom(host, 8773)));
+    for (const terminal of terminals.values()) {
+      expect(await terminal.run("blanket run -t node:otter --follow -- hostname")).toBe("otter\n");
+    }
   });
 });
 
-function printedUnder(heading: string): readonly string[] {
-  const section = readme.split("\n## ").find((each) => each.startsWith(`${heading}\n`));
-  return section?.match(/(?<=^ {4}).+/gm) ?? [];
+function startsNode(line: string): boolean {
+  return /blanket node|npm start/.test(line);
 }
 
-/** Waits until each node lists these tasks as succeeded, and no others. */
-function allList(ids: readonly string[]): Promise<void> {
-  return allAnswer("/task/", (tasks: readonly TaskView[]) => {
-    const haveSucceeded = tasks.every(({ state }) => state === "SUCCESS");
-    return haveSucceeded && tasks.map(({ id }) => id).join() === ids.join();
+async function startNode(terminal: Terminal, line: string): Promise<void> {
+  const started = terminal.start(line);
+  await eventually(`${line} prints its URL`, () => started.out().includes("http"), startedWithinMs);
+}
+
+/** Waits until every node has caught up with two others. */
+function allAlive(nodes: readonly Get[]): Promise<void> {
+  return allReturn(nodes, "/node/", (body) => {
+    const members = JSON.parse(body) as readonly NodeView[];
+    const ready = members.filter(({ state, syncing }) => state === "alive" && !syncing);
+    const names = ready.map(({ name }) => name).toSorted();
+    return names.join() === "badger,otter,rabbit";
   });
 }
 
-async function allAnswer(path: string, isRight: (answer: never) => boolean): Promise<void> {
-  for (const port of ports) {
-    const ask = () => JSON.parse(host.run(`curl -s localhost:${port}${path}`)) as never;
-    await eventually(`${path} is right at ${port}`, () => isRight(ask()), withinMs);
-  }
+async function killFirstNode(host: Machine): Promise<void> {
+  const { pid } = JSON.parse(await getFrom(host, 8773)("/ops/status/")) as { pid: number };
+  process.kill(pid, "SIGKILL");
 }
 
-async function run(line: string, port: number): Promise<string> {
-  const typed = type(line, port);
-  expect([line, await typed.ended]).toEqual([line, 0]);
-  return typed.out();
+function getFrom(host: Machine, port: number): Get {
+  return async (path) => host.run(`curl -sf localhost:${port}${path}`);
 }
 
-/** Types a line there, for the node at this port. The checkout may lie under the real /tmp. */
-function type(line: string, port: number) {
-  const script = `set -eo pipefail
-    mount --bind -o ro "${checkout}" "${place}/checkout"
-    mount --rbind "${place}" /tmp
-    cd
-    python() { python3 "$@"; }
-    ${line.replace(`:${printedPort}`, `:${port}`)}`;
-  const child = spawn("nsenter", [...host.enter, "unshare", "--mount", "bash", "-c", script], {
-    env: {
-      HOME: "/tmp/home",
-      PATH: `/tmp/checkout/bin:${process.env["PATH"] ?? ""}`,
-      ...(port === printedPort ? {} : { BLANKET_URL: `http://localhost:${port}` }),
-    },
-    stdio: ["ignore", "pipe", "ignore"],
-  });
-  let out = "";
-  child.stdout.setEncoding("utf8").on("data", (chunk: string) => (out += chunk));
-  const ended = new Promise((resolve) => child.once("close", resolve));
-  return { child, ended, out: () => out };
+function homeTerminal(host: Machine, homes: string): Terminal {
+  const home = join(homes, host.name);
+  mkdirSync(home);
+  const env = { HOME: home, PATH: `${join(checkout, "bin")}:${process.env["PATH"]}` };
+  return openTerminal({ cwd: home, env, enter: ["nsenter", ...host.enter] });
+}
+
+/**
+ * A host with a private /tmp, whose terminals open in a read-only view of the checkout. Only a copy
+ * of task-types/ is writable. The checkout is mounted first, because it may be under the real /tmp.
+ */
+async function startReadmeHost() {
+  const tmp = await tempDirectory();
+  for (const folder of ["home", "checkout"]) mkdirSync(join(tmp, folder));
+  cpSync(join(checkout, "task-types"), join(tmp, "task-types"), { recursive: true });
+  const host = await startMachine("rabbit");
+  onTestFinished(() => host.dispose());
+  const mounts = `set -e
+    mount --bind -o ro "${checkout}" "${tmp}/checkout"
+    mount --bind "${tmp}/task-types" "${tmp}/checkout/task-types"
+    mount --rbind "${tmp}" /tmp
+    cd /tmp/checkout
+    exec "$@"`;
+  const terminal = (rewrite = (line: string) => line) =>
+    openTerminal({
+      cwd: tmp,
+      env: { HOME: "/tmp/home", PATH: process.env["PATH"], npm_config_update_notifier: "false" },
+      enter: ["nsenter", ...host.enter, "unshare", "--mount", "sh", "-c", mounts, "sh"],
+      rewrite,
+    });
+  return { host, terminal };
 }

@@ -1,7 +1,7 @@
 /**
- * Goal: a node can be all there is in a container, as docs/install.md has it: as its first
- * process it has to end when it is told to, and to leave no dead processes behind.
- * Method: the recipe's command and variables in a process namespace of their own.
+ * Goal: a node works as the first process of a container, as in docs/install.md: it exits on
+ * SIGTERM and leaves no zombie processes.
+ * Method: the Dockerfile's command and variables, in a process namespace.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -18,7 +18,7 @@ import { tempDirectory } from "../support/temp-directory.ts";
 test.runIf(canUnshare())("a node is the first process of a container", async () => {
   const data = await tempDirectory();
   const port = await freePort();
-  // What is in the namespace ends with its first process, and that with `unshare`.
+  // Killing `unshare` kills the namespace's first process, and with it all the others.
   const flags = ["--pid", "--fork", "--mount-proc", "--kill-child"];
   const container = spawn("unshare", [...flags, launcher, "node"], {
     cwd: data,
