@@ -94,7 +94,7 @@ test("top prints JSON", async () => {
 
 test("rm ends all workers only when it is told twice, and takes no flags about tasks", async () => {
   await cli.output("worker", "-d", "-n", "2");
-  expectFailed(await cli.blanket("rm", "worker", "all"), 2, "End 2 workers?");
+  expectFailed(await cli.blanket("rm", "worker", "all"), 2, "Remove 2 workers?");
   for (const args of [
     ["worker", "all", "-l", "1"],
     ["worker", "all", "-y", "--force"],

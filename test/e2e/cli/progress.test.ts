@@ -52,7 +52,7 @@ test.each(["--wait", "--follow"])("on a terminal %s shows it", async (flag) => {
 test.each([
   [["progress", "40"], {}, /BLANKET_TASK_ID is not set/],
   [["progress", "half"], { BLANKET_TASK_ID: "x" }, /PERCENT is "half"; use a number/],
-  [["progress"], {}, /needs PERCENT/],
+  [["progress"], {}, /requires PERCENT/],
 ])("%j outside of a task, or without sense, is refused", async (args, environment, sentence) => {
   const { code, err } = await cli.start(args, environment).ended;
   expect([code, err]).toEqual([2, expect.stringMatching(sentence)]);

@@ -43,7 +43,7 @@ describe("submit", () => {
     const bad = await cli.blanket("submit", "bash_task", "-e", "DEFAULT_COMMAND=exit 7", "--wait");
     expect(bad.code).toBe(1);
     expect(bad.err).toMatch(
-      /^blanket: [0-9a-f]{8} failed on rabbit after .*: exit 7; `blanket logs/,
+      /^blanket: [0-9a-f]{8} failed on rabbit after .*: exit 7; see its output with `blanket logs/,
     );
     const args = ["submit", "bash_task", "-e", "DEFAULT_COMMAND=exit 7", "--wait", "--exit-code"];
     expect((await cli.blanket(...args)).code).toBe(7);
