@@ -229,7 +229,7 @@ const truths: Partial<Record<TaskState, (seen: Seen) => boolean>> = {
   // A cancelled task that was lost is not run again, whatever its type says of lost ones.
   LOST: ({ task, plan, wasCancelled }) =>
     (plan.onLost === "hold" || wasCancelled) &&
-    /nobody|exit status is unknown/i.test(task.reason ?? ""),
+    /exit status (?:is unknown|was not recorded)/.test(task.reason ?? ""),
 };
 
 function allEnded(): Promise<readonly TaskView[]> {

@@ -61,7 +61,10 @@ describe("2,000 quick tasks through six kills", () => {
     const lost = tasks.filter(({ state }) => state === "LOST");
     expect(lost.length).toBeLessThanOrEqual(3 * slots);
     for (const { id, reason } of lost) {
-      expect([id, reason]).toEqual([id, expect.stringMatching(/nobody|exit status is unknown/i)]);
+      expect([id, reason]).toEqual([
+        id,
+        expect.stringMatching(/exit status (?:is unknown|was not recorded)/),
+      ]);
     }
     const others = tasks.filter(({ state }) => state !== "LOST");
     expect(others.map(({ id, exitCode, state }) => [id, exitCode, state])).toEqual(
