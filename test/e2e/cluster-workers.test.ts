@@ -22,7 +22,7 @@ beforeAll(async () => {
   otter = await joinTestCluster(rabbit, { name: "otter" });
   command = createCli(rabbit.url).start(["worker", "-t", "gpu", "-n", "2", "--node", "otter"]);
   // It tries again only once it has had them.
-  await eventually("it has them", () => command.out().includes("Ctrl-C ends them"));
+  await eventually("it has them", () => command.out().includes("Ctrl-C to remove them"));
 });
 
 afterAll(async () => {

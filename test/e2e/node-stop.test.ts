@@ -35,7 +35,7 @@ describe("a node that is told to stop", () => {
       await node.kill(signal);
       expect([node.process.exitCode, node.process.signalCode]).toEqual([0, null]);
       expect(node.output()).toContain("3 tasks will keep running");
-      expect(node.output()).toMatch(/To end them: .*`blanket cancel all`.*--stop-tasks/);
+      expect(node.output()).toMatch(/To stop them, .*`blanket cancel all`.*--stop-tasks/);
       expect(tasks.map(({ pid }) => isAlive(pid))).toEqual([true, true, true]);
     },
   );
@@ -72,7 +72,7 @@ describe("a node that is told to stop", () => {
     await eventually("it ignores TERM", async () => (await logOf(deaf)) === "deaf\n");
     const { pid } = await node.reaches(deaf.id, "RUNNING");
     node.process.kill("SIGINT");
-    await eventually("it says that it stops", () => node.output().includes("ends 1 task"));
+    await eventually("it says that it stops", () => node.output().includes("node and 1 task"));
     // One that comes at once is the same press, handed on by a launcher.
     await eventually("pressed again it ends", () => {
       node.process.kill("SIGINT");
