@@ -1,5 +1,5 @@
 /**
- * Goal: the HTTP status of every error code is the one that CONTRACT section 2 names. Method: a
+ * Goal: the HTTP status of every error code is the one that docs/errors.md lists. Method: a
  * table by hand of the codes that REST can answer; the total map itself is checked by the compiler.
  */
 import { expect, it } from "vitest";
