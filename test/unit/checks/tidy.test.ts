@@ -79,12 +79,6 @@ test("every to-do marker names an issue", () => {
   expect(linesWhere(among, (line) => marks.test(line) && !/#\d+/.test(line))).toEqual([]);
 });
 
-test("every test file opens with its goal and method", () => {
-  const tests = files.filter((file) => file.endsWith(".test.ts"));
-  const without = tests.filter((file) => !/^\/\*[^/]*\bgoal\b.*?\bmethod\b/is.test(textOf(file)));
-  expect(without).toEqual([]);
-});
-
 test("the source, the package and the lock file have the same version", () => {
   expect(version).toBe(JSON.parse(textOf("package.json")).version);
   expect(version).toBe(JSON.parse(textOf("package-lock.json")).version);

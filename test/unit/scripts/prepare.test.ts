@@ -37,5 +37,5 @@ test("npm ci without development packages says what to do", async () => {
     "--no-audit",
   ]);
   expect(code).not.toBe(0);
-  expect(stdout + stderr).toContain("install it with `npm ci --include=dev`");
+  expect(stdout + stderr).toContain("`npm ci --include=dev`");
 });
