@@ -103,7 +103,8 @@ describe("a task that is cancelled", () => {
   });
 
   it("twice at a time is STOPPED once, and afterwards is a conflict", async () => {
-    const task = await running("twice", 1, sleeper("twice"));
+    // It outlives SIGTERM by its 800 ms grace period, so that all three requests find it running.
+    const task = await running("twice", 2, deaf("twice"), { type: "impatient" });
     const cancel = () => node.request("PUT", `/task/${task.id}/cancel`);
     const answers = await Promise.all([cancel(), cancel(), cancel()]);
     expect(answers.map(({ status }) => status)).toEqual([200, 200, 200]);
