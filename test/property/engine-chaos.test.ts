@@ -14,7 +14,7 @@ import { actByChance } from "../support/engine-chaos/actions.ts";
 import { createChaosWorld, type ChaosWorld } from "../support/engine-chaos/chaos-world.ts";
 import { checkAtRest, checkNow } from "../support/engine-chaos/checks.ts";
 
-/** One takes some 50 ms and more: the heavy suite, which asks for thousands, gets this many. */
+/** A seed takes about 0.1 s, so the long run, which asks for thousands, is capped. */
 const seeds = Math.min(Number(process.env["BLANKET_RUNS"] ?? 200), 400);
 const firstSeed = Number(process.env["BLANKET_SEED"] ?? 1);
 const steps = 40;

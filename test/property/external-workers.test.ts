@@ -13,6 +13,7 @@ import type { Control } from "../../src/ports/control/control.ts";
 import { diskFull, endFaults, setFault } from "../doubles/faulty-level.ts";
 import { createChance } from "../support/chance.ts";
 import { createEngineWorld, type EngineWorld } from "../support/engine-world.ts";
+import { withFixedTypes } from "../support/type-files.ts";
 
 const seeds = Math.min(Number(process.env["BLANKET_RUNS"] ?? 40), 200);
 const firstSeed = Number(process.env["BLANKET_SEED"] ?? 1);
@@ -45,7 +46,7 @@ function refused(error: unknown): void {
 
 async function live(seed: number): Promise<number> {
   const chance = createChance(seed);
-  let world: EngineWorld = await createEngineWorld({ slots: 0 });
+  let world: EngineWorld = await createEngineWorld({ slots: 0 }, withFixedTypes);
   let programs = [idle(), idle(), idle()];
   const begun = new Map<string, number>();
   const violations: string[] = [];

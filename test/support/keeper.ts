@@ -55,7 +55,8 @@ export interface TestKeeperOptions {
   readonly below?: string;
 }
 
-const keeperEntry = fileURLToPath(new URL("../../src/keeper/main.ts", import.meta.url));
+/** The built keeper: it starts several times faster than its TypeScript source. */
+const keeperEntry = fileURLToPath(new URL("../../dist/keeper/main.js", import.meta.url));
 
 export function createTestKeeper({ spawner, below = "" }: TestKeeperOptions = {}): TestKeeper {
   const base = mkdtempSync(join(tmpdir(), "blanket-keeper-"));

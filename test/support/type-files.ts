@@ -1,6 +1,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import type { EnginePorts } from "../../src/engine/base/ports.ts";
+
 /** Task types that engine tests use, by name. */
 const types = {
   plain: 'command = "true"',
@@ -34,4 +36,13 @@ export function writeTypes(directory: string): string {
   mkdirSync(path);
   for (const [name, text] of Object.entries(types)) writeFileSync(join(path, `${name}.toml`), text);
   return path;
+}
+
+/**
+ * Reads each type file only once, for tests that never edit them. The real cache distrusts a file
+ * whose change time is recent, and under a manual clock it can stay recent for ever.
+ */
+export function withFixedTypes(ports: EnginePorts): EnginePorts {
+  const entries = new Map(ports.types.all().map((entry) => [entry.name, entry]));
+  return { ...ports, types: { ...ports.types, lookup: (name) => entries.get(name) } };
 }

@@ -5,6 +5,7 @@ import type { Control } from "../../../src/ports/control/control.ts";
 import { endFaults } from "../../doubles/faulty-level.ts";
 import { createChance, type Chance } from "../chance.ts";
 import { createEngineWorld, type EngineWorld } from "../engine-world.ts";
+import { withFixedTypes } from "../type-files.ts";
 import { createOracle, Violation, type Oracle } from "./oracle.ts";
 
 /** One engine after the other on one disk, with users, a runner and a disk that chance drives. */
@@ -64,7 +65,7 @@ export async function createChaosWorld(seed: number): Promise<ChaosWorld> {
   function wrap(ports: EnginePorts): EnginePorts {
     const { runner, files } = ports;
     return {
-      ...ports,
+      ...withFixedTypes(ports),
       files: {
         ...files,
         async prepare(plan) {
