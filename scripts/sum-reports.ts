@@ -1,6 +1,6 @@
 /**
- * Sums vitest's JSON reports up for `.ci/run`: what failed, and a last line `N passed, N failed`.
- * A suite that ran no test is a failure, and so is a step that failed without a failed test.
+ * Summarizes vitest's JSON reports for `.ci/run`: lists the failures, then `N passed, N failed`.
+ * A suite that ran no test counts as a failure, and so does a step that failed outside its tests.
  *
  *     node scripts/sum-reports.ts DIRECTORY [FAILED-STEP…]
  */
@@ -19,14 +19,14 @@ interface Report {
   }[];
 }
 
-/** Faults of disks want root: without it their tests are skipped, and that is no failure. */
+/** The fault tests need root. Without it they are skipped, which is not a failure. */
 const rootSuites = process.getuid?.() === 0 ? ["faults"] : [];
 
-/** The reports, with the folders of `test/` of which each has to have run a test. */
+/** Each step of `.ci/run`, with the folders of `test/` in which it must run at least one test. */
 const reports = [
   { step: "test", suites: ["unit", "property", "contract", "sim", "e2e"] },
-  { step: "proof", suites: ["proof"] },
-  { step: "heavy", suites: ["heavy", "property", ...rootSuites] },
+  { step: "smoke", suites: ["heavy", "proof", ...rootSuites] },
+  { step: "compat", suites: ["compat"] },
 ];
 
 const [directory = "test-reports", ...failedSteps] = process.argv.slice(2);
@@ -38,12 +38,12 @@ for (const { step, suites } of reports) {
   const report = readReport(step);
   const before = failed;
   if (report === undefined) {
-    fail(`${step}: wrote no report, it ended before its tests; its output above says why`);
+    fail(`${step}: ended without a test report; see its output above`);
     continue;
   }
   for (const suite of suites) sumSuite(step, suite, report);
   if (failedSteps.includes(step) && failed === before) {
-    fail(`${step}: ended with an error outside its tests; its output above says which`);
+    fail(`${step}: failed outside its tests; see its output above`);
   }
 }
 for (const step of failedSteps) {

@@ -1,88 +1,108 @@
 import { defineConfig } from "vitest/config";
 
-/** For suites that run dist/. */
-const freshBuild = ["test/support/fresh-build.ts"];
-/**
- * Nodes of tests reach each other at any free port, so that many can run at a time, and read no
- * file of whoever runs them.
- */
-const nodeEnvironment = { BLANKET_LISTEN: "127.0.0.1:0", BLANKET_CONFIG: "/dev/null" };
+import { SlowFirst } from "./support/slow-first.ts";
+
+/** Setup for suites that run dist/. Test nodes take any free peer port and read no user config. */
+const realProcesses = {
+  globalSetup: ["test/support/fresh-build.ts"],
+  env: { BLANKET_LISTEN: "127.0.0.1:0", BLANKET_CONFIG: "/dev/null" },
+};
+
+const seed = process.env["BLANKET_SEED"] ?? "7";
+
+interface Suite {
+  readonly name: string;
+  /** The folder under test/, if it differs from the name. */
+  readonly folder?: string;
+  readonly timeoutMs: number;
+  readonly globalSetup?: string[];
+  readonly env?: Record<string, string>;
+}
 
 /**
- * One project a suite. `npm test` runs the first five; `npm run test:heavy` the next two, which
- * take minutes or want root; `npm run test:proof` the last two side by side, since one computes and
- * the other mostly waits. The order of groups keeps the processes of one suite from starving those
- * of another: two files at a time while tests are pure, and real nodes only after them.
+ * Groups run one after another, so that tests which only compute cannot starve the timers of real
+ * nodes. The worker counts suit two cores: a group that waits a lot gets more.
  */
-const suites = [
-  { name: "unit", include: ["test/unit/**/*.test.ts"], order: 0, timeoutMs: 30_000 },
-  { name: "property", include: ["test/property/**/*.test.ts"], order: 0, timeoutMs: 60_000 },
-  { name: "contract", include: ["test/contract/**/*.test.ts"], order: 0, timeoutMs: 30_000 },
-  { name: "sim", include: ["test/sim/**/*.test.ts"], order: 0, timeoutMs: 120_000 },
+const groups: readonly { readonly workers: number; readonly suites: readonly Suite[] }[] = [
+  // `npm test` runs these two groups.
   {
-    name: "e2e",
-    include: ["test/e2e/**/*.test.ts"],
-    order: 1,
-    timeoutMs: 60_000,
-    globalSetup: freshBuild,
-    env: nodeEnvironment,
+    workers: 2,
+    suites: [
+      { name: "unit", timeoutMs: 30_000 },
+      { name: "property", timeoutMs: 60_000 },
+      { name: "sim", timeoutMs: 120_000 },
+    ],
   },
   {
-    name: "compat",
-    include: ["test/compat/**/*.test.ts"],
-    order: 2,
-    timeoutMs: 180_000,
-    globalSetup: [...freshBuild, "test/compat/support/build-release.ts"],
-    env: nodeEnvironment,
+    workers: 3,
+    suites: [
+      { name: "contract", timeoutMs: 30_000, ...realProcesses },
+      { name: "e2e", timeoutMs: 60_000, ...realProcesses },
+    ],
   },
+  // `npm run test:compat`.
   {
-    name: "heavy",
-    include: ["test/heavy/**/*.test.ts", "test/property/**/*.test.ts"],
-    order: 2,
-    timeoutMs: 600_000,
-    globalSetup: freshBuild,
-    env: {
-      ...nodeEnvironment,
-      BLANKET_RUNS: process.env["BLANKET_RUNS"] ?? "2000",
-      BLANKET_SEED: process.env["BLANKET_SEED"] ?? "7",
-    },
+    workers: 2,
+    suites: [
+      {
+        name: "compat",
+        timeoutMs: 180_000,
+        env: realProcesses.env,
+        globalSetup: [...realProcesses.globalSetup, "test/compat/support/build-release.ts"],
+      },
+    ],
   },
+  // `npm run test:long` runs all of the rest, and `npm run test:smoke` the tests tagged "smoke".
   {
-    name: "faults",
-    include: ["test/faults/**/*.test.ts"],
-    order: 3,
-    timeoutMs: 600_000,
-    globalSetup: freshBuild,
-    env: nodeEnvironment,
+    workers: 2,
+    suites: [
+      {
+        name: "property-long",
+        folder: "property",
+        timeoutMs: 600_000,
+        env: { BLANKET_RUNS: process.env["BLANKET_RUNS"] ?? "2000", BLANKET_SEED: seed },
+      },
+      {
+        name: "heavy",
+        timeoutMs: 600_000,
+        globalSetup: realProcesses.globalSetup,
+        env: { ...realProcesses.env, BLANKET_SEED: seed },
+      },
+    ],
   },
-  {
-    name: "havoc",
-    include: ["test/proof/havoc.test.ts"],
-    order: 4,
-    timeoutMs: 600_000,
-    globalSetup: freshBuild,
-    env: nodeEnvironment,
-  },
-  { name: "lives", include: ["test/proof/simulation.test.ts"], order: 4, timeoutMs: 1_200_000 },
+  { workers: 2, suites: [{ name: "faults", timeoutMs: 600_000, ...realProcesses }] },
+  { workers: 2, suites: [{ name: "proof", timeoutMs: 1_200_000, ...realProcesses }] },
 ];
+
+const projects = groups.flatMap(({ workers, suites }, groupOrder) =>
+  suites.map(({ name, folder = name, timeoutMs, ...setup }) => ({
+    extends: true as const,
+    test: {
+      name,
+      include: [`test/${folder}/**/*.test.ts`],
+      testTimeout: timeoutMs,
+      hookTimeout: timeoutMs,
+      maxWorkers: workers,
+      sequence: { groupOrder },
+      ...setup,
+    },
+  })),
+);
 
 export default defineConfig({
   test: {
     root: new URL("..", import.meta.url).pathname,
-    maxWorkers: 2,
+    projects,
+    tags: [{ name: "smoke", description: "A long-suite test that CI runs on every change." }],
+    // A worker loads the source once and then runs many files, so a test must undo any change to
+    // global state. reset.ts is the safety net.
+    isolate: false,
+    setupFiles: ["test/support/reset.ts"],
+    // Node runs the TypeScript itself. Vite's module runner turns each imported name into a getter
+    // call, which slows the simulations down. `vi.mock` is not available.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    sequence: { sequencer: SlowFirst },
     maxConcurrency: 3,
-    projects: suites.map(({ name, include, order, timeoutMs, env = {}, globalSetup = [] }) => ({
-      extends: true,
-      test: {
-        name,
-        include,
-        env,
-        globalSetup,
-        testTimeout: timeoutMs,
-        hookTimeout: timeoutMs,
-        sequence: { groupOrder: order },
-      },
-    })),
     expect: { requireAssertions: true },
     coverage: { provider: "v8", include: ["src/**/*.ts"], reportsDirectory: "coverage" },
   },

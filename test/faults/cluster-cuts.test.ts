@@ -56,7 +56,7 @@ describe.skipIf(!canUnshare())("five hosts", () => {
     console.log(`one cluster again ${seconds} s after ${cutMs / 1_000} s alone`);
   });
 
-  it("work on both sides of a cut, and hold what takes both until it is mended", async () => {
+  it("work on both sides of a cut, and hold tasks that need both", { tags: "smoke" }, async () => {
     const { network, hosts, nodes } = cluster;
     const across = await submitWaiting(nodes, 10);
     await network.have(...parted(hosts.slice(0, 3), hosts.slice(3)));

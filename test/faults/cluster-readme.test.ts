@@ -2,6 +2,8 @@
  * Goal: the commands that the README and docs/clusters.md print make working clusters.
  * Method: they are typed as printed, on hosts with their own names, ports and home directories.
  * Skipped if network namespaces are unavailable.
+ *
+ * @module-tag smoke
  */
 import { copyFileSync, cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";

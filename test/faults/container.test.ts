@@ -2,6 +2,8 @@
  * Goal: a node works as the first process of a container, as in docs/install.md: it exits on
  * SIGTERM and leaves no zombie processes.
  * Method: the Dockerfile's command and variables, in a process namespace.
+ *
+ * @module-tag smoke
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -3,6 +3,8 @@
  * and comes back by itself, with every outcome, once there is room.
  * Method: the data directory of a real node lies on a small tmpfs, which a file fills to the last
  * byte while tasks run; one of them ends meanwhile. Skipped where nothing may be mounted.
+ *
+ * @module-tag smoke
  */
 import { execFileSync } from "node:child_process";
 import { closeSync, existsSync, openSync, rmSync, writeSync } from "node:fs";

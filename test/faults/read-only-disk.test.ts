@@ -2,6 +2,8 @@
  * Goal: a node whose disk can only be read does not start, says why, and has lost nothing.
  * Method: the data directory of a real node lies on a file system that is mounted anew. Skipped
  * where nothing may be mounted.
+ *
+ * @module-tag smoke
  */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";

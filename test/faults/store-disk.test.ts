@@ -3,6 +3,8 @@
  * Method: the real store on file systems of its own: a small tmpfs that is let grow, and ext4 in a
  * file whose FS_IOC_SHUTDOWN drops everything that was not synced. Wants mkfs.ext4 and python3
  * (Node has no ioctl); skipped where nothing may be mounted.
+ *
+ * @module-tag smoke
  */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";

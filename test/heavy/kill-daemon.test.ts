@@ -3,6 +3,8 @@
  * Method: 250 tasks (50 run at a time) append their id to a witness file and exit with a planned
  * code; the daemon is killed with -9 ten times at random moments, many of them between claim and
  * start since tasks end all the time, and started again on the same data directory.
+ *
+ * @module-tag smoke
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

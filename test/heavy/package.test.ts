@@ -4,6 +4,8 @@
  * Method: a copy of the checkout, in a repository of its own, is packed; npm installs the package
  * from a registry of what the checkout has installed, so that no network is needed. The older Node
  * is this one under another version.
+ *
+ * @module-tag smoke
  */
 import { spawnSync } from "node:child_process";
 import {

@@ -1,8 +1,8 @@
 /**
  * Goal: whole clusters of the engine as it ships break no promise and come to rest, whatever
  * happens to their machines; a seed gives the same life each time; and the simulation can see.
- * Method: a few seeds of `npm run sim`, then the command itself with a planted bug. The heavy suite
- * does the same for minutes.
+ * Method: a few seeds of `npm run sim`, then the command itself with a planted bug. test/proof/
+ * has the longer runs.
  */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
@@ -47,12 +47,13 @@ describe("the command", () => {
   });
 
   it("prints the whole trace into a pipe that is read late", async () => {
-    const { lines } = await simulate(7, "liveness", true);
+    const { lines } = await simulate(7, "safety", true);
     const trace = lines.join("\n");
     expect(trace.length).toBeGreaterThan(2 * pipeBytes);
 
     // The reader takes one byte and then stalls, so most of the trace has to wait in the writer.
-    const script = '"$0" "$1" --seed 7 --trace | { dd bs=1 count=1 2>/dev/null; sleep 2; cat; }';
+    const reader = "{ dd bs=1 count=1 2>/dev/null; sleep 2; cat; }";
+    const script = `"$0" "$1" --mode safety --seed 7 --trace | ${reader}`;
     const { stdout } = await run("sh", ["-c", script, process.execPath, simulator], {
       maxBuffer: Infinity,
     });

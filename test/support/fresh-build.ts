@@ -14,8 +14,8 @@ const sources = [
 ];
 
 /**
- * Vitest's global setup of every suite that starts `bin/blanket`, which runs dist/: what was not
- * built since the last change would be tested as it was before.
+ * Global setup for the suites that run dist/. Rebuilds it if any source file is newer, so that they
+ * never test stale code.
  */
 export default function freshBuild(): void {
   const changedAt = Math.max(...globSync(sources, { cwd: root }).map(modifiedAt));

@@ -1,6 +1,6 @@
 /**
- * Goal: the last line of `.ci/run` never says that all is well when something was not run.
- * Method: the real script on reports as vitest writes them, cut to what it reads.
+ * Goal: the last line of `.ci/run` never reports success if a suite did not run.
+ * Method: run the real script on minimal vitest reports.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,10 +18,10 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const suites = {
   test: ["unit", "property", "contract", "sim", "e2e"],
-  proof: ["proof"],
-  heavy: ["heavy", "property", ...(process.getuid?.() === 0 ? ["faults"] : [])],
+  smoke: ["heavy", "proof", ...(process.getuid?.() === 0 ? ["faults"] : [])],
+  compat: ["compat"],
 };
-const all = suites.test.length + suites.proof.length + suites.heavy.length;
+const all = suites.test.length + suites.smoke.length + suites.compat.length;
 
 interface TestFile {
   readonly name: string;
@@ -39,7 +39,7 @@ function file(suite: string, ...statuses: readonly string[]): TestFile {
   };
 }
 
-/** Writes a report where each suite has one passed test, but for what `other` says. */
+/** Writes a report in which each suite has one passed test, unless `other` overrides it. */
 function report(step: keyof typeof suites, other: Readonly<Record<string, TestFile>> = {}): void {
   const testResults = suites[step].map((suite) => other[suite] ?? file(suite, "passed"));
   writeFileSync(join(directory, `${step}.json`), JSON.stringify({ testResults }));
@@ -52,17 +52,17 @@ async function sum(...failedSteps: readonly string[]) {
   return { code, last: lines.at(-1), problems: lines.slice(0, -1) };
 }
 
-test("sums passed tests of both reports", async () => {
+test("sums passed tests of all reports", async () => {
   report("test");
-  report("proof");
-  report("heavy");
+  report("smoke");
+  report("compat");
   expect(await sum()).toEqual({ code: 0, last: `${all} passed, 0 failed`, problems: [] });
 });
 
 test("counts a failed test and names it", async () => {
   report("test", { e2e: file("e2e", "passed", "failed", "skipped") });
-  report("proof");
-  report("heavy");
+  report("smoke");
+  report("compat");
   expect(await sum("test")).toEqual({
     code: 1,
     last: `${all} passed, 1 failed`,
@@ -72,8 +72,8 @@ test("counts a failed test and names it", async () => {
 
 test("a suite that ran nothing fails", async () => {
   report("test", { property: file("property", "skipped") });
-  report("proof");
-  report("heavy");
+  report("smoke");
+  report("compat");
   expect(await sum()).toMatchObject({
     code: 1,
     last: `${all - 1} passed, 1 failed`,
@@ -85,26 +85,26 @@ test("a file that does not load fails", async () => {
   report("test", {
     unit: { ...file("unit"), status: "failed", message: "Cannot find a.ts\nat b" },
   });
-  report("proof");
-  report("heavy");
+  report("smoke");
+  report("compat");
   const { code, problems } = await sum("test");
   expect(code).toBe(1);
   expect(problems).toContain("FAILED test/unit/some.test.ts: Cannot find a.ts");
 });
 
 test("a step that ended before its tests fails", async () => {
-  report("proof");
-  report("heavy");
+  report("smoke");
+  report("compat");
   expect(await sum("test")).toMatchObject({
     code: 1,
-    last: `${suites.proof.length + suites.heavy.length} passed, 1 failed`,
+    last: `${suites.smoke.length + suites.compat.length} passed, 1 failed`,
   });
 });
 
 test("a step that failed without a failed test fails", async () => {
   report("test");
-  report("proof");
-  report("heavy");
-  expect(await sum("heavy")).toMatchObject({ code: 1, last: `${all} passed, 1 failed` });
+  report("smoke");
+  report("compat");
+  expect(await sum("compat")).toMatchObject({ code: 1, last: `${all} passed, 1 failed` });
   expect(await sum("packages")).toMatchObject({ code: 1, last: `${all} passed, 1 failed` });
 });

@@ -3,6 +3,8 @@
  * one owner.
  * Method: a child process writes and reports; it is killed with SIGKILL in the middle of that, ten
  * times on one directory, and after each time every number that was ever reported is read.
+ *
+ * @module-tag smoke
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";

@@ -1,0 +1,35 @@
+/**
+ * Goal: a short run of the simulator finds nothing, and still finds planted flaws.
+ * Method: `npm run sim` with seeds that test/sim/simulation.test.ts does not use, then with a
+ * sample of the flaws. simulation.test.ts in this folder is the long version.
+ *
+ * @module-tag smoke
+ */
+import { expect, it } from "vitest";
+
+import { runSimulator } from "../support/simulator.ts";
+
+it.each([
+  { mode: "safety", seeds: "200" },
+  { mode: "liveness", seeds: "60" },
+])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds }) => {
+  const { code, output } = await runSimulator("--mode", mode, "--seed", "101", "--seeds", seeds);
+  expect(code, output).toBe(0);
+  expect(output).toContain(`${seeds} of ${seeds} seeds`);
+});
+
+/** One each for votes, leases, edits, keys, the journal and membership. */
+const flaws = [
+  "vote-unsynced",
+  "lease-ignored",
+  "claim-unread",
+  "keys-not-taught",
+  "journal-unread",
+  "rollback-unnoticed",
+];
+
+it.concurrent.for(flaws)("finds the planted flaw %s", async (flaw, context) => {
+  const { code, output } = await runSimulator("--seeds", "500", "--workers", "1", "--bug", flaw);
+  // Exit code 12 does not count: it may mean that the flaw could not be planted.
+  context.expect([10, 11], output).toContain(code);
+});

@@ -1,0 +1,18 @@
+import { BaseSequencer, type TestSpecification } from "vitest/node";
+
+/** Files that take 10 s or more. One that started last would keep the other workers idle. */
+const slowFiles = [
+  /\/sim\/(?:simulation|events)\./,
+  /\/property\/engine-chaos\./,
+  /\/contract\/(?:runner|network-libp2p)\./,
+  /\/e2e\/(?:cluster-|keeper\/|node-(?:stop|restart)\.|bad-input-damage\.)/,
+];
+
+/** Starts the slow files first. Vitest knows no timings in a fresh clone, and goes by file size. */
+export class SlowFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification) =>
+      slowFiles.some((pattern) => pattern.test(moduleId)) ? 0 : 1;
+    return (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other));
+  }
+}
