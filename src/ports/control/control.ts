@@ -11,9 +11,9 @@ import type { TaskControl } from "./tasks.ts";
 import type { WorkerControl } from "./workers.ts";
 
 /**
- * Everything that users can ask of a node. REST is a thin layer over it, and each group of routes
- * takes only its own parts. An id given as a `string` may be a unique prefix. Every method may throw
- * STORE_UNAVAILABLE or NODE_STOPPING.
+ * The node's API. REST is a thin layer over it, and each group of routes takes only the parts that
+ * it needs. An id of type `string` may be a unique prefix. Every method may throw STORE_UNAVAILABLE
+ * or NODE_STOPPING.
  */
 export interface Control
   extends

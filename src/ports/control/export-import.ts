@@ -11,20 +11,18 @@ export interface PackedAttempt {
 
 /** Moves ended tasks out of and into the cluster. */
 export interface ExportControl {
-  /**
-   * The newest of those tasks that have left the cluster and are kept on this node; fewer once
-   * `signal` aborts.
-   */
+  /** The newest tasks in this node's archive. Returns early, with fewer, if `signal` aborts. */
   archived(
     filter: Pick<TaskFilter, "states" | "types">,
     limit: number,
     signal?: AbortSignal,
   ): Promise<readonly TaskView[]>;
-  /** Tasks that have ended, oldest first, secrets included. */
+  /** Ended tasks, oldest first, including their secrets. */
   export(filter: ExportFilter): AsyncIterable<ExportedTask>;
   /**
-   * Takes in an ended task with the directories of its attempts, in their order; they stay on this
-   * node. One that is known here is answered as it is. @throws TASK_GONE, UPLOAD_INVALID
+   * Imports an ended task and its attempt directories, in attempt order. The files are stored on
+   * this node only. A task that already exists is returned unchanged.
+   * @throws TASK_GONE, UPLOAD_INVALID
    */
   import(task: ImportedTaskBody, archives: AsyncIterable<PackedAttempt>): Promise<Submitted>;
 }

@@ -2,32 +2,33 @@ import type { LogStream } from "../../core/task/results.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { WorkerView } from "../../core/worker.ts";
 
-/** A task that an external worker is to run, with all that it needs for that. */
+/** A claimed task, with everything that an external worker needs to run it. */
 export interface Assignment {
   readonly task: TaskView;
-  /** What a worker of the node would run: program and arguments. */
+  /** The program and arguments that a local worker would run. */
   readonly argv: readonly string[];
-  /** The task's variables and Blanket's own, nothing masked; none of the node's. */
+  /** The task's and Blanket's variables, unmasked. Excludes the node's own environment. */
   readonly environment: Readonly<Record<string, string>>;
-  /** The worker has to call again within so many seconds. */
+  /** The worker must call again within this many seconds. */
   readonly lease: number;
 }
 
-/** How a worker says that an attempt ended. */
+/** The outcome of an attempt, as reported by an external worker. */
 export interface ToldEnd {
-  /** Absent: it failed, and there is no code to tell. */
+  /** Absent if the attempt failed without an exit code. */
   readonly exitCode?: number;
   readonly note?: string;
 }
 
 /**
- * What workers ask that are no part of a node: programs in any language, which ask for tasks and
- * run them themselves. The node that they registered with owns what they run. Each call about a
- * task names its attempt, and is refused with TRANSITION_ILLEGAL once that is over.
+ * The API for external workers: programs in any language that claim tasks and run them. The node
+ * that a worker registered with owns its attempts. Each call about a task names an attempt, and
+ * throws TRANSITION_ILLEGAL once that attempt has ended.
  */
 export interface ExternalControl {
   /**
-   * Adds workers to this node. One that is silent for `leaseMs` is gone, and what it ran is lost.
+   * Registers workers with this node. A worker that makes no call for `leaseMs` is removed, and its
+   * attempt is lost.
    * @throws QUEUE_FULL, STORE_UNAVAILABLE
    */
   addExternalWorkers(
@@ -36,27 +37,28 @@ export interface ExternalControl {
     leaseMs: number,
   ): Promise<readonly WorkerView[]>;
   /**
-   * A task for the worker; undefined where there was none before `signal` aborted. One that it was
-   * given and has not begun is given again.
-   * @throws WORKER_UNKNOWN, ID_AMBIGUOUS, TRANSITION_ILLEGAL while it runs another one, or where
-   * another node has it
+   * Waits for a task, and returns undefined if `signal` aborts first. If the worker has claimed a
+   * task but not started it, returns that task again.
+   * @throws WORKER_UNKNOWN, ID_AMBIGUOUS
+   * @throws TRANSITION_ILLEGAL if the worker is running a task or belongs to another node
    */
   claimTask(workerId: string, signal: AbortSignal): Promise<Assignment | undefined>;
   /**
-   * Resolves once it is on disk that the worker begins: before, it must not. Asked again, it only
-   * says that the worker lives. @throws TRANSITION_ILLEGAL also where the task has to end
+   * Records the start of the attempt on disk. The worker must not begin until this resolves.
+   * Repeated calls act as heartbeats.
+   * @throws TRANSITION_ILLEGAL if the attempt has ended or must stop
    */
   runTask(idOrPrefix: string, attempt: number): Promise<TaskView>;
-  /** Resolves once the end is stored; saying it twice is no harm. @throws TASK_UNDECIDED */
+  /** Resolves once the outcome is stored. Idempotent. @throws TASK_UNDECIDED */
   finishTask(idOrPrefix: string, attempt: number, end: ToldEnd): Promise<TaskView>;
-  /** Adds to one of the task's logs. */
+  /** Appends to one of the attempt's logs. */
   addToLog(
     idOrPrefix: string,
     attempt: number,
     stream: LogStream,
     bytes: Uint8Array,
   ): Promise<void>;
-  /** Puts a file among the task's results. @throws UPLOAD_TOO_LARGE, FILE_UNKNOWN */
+  /** Stores a result file. @throws UPLOAD_TOO_LARGE, FILE_UNKNOWN */
   addResult(
     idOrPrefix: string,
     attempt: number,

@@ -4,28 +4,27 @@ import type { LogStream } from "../../core/task/results.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { ResultFile, ResultNode } from "../files.ts";
 
-/** Where a reader of a log stands: bytes of each file already seen. */
+/** A position in a log, as a byte offset into each file. */
 export interface LogPosition {
   readonly stdout: number;
   readonly stderr: number;
-  /** Of this attempt; absent where a reader begins, with the newest. */
+  /** The attempt that the offsets refer to. Defaults to the newest. */
   readonly attempt?: number;
 }
 
-/** What a reader of a log gets, in order; `end` is the last. */
+/** An item of a log stream. Nothing follows `end`. */
 export type LogEvent =
-  /** One line without its end; `position` is where a reader that has seen it goes on. */
+  /** A line without its line feed. Resume from `position` to get the next line. */
   | {
       readonly kind: "line";
       readonly stream: LogStream;
       readonly text: string;
       readonly position: LogPosition;
     }
-  /** Nothing new for a while: keeps the connection alive. */
+  /** Sent when there is no output, to keep the connection open. */
   | { readonly kind: "idle" }
   | { readonly kind: "end"; readonly state: TaskState };
 
-/** Which log, from where, and whether to wait for more. */
 export interface LogRequest {
   readonly streams: readonly LogStream[];
   readonly from: LogPosition;
@@ -37,7 +36,7 @@ export interface LogRequest {
 export interface Archive {
   readonly id: TaskId;
   readonly bytes: AsyncIterable<Uint8Array>;
-  /** About how many there are before they are zipped, where that is known. */
+  /** Approximate uncompressed size, if known. */
   readonly tarBytes: number | undefined;
 }
 
@@ -50,8 +49,8 @@ export interface LogControl {
     signal: AbortSignal,
   ): Promise<AsyncIterable<LogEvent>>;
   /**
-   * The bytes of a log file from an offset on, with a line in the place of what was cut out of it;
-   * undefined where the task has written nothing yet.
+   * The bytes of a log file from `offset`, with a marker line in place of any part that was cut
+   * out. Undefined if the task has written nothing yet.
    */
   rawLog(
     idOrPrefix: string,
@@ -59,9 +58,8 @@ export interface LogControl {
     offset: number,
     attempt?: number,
   ): Promise<ResultFile | undefined>;
-  /** The order of the two logs, in bytes of what `rawLog` gives from their beginning. */
+  /** How stdout and stderr interleave, as offsets into the output of `rawLog` from offset 0. */
   logOrder(idOrPrefix: string, attempt?: number): Promise<LogOrder>;
-  /** The last `lines` lines as text. */
   logTail(
     idOrPrefix: string,
     streams: readonly LogStream[],
@@ -71,8 +69,8 @@ export interface LogControl {
   /** A file or directory under the task's results. @throws TASK_UNKNOWN, FILE_UNKNOWN */
   result(idOrPrefix: string, path: string, attempt?: number): Promise<ResultNode>;
   /**
-   * The task's whole directory as a tar.gz that is packed while it is read, until `signal` says
-   * that nobody reads any more. @throws TASK_UNKNOWN, FILE_UNKNOWN, STREAMS_TOO_MANY
+   * Streams the task's directory as a tar.gz, packing it as it is read, until `signal` aborts.
+   * @throws TASK_UNKNOWN, FILE_UNKNOWN, STREAMS_TOO_MANY
    */
   archive(idOrPrefix: string, attempt: number | undefined, signal: AbortSignal): Promise<Archive>;
 }

@@ -3,23 +3,23 @@ import type { NodeView } from "../../core/membership/node-view.ts";
 /** Manages the members of the cluster. */
 export interface NodeControl {
   nodes(): Promise<readonly NodeView[]>;
-  /** By name, id or unique prefix of an id. @throws NODE_UNKNOWN */
+  /** Finds a node by name, id or unique id prefix. @throws NODE_UNKNOWN */
   node(nameOrId: string): Promise<NodeView>;
   /**
-   * Whether it takes new work; what it runs goes on.
+   * A cordoned node claims no new tasks. Its running tasks continue.
    * @throws NODE_UNKNOWN, TRANSITION_ILLEGAL
    */
   cordon(nameOrId: string, isCordoned: boolean): Promise<NodeView>;
   /**
-   * Cordons it, and readies it to go: resolves at once, while what it runs goes on to its end.
+   * Cordons the node and prepares it for shutdown. Does not wait for its running tasks to finish.
    * @throws NODE_UNKNOWN, TRANSITION_ILLEGAL
    */
   drain(nameOrId: string): Promise<NodeView>;
   /**
-   * Retires its identity, which never comes back: what it ran is given up.
+   * Permanently removes the node's identity and gives up the attempts that it was running.
    * @throws NODE_UNKNOWN, TRANSITION_ILLEGAL
    */
   removeNode(nameOrId: string): Promise<NodeView>;
-  /** The word that lets another machine join. */
+  /** The token with which another machine can join the cluster. */
   joinToken(): string;
 }

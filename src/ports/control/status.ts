@@ -3,7 +3,7 @@ import type { NetworkStatus } from "../network.ts";
 import type { RunnerStatus } from "../runner.ts";
 import type { StoreStatus } from "../store.ts";
 
-/** Facts of a process and its machine, read by the composition root. */
+/** Process and machine statistics, supplied by the composition root. */
 export interface HostStatus {
   readonly pid: number;
   readonly uptimeSeconds: number;
@@ -11,29 +11,29 @@ export interface HostStatus {
   readonly loopDelayMs: { readonly mean: number; readonly p99: number; readonly max: number };
   readonly load: readonly number[];
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number };
-  /** Files and connections that the process may have open at once; 0 where that is not known. */
+  /** The process's file descriptor limit, or 0 if it is unknown. */
   readonly openFilesMax: number;
 }
 
-/** How this node is doing, for `/ops/status/`. */
+/** The node's health, for `/ops/status/`. */
 export interface NodeStatus extends HostStatus {
   readonly node: string;
   readonly ready: boolean;
-  /** It has joined and does not know yet what the others know. */
+  /** The node has joined but not finished its first sync. */
   readonly syncing: boolean;
-  /** Why it is not ready, or what it cannot do now. */
+  /** Reasons why the node is not ready or is degraded. */
   readonly problems: readonly string[];
   readonly store: StoreStatus;
   readonly runner: RunnerStatus;
   readonly network: NetworkStatus;
   readonly queues: { readonly open: number; readonly waiting: number; readonly running: number };
   readonly tasks: Readonly<Partial<Record<TaskState, number>>>;
-  /** What the tasks take on disk that are kept here beyond their time. */
+  /** Disk space taken by this node's archived tasks. */
   readonly archiveBytes: number;
   readonly peers: readonly string[];
 }
 
-/** What runs here, for `/version`. */
+/** Build and runtime versions, for `/version`. */
 export interface VersionInfo {
   readonly version: string;
   readonly commit: string | null;

@@ -2,10 +2,9 @@ import type { Submission } from "../../core/task/submission.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { StoredBlob } from "../files.ts";
 
-/** What became of a submission. */
 export interface Submitted {
   readonly task: TaskView;
-  /** False where the key had made this task before. */
+  /** False if the task already existed, for example because its key was used before. */
   readonly created: boolean;
   readonly warnings: readonly string[];
 }
@@ -13,11 +12,14 @@ export interface Submitted {
 /** Creates tasks. */
 export interface SubmitControl {
   /**
-   * Answers once the task is on disk. A task whose key can't be decided now is HELD until it can.
+   * Resolves once the task is on disk. If its key cannot be decided yet, the task is HELD.
    * @throws TYPE_UNKNOWN, TYPE_INVALID, VARIABLE_MISSING, ENVIRONMENT_INVALID, FIELD_INVALID,
    * SPEC_TOO_LARGE, QUEUE_FULL, KEY_REUSED
    */
   submit(submission: Submission, submittedBy: string): Promise<Submitted>;
-  /** Stores an uploaded file; name it in a submission within the hour. @throws UPLOAD_TOO_LARGE */
+  /**
+   * Stores an uploaded file. It is deleted unless a task refers to it within an hour.
+   * @throws UPLOAD_TOO_LARGE
+   */
   upload(chunks: AsyncIterable<Uint8Array>): Promise<StoredBlob>;
 }

@@ -2,7 +2,7 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 
 /** A task type as users see it. */
 export interface ClusterType extends TypeEntry {
-  /** Which node holds which content. */
+  /** The digest of the type file on each node that has it. */
   readonly nodes: Readonly<Record<string, string>>;
 }
 

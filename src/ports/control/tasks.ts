@@ -11,45 +11,51 @@ export interface TaskControl {
   count(filter: TaskFilter): Promise<number>;
   /** @throws TASK_UNKNOWN, ID_AMBIGUOUS, RECORD_DAMAGED */
   find(idOrPrefix: string): Promise<TaskView>;
-  /** Resolves once the task is in a final state, or when `signal` aborts, with what it is then. */
+  /** Resolves with the task once it reaches a final state or `signal` aborts. */
   wait(id: TaskId, signal: AbortSignal): Promise<TaskView>;
-  /** Why it does not run, node by node. @throws TASK_UNKNOWN, ID_AMBIGUOUS, RECORD_DAMAGED */
+  /**
+   * Explains, for each node, why the task is not running there.
+   * @throws TASK_UNKNOWN, ID_AMBIGUOUS, RECORD_DAMAGED
+   */
   why(idOrPrefix: string): Promise<Why>;
   /**
-   * Resolves once it is decided; for a running task after its processes are gone. One whose node is
-   * away is answered HELD, and ended when that node is back; with `isForced` it is given up now,
-   * LOST, whatever that node may still run.
+   * Resolves once the cancel is decided and the task's processes have exited. If the owner is
+   * unreachable, the task is returned as HELD and is stopped when the owner returns. With
+   * `isForced` it becomes LOST at once, although its command may still be running.
    * @throws TRANSITION_ILLEGAL
    */
   cancel(idOrPrefix: string, isForced?: boolean): Promise<TaskView>;
   /**
-   * Cancels if needed, then removes the record from listings and the results from disk. A task that
-   * nothing can be decided about, or whose node is away, goes with `isForced` alone.
-   * @throws TRANSITION_ILLEGAL naming the node that is away
+   * Cancels the task if necessary, hides it from listings and deletes its results. Requires
+   * `isForced` if the task's owner or a quorum of its voters is unreachable.
+   * @throws TRANSITION_ILLEGAL with the name of the unreachable node
    */
   remove(idOrPrefix: string, isForced?: boolean): Promise<TaskView>;
   /**
-   * Changes what a task will run with, until it is claimed. With `revisions` only where its
-   * revision is one of these.
-   * @throws TRANSITION_ILLEGAL once it is claimed, saying by whom and when
-   * @throws TASK_CHANGED where it has another revision
-   * @throws FILE_UNKNOWN, UPLOAD_INVALID, UPLOAD_TOO_LARGE, and as `submit` for what can't be run
+   * Edits a task that has not been claimed. If `revisions` is given, the task's current revision
+   * must be one of them.
+   * @throws TRANSITION_ILLEGAL if the task has been claimed, with the owner and the time
+   * @throws TASK_CHANGED if the revision does not match
+   * @throws FILE_UNKNOWN, UPLOAD_INVALID, UPLOAD_TOO_LARGE, and the validation errors of `submit`
    */
   edit(idOrPrefix: string, edit: TaskEdit, revisions?: readonly number[]): Promise<TaskView>;
   /** A file that was uploaded with the task. @throws TASK_UNKNOWN, FILE_UNKNOWN, NODE_AWAY */
   taskFile(idOrPrefix: string, path: string): Promise<Extract<ResultNode, { kind: "file" }>>;
-  /** @throws TRANSITION_ILLEGAL unless it is open and not paused / paused. */
+  /** @throws TRANSITION_ILLEGAL unless the task is open and not paused */
   pause(idOrPrefix: string): Promise<TaskView>;
+  /** @throws TRANSITION_ILLEGAL unless the task is paused */
   resume(idOrPrefix: string): Promise<TaskView>;
   /**
-   * Makes a new task like an ended one. With `isForced` also like a HELD one, which is given up:
-   * the one way in which a task may run twice.
-   * @throws TRANSITION_ILLEGAL, NODE_AWAY where nobody there has its files
+   * Creates a copy of an ended task. With `isForced` it also accepts a HELD task, and gives that
+   * task up. This is the only way for work that is not declared `rerun` to run twice.
+   * @throws TRANSITION_ILLEGAL
+   * @throws NODE_AWAY if no reachable node has the task's files
    */
   retry(idOrPrefix: string, submittedBy: string, isForced?: boolean): Promise<TaskView>;
   /**
-   * 0 to 100, with a note; kept in memory only. With `attempt` only for that one, and an external
-   * worker's word that it lives. @throws TRANSITION_ILLEGAL unless it runs.
+   * Sets the task's progress (0 to 100), which is kept in memory only. If `attempt` is given, it
+   * must be the running attempt, and the call also counts as an external worker's heartbeat.
+   * @throws TRANSITION_ILLEGAL unless the task is running
    */
   progress(
     idOrPrefix: string,
@@ -58,9 +64,10 @@ export interface TaskControl {
     attempt?: number,
   ): Promise<TaskView>;
   /**
-   * Leaves a text for later attempts; resolves once a majority of the voters has it on disk. With
-   * `attempt` only for that one.
-   * @throws TRANSITION_ILLEGAL unless it runs, TASK_UNDECIDED, NODE_AWAY
+   * Saves a string for later attempts, and resolves once a quorum has it on disk. If `attempt` is
+   * given, it must be the running attempt.
+   * @throws TRANSITION_ILLEGAL unless the task is running
+   * @throws TASK_UNDECIDED, NODE_AWAY
    */
   checkpoint(idOrPrefix: string, text: string, attempt?: number): Promise<TaskView>;
 }

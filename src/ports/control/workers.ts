@@ -1,7 +1,7 @@
 import type { WorkerId } from "../../core/ids.ts";
 import type { WorkerView } from "../../core/worker.ts";
 
-/** What attached workers live by: whoever holds them ends it, or their loss does. */
+/** The lifetime of attached workers. Aborted by the caller, or when the workers are lost. */
 export interface WorkerHold {
   readonly signal: AbortSignal;
   abort(): void;
@@ -9,18 +9,17 @@ export interface WorkerHold {
 
 /** Manages the workers of all nodes. */
 export interface WorkerControl {
-  /** Those of all nodes. */
   workers(): Promise<readonly WorkerView[]>;
   /** @throws WORKER_UNKNOWN, ID_AMBIGUOUS */
   worker(idOrPrefix: string): Promise<WorkerView>;
   /**
-   * Adds `count` workers, to this node unless another is named as in `NodeControl.node`.
+   * Adds `count` workers to `node` (a name, id or id prefix), which defaults to this node.
    * @throws FIELD_INVALID, QUEUE_FULL, NODE_UNKNOWN, NODE_AWAY
    */
   addWorkers(tags: readonly string[], count: number, node?: string): Promise<readonly WorkerView[]>;
   /**
-   * The same with workers that end with `hold`. Where they are lost before, because their node is,
-   * it is aborted.
+   * Like `addWorkers`, but the workers stop when `hold` aborts. If their node is lost first, this
+   * aborts `hold`.
    */
   attachWorkers(
     tags: readonly string[],
@@ -28,12 +27,12 @@ export interface WorkerControl {
     hold: WorkerHold,
     node?: string,
   ): Promise<readonly WorkerView[]>;
-  /** The worker ends after the task that it runs. */
+  /** The worker stops after its current task. */
   stopWorker(idOrPrefix: string): Promise<WorkerView>;
   pauseWorker(idOrPrefix: string): Promise<WorkerView>;
   resumeWorker(idOrPrefix: string): Promise<WorkerView>;
-  /** As `resumeWorker`, but one that takes tasks already is no mistake. */
+  /** Like `resumeWorker`, but succeeds if the worker is already accepting tasks. */
   restartWorker(idOrPrefix: string): Promise<WorkerView>;
-  /** Resolved prefix of a worker, for callers that keep it. */
+  /** Resolves a prefix to the worker's full id. */
   workerId(idOrPrefix: string): Promise<WorkerId>;
 }
