@@ -9,12 +9,12 @@ interface TaskCredentialDeps {
   readonly session: Session;
 }
 
-/** What a task shows to this node to speak of itself: `BLANKET_TASK_TOKEN`. */
+/** The `BLANKET_TASK_TOKEN` with which an attempt authenticates to this node. */
 export function taskCredential(deps: TaskCredentialDeps, id: TaskId, attempt: number): string {
   return credentialText({ kind: "task", id, attempt, secret: secretOf(deps, id, attempt) });
 }
 
-/** Whether this node has made it. */
+/** Whether this node issued the credential. */
 export function isOwnCredential(
   deps: TaskCredentialDeps,
   { id, attempt, secret }: Extract<Credential, { kind: "task" }>,
@@ -22,7 +22,7 @@ export function isOwnCredential(
   return isSameSecret(secret, secretOf(deps, id, attempt));
 }
 
-/** Nothing is kept of it: whoever knows the node's own key can make it again. */
+/** Derived from the node's token key, so it does not need to be stored. */
 function secretOf({ ports, session }: TaskCredentialDeps, id: TaskId, attempt: number): string {
   return hexOf(ports.hash(canonicalBytes(["task token", session.tokenKey, id, attempt])));
 }

@@ -13,46 +13,46 @@ interface TokenSyncDeps {
 }
 
 /**
- * Tells all nodes of a token that is new, or revoked. Resolves with the names of those that have
- * not confirmed it: they find out by comparing digests, once they can be reached.
+ * Sends a new or revoked token to all nodes. Resolves with the names of those that did not confirm
+ * it. They catch up by comparing token digests once they are reachable.
  */
 export async function broadcastToken(
   { members, options }: TokenSyncDeps,
   token: AccessToken,
 ): Promise<readonly string[]> {
-  const question = { kind: "learn-tokens", tokens: [token] } as const;
+  const request = { kind: "learn-tokens", tokens: [token] } as const;
   const others = members.all().filter(({ member, status }) => {
     return status !== "left" && status !== "retired" && member.id !== options.nodeId;
   });
-  const untold = others.map(async ({ member: { id, name } }) => {
-    const answer = await members.rpc.call(id, question, limits.answerMsMax);
-    return answer?.kind === "done" ? [] : [name];
+  const unconfirmed = others.map(async ({ member: { id, name } }) => {
+    const response = await members.rpc.call(id, request, limits.answerMsMax);
+    return response?.kind === "done" ? [] : [name];
   });
-  return (await Promise.all(untold)).flat();
+  return (await Promise.all(unconfirmed)).flat();
 }
 
-/** Learns what another node knows of access tokens, where that differs from what is known here. */
+/** Fetches and merges a peer's access tokens if its token digest differs from this node's. */
 export async function learnTokens(
   deps: TokenSyncDeps,
   peer: NodeId,
-  answerMs: number,
+  timeoutMs: number,
 ): Promise<void> {
   const { members, tokens } = deps;
   const theirs = members.find(peer)?.vitals?.tokens;
   if (theirs === undefined || theirs === tokens.digest()) return;
   let after = "";
   for (;;) {
-    const question = { kind: "tokens", after } as const;
-    const answer = await members.rpc.call(peer, question, answerMs);
-    const last = answer?.kind === "tokens" ? answer.tokens.at(-1) : undefined;
-    if (answer?.kind !== "tokens" || last === undefined || last.id <= after) return;
-    await tokens.merge(answer.tokens);
+    const request = { kind: "tokens", after } as const;
+    const response = await members.rpc.call(peer, request, timeoutMs);
+    const last = response?.kind === "tokens" ? response.tokens.at(-1) : undefined;
+    if (response?.kind !== "tokens" || last === undefined || last.id <= after) return;
+    await tokens.merge(response.tokens);
     after = last.id;
   }
 }
 
-/** The tokens behind `after` in the order of their ids, as many as fit into an answer. */
+/** The next page of tokens: those with ids greater than `after`, up to one frame. */
 export function tokensAfter({ tokens }: TokenSyncDeps, after: string): readonly AccessToken[] {
-  const behind = tokens.all().filter(({ id }) => id > after);
-  return behind.slice(0, frameSize(behind));
+  const remaining = tokens.all().filter(({ id }) => id > after);
+  return remaining.slice(0, frameSize(remaining));
 }

@@ -2,39 +2,41 @@ import type { Clock } from "../../ports/clock.ts";
 import { createHedge } from "./hedge.ts";
 
 /**
- * Asks all at once and resolves with those that said yes, as soon as `needed` of them did, or when
- * nobody is left to answer. A question that fails counts as no. With a clock only the first ones
- * are asked, and the others where one of them says no or takes long.
+ * Sends `request` to the targets and resolves with those that returned true, as soon as `needed` of
+ * them have or all have responded. A failed request counts as false.
+ *
+ * With a `clock` the requests are hedged: only the first `needed` targets are contacted, and the
+ * rest follow if one of those refuses or is slow.
  */
 export function awaitQuorum<T>(
-  all: readonly T[],
+  targets: readonly T[],
   needed: number,
-  ask: (one: T) => Promise<boolean>,
+  request: (target: T) => Promise<boolean>,
   clock?: Clock,
 ): Promise<readonly T[]> {
   return new Promise((resolve) => {
-    const yes: T[] = [];
-    let open = all.length;
-    const first = clock === undefined ? open : needed;
-    const others = clock && createHedge(clock, () => all.slice(first).forEach(put));
+    const accepted: T[] = [];
+    let outstanding = targets.length;
+    const initialCount = clock === undefined ? outstanding : needed;
+    const hedge = clock && createHedge(clock, () => targets.slice(initialCount).forEach(send));
 
-    function look(): void {
-      if (yes.length < needed && open > 0) return;
-      others?.cancel();
-      resolve([...yes]);
+    function resolveIfDone(): void {
+      if (accepted.length < needed && outstanding > 0) return;
+      hedge?.cancel();
+      resolve([...accepted]);
     }
 
-    function put(one: T): void {
-      const answered = (isYes: boolean): void => {
-        open -= 1;
-        if (isYes) yes.push(one);
-        else others?.fire();
-        look();
+    function send(target: T): void {
+      const onResponse = (isAccepted: boolean): void => {
+        outstanding -= 1;
+        if (isAccepted) accepted.push(target);
+        else hedge?.fire();
+        resolveIfDone();
       };
-      ask(one).then(answered, () => answered(false));
+      request(target).then(onResponse, () => onResponse(false));
     }
 
-    all.slice(0, first).forEach(put);
-    look();
+    targets.slice(0, initialCount).forEach(send);
+    resolveIfDone();
   });
 }

@@ -1,23 +1,23 @@
 import type { Clock } from "../../ports/clock.ts";
 
-/** The wall clock as it would stand had it never been set back. */
+/** The wall clock with its backward jumps removed. */
 export interface ForwardClock {
   now(): number;
-  /** What it will show when the wall clock shows this. */
+  /** Converts a wall-clock time to this clock's time. */
   at(wallTime: number): number;
 }
 
-/** What two readings of the wall and the steady clock may differ by without one having been set. */
-const readingMsMax = 1_000;
+/** A smaller drop of the wall clock against the monotonic clock is noise, not a jump. */
+const toleranceMs = 1_000;
 
 export function createForwardClock(clock: Clock): ForwardClock {
-  let lead = clock.now() - clock.monotonic();
+  let offsetMs = clock.now() - clock.monotonic();
   let setBackMs = 0;
 
   function at(wallTime: number): number {
-    const before = lead;
-    lead = clock.now() - clock.monotonic();
-    if (lead < before - readingMsMax) setBackMs += before - lead;
+    const before = offsetMs;
+    offsetMs = clock.now() - clock.monotonic();
+    if (offsetMs < before - toleranceMs) setBackMs += before - offsetMs;
     return wallTime + setBackMs;
   }
 

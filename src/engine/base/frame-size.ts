@@ -1,20 +1,20 @@
 import { limits } from "../../core/limits.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 
-/** What a frame says beside its main part. */
+/** Space reserved for the fields that surround a frame's payload. */
 const envelopeBytes = 1_024;
 
 const encoder = new TextEncoder();
 
 /**
- * How many of the first items go into one frame between nodes that has more to bring. One always
- * goes: a single task is smaller than a frame may be.
+ * How many leading items go into the next frame of a batch. Never zero for a non-empty list,
+ * because a single task always fits in a frame.
  */
 export function frameSize(items: readonly unknown[]): number {
   return items.length < 2 ? items.length : firstThatFit(items, limits.frameItemsBytesMax).length;
 }
 
-/** The first items, one at least, that take so much together; unasked, what one frame can hold. */
+/** The leading items that fit in `bytesMax` (by default, a full frame). Takes at least one. */
 export function firstThatFit<T>(
   items: readonly T[],
   bytesMax: number = limits.frameBytesMax - envelopeBytes,
@@ -24,7 +24,7 @@ export function firstThatFit<T>(
   return end === -1 ? items : items.slice(0, end);
 }
 
-/** Tells of one item after the other whether a frame has room for it, too; the first has. */
+/** Returns a function that adds an item and reports whether it fits. The first always fits. */
 export function createFrameMeasure(
   bytesMax: number = limits.frameItemsBytesMax,
 ): (item: unknown) => boolean {
@@ -37,15 +37,15 @@ export function createFrameMeasure(
 }
 
 /**
- * The task as other nodes are told of it: without its attempts where their variables outgrow a
- * frame. All that is decided by is in the rest.
+ * The record as it is sent to peers. If its attempts, with their environments, make it too large
+ * for a frame, they are left out. No decision depends on them.
  */
 export function fitToFrame(record: TaskRecord): TaskRecord {
   const isTooLarge = envelopeBytes + bytesOf(record) > limits.frameBytesMax;
   return isTooLarge ? { ...record, started: {}, ended: {} } : record;
 }
 
-/** As JSON, which is longer than what is sent. */
+/** Measured as JSON, which overestimates the size on the wire. */
 function bytesOf(item: unknown): number {
   return encoder.encode(JSON.stringify(item)).length;
 }

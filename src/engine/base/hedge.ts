@@ -1,32 +1,31 @@
 import type { Clock } from "../../ports/clock.ts";
 
-/** What is done only where it turns out to be needed. */
+/** A fallback action that runs at most once, and only if it turns out to be needed. */
 export interface Hedge {
-  /** It is needed: done at once, the first time. */
+  /** Runs the action now, unless it has already run or was cancelled. */
   fire(): void;
-  /** It is not needed any more. */
   cancel(): void;
 }
 
 /**
- * How long the first ones asked may take before the others are asked too: longer than a busy node
- * takes, since more questions would make it no faster.
+ * How long to wait for the first requests before sending the rest. This exceeds the response time
+ * of a busy node, because extra requests would only add load.
  * @see Dean and Barroso, "The Tail at Scale", 2013 (hedged requests)
  */
-const patienceMs = 200;
+const hedgeDelayMs = 200;
 
-/** Does `act` when it is called, or by itself after a while. */
-export function createHedge(clock: Clock, act: () => void): Hedge {
-  const cancelTimer = clock.after(patienceMs, () => fire());
-  let isOver = false;
+/** Runs `action` on `fire` or after the hedge delay, whichever comes first. */
+export function createHedge(clock: Clock, action: () => void): Hedge {
+  const cancelTimer = clock.after(hedgeDelayMs, () => fire());
+  let isDone = false;
   function cancel(): void {
-    isOver = true;
+    isDone = true;
     cancelTimer();
   }
   function fire(): void {
-    if (isOver) return;
+    if (isDone) return;
     cancel();
-    act();
+    action();
   }
   return { fire, cancel };
 }

@@ -1,23 +1,23 @@
-/** Work that must be done one after the other for each key, and side by side for different ones. */
+/** Runs work sequentially for each key, and concurrently for different keys. */
 export interface KeyedQueue<K> {
-  /** Begins at once where nothing is under way for the key, else when all before it has ended. */
+  /** Starts synchronously if the key is idle, and otherwise after its earlier work has settled. */
   run<T>(key: K, work: () => Promise<T>): Promise<T>;
-  /** Work that concerns all of these keys: it begins once nothing before it is left for any. */
+  /** Holds all of these keys, and starts after the earlier work of each has settled. */
   runAll<T>(keys: readonly K[], work: () => Promise<T>): Promise<T>;
   isBusy(key: K): boolean;
-  /** What is under way goes on, and nothing waits for it any more. */
+  /** Work that is already queued continues, but new work no longer waits for it. */
   clear(): void;
 }
 
 export function createKeyedQueue<K>(): KeyedQueue<K> {
   const last = new Map<K, Promise<unknown>>();
 
-  function enter<T>(keys: readonly K[], result: Promise<T>): Promise<T> {
+  function track<T>(keys: readonly K[], result: Promise<T>): Promise<T> {
     for (const key of keys) last.set(key, result);
-    const leave = (): void => {
+    const untrack = (): void => {
       for (const key of keys) if (last.get(key) === result) last.delete(key);
     };
-    result.then(leave, leave);
+    result.then(untrack, untrack);
     return result;
   }
 
@@ -26,11 +26,11 @@ export function createKeyedQueue<K>(): KeyedQueue<K> {
     clear: () => last.clear(),
     run(key, work) {
       const before = last.get(key);
-      return enter([key], before === undefined ? work() : before.then(work, work));
+      return track([key], before === undefined ? work() : before.then(work, work));
     },
     runAll(keys, work) {
       const before = keys.map(async (key) => last.get(key));
-      return enter(keys, Promise.allSettled(before).then(work));
+      return track(keys, Promise.allSettled(before).then(work));
     },
   };
 }

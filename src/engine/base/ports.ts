@@ -11,7 +11,7 @@ import type { Runner } from "../../ports/runner.ts";
 import type { Store } from "../../ports/store.ts";
 import type { Types } from "../../ports/types.ts";
 
-/** The world as the engine knows it: everything that is not a decision of its own. */
+/** The engine's only access to the outside world. */
 export interface EnginePorts {
   readonly clock: Clock;
   readonly random: Random;
@@ -26,7 +26,7 @@ export interface EnginePorts {
   readonly host: () => HostStatus;
 }
 
-/** What a node is, fixed for its life. */
+/** Settings that are fixed while the node runs. */
 export interface EngineOptions {
   readonly nodeId: NodeId;
   readonly name: string;
@@ -35,28 +35,27 @@ export interface EngineOptions {
   readonly slots: number;
   /** The features that this node supports (see core/features.ts). */
   readonly features: readonly string[];
-  /** Addresses by which the cluster may be found, beside those that are known from before. */
+  /** Peer addresses to dial in addition to those in the address book. */
   readonly seeds: readonly string[];
-  /** The part of the daemon's own environment that tasks get. */
+  /** The variables of the daemon's environment that tasks inherit. */
   readonly baseEnvironment: Readonly<Record<string, string>>;
   /** Absolute path of the directory under which tasks run. */
   readonly resultsDirectory: string;
-  /** The largest file that is taken with a task. */
+  /** Size limit for each uploaded file. */
   readonly uploadBytesMax: number;
-  /** What the two logs of an attempt may take together; their middle is freed past it. */
+  /** Size limit for an attempt's two logs together. Beyond it, their middle is cut out. */
   readonly logBytesMax: number;
-  /** For ended tasks whose type says nothing of it. */
+  /** Applies to ended tasks whose type does not set its own retention. */
   readonly retention: NodeRetention;
-  /** Process id of the daemon. */
   readonly daemonPid: number;
   readonly version: VersionInfo;
-  /** The word that lets another machine join this node's cluster. */
+  /** Returns the token with which another machine can join this cluster. */
   readonly joinToken: () => string;
   /** Effective configuration for `/config/`, secrets already masked. */
   readonly config: Readonly<Record<string, unknown>>;
 }
 
-/** Known once REST listens: what tasks are told to call back. */
+/** The REST address that tasks use to call the node. Known once the server is listening. */
 export interface ServedAt {
   readonly url: string;
   readonly port: number;

@@ -13,7 +13,7 @@ export type Phase = "loading" | "ready" | "storeless" | "stopping";
 /** The state of this run of the node that every module depends on. */
 export interface Session {
   phase: Phase;
-  /** Why writes fail, while they do. */
+  /** The cause of the store failure, until the store has recovered. */
   storeProblem: string | undefined;
   /** Increases at each start. With `seq` it numbers this node's tasks uniquely. */
   boot: number;
@@ -54,7 +54,7 @@ export function canSettle({ phase }: Session): boolean {
   return phase === "ready" || phase === "stopping";
 }
 
-/** The address that started tasks call back; undefined while no task may start. */
+/** The REST address to give to new attempts, or undefined while no task may start. */
 export function startsFrom({ phase, isRecovered, served }: Session): ServedAt | undefined {
   return phase === "ready" && isRecovered ? served : undefined;
 }
@@ -98,7 +98,7 @@ export function storeUnavailable(
 ): BlanketError {
   return new BlanketError(
     "STORE_UNAVAILABLE",
-    `${name} can't store anything now: ${storeProblem?.replace(/\.$/, "") ?? "it is starting"}; running tasks go on, try again in a while.`,
+    `${name} cannot write to its store: ${storeProblem?.replace(/\.$/, "") ?? "the node is starting"}. Running tasks continue; try again later.`,
   );
 }
 

@@ -1,11 +1,12 @@
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 
-/** Places for those who read logs and events on and on. */
+/** Limits the number of open log and event streams. */
 export interface StreamSlots {
   /**
-   * Takes one; what it gives returns that place, once. A reader that goes away before it has begun
-   * never comes to an end, so that its signal returns the place, too. @throws STREAMS_TOO_MANY
+   * Takes a slot and returns an idempotent function that releases it. Aborting `signal` also
+   * releases it, because a stream that is never read never runs its cleanup.
+   * @throws STREAMS_TOO_MANY
    */
   take(signal: AbortSignal): () => void;
 }
@@ -18,19 +19,19 @@ export function createStreamSlots(): StreamSlots {
       if (open >= streamsMax) {
         throw new BlanketError(
           "STREAMS_TOO_MANY",
-          `${streamsMax} logs and event streams are being followed already; close one, or try again later.`,
+          `the limit of ${streamsMax} open log and event streams has been reached; close one, or try again later.`,
           { streamsMax },
         );
       }
       let isTaken = !signal.aborted;
       if (isTaken) open += 1;
-      const giveBack = (): void => {
-        signal.removeEventListener("abort", giveBack);
+      const release = (): void => {
+        signal.removeEventListener("abort", release);
         if (isTaken) open -= 1;
         isTaken = false;
       };
-      signal.addEventListener("abort", giveBack);
-      return giveBack;
+      signal.addEventListener("abort", release);
+      return release;
     },
   };
 }

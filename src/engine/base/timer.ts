@@ -1,17 +1,17 @@
 import type { Clock } from "../../ports/clock.ts";
 
-/** One call that is due some time; setting it again replaces what was set before. */
+/** A single pending callback. Setting it again replaces the previous one. */
 export interface Timer {
-  set(delayMs: number, act: () => void): void;
+  set(delayMs: number, callback: () => void): void;
   clear(): void;
 }
 
 export function createTimer(clock: Clock): Timer {
   let cancel: (() => void) | undefined;
   return {
-    set(delayMs, act) {
+    set(delayMs, callback) {
       cancel?.();
-      cancel = clock.after(delayMs, act);
+      cancel = clock.after(delayMs, callback);
     },
     clear() {
       cancel?.();

@@ -10,22 +10,22 @@ import type { Clock } from "../../ports/clock.ts";
 import type { Members } from "../membership/members.ts";
 import type { RecordChange } from "../replica/replica.ts";
 
-/** What has happened lately, whether anybody listens or not: who comes later may want to go on. */
+/** Recent cluster events, recorded even without listeners so that a reader can resume later. */
 export interface Feed {
   readonly ring: EventRing;
-  /** A record that users are shown from now on. */
+  /** Emits the events for a record change that has become visible to users. */
   onPublished(change: Pick<RecordChange, "record" | "before">): void;
   progressed(id: TaskId, progress: Progress): void;
-  /** Tasks have changed, or may have, without a word here: readers are told of a gap. */
+  /** Reports a gap to readers, because tasks may have changed without an event. */
   interrupt(): void;
-  /** Calls back at each new event, until the returned function is called. */
-  listen(heard: () => void): () => void;
+  /** Calls `listener` after new events or a gap. Returns a function that unsubscribes. */
+  listen(listener: () => void): () => void;
 }
 
 export interface FeedDeps {
   readonly self: NodeId;
   readonly clock: Clock;
-  /** What this node learns as it joins has happened long ago. */
+  /** Records received during the first sync are history, so they emit no events. */
   isSyncing(): boolean;
   readonly members: Members;
 }
@@ -39,11 +39,11 @@ export function createFeed({ self, clock, isSyncing, members }: FeedDeps): Feed 
     if (events.length === 0) return;
     const at = clock.now();
     for (const event of events) ring.add({ at, event });
-    wake();
+    notify();
   }
 
-  function wake(): void {
-    for (const heard of listeners) heard();
+  function notify(): void {
+    for (const listener of listeners) listener();
   }
 
   members.onChange(() => {
@@ -52,7 +52,7 @@ export function createFeed({ self, clock, isSyncing, members }: FeedDeps): Feed 
       const after = { name: member.name, status, groups: member.groups };
       if (before?.groups === after.groups && before.status === status) continue;
       known.set(member.id, after);
-      // That this node has begun to run is no news to those who ask it.
+      // Skip this node's own arrival: its clients already know that it is running.
       if (before !== undefined || member.id !== self) add(memberEvents(before, after));
     }
   });
@@ -67,11 +67,11 @@ export function createFeed({ self, clock, isSyncing, members }: FeedDeps): Feed 
       add([{ event: "task:progress", id, progress: percent, note }]),
     interrupt() {
       ring.clear();
-      wake();
+      notify();
     },
-    listen(heard) {
-      listeners.add(heard);
-      return () => listeners.delete(heard);
+    listen(listener) {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
     },
   };
 }

@@ -6,7 +6,7 @@ import type { StoreOperation } from "../../ports/store.ts";
 type TaskNumber = Pick<TaskRecord, "origin" | "boot" | "seq">;
 
 /**
- * Tombstones of deleted and abandoned tasks, kept for ever as intervals of each origin's task
+ * Tombstones of deleted and abandoned tasks, kept forever as intervals of each origin's task
  * numbers, so that no node can bring such a task back.
  */
 export interface GoneNumbers {

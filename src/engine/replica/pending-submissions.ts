@@ -4,8 +4,8 @@ import type { Store, StoreOperation } from "../../ports/store.ts";
 import type { Replica } from "./replica.ts";
 
 /**
- * Submissions under keys that nobody can decide about now: they are kept here, on disk and in the
- * lists of this node alone, until it is known which task the key makes.
+ * Submissions whose idempotency key cannot be decided yet. Only this node stores and lists them,
+ * until the voters decide which task the key creates.
  */
 export interface PendingSubmissions {
   has(id: TaskId): boolean;
@@ -13,9 +13,9 @@ export interface PendingSubmissions {
   all(): readonly TaskRecord[];
   /** @throws STORE_UNAVAILABLE */
   keep(draft: TaskRecord, reason: string): Promise<void>;
-  /** As read from disk. */
+  /** Restores a submission that was read from disk. */
   load(draft: TaskRecord): void;
-  /** It is known now, or nobody wants it any more; the writes that make it so on disk. */
+  /** Forgets a decided or withdrawn submission, and returns the writes that delete it. */
   drop(id: TaskId): readonly StoreOperation[];
   reset(): void;
 }
@@ -23,7 +23,7 @@ export interface PendingSubmissions {
 export function createPendingSubmissions(store: Store, replica: Replica): PendingSubmissions {
   const pending = new Map<TaskId, { readonly draft: TaskRecord; readonly reason: string }>();
 
-  function hold(draft: TaskRecord, reason: string): void {
+  function add(draft: TaskRecord, reason: string): void {
     pending.set(draft.id, { draft, reason });
     replica.rows.put(draft);
   }
@@ -33,10 +33,10 @@ export function createPendingSubmissions(store: Store, replica: Replica): Pendin
     reasonFor: (id) => pending.get(id)?.reason,
     all: () => [...pending.values()].map(({ draft }) => draft),
     async keep(draft, reason) {
-      hold(draft, reason);
+      add(draft, reason);
       await store.write([{ kind: "put", table: "pending", key: draft.id, value: draft }]);
     },
-    load: (draft) => hold(draft, "this node has restarted since"),
+    load: (draft) => add(draft, "its key was still undecided when this node restarted"),
     drop(id) {
       if (!pending.delete(id)) return [];
       replica.rows.remove(id);

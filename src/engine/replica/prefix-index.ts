@@ -1,34 +1,33 @@
 import type { TaskId } from "../../core/ids.ts";
 
-/** Ids findable by how they begin. */
 export interface PrefixIndex {
   add(id: TaskId): void;
   remove(id: TaskId): void;
-  /** Ids that begin so, `limit` at most. */
+  /** Up to `limit` ids that start with `prefix`. */
   find(prefix: string, limit: number): readonly TaskId[];
   clear(): void;
 }
 
-/** 4,096 drawers: some 25 ids in each where there are 100,000. */
-const drawerDigits = 3;
+/** 4,096 buckets, which hold about 25 ids each at 100,000 tasks. */
+const bucketDigits = 3;
 
 export function createPrefixIndex(): PrefixIndex {
-  const drawers = new Map<string, TaskId[]>();
+  const buckets = new Map<string, TaskId[]>();
   return {
     add(id) {
-      const key = id.slice(0, drawerDigits);
-      const ids = drawers.get(key);
-      if (ids === undefined) drawers.set(key, [id]);
+      const key = id.slice(0, bucketDigits);
+      const ids = buckets.get(key);
+      if (ids === undefined) buckets.set(key, [id]);
       else ids.push(id);
     },
     remove(id) {
-      const ids = drawers.get(id.slice(0, drawerDigits)) ?? [];
+      const ids = buckets.get(id.slice(0, bucketDigits)) ?? [];
       const index = ids.indexOf(id);
       if (index >= 0) ids.splice(index, 1);
     },
     find(prefix, limit) {
       const found: TaskId[] = [];
-      for (const ids of candidates(drawers, prefix)) {
+      for (const ids of candidates(buckets, prefix)) {
         for (const id of ids) {
           if (id.startsWith(prefix)) found.push(id);
           if (found.length >= limit) return found;
@@ -36,17 +35,17 @@ export function createPrefixIndex(): PrefixIndex {
       }
       return found;
     },
-    clear: () => drawers.clear(),
+    clear: () => buckets.clear(),
   };
 }
 
 function* candidates(
-  drawers: ReadonlyMap<string, readonly TaskId[]>,
+  buckets: ReadonlyMap<string, readonly TaskId[]>,
   prefix: string,
 ): Generator<readonly TaskId[]> {
-  if (prefix.length >= drawerDigits) {
-    yield drawers.get(prefix.slice(0, drawerDigits)) ?? [];
+  if (prefix.length >= bucketDigits) {
+    yield buckets.get(prefix.slice(0, bucketDigits)) ?? [];
     return;
   }
-  for (const [key, ids] of drawers) if (key.startsWith(prefix)) yield ids;
+  for (const [key, ids] of buckets) if (key.startsWith(prefix)) yield ids;
 }

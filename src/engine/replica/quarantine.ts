@@ -6,48 +6,49 @@ import { fitToFrame } from "../base/frame-size.ts";
 import type { EnginePorts } from "../base/ports.ts";
 
 /**
- * Keeps out records that pass their schema, and that this version fails at all the same. On disk
- * such a one would spoil each frame that it travels in, on every node (PROTOCOL section 4).
+ * Rejects records that pass their schema but that this version cannot process. If stored, such a
+ * record would break every frame that carries it, on every node.
+ * @see docs/protocol.md, "Data from newer versions"
  */
 export interface Quarantine {
-  /** Whether the record may be taken in; one that may not is counted and logged, once. */
+  /** Whether the record may be stored. A rejected task is counted and logged once. */
   admits(record: TaskRecord): boolean;
-  /** Whether the last that was heard of the task was kept out. */
+  /** Whether the most recently received record of the task was rejected. */
   has(id: TaskId): boolean;
   ids(): readonly TaskId[];
-  /** Whether a key has made one of them: then this node does not know all keys that are used. */
+  /** Whether a quarantined task has a key. If so, this node does not know all keys in use. */
   hasKeyed(): boolean;
 }
 
 export function createQuarantine({ log, metrics }: EnginePorts): Quarantine {
-  const kept = new Map<TaskId, { readonly isKeyed: boolean }>();
+  const quarantined = new Map<TaskId, { readonly isKeyed: boolean }>();
 
-  function keepOut({ id, decided }: TaskRecord, error: unknown): void {
-    if (kept.has(id) || kept.size >= limits.quarantinedMax) return;
-    kept.set(id, { isKeyed: decided.spec.key !== undefined });
-    log.error("a record can't be handled, and is kept out", { task: id, error });
+  function add({ id, decided }: TaskRecord, error: unknown): void {
+    if (quarantined.has(id) || quarantined.size >= limits.quarantinedMax) return;
+    quarantined.set(id, { isKeyed: decided.spec.key !== undefined });
+    log.error("quarantined a record that this version cannot process", { task: id, error });
     metrics.count("records_quarantined_total");
   }
 
   return {
     admits(record) {
       try {
-        rehearse(record);
+        dryRun(record);
       } catch (error) {
-        keepOut(record, error);
+        add(record, error);
         return false;
       }
-      kept.delete(record.id);
+      quarantined.delete(record.id);
       return true;
     },
-    has: (id) => kept.has(id),
-    ids: () => [...kept.keys()],
-    hasKeyed: () => [...kept.values()].some(({ isKeyed }) => isKeyed),
+    has: (id) => quarantined.has(id),
+    ids: () => [...quarantined.keys()],
+    hasKeyed: () => [...quarantined.values()].some(({ isKeyed }) => isKeyed),
   };
 }
 
-/** What is done with all of a record, also with the fields that no schema here has looked at. */
-function rehearse(record: TaskRecord): void {
+/** Runs the operations that read the whole record, including fields that no schema checked. */
+function dryRun(record: TaskRecord): void {
   recordDigest(record);
   fitToFrame(record);
 }

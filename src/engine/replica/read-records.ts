@@ -8,7 +8,7 @@ interface ReadRecordsDeps {
   readonly replica: Replica;
 }
 
-/** Those of these tasks that are on disk here, removed ones too, as they are there. */
+/** Reads the stored records of these tasks, including removed ones. Skips unknown ids. */
 export async function readRecords(
   { replica, ports }: ReadRecordsDeps,
   ids: readonly TaskId[],

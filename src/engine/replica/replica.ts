@@ -8,95 +8,101 @@ import { resolveId } from "./resolve-id.ts";
 import { createTaskIndex, type Row, type TaskIndex } from "./task-index.ts";
 import { createWatchers, type Watchers } from "./watchers.ts";
 
-/** A task that is changing or may change: what the next change starts from, and what is on disk. */
+/** A task that is held in memory because it is changing or may change. */
 export interface LiveTask {
   readonly id: TaskId;
-  /** As it will stand once everything that was asked of the store is on disk. */
+  /** The record including unfinished writes. The next change builds on it. */
   working: TaskRecord;
-  /** As it is on disk, which is all that anybody is told; undefined before its first write. */
+  /** The record on disk, and the only one reported to others. Undefined until the first write. */
   published: TaskRecord | undefined;
-  /** Resolves when the last write asked for is on disk. */
+  /** Resolves when the most recent write is on disk. */
   committed: Promise<void>;
-  /** Writes on their way: until they are there it stays in memory, closed or not. */
+  /** Number of unfinished writes. They keep the task in memory even if it is closed. */
   pending: number;
 }
 
-/** A record that is on disk now. */
+/** A record that has just been written to disk. */
 export interface RecordChange {
   readonly record: TaskRecord;
-  /** What was there before; undefined where the task is new here. */
+  /** Undefined if the task is new to this node. */
   readonly before: TaskRecord | undefined;
   readonly source: ChangeSource;
 }
 
 /**
- * Where a change comes from: `local` is what this node had decided, `quorum-read` what it learnt from the
- * voters, and `peer` what another node told, which is no news to the others.
+ * - `local`: this node proposed the change
+ * - `quorum-read`: this node learned it by reading the register
+ * - `peer`: another node sent it, so it is not broadcast again
  */
 export type ChangeSource = "local" | "quorum-read" | "peer";
 
-/** How a record is written. */
 export interface CommitOptions {
-  /** Go to disk in the same batch. */
+  /** Further operations to write in the same batch. */
   readonly more?: readonly StoreOperation[];
-  /** `local` unless it is named. */
+  /** Defaults to `local`. */
   readonly source?: ChangeSource;
 }
 
-/** The tasks that this node knows: live ones whole, closed ones as rows, the rest on disk. */
+/**
+ * This node's copy of all tasks. Live tasks are held in memory in full. Closed tasks have an index
+ * row, and their records are read from disk on demand.
+ */
 export interface Replica {
   readonly rows: TaskIndex;
-  /** Removed tasks that wait for their retention, with when they ended (unix milliseconds). */
+  /** Removed tasks awaiting deletion, with the time that each ended (Unix milliseconds). */
   readonly removed: Map<TaskId, number>;
-  /** Tasks of which the disk holds what can't be believed. */
+  /** Tasks whose stored record is damaged. */
   readonly damaged: Set<TaskId>;
   live(id: TaskId): LiveTask | undefined;
   liveTasks(): Iterable<LiveTask>;
   liveCount(): number;
-  /** Takes in a task that is about to be written, or one that was read at start. */
+  /** Makes a task live: either a new one that is about to be written, or one read at startup. */
   begin(record: TaskRecord): LiveTask;
   /**
-   * The task for a change, also a closed one, read from disk; `rest` lets go of it where no change
-   * came of it. @throws RECORD_DAMAGED
+   * Makes a task live so that it can be changed, reading it from disk if it is closed. Call `rest`
+   * if no change follows.
+   * @throws RECORD_DAMAGED
    */
   revive(id: TaskId): Promise<LiveTask | undefined>;
+  /** Evicts a closed or removed task from the live set, unless a write or a hold needs it. */
   rest(task: LiveTask): void;
-  /** Whatever becomes of the task, once in memory it stays there until `work` is over. */
+  /** Prevents the task's eviction until `work` settles, even if it closes. Does not load it. */
   hold<T>(id: TaskId, work: () => Promise<T>): Promise<T>;
-  /** A task whose first write failed never happened. */
+  /** Discards a live task, for example because its first write failed. */
   forget(id: TaskId): void;
   /**
-   * Makes `record` what the next change starts from, writes it, and shows it once it is on disk.
+   * Sets `working` to `record`, writes it, and publishes it once it is on disk.
    * @throws STORE_UNAVAILABLE
    */
   commit(task: LiveTask, record: TaskRecord, options?: CommitOptions): Promise<void>;
-  /** Shows `record` once it is written; what the next change starts from stays as it is. */
+  /** Publishes `record` once `written` resolves. Does not change `working`. */
   settle(
     task: LiveTask,
     record: TaskRecord,
     written: Promise<unknown>,
     source?: ChangeSource,
   ): Promise<void>;
-  /** Shows facts that came without a write: they are repeated by whoever told them. */
+  /** Publishes without a write. Only for facts that their source repeats after a restart. */
   publish(task: LiveTask, record: TaskRecord): void;
-  /** The record as it is on disk, also of closed and removed tasks. @throws RECORD_DAMAGED */
+  /** The stored record, even if the task is closed or removed. @throws RECORD_DAMAGED */
   fetch(id: TaskId): Promise<TaskRecord | undefined>;
   /**
-   * The one task whose id begins so; one whose record is damaged where there is no other, which
-   * whoever fetches it is told. @throws TASK_UNKNOWN, ID_AMBIGUOUS
+   * Resolves an id or a unique prefix. Matches a damaged task only if no other matches, so that
+   * fetching it reports the damage.
+   * @throws TASK_UNKNOWN, ID_AMBIGUOUS
    */
   resolve(idOrPrefix: string): TaskId;
   /** Whether a closed or removed task is past its retention. */
   isOver(id: TaskId, now: number): boolean;
-  /** A removed task is shown no longer. */
+  /** Takes a removed task out of the index and adds it to `removed`. */
   hide(record: TaskRecord): void;
-  /** Drops a collected task from memory. */
+  /** Drops a deleted task from the index and from `removed`. */
   drop(id: TaskId): void;
-  /** Tells of each new record of the task that is shown. */
+  /** Subscribes to the published records of one task. */
   readonly watch: Watchers["watch"];
-  /** Tells of each record that has come to disk, of whatever task. */
+  /** Subscribes to completed writes of all tasks. */
   onPublished(listener: (change: RecordChange) => void): void;
-  /** Tells what is known now of each task that is watched: what it became may have been missed. */
+  /** Sends every watcher its task's current record, in case it missed a change. */
   renotify(): Promise<void>;
   reset(): void;
 }
@@ -107,9 +113,9 @@ interface State {
   readonly removed: Map<TaskId, number>;
   readonly damaged: Set<TaskId>;
   readonly tasks: Map<TaskId, LiveTask>;
-  /** Closed tasks whose records are still in memory, the oldest first. */
+  /** Closed tasks whose records are still cached, oldest first. */
   readonly recent: TaskId[];
-  /** How many works need the task in memory. */
+  /** Number of active `hold` calls for each task. */
   readonly holds: Map<TaskId, number>;
   readonly watchers: Watchers;
   readonly listeners: ((change: RecordChange) => void)[];
@@ -163,7 +169,7 @@ export function createReplica(store: Store): Replica {
     },
     watch: watchers.watch,
     onPublished: (listener) => void state.listeners.push(listener),
-    // What can't be believed is told to nobody; those who wait for it wait on.
+    // Skip damaged records. Their watchers keep waiting.
     renotify: () =>
       watchers.renotify(async (id) => (damaged.has(id) ? undefined : fetch(state, id))),
     reset() {
@@ -184,8 +190,8 @@ function begin({ tasks }: State, record: TaskRecord): LiveTask {
 async function revive(state: State, id: TaskId): Promise<LiveTask | undefined> {
   const { tasks } = state;
   const record = tasks.has(id) ? undefined : await fetch(state, id);
-  const there = tasks.get(id);
-  if (there !== undefined || record === undefined) return there;
+  const existing = tasks.get(id);
+  if (existing !== undefined || record === undefined) return existing;
   const task = begin(state, record);
   task.published = record;
   return task;
@@ -198,13 +204,13 @@ async function fetch({ store, rows, tasks }: State, id: TaskId): Promise<TaskRec
 
 function hold<T>(state: State, id: TaskId, work: () => Promise<T>): Promise<T> {
   state.holds.set(id, (state.holds.get(id) ?? 0) + 1);
-  return work().finally(() => letGo(state, id));
+  return work().finally(() => releaseHold(state, id));
 }
 
-function letGo(state: State, id: TaskId): void {
+function releaseHold(state: State, id: TaskId): void {
   const { holds, tasks } = state;
-  const left = (holds.get(id) ?? 1) - 1;
-  if (left > 0) return void holds.set(id, left);
+  const remaining = (holds.get(id) ?? 1) - 1;
+  if (remaining > 0) return void holds.set(id, remaining);
   holds.delete(id);
   const task = tasks.get(id);
   if (task !== undefined) rest(state, task);
@@ -216,10 +222,10 @@ function rest({ tasks, holds, recent, rows }: State, task: LiveTask): void {
   if (!isClosed || pending > 0 || holds.has(id) || tasks.get(id) !== task) return;
   tasks.delete(id);
   recent.push(id);
-  if (recent.length > limits.recentRecordsMax) release(rows.get(recent.shift() ?? id));
+  if (recent.length > limits.recentRecordsMax) evictRecord(rows.get(recent.shift() ?? id));
 }
 
-function release(row: Row | undefined): void {
+function evictRecord(row: Row | undefined): void {
   if (row !== undefined && row.finishedAt > 0) row.record = undefined;
 }
 
@@ -235,10 +241,10 @@ function settle(
     () => {
       task.pending -= 1;
       const before = task.published;
-      const whole = withStarts(record, before);
-      if (whole.removed) hide(state, whole);
-      else publish(state, task, whole);
-      for (const listener of state.listeners) listener({ record: whole, before, source });
+      const complete = withStarts(record, before);
+      if (complete.removed) hide(state, complete);
+      else publish(state, task, complete);
+      for (const listener of state.listeners) listener({ record: complete, before, source });
     },
     (error: unknown) => {
       task.pending -= 1;
@@ -248,7 +254,7 @@ function settle(
   return task.committed;
 }
 
-/** Starts are shown before they are stored: a version that was on its way may not know of one. */
+/** Starts can be published before they are stored, so an earlier write may lack one. */
 function withStarts(record: TaskRecord, published: TaskRecord | undefined): TaskRecord {
   if (published === undefined || published.started === record.started) return record;
   return { ...record, started: newestAttempts({ ...published.started, ...record.started }) };

@@ -7,45 +7,42 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState, type TaskState } from "../../core/task/state.ts";
 import { createPrefixIndex, type PrefixIndex } from "./prefix-index.ts";
 
-/** Where a task is filed: open and claimed ones by phase, closed ones by their final state. */
+/** Open and claimed tasks are grouped by phase, and closed tasks by their final state. */
 export type Bucket = "open" | "claimed" | TaskState;
 
-/** What memory keeps of every task; the record itself only while it is open or recent. */
+/** The in-memory summary of a task. `record` is set only for live or recently closed tasks. */
 export interface Row {
   readonly id: TaskId;
   readonly createdAt: number;
-  /** Unix milliseconds; 0 while it is not closed. */
+  /** Unix milliseconds, or 0 if the task is not closed. */
   readonly finishedAt: number;
-  /** Unix milliseconds: when a closed task is past its retention. */
+  /** When a closed task's retention ends, in Unix milliseconds. */
   readonly leavesAt: number;
   readonly bucket: Bucket;
   readonly type: string;
   readonly tags: readonly string[];
   readonly owner: NodeId | undefined;
-  /** Hashes of its uploads, which stay as long as the task is known. */
+  /** Hashes of the task's uploads, which are kept as long as the task is. */
   readonly blobs: readonly string[];
   record: TaskRecord | undefined;
 }
 
-/** All tasks of the replica, findable by id, by prefix and, oldest first, by bucket. */
+/** Indexes the replica's tasks by id, by id prefix and by bucket. Buckets list oldest first. */
 export interface TaskIndex {
   get(id: TaskId): Row | undefined;
   put(record: TaskRecord): Row;
-  /** Takes in a record read at start, out of order until `loaded`; closed ones stay on disk. */
+  /** Adds a task at startup, without caching a closed record. Call `loaded` after the last. */
   load(id: TaskId, record: TaskRecord): void;
-  /** Puts what was loaded in order, once for all. */
+  /** Sorts all loaded rows into their buckets in one pass. */
   loaded(): void;
   remove(id: TaskId): void;
-  /** Ids that begin so, `limit` at most. */
+  /** Up to `limit` ids that start with `prefix`. */
   byPrefix(prefix: string, limit: number): readonly TaskId[];
   bucket(bucket: Bucket): readonly Row[];
-  /**
-   * Index of the first row of a bucket created at or after this time; of those created right then,
-   * the first whose id is not before `id`.
-   */
+  /** Position of the bucket's first row that sorts at or after (`createdAt`, `id`). */
   firstSince(bucket: Bucket, createdAt: number, id?: string): number;
   buckets(): readonly Bucket[];
-  /** Every upload that a known task names. */
+  /** Hashes of all uploads that indexed tasks refer to. */
   blobs(): ReadonlySet<string>;
   size(): number;
   clear(): void;
@@ -56,15 +53,15 @@ interface State {
   readonly lists: Map<Bucket, SortedList<Row>>;
   readonly prefixes: PrefixIndex;
   readonly unordered: Row[];
-  /** Equal tag lists, type names and owners are kept once: most tasks of a type share them. */
-  readonly texts: Map<string, readonly string[]>;
+  /** Interned tag lists, type names and owners, which most tasks of a type have in common. */
+  readonly interned: Map<string, readonly string[]>;
 }
 
 export function createTaskIndex(): TaskIndex {
   const rows = new Map<TaskId, Row>();
   const lists = new Map<Bucket, SortedList<Row>>();
   const prefixes = createPrefixIndex();
-  const state: State = { rows, lists, prefixes, unordered: [], texts: new Map() };
+  const state: State = { rows, lists, prefixes, unordered: [], interned: new Map() };
   return {
     get: (id) => rows.get(id),
     put: (record) => put(state, record),
@@ -109,8 +106,8 @@ function put(state: State, record: TaskRecord): Row {
 }
 
 /**
- * The id is given apart: the one within a decoded record is a slice of the whole record's text,
- * and would keep all of that in memory.
+ * Takes the id separately because `record.id` is a slice of the decoded record's string, and would
+ * keep that whole string in memory.
  */
 function load(state: State, id: TaskId, record: TaskRecord): void {
   const row = { ...rowOf(state, record), id };
@@ -158,8 +155,8 @@ function rowOf(state: State, record: TaskRecord): Row {
     finishedAt: finishedAt(record),
     leavesAt: leavesAt(record),
     bucket: bucketOf(value, record),
-    type: sharedText(state, spec.type),
-    tags: shared(state, userTags(spec.tags)),
+    type: internString(state, spec.type),
+    tags: intern(state, userTags(spec.tags)),
     owner: ownerOf(state, value),
     blobs: spec.files.length === 0 ? noBlobs : spec.files.map((file) => file.sha256),
     record,
@@ -168,23 +165,23 @@ function rowOf(state: State, record: TaskRecord): Row {
 
 function ownerOf(state: State, value: Value): NodeId | undefined {
   const owner = value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined;
-  return owner === undefined ? undefined : sharedText(state, owner);
+  return owner === undefined ? undefined : internString(state, owner);
 }
 
 const noBlobs: readonly string[] = [];
 
-/** Distinct lists that are remembered; a store with more of them shares less. */
-const sharedMax = 10_000;
+/** Size limit of the intern table. Values beyond it are not shared. */
+const internedMax = 10_000;
 
-function sharedText<T extends string>(state: State, text: T): T {
-  return shared(state, [text])[0] as T;
+function internString<T extends string>(state: State, text: T): T {
+  return intern(state, [text])[0] as T;
 }
 
-function shared({ texts }: State, values: readonly string[]): readonly string[] {
+function intern({ interned }: State, values: readonly string[]): readonly string[] {
   const key = values.join("\n");
-  const there = texts.get(key);
-  if (there !== undefined) return there;
-  if (texts.size < sharedMax) texts.set(key, values);
+  const existing = interned.get(key);
+  if (existing !== undefined) return existing;
+  if (interned.size < internedMax) interned.set(key, values);
   return values;
 }
 

@@ -1,12 +1,12 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 
-/** Who wants to know of each new record of a task. */
+/** Subscriptions to the records of individual tasks. */
 export interface Watchers {
-  /** Calls back at each new record until the returned function is called. */
-  watch(id: TaskId, seen: (record: TaskRecord) => void): () => void;
+  /** Calls `listener` with each new record. Returns a function that unsubscribes. */
+  watch(id: TaskId, listener: (record: TaskRecord) => void): () => void;
   notify(record: TaskRecord): void;
-  /** Tells what `fetch` gives of each task that is watched. */
+  /** Fetches the record of each watched task and sends it to the task's listeners. */
   renotify(fetch: (id: TaskId) => Promise<TaskRecord | undefined>): Promise<void>;
 }
 
@@ -14,15 +14,15 @@ export function createWatchers(): Watchers {
   const watchers = new Map<TaskId, Set<(record: TaskRecord) => void>>();
 
   function notify(record: TaskRecord): void {
-    for (const seen of watchers.get(record.id) ?? []) seen(record);
+    for (const listener of watchers.get(record.id) ?? []) listener(record);
   }
 
   return {
-    watch(id, seen) {
+    watch(id, listener) {
       const set = watchers.get(id) ?? new Set();
-      watchers.set(id, set.add(seen));
+      watchers.set(id, set.add(listener));
       return () => {
-        set.delete(seen);
+        set.delete(listener);
         if (set.size === 0) watchers.delete(id);
       };
     },
