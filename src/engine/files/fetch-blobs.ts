@@ -12,9 +12,9 @@ interface FetchBlobsDeps {
 }
 
 /**
- * Brings the uploads of a task that are not here from the nodes that may have them, the likely ones
- * first. Gives those that may have what is still missing: they are away, or gave no clear answer.
- * What nobody has is left for the task's directory to miss, which says so.
+ * Fetches missing uploads from other nodes, trying the `likely` ones first. Returns the nodes that
+ * might have a file that is still missing, because they were unreachable or the transfer failed. A
+ * file that no node has is not an error here: preparing the task's directory reports it.
  */
 export async function fetchBlobs(
   deps: FetchBlobsDeps,
@@ -23,11 +23,11 @@ export async function fetchBlobs(
 ): Promise<readonly NodeId[]> {
   const nodes = new Set([...likely, ...deps.members.others()]);
   nodes.delete(deps.options.nodeId);
-  const unheard = new Set<NodeId>();
+  const unreachable = new Set<NodeId>();
   for (const file of wanted) {
-    for (const node of await fetchBlob(deps, file, [...nodes])) unheard.add(node);
+    for (const node of await fetchBlob(deps, file, [...nodes])) unreachable.add(node);
   }
-  return [...unheard];
+  return [...unreachable];
 }
 
 async function fetchBlob(
@@ -37,29 +37,29 @@ async function fetchBlob(
 ): Promise<readonly NodeId[]> {
   const { ports, members } = deps;
   if (await ports.files.hasBlob(file.sha256)) return [];
-  const unheard: NodeId[] = [];
+  const unreachable: NodeId[] = [];
   for (const node of nodes) {
-    const found = members.isAlive(node) ? await fetchFrom(deps, node, file) : "unsure";
-    if (found === "here") return [];
-    if (found === "unsure" && !members.isRetired(node)) unheard.push(node);
+    const result = members.isAlive(node) ? await fetchFrom(deps, node, file) : "unknown";
+    if (result === "stored") return [];
+    if (result === "unknown" && !members.isRetired(node)) unreachable.push(node);
   }
-  return unheard;
+  return unreachable;
 }
 
 async function fetchFrom(
   { ports }: FetchBlobsDeps,
   node: NodeId,
   { sha256, sizeBytes }: FileReference,
-): Promise<"here" | "absent" | "unsure"> {
+): Promise<"stored" | "absent" | "unknown"> {
   const reader = new AbortController();
   try {
     const { head, body } = await requestBulk(ports, node, { kind: "blob", sha256 }, reader);
     if (head !== ("bytes" satisfies BulkAnswer)) return "absent";
     const stored = await ports.files.storeBlob(body, sizeBytes);
-    return stored.sha256 === sha256 ? "here" : "absent";
+    return stored.sha256 === sha256 ? "stored" : "absent";
   } catch (error) {
-    ports.log.info("an upload could not be fetched", { node, sha256, error });
-    return "unsure";
+    ports.log.info("failed to fetch an upload", { node, sha256, error });
+    return "unknown";
   } finally {
     reader.abort();
   }

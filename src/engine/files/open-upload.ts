@@ -14,7 +14,7 @@ interface OpenUploadDeps {
 }
 
 /**
- * A file that came with a task, brought here first where only others have it.
+ * Opens a file that was uploaded with a task, fetching it from another node if necessary.
  * @throws FILE_UNKNOWN, NODE_AWAY
  */
 export async function openUpload(
@@ -28,14 +28,11 @@ export async function openUpload(
   if (upload === undefined) throw fileUnknown(path, uploads);
   const { sha256, sizeBytes } = upload;
   await bringUploads(deps, record, [upload]);
-  const read = (start = 0) => from(files.readBlob(sha256), start);
+  const read = (start = 0) => skipBytes(files.readBlob(sha256), start);
   return { kind: "file", sizeBytes, modifiedAt: record.createdAt, read };
 }
 
-/**
- * Has files that came with a task here, wherever they were.
- * @throws NODE_AWAY
- */
+/** Ensures that these uploads are on this node. @throws NODE_AWAY */
 export async function bringUploads(
   deps: OpenUploadDeps,
   record: TaskRecord,
@@ -46,17 +43,19 @@ export async function bringUploads(
     if (await deps.ports.files.hasBlob(sha256)) continue;
     throw new BlanketError(
       "NODE_AWAY",
-      `no node that is there has the file ${path}; try again when more of them are back.`,
+      `no reachable node has the file ${path}; try again when more nodes are reachable.`,
       { path },
     );
   }
 }
 
-/** Without the first `start` bytes. */
-async function* from(chunks: AsyncIterable<Uint8Array>, start: number): AsyncGenerator<Uint8Array> {
-  let left = start;
+async function* skipBytes(
+  chunks: AsyncIterable<Uint8Array>,
+  start: number,
+): AsyncGenerator<Uint8Array> {
+  let remaining = start;
   for await (const chunk of chunks) {
-    if (left < chunk.length) yield chunk.subarray(left);
-    left = Math.max(0, left - chunk.length);
+    if (remaining < chunk.length) yield chunk.subarray(remaining);
+    remaining = Math.max(0, remaining - chunk.length);
   }
 }

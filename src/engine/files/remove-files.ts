@@ -6,7 +6,7 @@ interface RemoveFilesDeps {
   readonly ports: EnginePorts;
 }
 
-/** Removes what a task has left here. What can't be deleted is told, and holds up nothing. */
+/** Deletes a task's files on this node. A failure is logged, not thrown. */
 export async function removeFiles(
   { ports: { files, log } }: RemoveFilesDeps,
   id: TaskId,
@@ -15,7 +15,7 @@ export async function removeFiles(
     await files.remove(id);
     return "removed";
   } catch (error) {
-    log.warn("files of a task could not be deleted", { task: id, reason: errorMessage(error) });
+    log.warn("failed to delete a task's files", { task: id, reason: errorMessage(error) });
     return "left";
   }
 }

@@ -17,7 +17,7 @@ interface ReplicateBlobsDeps {
 /** How long a voter may take to fetch the uploads of a task. */
 const uploadMsMax = 60_000;
 
-/** Has nodes put uploads on their disks; those that have, once `needed` of them do. */
+/** Asks nodes to store uploads. Resolves with those that did, as soon as `needed` have. */
 export function holdFiles(
   { members }: ReplicateBlobsDeps,
   nodes: readonly NodeId[],
@@ -25,12 +25,12 @@ export function holdFiles(
   files: readonly FileReference[],
 ): Promise<readonly NodeId[]> {
   return awaitQuorum(nodes, needed, async (node) => {
-    const answer = await members.rpc.call(node, { kind: "hold", files }, uploadMsMax);
-    return answer?.kind === "done";
+    const response = await members.rpc.call(node, { kind: "hold", files }, uploadMsMax);
+    return response?.kind === "done";
   });
 }
 
-/** Whether a majority of the voters has the uploads that are here, once it was asked to. */
+/** Copies local uploads to the voters, and returns whether a quorum has them. */
 export async function replicateBlobs(
   deps: ReplicateBlobsDeps,
   voters: readonly NodeId[],
@@ -42,8 +42,8 @@ export async function replicateBlobs(
 }
 
 /**
- * Whether a majority of those that are to decide about the task has its uploads, as far as anybody
- * there has them. False also where it was edited meanwhile: it may have got others.
+ * Copies a task's uploads to a quorum of its new voters, skipping files that no reachable node has.
+ * Returns false if that fails, or if the task was edited meanwhile and may have other files.
  */
 export async function moveFiles(
   deps: ReplicateBlobsDeps,
@@ -53,10 +53,10 @@ export async function moveFiles(
   const { value, spec } = task.working.decided;
   if (spec.files.length === 0) return true;
   await fetchBlobs(deps, spec.files, votersOf(task.working));
-  const here: FileReference[] = [];
+  const available: FileReference[] = [];
   for (const file of spec.files) {
-    if (await deps.ports.files.hasBlob(file.sha256)) here.push(file);
+    if (await deps.ports.files.hasBlob(file.sha256)) available.push(file);
   }
-  const isSpread = await replicateBlobs(deps, to, here);
-  return isSpread && task.working.decided.value.specHash === value.specHash;
+  const isReplicated = await replicateBlobs(deps, to, available);
+  return isReplicated && task.working.decided.value.specHash === value.specHash;
 }

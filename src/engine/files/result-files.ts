@@ -18,71 +18,68 @@ interface ResultFilesDeps {
   readonly members: Members;
 }
 
-/** What tasks wrote, wherever they ran. */
+/** The logs and result files of tasks, on whichever node they ran. */
 export type ResultFiles = Pick<
   Files,
   "logSize" | "readLog" | "logHole" | "open" | "pack" | "tarBytes"
 >;
 
-/**
- * Reads logs and results from the node that has them, this one or another, as if all were here.
- * Each call may throw NODE_AWAY.
- */
+/** Reads from local disk, or from the node that has the files. Any call may throw NODE_AWAY. */
 export function createResultFiles(deps: ResultFilesDeps): ResultFiles {
   const { files } = deps.ports;
 
-  /** Undefined where the log is here: then nobody is asked. */
-  async function askLog(
+  /** Returns undefined, without a request, if the log is local. */
+  async function readRemoteLog(
     id: TaskId,
     stream: LogStream,
     attempt: number | undefined,
     part = { offset: 0, bytesMax: 0 },
   ): Promise<Extract<RpcResponse, { kind: "log" }> | undefined> {
-    const node = await nodeOf(deps, id, attempt);
+    const node = await remoteHolder(deps, id, attempt);
     if (node === undefined) return undefined;
-    const question = { kind: "log", id, stream, ...given(attempt), ...part } as const;
-    return callNode(deps, node, question, "log");
+    const request = { kind: "log", id, stream, ...attemptField(attempt), ...part } as const;
+    return callNode(deps, node, request, "log");
   }
 
   return {
     async logSize(id, stream, attempt) {
-      const told = await askLog(id, stream, attempt);
-      return told === undefined ? files.logSize(id, stream, attempt) : told.sizeBytes;
+      const remote = await readRemoteLog(id, stream, attempt);
+      return remote === undefined ? files.logSize(id, stream, attempt) : remote.sizeBytes;
     },
     async readLog(id, stream, offset, bytesMax, attempt) {
-      const told = await askLog(id, stream, attempt, { offset, bytesMax });
-      return told?.bytes ?? files.readLog(id, stream, offset, bytesMax, attempt);
+      const remote = await readRemoteLog(id, stream, attempt, { offset, bytesMax });
+      return remote?.bytes ?? files.readLog(id, stream, offset, bytesMax, attempt);
     },
     async logHole(id, stream, attempt) {
-      const told = await askLog(id, stream, attempt);
-      return told === undefined ? files.logHole(id, stream, attempt) : told.hole;
+      const remote = await readRemoteLog(id, stream, attempt);
+      return remote === undefined ? files.logHole(id, stream, attempt) : remote.hole;
     },
     async open(id, path, attempt) {
-      const node = await nodeOf(deps, id, attempt);
+      const node = await remoteHolder(deps, id, attempt);
       if (node === undefined) return files.open(id, path, attempt);
-      const question = { kind: "results", id, path, ...given(attempt) } as const;
-      const { found } = await callNode(deps, node, question, "results");
+      const request = { kind: "results", id, path, ...attemptField(attempt) } as const;
+      const { found } = await callNode(deps, node, request, "results");
       if (found?.kind !== "file") return found;
       const read = (start = 0) =>
-        readRemote(deps, node, { kind: "result", id, path, ...given(attempt), start });
+        readRemote(deps, node, { kind: "result", id, path, ...attemptField(attempt), start });
       return { ...found, read } satisfies ResultNode;
     },
     async pack(id, attempt) {
-      const node = await nodeOf(deps, id, attempt);
+      const node = await remoteHolder(deps, id, attempt);
       if (node === undefined) return files.pack(id, attempt);
-      const question = { kind: "results", id, path: "", ...given(attempt) } as const;
-      const { found } = await callNode(deps, node, question, "results");
+      const request = { kind: "results", id, path: "", ...attemptField(attempt) } as const;
+      const { found } = await callNode(deps, node, request, "results");
       if (found?.kind !== "directory") return undefined;
-      return readRemote(deps, node, { kind: "archive", id, ...given(attempt) });
+      return readRemote(deps, node, { kind: "archive", id, ...attemptField(attempt) });
     },
     async tarBytes(id, attempt) {
-      const node = await nodeOf(deps, id, attempt);
+      const node = await remoteHolder(deps, id, attempt);
       if (node === undefined) return files.tarBytes(id, attempt);
-      const place = { id, path: "", ...given(attempt) } as const;
-      const question = { kind: "results", ...place, isMeasured: true } as const;
-      // The archive can be had without.
-      const answer = await callNode(deps, node, question, "results").catch(() => undefined);
-      return answer?.tarBytes;
+      const directory = { id, path: "", ...attemptField(attempt) } as const;
+      const request = { kind: "results", ...directory, isMeasured: true } as const;
+      // The size is optional: the tarball can be downloaded without it.
+      const response = await callNode(deps, node, request, "results").catch(() => undefined);
+      return response?.tarBytes;
     },
   };
 }
@@ -95,28 +92,28 @@ async function* readRemote(
   const reader = new AbortController();
   try {
     const { head, body } = await requestBulk(ports, node, request, reader);
-    if (head !== ("bytes" satisfies BulkAnswer)) throw notGiven(members.nameOf(node));
+    if (head !== ("bytes" satisfies BulkAnswer)) throw transferRefused(members.nameOf(node));
     yield* body;
   } finally {
     reader.abort();
   }
 }
 
-/** Found a moment ago, and not given out now; or asked for in a way that is newer than the node. */
-function notGiven(node: string): BlanketError {
+/** The file has vanished since it was found, or the node is too old for this kind of request. */
+function transferRefused(node: string): BlanketError {
   return new BlanketError(
     "NODE_AWAY",
-    `only ${node} has this, and it does not give it out; try again, and see that it runs the same version of Blanket.`,
+    `only ${node} has these results, and it did not send them; try again, and check that it runs the same version of Blanket.`,
     { node },
   );
 }
 
-function given(attempt: number | undefined): { readonly attempt?: number } {
+function attemptField(attempt: number | undefined): { readonly attempt?: number } {
   return attempt === undefined ? {} : { attempt };
 }
 
-/** The other node that has an attempt's files; undefined where they are here, or nowhere yet. */
-async function nodeOf(
+/** The peer that has an attempt's files. Undefined if they are local or do not exist yet. */
+async function remoteHolder(
   { replica, options, members, ports }: ResultFilesDeps,
   id: TaskId,
   attempt: number | undefined,
@@ -125,7 +122,7 @@ async function nodeOf(
   const node = record === undefined ? undefined : holderOf(record, attempt);
   if (record === undefined || node === undefined || node === options.nodeId) return undefined;
   if (members.isAlive(node)) return node;
-  // A node that has a new identity still has what it ran under the old one.
-  const isHere = await ports.files.open(id, "", attempt ?? record.decided.value.n);
-  return isHere === undefined ? node : undefined;
+  // The unreachable node may be this node's previous identity, whose files are still here.
+  const local = await ports.files.open(id, "", attempt ?? record.decided.value.n);
+  return local === undefined ? node : undefined;
 }

@@ -8,30 +8,29 @@ import type { ResultFiles } from "../files/result-files.ts";
 import { lastLine, nextLine, type LogLine } from "./lines.ts";
 import { readLogOrder } from "./order.ts";
 
-/** One of the two files as far as it was read. */
+/** The read state of one log file. */
 export interface Tail {
   readonly stream: LogStream;
-  /** Bytes whose lines were delivered. */
+  /** Offset of the end of the last delivered line. */
   delivered: number;
-  /** Bytes after those, read and not yet a line; at most a line and a chunk. */
+  /** The bytes after `delivered` that do not form a line yet. At most a line plus a chunk. */
   pending: Uint8Array;
-  /** Bytes after those, read and not yet in turn; at most a chunk. */
+  /** The bytes after `pending`, read ahead while the other file has its turn. At most a chunk. */
   ahead: Uint8Array;
-  /** How far the file is read in this round. */
+  /** Offset up to which this round reads. */
   until: number;
 }
 
-/** A line, and the file that it is of; whoever takes it moves `delivered` on by its bytes. */
+/** A new line and its file. The consumer must add `line.bytes` to `tail.delivered`. */
 export interface GrownLine {
   readonly tail: Tail;
   readonly line: LogLine;
 }
 
-const nothing = new Uint8Array();
+const empty = new Uint8Array();
 
-/** The file to be read on from where a reader stands. */
 export function tailAt(stream: LogStream, from: LogPosition): Tail {
-  return { stream, delivered: from[stream], pending: nothing, ahead: nothing, until: 0 };
+  return { stream, delivered: from[stream], pending: empty, ahead: empty, until: 0 };
 }
 
 interface Attempt {
@@ -40,8 +39,8 @@ interface Attempt {
 }
 
 /**
- * What the files hold now beyond what was read, in the order in which they grew. A file that became
- * shorter is read from its beginning.
+ * Yields the unread lines of the files, interleaved in the order in which they were written. A file
+ * that was truncated is read again from the start.
  */
 export async function* grownLines(
   files: ResultFiles,
@@ -51,12 +50,12 @@ export async function* grownLines(
   const { id, attempt } = log;
   const isFirstRound = tails.every(({ until }) => until === 0);
   for (const tail of tails) {
-    tail.ahead = nothing;
+    tail.ahead = empty;
     tail.until = await files.logSize(id, tail.stream, attempt);
-    if (tail.until < offsetOf(tail)) yield* startOver(tail);
+    if (tail.until < offsetOf(tail)) yield* restart(tail);
   }
   const grownBytes = tails.map((tail) => tail.until - offsetOf(tail)).filter((bytes) => bytes > 0);
-  // A follower who keeps up sees the order as well as whoever notes it.
+  // A follower that keeps up sees the order as accurately as the order file records it.
   const isBehind = isFirstRound || Math.max(...grownBytes) > limits.logChunkBytes;
   const order = isBehind && grownBytes.length > 1 ? await readLogOrder(files, id, attempt) : [];
   for (const sizes of [...order, logEnds]) {
@@ -70,7 +69,7 @@ function offsetOf({ delivered, pending }: Tail): number {
   return delivered + pending.length;
 }
 
-/** Reads whole chunks, however short the turns are: each read may be a question to another node. */
+/** Reads whole chunks even if `end` is near, because each read may be an RPC. */
 async function* linesUpTo(
   files: ResultFiles,
   { id, attempt }: Attempt,
@@ -85,44 +84,44 @@ async function* linesUpTo(
         : await files.readLog(id, tail.stream, offset, bytesMax, attempt);
     if (chunk.length > 0) {
       tail.ahead = chunk.subarray(end - offset);
-      yield* linesWith(tail, chunk.subarray(0, end - offset));
+      yield* splitLines(tail, chunk.subarray(0, end - offset));
       continue;
     }
     const hole = await files.logHole(id, tail.stream, attempt);
     if (hole === undefined || offset >= hole.to) return;
-    yield* overHole(tail, hole, offset);
+    yield* skipHole(tail, hole, offset);
   }
 }
 
-function* startOver(tail: Tail): Generator<GrownLine> {
+function* restart(tail: Tail): Generator<GrownLine> {
   const line = lastLine(tail.pending);
   if (line !== undefined) yield { tail, line };
   tail.delivered = 0;
-  tail.pending = nothing;
+  tail.pending = empty;
 }
 
-/** What was written before it ends there, whether its line does or not. */
-function* overHole(tail: Tail, hole: LogHole, offset: number): Generator<GrownLine> {
+/** Yields the partial line before the hole, if any, and then a line that marks the hole. */
+function* skipHole(tail: Tail, hole: LogHole, offset: number): Generator<GrownLine> {
   const cut = lastLine(tail.pending);
-  tail.pending = nothing;
+  tail.pending = empty;
   if (cut !== undefined) yield { tail, line: cut };
   const rest = { from: offset, to: hole.to };
   yield { tail, line: { text: holeText(rest), bytes: hole.to - offset } };
 }
 
-function* linesWith(tail: Tail, chunk: Uint8Array): Generator<GrownLine> {
-  const bytes = joined(tail.pending, chunk);
+function* splitLines(tail: Tail, chunk: Uint8Array): Generator<GrownLine> {
+  const bytes = concat(tail.pending, chunk);
   let start = 0;
   for (let line = nextLine(bytes, start); line !== undefined; line = nextLine(bytes, start)) {
     start += line.bytes;
     tail.pending = bytes.subarray(start);
     yield { tail, line };
   }
-  // A copy, so that a short rest does not keep the whole chunk.
+  // Copy, so that a short remainder does not keep the whole chunk in memory.
   tail.pending = bytes.slice(start);
 }
 
-function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
+function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
   if (first.length === 0) return second;
   const both = new Uint8Array(first.length + second.length);
   both.set(first);

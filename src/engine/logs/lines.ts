@@ -1,8 +1,8 @@
 import { limits } from "../../core/limits.ts";
 
-/** A piece of a log: its text, and how many bytes of the file it stands for, its end included. */
 export interface LogLine {
   readonly text: string;
+  /** Length in the file, including the line feed. */
   readonly bytes: number;
 }
 
@@ -10,10 +10,9 @@ const newline = 0x0a;
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /**
- * The next line in `bytes` from `start`, or undefined where more bytes are needed to know it. What
- * a line is depends on nothing but the bytes from `start`, so that a reader that resumes there sees
- * the same lines: up to the next line feed, cut where it is longer than `limits.logLineBytesMax`,
- * never inside a character.
+ * The line that begins at `start`, or undefined if it is incomplete. A line ends at the next line
+ * feed, or at the last character boundary within `limits.logLineBytesMax`. The result depends only
+ * on the bytes from `start`, so a reader that resumes there sees the same lines.
  */
 export function nextLine(bytes: Uint8Array, start: number): LogLine | undefined {
   const end = bytes.indexOf(newline, start);
@@ -22,17 +21,17 @@ export function nextLine(bytes: Uint8Array, start: number): LogLine | undefined 
   return line(bytes, start, cutBefore(bytes, start + limits.logLineBytesMax), 0);
 }
 
-/** What is left at the end of a file: a line without its end. */
+/** The unterminated line at the end of a file, if any. */
 export function lastLine(bytes: Uint8Array): LogLine | undefined {
   return bytes.length === 0 ? undefined : line(bytes, 0, bytes.length, 0);
 }
 
-/** Invalid bytes become U+FFFD; everything else, control characters included, stays as it is. */
+/** Invalid bytes become U+FFFD. Everything else is preserved, including control characters. */
 export function decodeText(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
-/** The last boundary between characters at or before `index`. */
+/** The last UTF-8 character boundary at or before `index`. */
 function cutBefore(bytes: Uint8Array, index: number): number {
   for (let back = 1; back <= 3; back += 1) {
     const lead = bytes[index - back];

@@ -5,7 +5,7 @@ import { logOrderName, parseLogOrder, type LogOrder } from "../../core/log/order
 import type { ResultFiles } from "../files/result-files.ts";
 import { decodeText } from "./lines.ts";
 
-/** The notes are read as any result is, which nodes of all versions give out. */
+/** Reads the order file as an ordinary result file, which nodes of every version can serve. */
 export async function readLogOrder(
   files: ResultFiles,
   id: TaskId,
@@ -17,7 +17,7 @@ export async function readLogOrder(
   try {
     for await (const chunk of file.read()) text += decodeText(chunk);
   } catch (error) {
-    // They may be thinned out just now, and the log can be read without.
+    // The file may be compacted while it is read. The log is still readable without it.
     if (!(error instanceof BlanketError)) throw error;
   }
   return parseLogOrder(text);

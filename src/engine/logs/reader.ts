@@ -8,30 +8,30 @@ import type { ResultFiles } from "../files/result-files.ts";
 import { grownLines, tailAt, type GrownLine, type Tail } from "./follow.ts";
 import { lastLine, type LogLine } from "./lines.ts";
 
-/** Which log, and what the reader needs to know of its task. */
+/** A log request, with the task state that the reader needs. */
 export interface LogReading extends LogRequest {
   readonly id: TaskId;
   /** The final state, once the task has one. */
   readonly isEnded: () => TaskState | undefined;
-  /** The attempt that came last: read where none is asked for. */
+  /** The attempt to read if the request names none. */
   readonly newestAttempt: () => number;
-  /** Calls `wake` when the task has ended, so that nobody waits for the next look. */
+  /** Calls `wake` when the task ends, so that the reader need not wait for its next poll. */
   readonly onEnd?: (wake: () => void) => void;
-  /** Ends the reading, without an `end` event. */
+  /** Stops the stream without an `end` event. */
   readonly signal: AbortSignal;
 }
 
-/** How often growing files are looked at. */
-const lookEveryMs = 100;
-/** Silence after which proxies and browsers begin to doubt a connection. */
-const idleEveryMs = 15_000;
+const pollIntervalMs = 100;
+/** Keep-alive interval, because proxies and browsers drop silent connections. */
+const keepAliveMs = 15_000;
 
 /**
- * The lines of a task's output, both files in the order in which they were seen to grow. With
- * `follow` until the task has ended, from one attempt to the next, otherwise what is there now; the
- * last line of an attempt is delivered without its end only then. A file that became shorter (a
- * task that emptied its log) is read from its beginning, as `tail -F` does. A follower is patient
- * with a node that has the files and is away; where the task has ended meanwhile that is an error.
+ * Yields the lines of a task's stdout and stderr, in the order in which they were written. With
+ * `follow` it continues across attempts until the task ends; otherwise it stops at the current end
+ * of the log. An unterminated last line is yielded only when its attempt or the stream ends. A
+ * truncated file is read again from the start, as in `tail -F`.
+ *
+ * If the node that has the files is unreachable, a follower waits for it until the task ends.
  * @throws NODE_AWAY
  */
 export async function* readLogEvents(
@@ -41,37 +41,37 @@ export async function* readLogEvents(
   const { follow, from, isEnded, signal, newestAttempt } = reading;
   const waker = createWaker(clock, reading);
   let log = openLog(reading, reading.attempt ?? from.attempt ?? newestAttempt(), from);
-  let spokeAt = clock.monotonic();
+  let lastEventAt = clock.monotonic();
 
   while (!signal.aborted) {
-    // Asked before the files are looked at: what ended meanwhile may have written more.
+    // Get the state before reading, or output written just before the end could be missed.
     const state = isEnded();
     const last = reading.attempt ?? newestAttempt();
     const grown = grownLines(files, log, log.tails);
-    for await (const { tail, line } of patiently(grown, follow, state)) {
+    for await (const { tail, line } of ignoreUnreachable(grown, follow, state)) {
       tail.delivered += line.bytes;
       yield lineEvent(log, tail, line);
-      spokeAt = clock.monotonic();
+      lastEventAt = clock.monotonic();
       if (signal.aborted) return;
     }
-    const isOver = log.attempt < last;
-    if (isOver || state !== undefined || !follow) yield* lastLines(log);
-    if (isOver) {
-      log = openLog(reading, log.attempt + 1, atTheBeginning);
+    const hasNextAttempt = log.attempt < last;
+    if (hasNextAttempt || state !== undefined || !follow) yield* lastLines(log);
+    if (hasNextAttempt) {
+      log = openLog(reading, log.attempt + 1, startPosition);
       continue;
     }
     if (state !== undefined) yield { kind: "end", state };
     if (state !== undefined || !follow) return;
-    if (clock.monotonic() - spokeAt >= idleEveryMs) {
+    if (clock.monotonic() - lastEventAt >= keepAliveMs) {
       yield { kind: "idle" };
-      spokeAt = clock.monotonic();
+      lastEventAt = clock.monotonic();
     }
-    await waker.wait(lookEveryMs);
+    await waker.wait(pollIntervalMs);
   }
 }
 
-/** To a follower of a task that goes on, a node that is away is one that has nothing new. */
-async function* patiently(
+/** Treats an unreachable node as having no new output while an unfinished task is followed. */
+async function* ignoreUnreachable(
   grown: AsyncIterable<GrownLine>,
   follow: boolean,
   state: TaskState | undefined,
@@ -79,23 +79,23 @@ async function* patiently(
   try {
     yield* grown;
   } catch (error) {
-    const isAway = error instanceof BlanketError && error.code === "NODE_AWAY";
-    if (!isAway || !follow || state !== undefined) throw error;
+    const isUnreachable = error instanceof BlanketError && error.code === "NODE_AWAY";
+    if (!isUnreachable || !follow || state !== undefined) throw error;
   }
 }
 
-/** The log of one attempt as far as it was read. */
+/** The read state of one attempt's log. */
 interface OpenLog {
   readonly id: TaskId;
   readonly attempt: number;
   readonly tails: readonly Tail[];
-  /** Brought to what was delivered; events carry a copy. */
+  /** Advanced as lines are delivered. Events carry a copy. */
   readonly position: Position;
 }
 
 type Position = { -readonly [Stream in LogStream]: number };
 
-const atTheBeginning: Position = { stdout: 0, stderr: 0 };
+const startPosition: Position = { stdout: 0, stderr: 0 };
 
 function openLog({ id, streams }: LogReading, attempt: number, from: LogPosition): OpenLog {
   const tails = streams.map((stream) => tailAt(stream, from));
@@ -121,31 +121,31 @@ function* lastLines(log: OpenLog): Generator<LogEvent> {
 }
 
 interface Waker {
-  /** Resolves after `ms`, or at once when the task ends or the reader goes. */
+  /** Resolves after `ms`, or as soon as the task ends or the reader aborts. */
   wait(ms: number): Promise<void>;
 }
 
 function createWaker(clock: Clock, { signal, onEnd }: LogReading): Waker {
-  let ring: (() => void) | undefined;
-  let hasRung = signal.aborted;
+  let interrupt: (() => void) | undefined;
+  let isWoken = signal.aborted;
   const wake = (): void => {
-    hasRung = true;
-    ring?.();
+    isWoken = true;
+    interrupt?.();
   };
   signal.addEventListener("abort", wake, { once: true });
   onEnd?.(wake);
   return {
     async wait(ms) {
-      if (!hasRung) {
+      if (!isWoken) {
         await new Promise<void>((resolve) => {
           const cancel = clock.after(ms, resolve);
-          ring = () => {
+          interrupt = () => {
             cancel();
             resolve();
           };
         });
       }
-      hasRung = false;
+      isWoken = false;
     },
   };
 }

@@ -17,16 +17,16 @@ export interface TailRequest {
 }
 
 interface TailLine {
-  /** With its line feed, where it has one. */
+  /** Includes the line feed, if there is one. */
   readonly text: string;
-  /** The offset behind it. */
+  /** Offset of the first byte after the line. */
   readonly end: number;
 }
 
 /**
- * The last `lines` lines of the streams together as text, in the order in which they grew. Read
- * from the end, at most `limits.logTailBytesMax` of each; before a line that is cut there stands
- * one that says so.
+ * The last `lines` lines of the streams, interleaved in the order in which they were written. Reads
+ * at most `limits.logTailBytesMax` from the end of each. If that limit cuts a line, a marker
+ * precedes it.
  */
 export async function logTail(
   { files }: { readonly files: ResultFiles },
@@ -39,8 +39,8 @@ export async function logTail(
   }
   const order = tails.size > 1 ? await readLogOrder(files, request.id, request.attempt) : [];
   return [...tails]
-    .flatMap(([stream, lines]) => withTurns(lines, stream, order))
-    .toSorted((a, b) => a.turn - b.turn)
+    .flatMap(([stream, lines]) => withOrderIndex(lines, stream, order))
+    .toSorted((a, b) => a.orderIndex - b.orderIndex)
     .slice(-request.lines)
     .map(({ text }, index, { length }) =>
       text.endsWith("\n") || index === length - 1 ? text : `${text}\n`,
@@ -51,13 +51,13 @@ export async function logTail(
 async function tailOf(files: ResultFiles, request: TailRequest, stream: LogStream) {
   const { id, lines, attempt } = request;
   const size = await files.logSize(id, stream, attempt);
-  const least = Math.max(0, size - limits.logTailBytesMax);
+  const minOffset = Math.max(0, size - limits.logTailBytesMax);
   const parts: Uint8Array[] = [];
   let start = size;
   let missing = lines;
-  while (start > least && missing > 0) {
-    const length = Math.min(limits.logChunkBytes, start - least);
-    const part = await readWhole(length, (done) =>
+  while (start > minOffset && missing > 0) {
+    const length = Math.min(limits.logChunkBytes, start - minOffset);
+    const part = await readFully(length, (done) =>
       files.readLog(id, stream, start - length + done, length - done, attempt),
     );
     const found = lineStart(part, missing, start === size);
@@ -69,13 +69,13 @@ async function tailOf(files: ResultFiles, request: TailRequest, stream: LogStrea
   const bytes = concatenated(parts);
   if (!isCut) return linesOf(bytes, size);
   const cut = `[cut: the last ${bytes.length} of ${size} bytes]\n`;
-  return linesOf(afterHalfCharacter(bytes), size).map(({ text, end }, index) => ({
+  return linesOf(skipPartialCharacter(bytes), size).map(({ text, end }, index) => ({
     text: index === 0 ? cut + text : text,
     end,
   }));
 }
 
-/** Of the last bytes of a file. */
+/** Splits the last bytes of a file, which is `sizeBytes` long, into lines. */
 function linesOf(bytes: Uint8Array, sizeBytes: number): readonly TailLine[] {
   const lines: TailLine[] = [];
   for (let start = 0; start < bytes.length;) {
@@ -89,16 +89,16 @@ function linesOf(bytes: Uint8Array, sizeBytes: number): readonly TailLine[] {
   return lines;
 }
 
-/** The turn of a line is the first moment at which it was whole. */
-function withTurns(lines: readonly TailLine[], stream: LogStream, order: LogOrder) {
-  let turn = 0;
+/** Gives each line the index of the first `order` entry at which the line was complete. */
+function withOrderIndex(lines: readonly TailLine[], stream: LogStream, order: LogOrder) {
+  let orderIndex = 0;
   return lines.map(({ text, end }) => {
-    while ((order[turn]?.[stream] ?? Infinity) < end) turn += 1;
-    return { text, turn };
+    while ((order[orderIndex]?.[stream] ?? Infinity) < end) orderIndex += 1;
+    return { text, orderIndex };
   });
 }
 
-async function readWhole(
+async function readFully(
   length: number,
   readFrom: (done: number) => Promise<Uint8Array>,
 ): Promise<Uint8Array> {
@@ -113,19 +113,19 @@ async function readWhole(
 }
 
 /**
- * Where the last `missing` lines of a part begin, or 0 with how many are still missing. The line
- * feed at the very end of a file ends its last line and begins none.
+ * Finds the start of the last `missing` lines of `part`. If it has fewer, returns index 0 and the
+ * number still missing. A line feed at the end of the file does not start a new line.
  */
 function lineStart(part: Uint8Array, missing: number, isFileEnd: boolean) {
-  let left = missing;
+  let remaining = missing;
   let before = isFileEnd && part.at(-1) === newline ? part.length - 2 : part.length - 1;
   for (; before >= 0; before -= 1) {
     before = part.lastIndexOf(newline, before);
     if (before === -1) break;
-    left -= 1;
-    if (left === 0) return { index: before + 1, missing: 0 };
+    remaining -= 1;
+    if (remaining === 0) return { index: before + 1, missing: 0 };
   }
-  return { index: 0, missing: left };
+  return { index: 0, missing: remaining };
 }
 
 function concatenated(parts: readonly Uint8Array[]): Uint8Array {
@@ -138,8 +138,8 @@ function concatenated(parts: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-/** Without the bytes that go on with a character whose beginning was cut away. */
-function afterHalfCharacter(bytes: Uint8Array): Uint8Array {
+/** Skips the continuation bytes of a UTF-8 character whose first byte was cut off. */
+function skipPartialCharacter(bytes: Uint8Array): Uint8Array {
   let start = 0;
   while (start < 3 && ((bytes[start] ?? 0) & 0xc0) === 0x80) start += 1;
   return bytes.subarray(start);

@@ -15,8 +15,9 @@ interface ArchiveTaskDeps {
 }
 
 /**
- * Saves a task that is about to leave. Its archive may take half of what is free: all else that the
- * node does needs room, too. @throws STORE_UNAVAILABLE
+ * Archives a task before it is deleted. Refuses if its files exceed half of the free disk space,
+ * because the node needs space for other work.
+ * @throws STORE_UNAVAILABLE
  */
 export async function archiveTask(deps: ArchiveTaskDeps, record: TaskRecord): Promise<void> {
   const { files, host } = deps.ports;
@@ -25,7 +26,7 @@ export async function archiveTask(deps: ArchiveTaskDeps, record: TaskRecord): Pr
   if (totalBytes > 0 && bytes > freeBytes / 2) {
     throw new BlanketError(
       "STORE_UNAVAILABLE",
-      `its files take ${bytes} bytes, and ${freeBytes} are free; free some space.`,
+      `the task's files take ${bytes} bytes, more than half of the ${freeBytes} bytes available; free some disk space.`,
       { bytes, freeBytes },
     );
   }
@@ -33,8 +34,8 @@ export async function archiveTask(deps: ArchiveTaskDeps, record: TaskRecord): Pr
 }
 
 /**
- * Whether its type wants it kept, on the one node that has its files. What a user has removed is
- * not kept.
+ * Whether this node must archive the task: its type asks for that, this node has its files, and no
+ * user has removed it.
  */
 export function isArchivedHere({ options }: ArchiveTaskDeps, record: TaskRecord): boolean {
   const { decided, removed, imported, origin } = record;

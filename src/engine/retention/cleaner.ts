@@ -25,26 +25,26 @@ interface CleanerDeps {
   readonly collector: Collector;
 }
 
-/** Collects what is past its time: closed tasks with registers and results, unneeded uploads. */
+/** Periodically deletes expired tasks, tokens and unused uploads, and enforces disk quotas. */
 export interface Cleaner extends Loop {
   /** Disk space taken by archived tasks, as of the last round. */
   archiveBytes(): number;
 }
 
-/** Often, so that nodes drop what is old at about the same time, and do not tell it each other. */
-const roundEveryMs = 60_000;
-/** Tasks collected in one batch, so that a long history leaves in many short steps. */
+/** Short, so that all nodes delete a task at about the same time and do not sync it back. */
+const roundIntervalMs = 60_000;
+/** Tasks deleted per batch, so that a large backlog is cleared in many short steps. */
 const batchTasks = 200;
 
 export function createCleaner(deps: CleanerDeps): Cleaner {
   const { clock, log, files, host } = deps.ports;
   let archiveBytes = 0;
-  /** None waits for another one to succeed. */
-  const steps: readonly (readonly [failure: string, act: () => Promise<void>])[] = [
-    ["old tasks could not be collected", () => collectOld(deps)],
-    ["old uploads could not be removed", () => pruneUploads(deps)],
-    ["files of ended tasks could not be bounded", createResultsQuota(deps)],
-    ["kept tasks could not be bounded", enforceArchiveQuota],
+  /** Each step runs even if an earlier one fails. */
+  const steps: readonly (readonly [failure: string, step: () => Promise<void>])[] = [
+    ["failed to delete expired tasks", () => deleteExpired(deps)],
+    ["failed to delete unused uploads", () => pruneUploads(deps)],
+    ["failed to enforce the results quota", createResultsQuota(deps)],
+    ["failed to enforce the archive quota", enforceArchiveQuota],
   ];
 
   async function enforceArchiveQuota(): Promise<void> {
@@ -53,41 +53,41 @@ export function createCleaner(deps: CleanerDeps): Cleaner {
   }
 
   async function round(): Promise<void> {
-    for (const [failure, act] of steps) {
-      await act().catch((error: unknown) => log.warn(failure, { error }));
+    for (const [failure, step] of steps) {
+      await step().catch((error: unknown) => log.warn(failure, { error }));
     }
   }
 
-  return { ...createPeriodic(clock, roundEveryMs, round), archiveBytes: () => archiveBytes };
+  return { ...createPeriodic(clock, roundIntervalMs, round), archiveBytes: () => archiveBytes };
 }
 
-async function collectOld(deps: CleanerDeps): Promise<void> {
+async function deleteExpired(deps: CleanerDeps): Promise<void> {
   const { replica, session, members } = deps;
   if (session.phase === "ready") await deps.tokens.forget();
-  // What leaves one node leaves all of them: a clock that is ahead must not empty the cluster.
+  // Use cluster time: deletions spread to all nodes, so one fast clock could empty the cluster.
   const now = members.time();
-  const isOver = (id: TaskId): boolean => replica.isOver(id, now);
+  const isExpired = (id: TaskId): boolean => replica.isOver(id, now);
   while (session.phase === "ready" && session.isRecovered) {
-    // One that was given up may still run here, and needs its files.
+    // An attempt that was given up may still be running here, and needs its files.
     const running = new Set(deps.runs.all().map(({ id }) => id));
-    const mayGo = (id: TaskId): boolean =>
+    const canDelete = (id: TaskId): boolean =>
       !running.has(id) && !deps.collector.isArchiveRetryPending(id);
-    const ids = pastRetention(replica, now, (id) => isOver(id) && mayGo(id));
+    const ids = pastRetention(replica, now, (id) => isExpired(id) && canDelete(id));
     if (ids.length === 0) break;
-    await deps.collector.collect(ids, isOver);
+    await deps.collector.collect(ids, isExpired);
   }
 }
 
 async function pruneUploads(deps: CleanerDeps): Promise<void> {
-  // A task that is not read yet may need an upload that nobody else names.
+  // Until all tasks are loaded, an upload that is in use could look unreferenced.
   if (deps.session.phase !== "ready") return;
   const needed = uploadsNeeded(deps);
   await deps.ports.files.pruneBlobs((sha256) => needed.has(sha256));
 }
 
 /**
- * Also those of tasks whose first batch is on its way to disk, and of edits that this node has
- * voted for: whoever claims the task may find that they hold.
+ * Includes the uploads of tasks whose first write is unfinished, and of edits that this node has
+ * voted for, because a later claim may find that the edit was decided.
  */
 function uploadsNeeded({ replica, votes }: CleanerDeps): ReadonlySet<string> {
   const needed = new Set(replica.rows.blobs());
@@ -98,18 +98,18 @@ function uploadsNeeded({ replica, votes }: CleanerDeps): ReadonlySet<string> {
   return needed;
 }
 
-/** Tasks whose time has come, up to a batch. */
+/** One batch of tasks that are due for deletion. */
 function pastRetention(
   { rows, removed }: Replica,
   now: number,
-  isLeaving: (id: TaskId) => boolean,
+  isDue: (id: TaskId) => boolean,
 ): readonly TaskId[] {
-  const found = [...removed.keys()].filter(isLeaving).slice(0, batchTasks);
+  const found = [...removed.keys()].filter(isDue).slice(0, batchTasks);
   for (const state of taskStates) {
     for (const { id, createdAt } of rows.bucket(state)) {
-      // The oldest come first, and nothing leaves younger than this.
+      // Rows are sorted oldest first, and no task is deleted below the minimum retention.
       if (createdAt >= now - limits.retentionMsMin || found.length >= batchTasks) break;
-      if (isLeaving(id)) found.push(id);
+      if (isDue(id)) found.push(id);
     }
   }
   return found;

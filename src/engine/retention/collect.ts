@@ -24,24 +24,24 @@ interface CollectorDeps {
   readonly presenter: TaskPresenter;
 }
 
-/** Until a task that could not be kept is tried again. */
-const keepAgainMs = 10 * 60_000;
+const archiveRetryMs = 10 * 60_000;
 
 /**
- * Whether a task is still the one to be collected, seconds or minutes after it was chosen: its key
- * may have made another one under the same id. `record` is on disk; undefined: it can't be read.
+ * Checks that a task should still be deleted. Minutes may have passed since it was chosen, and its
+ * key may have created a new task with the same id. `record` is the stored record, or undefined if
+ * it cannot be read.
  */
 export type IsMeant = (id: TaskId, record: TaskRecord | undefined) => boolean;
 
 /** Deletes ended tasks from this node, after archiving those whose type asks for that. */
 export interface Collector {
-  /** A task that cannot be archived stays for now, unless `isInTheWay` of its key's next task. */
+  /** A task that cannot be archived is kept, unless `isBlocking` returns true for it. */
   collect(
     ids: readonly TaskId[],
-    isMeant: IsMeant,
-    isInTheWay?: (record: TaskRecord) => boolean,
+    shouldDelete: IsMeant,
+    isBlocking?: (record: TaskRecord) => boolean,
   ): Promise<void>;
-  /** Whether archiving failed recently. Packing the files again at once would be slow and futile. */
+  /** Whether archiving failed recently. An immediate retry would be slow and would fail again. */
   isArchiveRetryPending(id: TaskId): boolean;
   /** Per-task lock held during deletion, because the same idempotency key can recreate this id. */
   withDeletionLock<T>(id: TaskId, work: () => Promise<T>): Promise<T>;
@@ -58,7 +58,7 @@ interface State {
 export function createCollector(deps: CollectorDeps): Collector {
   const state: State = { deps, deletionLocks: createKeyedQueue(), archiveRetryAt: new Map() };
   return {
-    collect: (ids, isMeant, isInTheWay) => collect(state, ids, isMeant, isInTheWay),
+    collect: (ids, shouldDelete, isBlocking) => collect(state, ids, shouldDelete, isBlocking),
     isArchiveRetryPending: (id) =>
       (state.archiveRetryAt.get(id) ?? 0) > deps.ports.clock.monotonic(),
     withDeletionLock: state.deletionLocks.run,
@@ -69,67 +69,67 @@ export function createCollector(deps: CollectorDeps): Collector {
 async function collect(
   state: State,
   ids: readonly TaskId[],
-  isMeant: IsMeant,
-  isInTheWay: (record: TaskRecord) => boolean = () => false,
+  shouldDelete: IsMeant,
+  isBlocking: (record: TaskRecord) => boolean = () => false,
 ): Promise<void> {
   const { deps, deletionLocks } = state;
   const { ports } = deps;
-  const kept = new Set<TaskId>();
+  const toArchive = new Set<TaskId>();
   for (const record of await ports.store.getMany("task", ids)) {
     if (record === undefined || !isArchivedHere(deps, record)) continue;
     const { id } = record;
-    kept.add(id);
-    // At one go: whoever waits for its place finds it gone, and does not keep it once more.
+    toArchive.add(id);
+    // Archive and delete under one lock, so that the next holder does not archive it again.
     await deletionLocks.run(id, async () => {
-      const isKept = await keep(state, id, isMeant);
-      if (isKept || isInTheWay(record)) await removeAll(state, [id], isMeant);
+      const isArchived = await tryArchive(state, id, shouldDelete);
+      if (isArchived || isBlocking(record)) await removeAll(state, [id], shouldDelete);
     });
   }
-  const others = ids.filter((id) => !kept.has(id));
+  const others = ids.filter((id) => !toArchive.has(id));
   if (others.length > 0)
-    await deletionLocks.runAll(others, () => removeAll(state, others, isMeant));
+    await deletionLocks.runAll(others, () => removeAll(state, others, shouldDelete));
 }
 
-/** False where that failed. */
-async function keep(
+/** Returns false if archiving failed. */
+async function tryArchive(
   { deps, archiveRetryAt }: State,
   id: TaskId,
-  isMeant: IsMeant,
+  shouldDelete: IsMeant,
 ): Promise<boolean> {
   const { ports } = deps;
   const [record] = await ports.store.getMany("task", [id]);
   try {
-    if (record !== undefined && isMeant(id, record)) await archiveTask(deps, record);
+    if (record !== undefined && shouldDelete(id, record)) await archiveTask(deps, record);
     return true;
   } catch (error) {
     if (!archiveRetryAt.has(id)) {
-      ports.log.warn("an ended task could not be kept", { task: id, reason: errorMessage(error) });
+      ports.log.warn("failed to archive a task", { task: id, reason: errorMessage(error) });
     }
-    archiveRetryAt.set(id, ports.clock.monotonic() + keepAgainMs);
+    archiveRetryAt.set(id, ports.clock.monotonic() + archiveRetryMs);
     return false;
   }
 }
 
 /**
- * The numbers of what goes are kept for ever, in the same batch: none of it can come back. Results
- * go first: once the record is gone its key is free, and a new task may use their place.
+ * Writes the tombstones in the same batch as the deletions, so that no task can return. Deletes the
+ * files first: once the record is gone, its key may create a task that uses the same directory.
  */
 async function removeAll(
   { deps, archiveRetryAt }: State,
   chosen: readonly TaskId[],
-  isMeant: IsMeant,
+  shouldDelete: IsMeant,
 ): Promise<void> {
   const { ports, replica, trie, votes } = deps;
   const found = await ports.store.getMany("task", chosen);
-  const going = chosen
+  const toDelete = chosen
     .map((id, index) => ({ id, record: found[index] }))
-    .filter(({ id, record }) => isMeant(id, record));
-  if (going.length === 0) return;
-  const records = going.flatMap(({ record }) => record ?? []);
+    .filter(({ id, record }) => shouldDelete(id, record));
+  if (toDelete.length === 0) return;
+  const records = toDelete.flatMap(({ record }) => record ?? []);
   for (const { id } of records) await removeFiles(deps, id);
-  const numbers = new Map(records.map((record) => [record.origin, deps.gone.add(record)]));
-  await ports.store.write([...records.flatMap(deletions), ...numbers.values()]);
-  for (const { id } of going) {
+  const tombstones = new Map(records.map((record) => [record.origin, deps.gone.add(record)]));
+  await ports.store.write([...records.flatMap(deletions), ...tombstones.values()]);
+  for (const { id } of toDelete) {
     replica.forget(id);
     replica.drop(id);
     trie.remove(id);

@@ -1,6 +1,6 @@
 import type { HostStatus } from "../../ports/control/status.ts";
 
-/** Bytes that something may take of the disk; without a bound while its size is not known. */
+/** A fraction of the disk's size in bytes, or Infinity if the size is unknown. */
 export function diskShare({ disk: { totalBytes } }: HostStatus, share: number): number {
   return totalBytes === 0 ? Infinity : totalBytes * share;
 }

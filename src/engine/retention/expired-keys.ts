@@ -20,58 +20,59 @@ interface ExpiredKeysDeps {
 
 /** A key whose task is past its retention creates a new task with the same id. */
 export interface ExpiredKeys {
+  /**
+   * Deletes the key's expired task, if this node still has it. Call this before voting on or
+   * merging `next`, the key's new task.
+   */
   dropPredecessor(next: TaskRecord): Promise<void>;
-  dropIfExpired(id: TaskId, isInTheWay: (there: TaskRecord) => boolean): Promise<void>;
+  /** Deletes an expired task. If archiving fails, the task is kept unless `isBlocking`. */
+  dropIfExpired(id: TaskId, isBlocking: (stored: TaskRecord) => boolean): Promise<void>;
+  /**
+   * Whether the record can be merged without waiting. Its key's previous task may have to be
+   * archived first, which can take hours. Anti-entropy then delivers the record later.
+   */
   hasPlace(received: TaskRecord): Promise<boolean>;
+  /** Whether a peer sent an expired task whose key has already created another task here. */
   isSuperseded(received: TaskRecord): Promise<boolean>;
 }
 
 export function createExpiredKeys(deps: ExpiredKeysDeps): ExpiredKeys {
   return {
     dropPredecessor: (next) => dropPredecessor(deps, next),
-    dropIfExpired: (id, isInTheWay) => dropIfExpired(deps, id, isInTheWay),
+    dropIfExpired: (id, isBlocking) => dropIfExpired(deps, id, isBlocking),
     hasPlace: (received) => hasPlace(deps, received),
     isSuperseded: (received) => isSuperseded(deps, received),
   };
 }
 
-/**
- * Once a key's task has left, the key makes another one under the same id. A node that still has
- * the one before drops it before it votes on the next, or hears of it.
- */
 function dropPredecessor(deps: ExpiredKeysDeps, next: TaskRecord): Promise<void> {
-  return dropIfExpired(deps, next.id, (there) => numberOf(there) !== numberOf(next));
+  return dropIfExpired(deps, next.id, (stored) => numberOf(stored) !== numberOf(next));
 }
 
-/** Drops a key's task whose time is over; one that can't be kept stays unless it is in the way. */
 async function dropIfExpired(
   deps: ExpiredKeysDeps,
   id: TaskId,
-  isInTheWay: (there: TaskRecord) => boolean,
+  isBlocking: (stored: TaskRecord) => boolean,
 ): Promise<void> {
   const { replica, members, collector } = deps;
   const now = members.time();
-  const isOver = (): boolean => replica.isOver(id, now);
-  // Whoever collects it now would take a vote on the next one along.
-  if (!isOver() && !collector.isDeleting(id)) return;
-  await collector.collect([id], isOver, isInTheWay);
+  const isExpired = (): boolean => replica.isOver(id, now);
+  // Wait for a deletion in progress, or it would also delete a vote on the key's next task.
+  if (!isExpired() && !collector.isDeleting(id)) return;
+  await collector.collect([id], isExpired, isBlocking);
 }
 
-/**
- * Whether what was heard of a task can be taken in now. The task before it of its key may be
- * leaving, and be packed for hours: nobody waits for that, and a comparison brings the new one.
- */
-async function hasPlace(deps: ExpiredKeysDeps, heard: TaskRecord): Promise<boolean> {
+async function hasPlace(deps: ExpiredKeysDeps, received: TaskRecord): Promise<boolean> {
   const { replica, members, collector, ports } = deps;
-  const { id, decided } = heard;
+  const { id, decided } = received;
   if (decided.spec.key === undefined) return true;
   if (collector.isDeleting(id)) return false;
   if (!replica.isOver(id, members.time())) return true;
-  const there = await replica.fetch(id);
-  if (there === undefined || !isArchivedHere(deps, there)) return true;
-  if (numberOf(there) !== numberOf(heard)) {
-    dropPredecessor(deps, heard).catch((error: unknown) =>
-      ports.log.warn("an old task could not be collected", {
+  const stored = await replica.fetch(id);
+  if (stored === undefined || !isArchivedHere(deps, stored)) return true;
+  if (numberOf(stored) !== numberOf(received)) {
+    dropPredecessor(deps, received).catch((error: unknown) =>
+      ports.log.warn("failed to delete an expired task", {
         task: id,
         reason: errorMessage(error),
       }),
@@ -80,19 +81,19 @@ async function hasPlace(deps: ExpiredKeysDeps, heard: TaskRecord): Promise<boole
   return false;
 }
 
-/** Whether another node still tells of a key's task that has left, and the key has another here. */
 async function isSuperseded(
   { replica, members }: ExpiredKeysDeps,
-  heard: TaskRecord,
+  received: TaskRecord,
 ): Promise<boolean> {
-  const { value, spec } = heard.decided;
-  const hasLeft = value.phase === "CLOSED" && leavesAt(heard) < members.time();
-  if (spec.key === undefined || !hasLeft || replica.rows.get(heard.id) === undefined) return false;
-  const known = await replica.fetch(heard.id);
-  return known !== undefined && numberOf(known) !== numberOf(heard);
+  const { value, spec } = received.decided;
+  const hasExpired = value.phase === "CLOSED" && leavesAt(received) < members.time();
+  if (spec.key === undefined || !hasExpired || replica.rows.get(received.id) === undefined)
+    return false;
+  const known = await replica.fetch(received.id);
+  return known !== undefined && numberOf(known) !== numberOf(received);
 }
 
-/** Of the tasks that a key has made one after the other, each has its own. */
+/** Distinguishes successive tasks of one key, which all have the same id. */
 export function numberOf({ origin, boot, seq }: TaskRecord): string {
   return `${origin}/${boot}/${seq}`;
 }

@@ -17,13 +17,13 @@ interface ResultsQuotaDeps {
   readonly collector: Collector;
 }
 
-/** Keeps the files of ended tasks on this node within their bounds. */
+/** Enforces the disk quotas for the files of ended tasks on this node. */
 export type ResultsQuota = () => Promise<void>;
 
 /**
- * Removes files of ended tasks, the oldest first, where those of their type, or of all types, take
- * more than they may. Their records stay. What an ended task has left does not change any more, so
- * that it is measured once; and not at all while the whole disk holds less than the bound.
+ * Deletes the files of ended tasks, oldest first, if they exceed the quota of their type or of the
+ * node. The records are kept. Sizes are cached, because an ended task's files do not change.
+ * Nothing is measured if no type has a quota and the whole disk holds less than the node's.
  */
 export function createResultsQuota(deps: ResultsQuotaDeps): ResultsQuota {
   const { ports, options, replica, session, collector, runs } = deps;
@@ -32,7 +32,7 @@ export function createResultsQuota(deps: ResultsQuotaDeps): ResultsQuota {
 
   async function measure(): Promise<readonly (readonly [Row, number])[]> {
     const found: (readonly [Row, number])[] = [];
-    // One that was given up counts as ended, and may still run here.
+    // An attempt that was given up counts as ended, but may still be running here.
     const running = new Set(runs.all().map(({ id }) => id));
     for (const id of await files.ids()) {
       const row = replica.rows.get(id);
@@ -43,7 +43,7 @@ export function createResultsQuota(deps: ResultsQuotaDeps): ResultsQuota {
     return found.toSorted(([a], [b]) => b.finishedAt - a.finishedAt);
   }
 
-  /** Measuring takes a while: its key may have made another task since. */
+  /** Checks the task again, because its key may have created a new one during measuring. */
   function removeEnded(id: TaskId): Promise<"removed" | "left"> {
     return collector.withDeletionLock(id, async () => {
       const hasEnded = (replica.rows.get(id)?.finishedAt ?? 0) > 0;
@@ -52,30 +52,34 @@ export function createResultsQuota(deps: ResultsQuotaDeps): ResultsQuota {
   }
 
   return async () => {
-    // Which tasks have ended is known once all were read, and asked after.
+    // Only after recovery is it certain which tasks have ended.
     if (session.phase !== "ready" || !session.isRecovered) return;
     const status = host();
     const { totalBytes, freeBytes } = status.disk;
     const bytesMax = options.retention.bytesMax ?? diskShare(status, 1 / 2);
-    const bounds = new Map(
+    const typeQuotas = new Map(
       types.all().map(({ name, type }) => [name, type?.retention.bytesMax ?? Infinity]),
     );
-    const isBounded = [...bounds.values()].some(Number.isFinite);
-    if (!isBounded && totalBytes - freeBytes <= bytesMax) return;
-    const taken = new Map<string, number>();
-    let all = 0;
+    const hasTypeQuota = [...typeQuotas.values()].some(Number.isFinite);
+    if (!hasTypeQuota && totalBytes - freeBytes <= bytesMax) return;
+    const bytesByType = new Map<string, number>();
+    let keptBytes = 0;
     for (const [{ id, type }, bytes] of await measure()) {
-      const ofType = (taken.get(type) ?? 0) + bytes;
-      if (all + bytes <= bytesMax && ofType <= (bounds.get(type) ?? Infinity)) {
-        all += bytes;
-        taken.set(type, ofType);
+      const typeBytes = (bytesByType.get(type) ?? 0) + bytes;
+      if (keptBytes + bytes <= bytesMax && typeBytes <= (typeQuotas.get(type) ?? Infinity)) {
+        keptBytes += bytes;
+        bytesByType.set(type, typeBytes);
         continue;
       }
       if ((await removeEnded(id)) === "removed") {
-        log.info("files of an ended task made room for newer ones", { task: id, type, bytes });
+        log.info("deleted the files of an ended task to stay within the results quota", {
+          task: id,
+          type,
+          bytes,
+        });
         measured.delete(id);
       } else {
-        // It is not tried each time, and no other task's files have to go for it.
+        // Count it as empty, so that it is not retried and no other files are deleted for it.
         measured.set(id, 0);
       }
     }

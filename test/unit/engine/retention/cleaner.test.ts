@@ -222,7 +222,7 @@ describe("a task past its retention", () => {
     await pass(limits.retentionMs + 2 * roundMs);
     expect(await keysOf("task")).toEqual([]);
     expect(ids.map((id) => world.files.has(id))).toEqual([false, true, false]);
-    const told = world.log.entries.filter(({ message }) => message.includes("deleted"));
+    const told = world.log.entries.filter(({ message }) => message.includes("to delete"));
     expect(told).toMatchObject([
       { level: "warn", fields: { task: ids[1], reason: "/results/x belongs to root" } },
     ]);

@@ -208,7 +208,7 @@ it("one task that can't be kept holds up no other, and is told of once", async (
   await pass(hourMs);
   expect(await Promise.all(ids.map(isKnown))).toEqual([true, false, false]);
   expect(await world.engine.control.archived({}, 10)).toMatchObject([{ id: ids[1] }]);
-  const told = world.log.entries.filter(({ message }) => message.includes("could not be kept"));
+  const told = world.log.entries.filter(({ message }) => message.includes("failed to archive"));
   expect(told).toMatchObject([{ level: "warn", fields: { task: unreadable } }]);
 });
 
