@@ -13,19 +13,19 @@ interface LoadSessionDeps {
   readonly workers: Workers;
 }
 
-/** What must be on disk before anything else: the boot number never repeats. */
+/** Loads the session and stores the new boot number. Must run first, so that it never repeats. */
 export async function loadSession(
   { ports: { random }, session, workers, options, keySpace }: LoadSessionDeps,
   store: Store,
 ): Promise<void> {
   session.boot = Number((await store.get("meta", "boot")) ?? 0) + 1;
   const keys = ["tokenKey", "workerNumber", "cordoned", "synced", "keysSealed"];
-  const [kept, workerNumber, cordoned, synced, sealed] = await store.getMany("meta", keys);
+  const [tokenKey, workerNumber, cordoned, synced, sealed] = await store.getMany("meta", keys);
   keySpace.loadSealed(Number(sealed ?? -1));
   workers.numberFrom(Number(workerNumber ?? 0));
-  session.tokenKey = typeof kept === "string" ? kept : hexOf(random.bytes(32));
+  session.tokenKey = typeof tokenKey === "string" ? tokenKey : hexOf(random.bytes(32));
   session.isCordoned = cordoned === 1;
-  // Who joins for the first time has everything to learn.
+  // A node that joins for the first time must sync before it is ready.
   session.isSyncing = synced !== 1 && options.seeds.length > 0;
   await store.write([
     { kind: "put", table: "meta", key: "boot", value: session.boot },

@@ -13,15 +13,11 @@ interface OrphansDeps {
 }
 
 /**
- * Gives back a task that was decided to be this node's without its hearing of it in time: nothing
- * was started, and nothing will be. The start journal tells such a claim from one whose end is
- * still being settled.
+ * Releases a task whose claim was decided for this node after the node had stopped waiting for the
+ * result. Such an attempt has not started and never will. It has no journal entry, unlike an
+ * attempt whose outcome is still being decided.
  */
-export async function releaseOrphan(
-  deps: OrphansDeps,
-
-  task: LiveTask,
-): Promise<void> {
+export async function releaseOrphan(deps: OrphansDeps, task: LiveTask): Promise<void> {
   const { options, ports, decisions, runs } = deps;
   const isOrphan = (): boolean => {
     const value = task.published?.decided.value;

@@ -24,8 +24,8 @@ interface RecoverAttemptDeps {
 }
 
 /**
- * Stands for an entry that can't be read: the attempt may have been started, by whatever kernel. To
- * take it for one that was not would start an unsafe task twice.
+ * Replaces an unreadable journal entry. It assumes that the attempt started, possibly before a
+ * reboot, because assuming otherwise could start a task twice.
  */
 export const unreadableEntry: JournalStarting = {
   kind: "starting",
@@ -38,7 +38,10 @@ export const unreadableEntry: JournalStarting = {
   typeEnvironment: {},
 };
 
-/** The table of PROTOCOL section 6, "at start-up", for one task. */
+/**
+ * Recovers the attempt that the task's record assigns to this node, if there is one.
+ * @see docs/protocol.md, "Recovery after a restart"
+ */
 export async function recoverAttempt(
   deps: RecoverAttemptDeps,
   task: LiveTask,
@@ -47,21 +50,22 @@ export async function recoverAttempt(
   const { store, log } = deps.ports;
   const attempt = ownAttempt(deps, task);
   if (attempt === undefined) return;
-  const mayBeMissing = store.status().corrupted ? unreadableEntry : undefined;
-  const entry = journal.get(`${task.id}/${attempt}`) ?? mayBeMissing;
+  const fallback = store.status().corrupted ? unreadableEntry : undefined;
+  const entry = journal.get(`${task.id}/${attempt}`) ?? fallback;
   const facts = await factsOf(deps, task.id, attempt, entry);
-  // Meanwhile it may have been cancelled, have ended, or have been read anew.
+  // The task may have been cancelled, ended or reloaded during the await.
   const isCurrent = deps.replica.live(task.id) === task;
   if (!isCurrent || ownAttempt(deps, task) !== attempt) return;
   const recovery = decide(deps, task, attempt, entry, facts);
-  log.info("found an attempt from before", { task: task.id, attempt, recovery: recovery.kind });
-  follow(deps, task, attempt, entry, recovery);
+  log.info("recovering an attempt", { task: task.id, attempt, recovery: recovery.kind });
+  applyRecovery(deps, task, attempt, entry, recovery);
 }
 
 /**
- * What an attempt became that is not its task's any more: it was given up, followed by another one,
- * or collected. One that was given up as lost or skipped goes on, and its true end is told late;
- * any other must not run. @throws STORE_UNAVAILABLE
+ * Recovers a journaled attempt that this node no longer owns, because it was given up, superseded
+ * or deleted. An attempt that was given up as lost or skipped keeps running and reports a late
+ * outcome. Any other is stopped.
+ * @throws STORE_UNAVAILABLE
  */
 export async function recoverStray(
   deps: RecoverAttemptDeps,
@@ -73,10 +77,13 @@ export async function recoverStray(
   const { store, log } = deps.ports;
   const known = await deps.replica.fetch(id);
   const facts = await factsOf(deps, id, attempt, entry);
-  // It may have been claimed anew while the keeper was asked.
+  // The attempt may have been claimed again while the keeper was being queried.
   if (runs.has(id, attempt)) return;
   const { value } = (deps.replica.live(id)?.working ?? known)?.decided ?? {};
-  log.info("found an attempt that another word stands against", { task: id, attempt });
+  log.info("journal has an attempt that the task record no longer assigns to this node", {
+    task: id,
+    attempt,
+  });
   if (facts?.kind === "running") {
     const isGivenUp = value?.phase === "CLOSED" && value.n === attempt && value.why !== "done";
     adopt(deps, id, attempt, entry, facts);
@@ -85,7 +92,7 @@ export async function recoverStray(
   else await store.write([{ kind: "delete", table: "journal", key: `${id}/${attempt}` }]);
 }
 
-/** What the keeper knows of it; of one that a worker elsewhere was given, what is on disk. */
+/** The attempt's state according to the keeper or, for an external worker, the task record. */
 async function factsOf(
   { ports, external, replica, unrecorded }: RecoverAttemptDeps,
   id: TaskId,
@@ -95,12 +102,12 @@ async function factsOf(
   if (entry?.kind !== "starting") return undefined;
   if (entry.external === undefined) return ports.runner.inquire(id, attempt);
   const record = await replica.fetch(id);
-  // Where the record may be older than the start it counts as begun.
-  const begunAt = unrecorded.has(id) ? entry.startedAt : undefined;
-  return external.inquire(id, attempt, entry, record?.started[attempt]?.at ?? begunAt);
+  // If the record may predate the start, assume that the attempt started.
+  const assumedStartAt = unrecorded.has(id) ? entry.startedAt : undefined;
+  return external.inquire(id, attempt, entry, record?.started[attempt]?.at ?? assumedStartAt);
 }
 
-/** The attempt that this node has claimed and not seen the end of. */
+/** The number of the unfinished attempt that this node has claimed, if any. */
 function ownAttempt({ options }: RecoverAttemptDeps, { working }: LiveTask): number | undefined {
   const { value } = working.decided;
   return isClaimedBy(value, options.nodeId) ? value.n : undefined;
@@ -116,13 +123,13 @@ function decide(
   const { runner, clock, random } = ports;
   const { value, spec } = working.decided;
   const kernel = entry?.kind === "starting" ? entry.kernelBootId : undefined;
-  const isElsewhere = entry?.kind === "starting" && entry.external !== undefined;
+  const isExternal = entry?.kind === "starting" && entry.external !== undefined;
   return decideRecovery({
     attempt,
     entry,
     facts,
-    // What runs was started by the kernel that runs, or lives on other machines.
-    isSameKernel: facts?.kind === "running" || isElsewhere || kernel === runner.kernelBootId(),
+    // A running process proves that there was no reboot, and external attempts survive one.
+    isSameKernel: facts?.kind === "running" || isExternal || kernel === runner.kernelBootId(),
     value,
     self: options.nodeId,
     onLost: spec.onLost,
@@ -133,7 +140,7 @@ function decide(
   });
 }
 
-function follow(
+function applyRecovery(
   deps: RecoverAttemptDeps,
   task: LiveTask,
   attempt: number,
@@ -143,14 +150,14 @@ function follow(
   switch (recovery.kind) {
     case "adopt":
       adopt(deps, task.id, attempt, entry, recovery.run);
-      keepLease(deps, task, attempt);
+      resumeLease(deps, task, attempt);
       if (recovery.stop) deps.runs.stop(task.id, attempt);
       return;
     case "change":
       if (recovery.run !== undefined) adopt(deps, task.id, attempt, entry, recovery.run);
       deps.completer.conclude(task, attempt, recovery.command);
       return;
-    // Its record names the attempt as claimed here, so that none of these comes up: see below.
+    // These cannot occur, because the record shows that this node has claimed the attempt.
     case "ask":
     case "read":
     case "late":
@@ -159,18 +166,21 @@ function follow(
   }
 }
 
-/** A keeper has counted on while there was no daemon; for a worker elsewhere nobody has. */
-function keepLease(
+/**
+ * Resumes lease renewal. The keeper tracked the deadline while the daemon was down, but an external
+ * attempt's deadline must be set again.
+ */
+function resumeLease(
   { leases, external }: RecoverAttemptDeps,
   task: LiveTask,
   attempt: number,
 ): void {
   const leaseMs = leases.adopt(task, attempt);
-  const isElsewhere = external.find(task.id, attempt) !== undefined;
-  if (isElsewhere && leaseMs !== noLease) external.extend(task.id, attempt, leaseMs);
+  const isExternal = external.find(task.id, attempt) !== undefined;
+  if (isExternal && leaseMs !== noLease) external.extend(task.id, attempt, leaseMs);
 }
 
-/** Takes in what the attempt was started as, in its old worker where that is still there. */
+/** Tracks the attempt again, on its original worker if that still exists and is free. */
 function adopt(
   { runs, workers }: RecoverAttemptDeps,
   id: TaskId,
@@ -179,8 +189,8 @@ function adopt(
   run: RunSeen,
 ): void {
   if (journal?.kind !== "starting") return;
-  const at = workers.byId(journal.worker);
-  const worker = at?.task === undefined ? at : undefined;
+  const original = workers.byId(journal.worker);
+  const worker = original?.task === undefined ? original : undefined;
   if (worker !== undefined) workers.occupy(worker, id);
   runs.adopt({ id, attempt, worker, journal, launched: true }, run.pid, run.startedAt);
 }

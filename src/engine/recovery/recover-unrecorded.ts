@@ -29,12 +29,12 @@ interface RecoverUnrecordedDeps {
   readonly completer: Completer;
 }
 
-/** The voters may be away; they are asked again after this, growing. */
-const askAgainMs = { first: 500, most: 10_000 };
+/** Exponential backoff between retries, for example while the voters are unreachable. */
+const retryDelayMs = { first: 500, max: 10_000 };
 
 /**
- * Notes what this node has started of tasks of which its disk has no good record, or one from
- * before: others may have filled in what was damaged, and not have heard of the claim.
+ * Finds journaled attempts whose task record is damaged or predates them. A damaged record may have
+ * been replaced with the copy of a peer that never saw the claim.
  */
 export function noteUnrecorded(
   { replica, unrecorded }: RecoverUnrecordedDeps,
@@ -49,20 +49,21 @@ export function noteUnrecorded(
 }
 
 /**
- * Has the voters of such a task say what stands, and finds out what became of its attempts. Nothing
- * is claimed of it before. To be called whenever there is a record of the task.
+ * Reads the task's register and then recovers its unrecorded attempts, retrying until that
+ * succeeds. The task is not claimed until then. Call this whenever a record of the task is loaded
+ * or received.
  */
 export async function recoverUnrecorded(deps: RecoverUnrecordedDeps, id: TaskId): Promise<void> {
   const { unrecorded, ports } = deps;
   const starts = unrecorded.get(id);
   if (starts === undefined || starts.isAsked) return;
   starts.isAsked = true;
-  let pauseMs = askAgainMs.first;
-  while (!(await hasRecovered(deps, id, starts))) {
-    await sleep(ports.clock, pauseMs);
-    // Where the store was read anew this is told elsewhere.
+  let delayMs = retryDelayMs.first;
+  while (!(await tryRecover(deps, id, starts))) {
+    await sleep(ports.clock, delayMs);
+    // The store was reloaded, which starts a new recovery.
     if (unrecorded.get(id) !== starts) return;
-    pauseMs = Math.min(pauseMs * 2, askAgainMs.most);
+    delayMs = Math.min(delayMs * 2, retryDelayMs.max);
   }
   if (unrecorded.get(id) !== starts) return;
   unrecorded.delete(id);
@@ -70,8 +71,8 @@ export async function recoverUnrecorded(deps: RecoverUnrecordedDeps, id: TaskId)
 }
 
 /**
- * Whether an end that the keeper tells is of such an attempt. It is not taken yet: the keeper
- * remembers it until it is asked.
+ * Whether the attempt is unrecorded and not yet adopted. Its outcome can be ignored for now,
+ * because the keeper holds it until recovery asks for it.
  */
 export function isUnrecorded(
   { unrecorded, runs }: RecoverUnrecordedDeps,
@@ -81,15 +82,15 @@ export function isUnrecorded(
   return unrecorded.get(id)?.entries.has(attempt) === true && !runs.has(id, attempt);
 }
 
-/** False where voters, keeper or store don't answer now. */
-async function hasRecovered(
+/** Returns false if the voters, the keeper or the store are unavailable. */
+async function tryRecover(
   deps: RecoverUnrecordedDeps,
   id: TaskId,
   { entries }: UnrecordedTask,
 ): Promise<boolean> {
   const { replica, options, ports } = deps;
   try {
-    if (!(await isReadUpTo(deps, id, Math.max(...entries.keys())))) return false;
+    if (!(await refreshRecord(deps, id, Math.max(...entries.keys())))) return false;
     for (const [attempt, entry] of entries) {
       if (deps.runs.has(id, attempt)) continue;
       const task = replica.live(id);
@@ -101,13 +102,13 @@ async function hasRecovered(
     return true;
   } catch (error) {
     const reason = errorMessage(error);
-    ports.log.warn("what became of an attempt is not known yet", { task: id, reason });
+    ports.log.warn("failed to recover an attempt; will retry", { task: id, reason });
     return false;
   }
 }
 
-/** Whether the record knows of that attempt, or its voters do not either. */
-async function isReadUpTo(
+/** Reads the register if the record predates `attempt`. Returns false if that read fails. */
+async function refreshRecord(
   { replica, decisions }: RecoverUnrecordedDeps,
   id: TaskId,
   attempt: number,

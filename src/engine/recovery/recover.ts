@@ -45,18 +45,18 @@ interface RecoverDeps {
   readonly completer: Completer;
 }
 
-/** What was found on disk, for the greeting and the log. */
+/** Task counts for the startup message and the log. */
 export interface Recovered {
   readonly running: number;
   readonly waiting: number;
 }
 
-/** Registers read at once. */
-const chunk = 1_000;
+/** Registers read per batch. */
+const batchSize = 1_000;
 
 /**
- * Reads everything from disk into an empty engine and finds out what became of each attempt that
- * may have been running: at start, and again after the store was away.
+ * Loads the store into an empty engine and recovers every attempt that may have been running. Runs
+ * at startup, and again after a store failure.
  */
 export async function recover(deps: RecoverDeps): Promise<Recovered> {
   const { ports, workers, gone, tokens, session, replica, feed, unrecorded } = deps;
@@ -74,22 +74,24 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
   const starts = startsIn(journal);
   await readTasks(deps);
   noteUnrecorded(deps, starts);
-  // Ends are settled from here on: those of runs that were just asked after come at once.
+  // Accept outcomes from here on, because the keeper may report one as soon as it is queried.
   if (session.phase === "loading") session.phase = "ready";
   const tasks = [...replica.liveTasks()].filter(({ id }) => !unrecorded.has(id));
   const strays = starts.filter((start) => isStray(deps, start));
   await Promise.all(tasks.map((task) => recoverAttempt(deps, task, journal)));
   await Promise.all(strays.map(([id, attempt, entry]) => recoverStray(deps, id, attempt, entry)));
-  // Nothing starts before all of them stand in line: they come in the order of their ids.
+  // Queue all tasks before starting any, because they were loaded in id order.
   for (const task of tasks) deps.picker.reconsider(task.id);
   for (const id of unrecorded.ids())
     if (replica.live(id) !== undefined) void recoverUnrecorded(deps, id);
-  // What came to disk just before the store was lost may never have been shown.
+  // A change stored just before the store failed may never have emitted its event.
   feed.interrupt();
   session.isRecovered = session.phase === "ready";
-  // Where records are missing or damaged, an end that nobody asks for may still be a task's.
-  const isWhole = replica.damaged.size + unrecorded.ids().length === 0 && !store.status().corrupted;
-  if (session.isRecovered && isWhole) ports.runner.recovered();
+  // If records are missing or damaged, the keeper must keep the outcomes that were not requested,
+  // because they may still belong to a task.
+  const isIntact =
+    replica.damaged.size + unrecorded.ids().length === 0 && !store.status().corrupted;
+  if (session.isRecovered && isIntact) ports.runner.recovered();
   deps.picker.pick();
   await replica.renotify();
   return { running: deps.runs.count(), waiting: deps.picker.waiting() };
@@ -112,7 +114,7 @@ function startsIn(journal: ReadonlyMap<string, JournalEntry>): readonly Started[
   });
 }
 
-/** Whether no task claims the attempt any more. */
+/** Whether the task's record no longer assigns the attempt to this node. */
 function isStray({ replica, options, unrecorded }: RecoverDeps, [id, attempt]: Started): boolean {
   const value = replica.live(id)?.working.decided.value;
   const isClaimed = isClaimedBy(value, options.nodeId) && value.n === attempt;
@@ -140,13 +142,13 @@ async function readTasks(deps: RecoverDeps): Promise<void> {
   await readVotes(deps, live);
 }
 
-/** Votes that are damaged or missing are looked up again when they are asked for. */
+/** Damaged or missing votes are skipped here, and read again when a request needs them. */
 async function readVotes(
   { ports, votes, pendingSubmissions }: RecoverDeps,
   live: readonly TaskRecord[],
 ): Promise<void> {
-  for (let start = 0; start < live.length; start += chunk) {
-    const records = live.slice(start, start + chunk);
+  for (let start = 0; start < live.length; start += batchSize) {
+    const records = live.slice(start, start + batchSize);
     const keys = records.map((record) => `${record.id}/${record.chain.length - 1}`);
     for (const vote of await ports.store.getMany("register", keys)) {
       if (vote !== undefined) votes.load(vote);

@@ -12,33 +12,33 @@ interface StoreGuardDeps {
   readonly announce: Announce;
 }
 
-/** Keeps an engine alive through the loss of its store: a full disk, an I/O error. */
+/** Keeps the engine running through a store failure, such as a full disk or an I/O error. */
 export type StoreGuard = Loop;
 
-/** How long to wait before the store is tried again, growing up to the second figure. */
-const reopenDelayMs = { first: 500, most: 15_000 };
+/** Exponential backoff between attempts to reopen the store. */
+const reopenDelayMs = { first: 500, max: 15_000 };
 
-/** A store that fails sooner than this after it came back is still the same trouble. */
-const steadyMs = 60_000;
+/** The backoff is reset only if the store has worked for this long. */
+const stableMs = 60_000;
 
 interface State {
   readonly deps: StoreGuardDeps;
   readonly store: Store;
   readonly load: () => Promise<unknown>;
-
   isStopped: boolean;
   delayMs: number;
-  /** When it last worked again, by the steady clock. */
-  backAt: number;
-  /** Ends the pause before the next attempt. */
+  /** When the store last recovered, in monotonic milliseconds. */
+  recoveredAt: number;
+  /** Interrupts the sleep before the next attempt. */
   wake: (() => void) | undefined;
 }
 
 /**
- * After a failed write nobody knows what is on disk, and LevelDB answers nothing but errors until
- * it is opened anew. So the engine forgets all that it holds in memory and reads what is there.
- * `store` is the store itself, which takes writes while the engine does not; `load` forgets what is
- * in memory, reads what is on disk and goes on from there.
+ * After a failed write, the state of the disk is unknown, and LevelDB returns only errors until it
+ * is reopened. The engine therefore discards its in-memory state and reloads it.
+ *
+ * `store` is the ungated store, which accepts writes while the engine refuses them. `load` resets
+ * the engine, reads the store and resumes work.
  */
 export function createStoreGuard(
   deps: StoreGuardDeps,
@@ -52,60 +52,60 @@ export function createStoreGuard(
     load,
     isStopped: false,
     delayMs: reopenDelayMs.first,
-    backAt: -Infinity,
+    recoveredAt: -Infinity,
     wake: undefined,
   };
-  let regaining: Promise<void> | undefined;
+  let reopening: Promise<void> | undefined;
 
-  function lose(cause: unknown): void {
+  function onFailure(cause: unknown): void {
     session.storeProblem = errorMessage(cause);
     ports.metrics.count("store_failures_total");
-    ports.log.error("the store failed; nothing is taken until it works again", { cause });
+    ports.log.error("the store failed; refusing changes until it recovers", { cause });
     if (session.phase === "stopping") return;
     session.phase = "storeless";
     session.isRecovered = false;
-    regaining ??= regain(state).finally(() => {
-      regaining = undefined;
+    reopening ??= reopenWithBackoff(state).finally(() => {
+      reopening = undefined;
     });
   }
 
   return {
-    start: () => store.onFailure(lose),
+    start: () => store.onFailure(onFailure),
     async stop() {
       state.isStopped = true;
       state.wake?.();
-      await regaining;
+      await reopening;
     },
   };
 }
 
 /**
- * Opens the store again and again, until it takes a write and everything was read anew. On an
- * almost full disk that goes well each time, and the next larger write fails: what is read each
- * time is the whole history.
+ * Reopens the store until a write and a full reload succeed. The backoff carries over between
+ * failures: on a nearly full disk each reopen succeeds and the next large write fails, and every
+ * reload reads the whole history.
  */
-async function regain(state: State): Promise<void> {
+async function reopenWithBackoff(state: State): Promise<void> {
   const { session, ports } = state.deps;
   const { clock } = ports;
-  if (clock.monotonic() - state.backAt >= steadyMs) state.delayMs = reopenDelayMs.first;
+  if (clock.monotonic() - state.recoveredAt >= stableMs) state.delayMs = reopenDelayMs.first;
   while (!state.isStopped) {
-    await pause(state, state.delayMs);
+    await sleep(state, state.delayMs);
     if (state.isStopped) return;
-    state.delayMs = Math.min(state.delayMs * 2, reopenDelayMs.most);
+    state.delayMs = Math.min(state.delayMs * 2, reopenDelayMs.max);
     try {
-      if (await isBack(state)) {
-        state.backAt = clock.monotonic();
+      if (await tryReopen(state)) {
+        state.recoveredAt = clock.monotonic();
         return;
       }
     } catch (error) {
       session.storeProblem = errorMessage(error);
-      ports.log.warn("the store does not work yet", { error });
+      ports.log.warn("failed to reopen the store; will retry", { error });
       if (!state.isStopped) session.phase = "storeless";
     }
   }
 }
 
-function pause(state: State, ms: number): Promise<void> {
+function sleep(state: State, ms: number): Promise<void> {
   return new Promise((resolve) => {
     const cancel = state.deps.ports.clock.after(ms, resolve);
     state.wake = () => {
@@ -115,8 +115,8 @@ function pause(state: State, ms: number): Promise<void> {
   });
 }
 
-/** Whether it works again, and went on working while it was read. */
-async function isBack(state: State): Promise<boolean> {
+/** Returns true if the store reopened and did not fail again during the reload. */
+async function tryReopen(state: State): Promise<boolean> {
   const { deps, store, load } = state;
   const { session } = deps;
   await store.reopen();
@@ -127,15 +127,15 @@ async function isBack(state: State): Promise<boolean> {
   await load();
   if (!session.isRecovered) return false;
   session.storeProblem = undefined;
-  deps.ports.log.info("the store works again");
+  deps.ports.log.info("the store has recovered");
   deps.announce();
   return true;
 }
 
-/** Who has voted and forgotten it must not vote again; only a start can mint a new identity. */
+/** A voter that has lost votes must never vote again, and only a restart creates a new identity. */
 function lostRecords({ options }: StoreGuardDeps): BlanketError {
   return new BlanketError(
     "STORE_UNAVAILABLE",
-    `the database of ${options.name} lost records; restart the node, which then goes on under a new identity`,
+    `the database of ${options.name} lost records; restart the node, which will continue with a new identity`,
   );
 }

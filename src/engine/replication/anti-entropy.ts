@@ -39,94 +39,90 @@ interface AntiEntropyDeps {
 }
 
 /**
- * Makes complete what news may have missed: compares digests with other nodes and exchanges the
- * records that differ (PROTOCOL section 9, "Reconciliation").
+ * Repairs what broadcasts miss: compares digests with peers and exchanges the records that differ.
+ * @see docs/protocol.md, "Anti-entropy"
  */
 export interface AntiEntropy {
   start(): void;
-  /** This peer may know something else: compare with it in a moment. */
+  /** Schedules a sync with a peer whose records may differ. */
   soon(peer: NodeId): void;
-  /** The digests over everything that a peer has on disk, and which event it told last of it. */
+  /** Handles a peer's probe: its record and token digests, and the last event that they cover. */
   seen(peer: NodeId, vitals: Pick<Vitals, "root" | "tokens" | "told">): void;
   /**
-   * Whether all that the peer knew at the beginning is here at the end, and the other way round.
-   * Records in quarantine are excused, unless a key has made them.
+   * Syncs now, and returns whether each node has all that the other had at the start. Quarantined
+   * records are ignored unless they have a key.
    */
   syncWith(peer: NodeId): Promise<boolean>;
-  /** Since when, in monotonic milliseconds, a peer's digest has differed from this node's. */
+  /** When the peer's digest began to differ from this node's, in monotonic milliseconds. */
   differsSince(peer: NodeId): number | undefined;
-  /** When it was last the same; undefined where it never was. */
+  /** When the digests last matched, in monotonic milliseconds. Undefined if they never have. */
   equalAt(peer: NodeId): number | undefined;
-  /** All that the peer knew when it told that event is known here; undefined: not yet. */
+  /** The peer's latest event as of which this node has all of its records, if any. */
   heldUpTo(peer: NodeId): Vitals["told"];
   stop(): void;
 }
 
-/** News that is on its way makes digests differ for a moment: nothing is missed yet. */
+/** Digests differ briefly while a broadcast is in flight, so a shorter mismatch is ignored. */
 const differsMsMax = 1_500;
-const soonMs = 50;
-const roundEveryMs = 10_000;
-/** The same for a node that waits for somebody who knows more. */
-const learnEveryMs = 1_000;
-/** The longest that it waits for an answer, after comparisons that did not come to their end. */
-const patienceMsMax = 16_000;
+const syncDelayMs = 50;
+const roundIntervalMs = 10_000;
+/** The round interval until the first sync completes. */
+const joinIntervalMs = 1_000;
+/** Upper limit of the RPC timeout, which doubles each time the first sync fails. */
+const joinTimeoutMsMax = 16_000;
 
 interface State {
   readonly deps: AntiEntropyDeps;
-
-  /** Called once everything that a peer has is here. */
-  readonly caughtUp: () => void;
-  readonly differing: Map<NodeId, number>;
-  readonly equal: Map<NodeId, number>;
-  readonly held: Map<NodeId, Vitals["told"]>;
-  /** Of each peer both roots as its last whole comparison found them. */
-  readonly compared: Map<NodeId, string>;
-  /** Comparisons that are planned or under way. */
-  readonly busy: Map<NodeId, "planned" | "running" | "again">;
-  /** How long this node waits for an answer while it is a newcomer. */
-  patienceMs: number;
+  /** Called when this node has all the records of a peer that has itself caught up. */
+  readonly onCaughtUp: () => void;
+  readonly differingSince: Map<NodeId, number>;
+  readonly lastEqualAt: Map<NodeId, number>;
+  readonly syncedEvent: Map<NodeId, Vitals["told"]>;
+  /** For each peer, both root digests at the start of the last complete sync. */
+  readonly syncedRoots: Map<NodeId, string>;
+  /** Syncs that are scheduled or running. `again` is running, with another to follow. */
+  readonly syncs: Map<NodeId, "planned" | "running" | "again">;
+  /** The RPC timeout until the first sync completes. */
+  joinTimeoutMs: number;
   cancelRound: (() => void) | undefined;
   isStopped: boolean;
 }
 
-export function createAntiEntropy(
-  deps: AntiEntropyDeps,
-
-  caughtUp: () => void,
-): AntiEntropy {
+export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void): AntiEntropy {
   const state: State = {
     deps,
-    caughtUp,
-    differing: new Map(),
-    equal: new Map(),
-    held: new Map(),
-    compared: new Map(),
-    busy: new Map(),
-    patienceMs: limits.answerMsMax,
+    onCaughtUp,
+    differingSince: new Map(),
+    lastEqualAt: new Map(),
+    syncedEvent: new Map(),
+    syncedRoots: new Map(),
+    syncs: new Map(),
+    joinTimeoutMs: limits.answerMsMax,
     cancelRound: undefined,
     isStopped: false,
   };
   const { clock } = deps.ports;
   return {
-    start: () => planRound(state),
+    start: () => scheduleRound(state),
     soon: (peer) => soon(state, peer),
     seen(peer, { root, tokens, told }) {
       if (tokens !== undefined && tokens !== deps.tokens.digest()) soon(state, peer);
-      // What differs after a whole comparison can't be told, or has left only one of the two.
-      if (root === deps.trie.root() || state.compared.get(peer) === rootsWith(deps, root)) {
-        state.equal.set(peer, clock.monotonic());
-        state.held.set(peer, told);
-        state.differing.delete(peer);
+      // A difference that survives a complete sync cannot be fixed by another: the record is too
+      // large to send in full, or only one of the nodes could delete it.
+      if (root === deps.trie.root() || state.syncedRoots.get(peer) === rootsWith(deps, root)) {
+        state.lastEqualAt.set(peer, clock.monotonic());
+        state.syncedEvent.set(peer, told);
+        state.differingSince.delete(peer);
         return;
       }
-      const since = state.differing.get(peer) ?? clock.monotonic();
-      state.differing.set(peer, since);
+      const since = state.differingSince.get(peer) ?? clock.monotonic();
+      state.differingSince.set(peer, since);
       if (clock.monotonic() - since > differsMsMax) soon(state, peer);
     },
     syncWith: async (peer) => (await syncWith(state, peer)) && !deps.quarantine.hasKeyed(),
-    differsSince: (peer) => state.differing.get(peer),
-    equalAt: (peer) => state.equal.get(peer),
-    heldUpTo: (peer) => state.held.get(peer),
+    differsSince: (peer) => state.differingSince.get(peer),
+    equalAt: (peer) => state.lastEqualAt.get(peer),
+    heldUpTo: (peer) => state.syncedEvent.get(peer),
     stop() {
       state.isStopped = true;
       state.cancelRound?.();
@@ -134,128 +130,131 @@ export function createAntiEntropy(
   };
 }
 
-/** One random member from time to time, whatever anybody's digest says. */
-function planRound(state: State): void {
+/** Periodically syncs with a random peer, regardless of digests. */
+function scheduleRound(state: State): void {
   const { members, ports, session } = state.deps;
   const { clock, random } = ports;
-  const everyMs = session.isSyncing ? learnEveryMs : roundEveryMs;
-  state.cancelRound = clock.after(everyMs * (0.5 + random.float()), () => {
+  const intervalMs = session.isSyncing ? joinIntervalMs : roundIntervalMs;
+  state.cancelRound = clock.after(intervalMs * (0.5 + random.float()), () => {
     const others = members.others();
     const peer = others[Math.floor(random.float() * others.length)];
     if (peer !== undefined) soon(state, peer);
-    else if (members.isAlone() && isNobodyWiser(state.deps)) state.caughtUp();
-    planRound(state);
+    else if (members.isAlone() && isNoMemberAhead(state.deps)) state.onCaughtUp();
+    scheduleRound(state);
   });
 }
 
 function soon(state: State, peer: NodeId): void {
-  const before = state.busy.get(peer);
-  if (before === "running") state.busy.set(peer, "again");
+  const before = state.syncs.get(peer);
+  if (before === "running") state.syncs.set(peer, "again");
   if (before !== undefined || state.isStopped) return;
-  state.busy.set(peer, "planned");
-  state.deps.ports.clock.after(soonMs, () => void run(state, peer));
+  state.syncs.set(peer, "planned");
+  state.deps.ports.clock.after(syncDelayMs, () => void run(state, peer));
 }
 
 async function run(state: State, peer: NodeId): Promise<void> {
   const { log, clock } = state.deps.ports;
-  if (isNeedless(state, peer)) {
-    state.busy.delete(peer);
+  if (shouldSkip(state, peer)) {
+    state.syncs.delete(peer);
     return;
   }
-  const begunAt = clock.monotonic();
-  state.busy.set(peer, "running");
+  const startedAt = clock.monotonic();
+  state.syncs.set(peer, "running");
   const { told, root } = state.deps.members.find(peer)?.vitals ?? {};
   const roots = rootsWith(state.deps, root);
   try {
-    if (!state.isStopped) await learnTokens(state.deps, peer, answerMs(state));
-    const isWhole = !state.isStopped && (await syncWith(state, peer));
-    if (isWhole) learnt(state, peer, begunAt, told);
-    if (isWhole) state.compared.set(peer, roots);
-    if (isWhole && canTeach(state.deps, peer)) state.caughtUp();
-    if (!isWhole && state.deps.session.isSyncing) backOff(state, peer);
+    if (!state.isStopped) await learnTokens(state.deps, peer, timeoutMs(state));
+    const isComplete = !state.isStopped && (await syncWith(state, peer));
+    if (isComplete) recordSync(state, peer, startedAt, told);
+    if (isComplete) state.syncedRoots.set(peer, roots);
+    if (isComplete && isUpToDate(state.deps, peer)) state.onCaughtUp();
+    if (!isComplete && state.deps.session.isSyncing) backOff(state, peer);
   } catch (error) {
-    log.warn("could not compare with another node", { peer, reason: errorMessage(error) });
+    log.warn("failed to sync with a peer", { peer, reason: errorMessage(error) });
   }
-  const isAgain = state.busy.get(peer) === "again";
-  state.busy.delete(peer);
-  if (isAgain) soon(state, peer);
+  const shouldRepeat = state.syncs.get(peer) === "again";
+  state.syncs.delete(peer);
+  if (shouldRepeat) soon(state, peer);
 }
 
 /**
- * A newcomer compares by itself, with one peer at a time: it would get everything from each, and
- * all would walk through everything that it lacks. The next round asks on.
+ * A joining node drives its own sync, with one peer at a time. Otherwise every peer would walk its
+ * whole trie and send it every record. If that sync fails, the next round tries again.
  */
-function isNeedless({ deps, busy }: State, peer: NodeId): boolean {
+function shouldSkip({ deps, syncs }: State, peer: NodeId): boolean {
   if (!deps.session.isSyncing) return deps.members.find(peer)?.member.syncing === true;
-  return [...busy.values()].some((step) => step !== "planned");
+  return [...syncs.values()].some((step) => step !== "planned");
 }
 
 /**
- * A newcomer needs one comparison in which no answer is late, and is most wanted where the others
- * are too busy to be quick: its patience doubles, as that of TCP does (RFC 6298, section 5.5).
+ * Doubles the RPC timeout, as TCP does (RFC 6298, section 5.5). A joining node needs one sync
+ * without a timeout, and is needed most when its peers are too busy to respond quickly.
  */
 function backOff(state: State, peer: NodeId): void {
-  state.patienceMs = Math.min(state.patienceMs * 2, patienceMsMax);
-  // Not again at once: one that never answers would keep it from all others.
-  state.busy.set(peer, "running");
+  state.joinTimeoutMs = Math.min(state.joinTimeoutMs * 2, joinTimeoutMsMax);
+  // Cancel any immediate repeat, or an unresponsive peer would block syncs with all others.
+  state.syncs.set(peer, "running");
 }
 
-function answerMs({ deps, patienceMs }: State): number {
-  return deps.session.isSyncing ? patienceMs : limits.answerMsMax;
+function timeoutMs({ deps, joinTimeoutMs }: State): number {
+  return deps.session.isSyncing ? joinTimeoutMs : limits.answerMsMax;
 }
 
 function rootsWith({ trie }: AntiEntropyDeps, root: string | undefined): string {
   return `${trie.root()} ${root}`;
 }
 
-/** Whatever differs now is younger, also where there is always some news under way. */
-function learnt(state: State, peer: NodeId, begunAt: number, told: Vitals["told"]): void {
-  state.held.set(peer, told);
-  state.equal.set(peer, Math.max(begunAt, state.equal.get(peer) ?? begunAt));
-  if (state.differing.has(peer)) state.differing.set(peer, begunAt);
+/** Any remaining difference arose after the sync began, even if the digests never match. */
+function recordSync(state: State, peer: NodeId, startedAt: number, event: Vitals["told"]): void {
+  state.syncedEvent.set(peer, event);
+  state.lastEqualAt.set(peer, Math.max(startedAt, state.lastEqualAt.get(peer) ?? startedAt));
+  if (state.differingSince.has(peer)) state.differingSince.set(peer, startedAt);
 }
 
-/** One that has just joined itself has nothing to teach, unless nobody knows more. */
-function canTeach(deps: AntiEntropyDeps, peer: NodeId): boolean {
-  const isTaught = deps.members.find(peer)?.member.syncing === false;
-  return isTaught || isNobodyWiser(deps);
+/** A peer that is still syncing cannot bring this node up to date, unless no node can. */
+function isUpToDate(deps: AntiEntropyDeps, peer: NodeId): boolean {
+  const isCaughtUp = deps.members.find(peer)?.member.syncing === false;
+  return isCaughtUp || isNoMemberAhead(deps);
 }
 
 /**
- * Whether all that is known is known to those who have just joined: operators have removed for good
- * whoever knew more, or nodes were told to join each other and no other. Of these the first begins.
+ * Whether no member has more records than the joining nodes. That is so if every caught-up member
+ * was permanently removed, or if new nodes were configured to join only each other. In the second
+ * case, the node with the lowest id goes first.
  */
-function isNobodyWiser(deps: AntiEntropyDeps): boolean {
+function isNoMemberAhead(deps: AntiEntropyDeps): boolean {
   const { members, ports } = deps;
-  // Where nothing was heard of the cluster, a stranger may have been a newcomer itself.
-  const taught = members
+  // A member known only by its id counts as caught up only if the key space is known. Otherwise it
+  // may have been a joining node itself.
+  const caughtUp = members
     .all()
     .filter(({ member }) => (isStranger(member) ? deps.keySpace.isKnown() : !member.syncing));
-  if (taught.length > 0) return taught.every(({ status }) => status === "retired");
-  // A handshake is not enough: whether a seed knows more is said in its hello.
-  const isMet = (seed: NodeId | null): boolean => seed !== null && members.find(seed) !== undefined;
-  return members.isFirstOfAll() && ports.network.status().seeds.every(isMet);
+  if (caughtUp.length > 0) return caughtUp.every(({ status }) => status === "retired");
+  // A handshake is not enough: only a seed's hello says whether it has caught up.
+  const isKnown = (seed: NodeId | null): boolean =>
+    seed !== null && members.find(seed) !== undefined;
+  return members.isFirstOfAll() && ports.network.status().seeds.every(isKnown);
 }
 
-/** Whether it came to its end: everything that the peer had at its beginning is here then. */
+/** Returns true if the sync completed, so this node has all that the peer had at the start. */
 async function syncWith(state: State, peer: NodeId): Promise<boolean> {
   const { trie, members } = state.deps;
   let comparison = startComparison();
-  let isWhole = true;
+  let isComplete = true;
   while (comparison.ask.length > 0) {
-    const question = { kind: "compare", prefixes: comparison.ask } as const;
-    const answer = await members.rpc.call(peer, question, answerMs(state));
-    if (answer?.kind !== "branches") return false;
-    const [next, differences] = stepComparison(comparison, trie, answer.branches);
+    const request = { kind: "compare", prefixes: comparison.ask } as const;
+    const response = await members.rpc.call(peer, request, timeoutMs(state));
+    if (response?.kind !== "branches") return false;
+    const [next, differences] = stepComparison(comparison, trie, response.branches);
     comparison = next;
-    if (!(await exchange(state, peer, differences))) isWhole = false;
+    if (!(await exchange(state, peer, differences))) isComplete = false;
   }
-  return isWhole;
+  return isComplete;
 }
 
 /**
- * What both know is joined here first, so that the peer gets the whole. False where one of them did
- * not take all.
+ * Merges the peer's records first, so that the peer receives the merged versions. Returns false if
+ * either node did not accept every record.
  */
 async function exchange(
   state: State,
@@ -264,35 +263,36 @@ async function exchange(
 ): Promise<boolean> {
   const { deps } = state;
   const { rpc } = deps.members;
-  const fetched = await fetchRecords(rpc, peer, [...missingHere, ...different], answerMs(state));
-  const taken = await deps.merger.mergeWithoutWaiting(fetched.records);
-  // A newcomer fetches what it lacks, from one node: it would get all of it from each.
-  const isLearning = deps.members.find(peer)?.member.syncing === true;
-  const owing = isLearning ? [] : [...missingThere, ...different];
-  const ids = owing.filter((id) => !deps.collector.isArchiveRetryPending(id));
-  const owed = await readRecords(deps, ids);
-  const stored = await storeRecords(rpc, peer, owed, answerMs(state));
-  collectOver(state, owed, stored.gone);
-  const sound = fetched.records.filter(({ id }) => !deps.quarantine.has(id));
-  return fetched.isWhole && isAll(sound, taken) && isAll(owed, stored);
+  const fetched = await fetchRecords(rpc, peer, [...missingHere, ...different], timeoutMs(state));
+  const merged = await deps.merger.mergeWithoutWaiting(fetched.records);
+  // Do not push to a joining node. It pulls from one peer, to avoid a copy from each.
+  const isPeerSyncing = deps.members.find(peer)?.member.syncing === true;
+  const toSend = isPeerSyncing ? [] : [...missingThere, ...different];
+  const ids = toSend.filter((id) => !deps.collector.isArchiveRetryPending(id));
+  const outgoing = await readRecords(deps, ids);
+  const stored = await storeRecords(rpc, peer, outgoing, timeoutMs(state));
+  deleteGone(state, outgoing, stored.gone);
+  const admitted = fetched.records.filter(({ id }) => !deps.quarantine.has(id));
+  return fetched.isWhole && coversAll(admitted, merged) && coversAll(outgoing, stored);
 }
 
-function isAll(records: readonly TaskRecord[], { ids, gone }: MergeResult): boolean {
+function coversAll(records: readonly TaskRecord[], { ids, gone }: MergeResult): boolean {
   return ids.length + gone.length === records.length;
 }
 
 /**
- * What was closed and collected there may never have been heard of here, or still run. No other
- * task waits for it: one that is to be kept may be packed for hours.
+ * Deletes tasks that the peer has already deleted, even if this node never saw them close. Skips
+ * tasks that are still running here. Runs in the background, because archiving can take hours.
  */
-function collectOver({ deps }: State, told: readonly TaskRecord[], gone: readonly TaskId[]): void {
+function deleteGone({ deps }: State, sent: readonly TaskRecord[], gone: readonly TaskId[]): void {
   const { collector, ports, runs } = deps;
-  const over = gone.filter((id) => runs.ofTask(id).length === 0 && !collector.isDeleting(id));
-  const numbers = new Set(told.map(numberOf));
-  const isMeant: IsMeant = (_, there) => there !== undefined && numbers.has(numberOf(there));
+  const deletable = gone.filter((id) => runs.ofTask(id).length === 0 && !collector.isDeleting(id));
+  const numbers = new Set(sent.map(numberOf));
+  const shouldDelete: IsMeant = (_, stored) =>
+    stored !== undefined && numbers.has(numberOf(stored));
   collector
-    .collect(over, isMeant)
+    .collect(deletable, shouldDelete)
     .catch((error: unknown) =>
-      ports.log.warn("old tasks could not be collected", { reason: errorMessage(error) }),
+      ports.log.warn("failed to delete expired tasks", { reason: errorMessage(error) }),
     );
 }

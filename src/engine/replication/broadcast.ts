@@ -20,34 +20,34 @@ interface BroadcastDeps {
 }
 
 /**
- * Tells all other nodes what is new here, and takes in what is new there. News may be lost: a gap
- * in a publisher's numbers, and equal digests that fail to come, are mended by reconciliation.
+ * Sends this node's changes to all peers, and applies theirs. Frames may be lost. A gap in a
+ * sender's frame numbers, or a lasting digest mismatch, triggers anti-entropy.
  */
 export interface Broadcast {
-  /** A record has come to disk; what others told is no news. */
+  /** Queues a stored change for broadcast, unless it came from a peer. */
   onPublished(change: RecordChange): void;
-  /** How far a running attempt says it is: kept in memory only. */
+  /** Queues an attempt's progress, which nodes keep only in memory. */
   progress(delta: ProgressDelta): void;
-  /** A frame of another node. */
+  /** Handles a peer's frame. Duplicate and out-of-order frames are ignored. */
   receive(from: NodeId, number: number, deltas: readonly Delta[]): void;
-  /** It starts to count anew. */
+  /** Forgets the peer's last frame number, because its numbering may restart. */
   forget(peer: NodeId): void;
-  /** How many frames of it did not come, since this node's start. */
+  /** Number of the peer's frames that were missed since this node started. */
   gaps(peer: NodeId): number;
   stop(): void;
 }
 
 export interface BroadcastCallbacks {
-  /** Something of `from` was missed. */
+  /** A change sent by `from` was missed. */
   missed(from: NodeId): void;
-  /** What was told is in memory, and could not be stored. */
+  /** A received change is in memory, but could not be stored. */
   unstored(): void;
   progress(delta: ProgressDelta): void;
 }
 
 export type ProgressDelta = Extract<Delta, { kind: "progress" }>;
 
-/** What is to be told of one task: all that came since the last frame, at once. */
+/** All changes to one task since the last frame, combined. */
 interface Change {
   readonly before: TaskRecord | undefined;
   readonly record: TaskRecord;
@@ -58,17 +58,17 @@ interface State {
   readonly callbacks: BroadcastCallbacks;
   readonly changes: Map<TaskId, Change>;
   readonly progress: Map<TaskId, ProgressDelta>;
-  /** The last number heard of each publisher. */
+  /** The last frame number received from each peer. */
   readonly numbers: Map<NodeId, number>;
-  /** How many of each did not come. */
+  /** Number of missed frames for each peer. */
   readonly gaps: Map<NodeId, number>;
   number: number;
   cancel: (() => void) | undefined;
-  lastAt: number;
+  flushedAt: number;
 }
 
-/** The first news goes out at once, what follows within this time together. */
-const tickMs = 10;
+/** The first change is sent at once. Changes that follow within this interval are batched. */
+const batchIntervalMs = 10;
 
 export function createBroadcast(deps: BroadcastDeps, callbacks: BroadcastCallbacks): Broadcast {
   const state: State = {
@@ -80,22 +80,22 @@ export function createBroadcast(deps: BroadcastDeps, callbacks: BroadcastCallbac
     gaps: new Map(),
     number: 0,
     cancel: undefined,
-    lastAt: Number.NEGATIVE_INFINITY,
+    flushedAt: Number.NEGATIVE_INFINITY,
   };
   return {
     onPublished({ record, before, source }) {
       if (source === "peer" || deps.members.isAlone()) return;
-      const waiting = state.changes.get(record.id);
+      const queued = state.changes.get(record.id);
       state.changes.set(record.id, {
-        before: waiting === undefined ? before : waiting.before,
+        before: queued === undefined ? before : queued.before,
         record,
       });
-      plan(state);
+      scheduleFlush(state);
     },
     progress(delta) {
       if (deps.members.isAlone()) return;
       state.progress.set(delta.id, delta);
-      plan(state);
+      scheduleFlush(state);
     },
     receive: (from, number, deltas) => receive(state, from, number, deltas),
     forget: (peer) => void state.numbers.delete(peer),
@@ -103,29 +103,29 @@ export function createBroadcast(deps: BroadcastDeps, callbacks: BroadcastCallbac
     stop() {
       state.cancel?.();
       state.cancel = undefined;
-      publish(state);
+      flush(state);
     },
   };
 }
 
-function plan(state: State): void {
+function scheduleFlush(state: State): void {
   const { clock } = state.deps.ports;
-  const sinceMs = clock.monotonic() - state.lastAt;
-  state.cancel ??= clock.after(Math.max(0, tickMs - sinceMs), () => {
+  const sinceMs = clock.monotonic() - state.flushedAt;
+  state.cancel ??= clock.after(Math.max(0, batchIntervalMs - sinceMs), () => {
     state.cancel = undefined;
-    publish(state);
+    flush(state);
   });
 }
 
-/** Frames of bounded size; whoever can't be reached now finds out by reconciliation. */
-function publish(state: State): void {
+/** Sends the queued changes. Unreachable peers catch up through anti-entropy. */
+function flush(state: State): void {
   const { members, ports } = state.deps;
-  state.lastAt = ports.clock.monotonic();
-  const waiting = [...deltasOf(state.changes.values()), ...state.progress.values()];
+  state.flushedAt = ports.clock.monotonic();
+  const queued = [...deltasOf(state.changes.values()), ...state.progress.values()];
   state.changes.clear();
   state.progress.clear();
-  while (waiting.length > 0) {
-    const deltas = waiting.splice(0, frameSize(waiting));
+  while (queued.length > 0) {
+    const deltas = queued.splice(0, frameSize(queued));
     state.number += 1;
     const message = { kind: "news", number: state.number, deltas } as const;
     for (const peer of members.others()) ports.network.send(peer, message);
@@ -151,8 +151,8 @@ function receive(state: State, from: NodeId, number: number, deltas: readonly De
     state.deps.ports.metrics.count("broadcast_frames_missed_total", [], count);
     state.callbacks.missed(from);
   }
-  take(state, from, deltas).catch((error: unknown) => {
-    state.deps.ports.log.warn("news could not be taken in", {
+  applyDeltas(state, from, deltas).catch((error: unknown) => {
+    state.deps.ports.log.warn("failed to apply a broadcast", {
       from,
       reason: errorMessage(error),
     });
@@ -161,8 +161,8 @@ function receive(state: State, from: NodeId, number: number, deltas: readonly De
   });
 }
 
-/** Several deltas of one task are joined before they are stored, each on top of the one before. */
-async function take(state: State, from: NodeId, deltas: readonly Delta[]): Promise<void> {
+/** Applies the deltas of each task in order, and stores only the result. */
+async function applyDeltas(state: State, from: NodeId, deltas: readonly Delta[]): Promise<void> {
   const { deps, callbacks } = state;
   const records = new Map<TaskId, TaskRecord>();
   const unknown: TaskId[] = [];
@@ -181,12 +181,12 @@ async function take(state: State, from: NodeId, deltas: readonly Delta[]): Promi
   if (!fetched.isWhole) callbacks.missed(from);
 }
 
-/** What a delta adds to: also what is on its way to disk. */
+/** The record that a delta applies to, including unfinished writes. */
 async function recordFor(
   { replica, pendingSubmissions }: BroadcastDeps,
   id: TaskId,
 ): Promise<TaskRecord | undefined> {
-  // What waits for its key is not the key's task.
+  // A pending submission has the same id as its key's task, but is a different record.
   if (pendingSubmissions.has(id)) return undefined;
   const live = replica.live(id)?.working;
   if (live !== undefined || replica.damaged.has(id)) return live;

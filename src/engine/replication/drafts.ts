@@ -20,28 +20,28 @@ interface DraftResolverDeps {
   readonly merger: Merger;
 }
 
-/** After so long an origin that lives has said whether a task counts; see `limits.createMsMax`. */
+/** A live origin has committed or abandoned a task by this time. See `limits.createMsMax`. */
 const draftMsMax = 15_000;
 
 export interface DraftResolver {
-  /** To be called from time to time. */
+  /** Call this periodically. */
   tick(): Promise<void>;
 }
 
 /**
- * Finds out about tasks that this node votes on and was never told to count (PROTOCOL section 5,
- * "201"): a claim that rode on the Create may have been decided, and accepted, by an origin that
- * died before it could tell anybody.
+ * Resolves drafts for which this voter never received a commit. A claim attached to the Create may
+ * have been decided, and the task acknowledged, by an origin that died before it could broadcast.
+ * @see docs/protocol.md, "Creating a task"
  */
 export function createDraftResolver(deps: DraftResolverDeps): DraftResolver {
   const { votes, ports, members } = deps;
   const seenAt = new Map<TaskId, number>();
 
-  async function settle(draft: TaskRecord): Promise<void> {
+  async function resolveDraft(draft: TaskRecord): Promise<void> {
     const { id, origin } = draft;
     if (members.isAlive(origin)) {
       const { records, isWhole } = await fetchRecords(members.rpc, origin, [id]);
-      // An origin that does not answer has not said that it never counted.
+      // Without a response, the origin may still have committed the task.
       if (!isWhole) return;
       if (records.length > 0) await deps.merger.merge(records);
     } else if (wasClaimed(deps, id)) {
@@ -60,17 +60,17 @@ export function createDraftResolver(deps: DraftResolverDeps): DraftResolver {
       const now = ports.clock.monotonic();
       for (const id of seenAt.keys()) if (!votes.drafts.has(id)) seenAt.delete(id);
       for (const [id, draft] of Array.from(votes.drafts)) {
-        // Whether those of keys count is for the key space to say.
+        // The key space decides keyed drafts.
         if (draft.decided.spec.key !== undefined) continue;
         const since = seenAt.get(id) ?? now;
         seenAt.set(id, since);
-        if (now - since >= draftMsMax) await settle(draft);
+        if (now - since >= draftMsMax) await resolveDraft(draft);
       }
     },
   };
 }
 
-/** As a voter: its origin has given the task up, so that no vote for it may ever be counted. */
+/** Replaces a draft that its origin abandoned with a tombstone, so that no vote on it counts. */
 export async function dropDraft(
   deps: Pick<DraftResolverDeps, "ports" | "replica" | "gone" | "votes">,
   origin: NodeId,

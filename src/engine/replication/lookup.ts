@@ -15,14 +15,18 @@ interface LookupDeps {
   readonly merger: Merger;
 }
 
-/** How long the others are asked about a task that is unknown here. */
-const askMsMax = 300;
+/** How long to wait for peers to find a task that this node does not know. */
+const peerTimeoutMs = 300;
 
 /** Finds a task by its id or a unique prefix, on this node or on another. */
 export interface Lookup {
-  /** @throws TASK_UNKNOWN, ID_AMBIGUOUS, NODE_SYNCING, STORE_UNAVAILABLE */
+  /**
+   * Queries the peers before it reports a task as unknown, because a task that another node has
+   * just accepted may not have arrived yet.
+   * @throws TASK_UNKNOWN, ID_AMBIGUOUS, NODE_SYNCING, STORE_UNAVAILABLE
+   */
   id(idOrPrefix: string): Promise<TaskId>;
-  /** @throws as `id`, and RECORD_DAMAGED */
+  /** @throws the same errors as `id`, and RECORD_DAMAGED */
   record(idOrPrefix: string): Promise<TaskRecord>;
 }
 
@@ -33,50 +37,47 @@ export function createLookup(deps: LookupDeps): Lookup {
   };
 }
 
-/**
- * The one task whose id begins so. What another node has accepted a moment ago may not have come
- * here yet: before it is called unknown the others are asked.
- * @throws TASK_UNKNOWN, ID_AMBIGUOUS, NODE_SYNCING, STORE_UNAVAILABLE
- */
 async function lookUp(deps: LookupDeps, idOrPrefix: string): Promise<TaskId> {
   assertLoaded(deps);
   const { replica, session, options, members } = deps;
-  // A submission that waited for its key is in no list while the key's task comes to disk.
+  // While a key's task is being written to replace a pending submission, neither is indexed.
   const task = replica.live(idOrPrefix as TaskId);
   if (task !== undefined && task.published === undefined) await task.committed;
   try {
     return replica.resolve(idOrPrefix);
   } catch (error) {
     const isUnknown = error instanceof BlanketError && error.code === "TASK_UNKNOWN";
-    const isAllThereIs = members.isAlone() && !session.isSyncing;
-    if (!isUnknown || !isTaskIdPrefix(idOrPrefix.toLowerCase()) || isAllThereIs) throw error;
-    // What was on its way to disk when the store failed is known again once that is read.
+    const hasAllTasks = members.isAlone() && !session.isSyncing;
+    if (!isUnknown || !isTaskIdPrefix(idOrPrefix.toLowerCase()) || hasAllTasks) throw error;
+    // A task that was being written when the store failed may reappear after the reload.
     if (session.phase === "storeless") throw storeUnavailable(options, session);
-    await deps.merger.merge(await askOthers(deps, idOrPrefix.toLowerCase()));
+    await deps.merger.merge(await findOnPeers(deps, idOrPrefix.toLowerCase()));
     if (!session.isSyncing || replica.rows.byPrefix(idOrPrefix, 1).length > 0) {
       return replica.resolve(idOrPrefix);
     }
     throw new BlanketError(
       "NODE_SYNCING",
-      `${options.name} has just joined and does not know all tasks yet; try again in a moment.`,
+      `${options.name} has just joined and is still syncing tasks; try again in a moment.`,
       { id: idOrPrefix },
       error,
     );
   }
 }
 
-/** The record of that task. @throws as `lookUp`, and RECORD_DAMAGED */
 async function findRecord(deps: LookupDeps, idOrPrefix: string): Promise<TaskRecord> {
   const record = await deps.replica.fetch(await lookUp(deps, idOrPrefix));
   if (record !== undefined) return record;
-  throw new BlanketError("TASK_UNKNOWN", `the task ${idOrPrefix} is not here any more.`, {
+  throw new BlanketError("TASK_UNKNOWN", `task ${idOrPrefix} no longer exists.`, {
     id: idOrPrefix,
   });
 }
 
-async function askOthers({ members }: LookupDeps, prefix: string): Promise<readonly TaskRecord[]> {
-  const answers = await Promise.all(
-    members.others().map((node) => members.rpc.call(node, { kind: "find", prefix }, askMsMax)),
+async function findOnPeers(
+  { members }: LookupDeps,
+  prefix: string,
+): Promise<readonly TaskRecord[]> {
+  const responses = await Promise.all(
+    members.others().map((node) => members.rpc.call(node, { kind: "find", prefix }, peerTimeoutMs)),
   );
-  return answers.flatMap((answer) => (answer?.kind === "records" ? answer.records : []));
+  return responses.flatMap((response) => (response?.kind === "records" ? response.records : []));
 }

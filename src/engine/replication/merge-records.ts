@@ -30,14 +30,23 @@ interface MergerDeps {
   readonly expiredKeys: ExpiredKeys;
 }
 
-/** Which of the records that were told are on disk here now, and which were collected here. */
+/** The received records that are now on disk (`ids`), and those already deleted here (`gone`). */
 export interface MergeResult {
   readonly ids: readonly TaskId[];
   readonly gone: readonly TaskId[];
 }
 
 export interface Merger {
+  /**
+   * Merges records into the replica, and resolves once they are on disk. If this node is a voter of
+   * one of the tasks and missed its Create, it also initializes the register.
+   * @throws STORE_UNAVAILABLE
+   */
   merge(records: readonly TaskRecord[], source?: ChangeSource): Promise<MergeResult>;
+  /**
+   * Like `merge`, but skips records that would have to wait for their key's previous task to be
+   * deleted. Skipped records are in neither list of the result.
+   */
   mergeWithoutWaiting(records: readonly TaskRecord[]): Promise<MergeResult>;
 }
 
@@ -48,28 +57,23 @@ export function createMerger(deps: MergerDeps): Merger {
   };
 }
 
-/**
- * Joins what another node knows of tasks with what is known here, and resolves once that is on
- * disk. Where this node should vote on one of them and its Create never came, it makes up for it.
- * @throws STORE_UNAVAILABLE
- */
 async function mergeRecords(
   deps: MergerDeps,
-  told: readonly TaskRecord[],
+  received: readonly TaskRecord[],
   source: ChangeSource = "peer",
 ): Promise<MergeResult> {
-  const records = told.filter(deps.quarantine.admits);
+  const records = received.filter(deps.quarantine.admits);
   const newer = records.filter(isNewer).length;
   if (newer > 0) deps.ports.metrics.count("records_newer_total", [], newer);
   const superseded = await supersededAmong(deps, records);
-  const gone = new Set(records.filter((one) => superseded.has(one) || deps.gone.has(one)));
+  const gone = new Set(records.filter((record) => superseded.has(record) || deps.gone.has(record)));
   const known = records.filter((record) => !gone.has(record));
-  for (const record of records) if (isRevived(deps, record)) await rescind(deps, record);
+  for (const record of records)
+    if (isAbandonedButClaimed(deps, record)) await closeAbandoned(deps, record);
   await Promise.all(known.map((record) => merge(deps, record, source)));
   return { ids: known.map(({ id }) => id), gone: [...gone].map(({ id }) => id) };
 }
 
-/** Leaves out those that would have to wait, which are in neither list then. */
 async function mergeWithoutWaiting(
   deps: MergerDeps,
   records: readonly TaskRecord[],
@@ -79,9 +83,9 @@ async function mergeWithoutWaiting(
   return mergeRecords(deps, ready);
 }
 
-/** Has the task in memory, unless it is damaged on disk or new here: then nothing is read. */
-async function reviveIfThere({ replica, trie, session }: MergerDeps, id: TaskId): Promise<void> {
-  // Before all was read the trie does not know all that is there.
+/** Makes the task live, unless it is new to this node or its stored record is damaged. */
+async function reviveIfStored({ replica, trie, session }: MergerDeps, id: TaskId): Promise<void> {
+  // The trie is incomplete until the store has been loaded.
   if (canSettle(session) && trie.digestOf(id) === undefined) return;
   try {
     await replica.revive(id);
@@ -105,20 +109,22 @@ async function supersededAmong(
 }
 
 /**
- * An own task that was abandoned, and whose claim was decided all the same by votes that came too
- * late: its submitter has another one in its place (PROTOCOL F25).
+ * Whether this node abandoned the task, but late votes decided its claim anyway. The submitter
+ * already has a replacement, so this task must be closed without starting.
+ * @see docs/protocol.md, "Creating a task"
  */
-function isRevived(deps: MergerDeps, record: TaskRecord): boolean {
+function isAbandonedButClaimed(deps: MergerDeps, record: TaskRecord): boolean {
   const { value } = record.decided;
   const isOwn = isClaimedBy(value, deps.options.nodeId);
   return isOwn && record.origin === value.owner && value.n === 1 && deps.gone.has(record);
 }
 
-async function rescind({ replica, decisions }: MergerDeps, record: TaskRecord) {
+async function closeAbandoned({ replica, decisions }: MergerDeps, record: TaskRecord) {
   if (replica.live(record.id) !== undefined) return;
   const outcome = {
     kind: "stopped",
-    // The same each time: one that was decided unheard is then known again.
+    // Keep the time and the reason fixed: outcomes are compared to recognize an earlier proposal
+    // that was decided although its response was lost.
     at: record.createdAt,
     reason: "its voters answered too late, and another task was made in its place",
   } as const;
@@ -130,36 +136,39 @@ async function rescind({ replica, decisions }: MergerDeps, record: TaskRecord) {
   if (result.kind !== "decided") replica.forget(record.id);
 }
 
-async function merge(deps: MergerDeps, heard: TaskRecord, source: ChangeSource): Promise<void> {
+async function merge(deps: MergerDeps, received: TaskRecord, source: ChangeSource): Promise<void> {
   const { replica, pendingSubmissions, votes } = deps;
-  await replica.hold(heard.id, async () => {
-    // A submission that waits for its key is in the lists, and is not the key's task.
-    if (!pendingSubmissions.has(heard.id)) await reviveIfThere(deps, heard.id);
-    if (heard.decided.value.phase === "CLOSED") return join(deps, heard, source, []);
-    return votes.withOwed(heard, (owed) => join(deps, heard, source, owed));
+  await replica.hold(received.id, async () => {
+    // A pending submission is indexed under this id, but is not the key's task.
+    if (!pendingSubmissions.has(received.id)) await reviveIfStored(deps, received.id);
+    if (received.decided.value.phase === "CLOSED") return join(deps, received, source, []);
+    return votes.withOwed(received, (registerWrites) =>
+      join(deps, received, source, registerWrites),
+    );
   });
-  // It may have been closed while it was held.
-  votes.release(heard.id);
+  // The task may have closed while it was held.
+  votes.release(received.id);
 }
 
-/** Nothing is awaited before the joined record is what the next change starts from. */
+/** Must not await before it sets `working`, or a concurrent change could be lost. */
 async function join(
   deps: MergerDeps,
-  heard: TaskRecord,
+  received: TaskRecord,
   source: ChangeSource,
-  owed: readonly StoreOperation[],
+  registerWrites: readonly StoreOperation[],
 ): Promise<void> {
   const { replica, ports, pendingSubmissions } = deps;
-  replica.damaged.delete(heard.id);
-  // What was kept for its key stands back for what the key has made.
-  const settled = pendingSubmissions.drop(heard.id);
-  const task = replica.live(heard.id) ?? replica.begin({ ...heard, id: detachedId(heard.id) });
-  const { record, alarms } = joinRecords(task.working, heard);
+  replica.damaged.delete(received.id);
+  // Drop any pending submission, because its idempotency key now has a task.
+  const pendingDeletion = pendingSubmissions.drop(received.id);
+  const task =
+    replica.live(received.id) ?? replica.begin({ ...received, id: detachedId(received.id) });
+  const { record, alarms } = joinRecords(task.working, received);
   for (const alarm of alarms) {
-    ports.log.error("two facts about a task exclude each other", { task: heard.id, alarm });
+    ports.log.error("task records contain conflicting facts", { task: received.id, alarm });
     ports.metrics.count("records_conflicting_total");
   }
-  const more = [...owed, ...draftDeletion(deps, heard.id), ...settled];
+  const more = [...registerWrites, ...draftDeletion(deps, received.id), ...pendingDeletion];
   const isNew = task.published === undefined && task.pending === 0;
   if (record !== task.working || isNew || more.length > 0) {
     return replica.commit(task, record, { more, source });

@@ -15,9 +15,9 @@ interface SeedVotersDeps {
 }
 
 /**
- * Whether a majority of those that are to decide about a task has it on disk with its files, once
- * it was told. A node takes others for fit until it notices that it was cut off, or they died: as
- * the only voter it could give the task to them all alone, and not take it back.
+ * Stores a task and its files on its new voters, and returns whether a quorum has them. Call this
+ * before a move. A node considers peers fit until it notices that they are unreachable, so a single
+ * voter could otherwise decide an irreversible move to nodes that never receive the task.
  */
 export async function seedVoters(
   deps: SeedVotersDeps,
@@ -29,7 +29,7 @@ export async function seedVoters(
   return (await storeOnVoters(deps, published, to)) && moveFiles(deps, task, to);
 }
 
-/** The same for a record that is on disk here, without its files. */
+/** Like `seedVoters`, but without the files. The record must already be on this node's disk. */
 export async function storeOnVoters(
   { options, members }: SeedVotersDeps,
   record: TaskRecord,

@@ -71,8 +71,8 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/recovery/recover-attempt.ts",
-        text: "const entry = journal.get(`${task.id}/${attempt}`) ?? mayBeMissing;",
-        fault: "const entry = mayBeMissing; void journal;",
+        text: "const entry = journal.get(`${task.id}/${attempt}`) ?? fallback;",
+        fault: "const entry = fallback; void journal;",
       },
     ],
   },
