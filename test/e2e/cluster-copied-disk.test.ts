@@ -2,6 +2,8 @@
  * Goal: a node whose disk was set back, or copied with its key, does not go on with votes that it
  * has taken back, or beside the other one: it says why it ends, and comes back as another node.
  * Method: of three real nodes one is started again on copies of its data directory.
+ *
+ * @module-tag smoke
  */
 import { once } from "node:events";
 import { cpSync, rmSync } from "node:fs";
@@ -21,25 +23,27 @@ const noticedMs = 60_000;
 let rabbit: TestNode;
 let otter: TestNode;
 let badger: TestNode;
-let nodes: readonly TestNode[] = [];
 
 beforeAll(async () => {
-  nodes = [rabbit, otter, badger] = await startTestCluster([
+  [rabbit, otter, badger] = await startTestCluster([
     { name: "rabbit" },
     { name: "otter" },
     { name: "badger" },
   ]);
 });
-afterAll(() => Promise.all(nodes.map((node) => node.dispose())));
+afterAll(() => Promise.all([rabbit, otter, badger].map((node) => node?.dispose())));
 
 test("one that was set back to before its last starts ends, and comes back as another", async () => {
   const [before] = await idsOf("badger");
   await badger.kill("SIGTERM");
   const copy = await copyOf(badger.dataDirectory);
-  for (let starts = 0; starts < 2; starts += 1) {
+  for (const boot of [2, 3]) {
     badger = await badger.restart([]);
-    // What a life did that nobody heard of was lost with its disk, and is no reason to end.
-    await eventually("it is heard of", async () => (await idsOf("badger")).length === 1);
+    // A rollback is only noticed if the cluster has seen a later start. "Alive" does not show that:
+    // it can still describe the previous start, until rabbit learns that it has ended.
+    await eventually(`rabbit has seen start ${boot}`, async () =>
+      (await members()).some((node) => node.id === before && node.boot === boot),
+    );
     await badger.kill("SIGTERM");
   }
   expect(await (await startOn(copy)).ended).toMatchObject({
@@ -70,9 +74,13 @@ test("a machine and its copy end up as two nodes", { timeout: 2 * noticedMs }, a
   expect(new Set(ids).size).toBe(2);
 });
 
+async function members(): Promise<readonly NodeView[]> {
+  return (await (await rabbit.request("GET", "/node/")).json()) as readonly NodeView[];
+}
+
 /** The ids of nodes of that name that are alive, as rabbit sees them. */
 async function idsOf(wanted: string): Promise<readonly string[]> {
-  const shown = (await (await rabbit.request("GET", "/node/")).json()) as readonly NodeView[];
+  const shown = await members();
   return shown.flatMap(({ id, name, state }) => (name === wanted && state === "alive" ? [id] : []));
 }
 
