@@ -25,7 +25,7 @@ const rootSuites = process.getuid?.() === 0 ? ["faults"] : [];
 /** Each step of `.ci/run`, with the folders of `test/` in which it must run at least one test. */
 const reports = [
   { step: "test", suites: ["unit", "property", "contract", "sim", "e2e"] },
-  { step: "smoke", suites: ["heavy", "proof", ...rootSuites] },
+  { step: "smoke", suites: ["e2e", "heavy", "proof", ...rootSuites] },
   { step: "compat", suites: ["compat"] },
 ];
 

@@ -24,7 +24,7 @@ interface Suite {
  * nodes. The worker counts suit two cores: a group that waits a lot gets more.
  */
 const groups: readonly { readonly workers: number; readonly suites: readonly Suite[] }[] = [
-  // `npm test` runs these two groups.
+  // `npm test` runs these two groups, except for the slow e2e files that are tagged "smoke".
   {
     workers: 2,
     suites: [
@@ -93,7 +93,7 @@ export default defineConfig({
   test: {
     root: new URL("..", import.meta.url).pathname,
     projects,
-    tags: [{ name: "smoke", description: "A long-suite test that CI runs on every change." }],
+    tags: [{ name: "smoke", description: "Too slow for `npm test`, but CI runs it." }],
     // A worker loads the source once and then runs many files, so a test must undo any change to
     // global state. reset.ts is the safety net.
     isolate: false,

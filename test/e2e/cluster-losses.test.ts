@@ -3,6 +3,8 @@
  * whole again when they are back; who does not know its secret gets in nowhere.
  * Method: three real nodes that are killed with SIGKILL, alone and two at a time, and started again
  * without flags.
+ *
+ * @module-tag smoke
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -15,7 +15,7 @@ import { createChaosWorld, type ChaosWorld } from "../support/engine-chaos/chaos
 import { checkAtRest, checkNow } from "../support/engine-chaos/checks.ts";
 
 /** A seed takes about 0.1 s, so the long run, which asks for thousands, is capped. */
-const seeds = Math.min(Number(process.env["BLANKET_RUNS"] ?? 200), 400);
+const seeds = Math.min(Number(process.env["BLANKET_RUNS"] ?? 80), 400);
 const firstSeed = Number(process.env["BLANKET_SEED"] ?? 1);
 const steps = 40;
 

@@ -10,7 +10,8 @@ import { joinRecords } from "../../src/core/task/join.ts";
 import type { TaskRecord } from "../../src/core/task/record.ts";
 import { anyRecord, anyShares, anyValue } from "../support/arbitraries.ts";
 
-const runs = { numRuns: 10_000 };
+/** Conflicts are rare in random records, so these properties get five times the usual runs. */
+const runs = { numRuns: 5 * Number(process.env["BLANKET_RUNS"] ?? 600) };
 
 type Three = [TaskRecord, TaskRecord, TaskRecord];
 

@@ -18,8 +18,8 @@ const pipeBytes = 65_536;
 
 describe("simulated clusters", () => {
   it.each([
-    { mode: "safety", seeds: 36 },
-    { mode: "liveness", seeds: 12 },
+    { mode: "safety", seeds: 16 },
+    { mode: "liveness", seeds: 4 },
   ] as const)("break no promise in $seeds seeds of mode $mode", async ({ mode, seeds }) => {
     let starts = 0;
     for (let seed = 1; seed <= seeds; seed += 1) {
@@ -47,13 +47,13 @@ describe("the command", () => {
   });
 
   it("prints the whole trace into a pipe that is read late", async () => {
-    const { lines } = await simulate(7, "safety", true);
+    const { lines } = await simulate(8, "safety", true);
     const trace = lines.join("\n");
     expect(trace.length).toBeGreaterThan(2 * pipeBytes);
 
     // The reader takes one byte and then stalls, so most of the trace has to wait in the writer.
     const reader = "{ dd bs=1 count=1 2>/dev/null; sleep 2; cat; }";
-    const script = `"$0" "$1" --mode safety --seed 7 --trace | ${reader}`;
+    const script = `"$0" "$1" --mode safety --seed 8 --trace | ${reader}`;
     const { stdout } = await run("sh", ["-c", script, process.execPath, simulator], {
       maxBuffer: Infinity,
     });

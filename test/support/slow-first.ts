@@ -5,7 +5,7 @@ const slowFiles = [
   /\/sim\/(?:simulation|events)\./,
   /\/property\/engine-chaos\./,
   /\/contract\/(?:runner|network-libp2p)\./,
-  /\/e2e\/(?:cluster-|keeper\/|node-(?:stop|restart)\.|bad-input-damage\.)/,
+  /\/e2e\/(?:cluster-|cli\/commands\.|keeper\/|node-(?:stop|restart)\.|bad-input-damage\.)/,
 ];
 
 /** Starts the slow files first. Vitest knows no timings in a fresh clone, and goes by file size. */
@@ -13,6 +13,8 @@ export class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification) =>
       slowFiles.some((pattern) => pattern.test(moduleId)) ? 0 : 1;
-    return (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other));
+    // oxlint-disable-next-line unicorn/no-array-sort -- this is not Array#sort
+    const bySize = await super.sort(files);
+    return bySize.toSorted((one, other) => rank(one) - rank(other));
   }
 }

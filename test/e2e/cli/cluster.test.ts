@@ -2,6 +2,8 @@
  * Goal: a join token is one line, hides from `ps`, and puts a node into its cluster for good; what
  * can't be joined is refused in a sentence.
  * Method: real commands; /proc is read for what others on the machine see.
+ *
+ * @module-tag smoke
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";

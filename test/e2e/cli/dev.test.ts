@@ -3,6 +3,8 @@
  * is ended.
  * Method: `blanket dev` with tasks that never end by themselves, ended in every way; /proc is read
  * for what is left.
+ *
+ * @module-tag smoke
  */
 import { existsSync, readdirSync } from "node:fs";
 

@@ -2,6 +2,8 @@
  * Goal: a backup that is made while a node runs gives back its history, files included, on another
  * one, and a copy never acts as the node that it was made of.
  * Method: two `blanket node` that know nothing of each other; every command is a process.
+ *
+ * @module-tag smoke
  */
 import {
   copyFileSync,

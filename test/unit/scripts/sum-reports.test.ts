@@ -18,7 +18,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const suites = {
   test: ["unit", "property", "contract", "sim", "e2e"],
-  smoke: ["heavy", "proof", ...(process.getuid?.() === 0 ? ["faults"] : [])],
+  smoke: ["e2e", "heavy", "proof", ...(process.getuid?.() === 0 ? ["faults"] : [])],
   compat: ["compat"],
 };
 const all = suites.test.length + suites.smoke.length + suites.compat.length;
