@@ -87,7 +87,11 @@ test("the node keeps its identity and reports the new version", () => {
 test("every field of every task is unchanged", () => {
   const states = before.tasks.map(({ state }) => state).toSorted();
   expect(states.join(" ")).toBe("ERROR PAUSED SCHEDULED STOPPED SUCCESS SUCCESS WAITING");
-  expect(after.tasks).toMatchObject(before.tasks.map(sameTask));
+  // A task that has not run shows the digest of the current type file, which ships with the node.
+  const expected = before.tasks.map((task) =>
+    sameTask(task.attempt === 0 ? { ...task, typeDigest: expect.any(String) } : task),
+  );
+  expect(after.tasks).toMatchObject(expected);
 });
 
 test("ended tasks keep their logs, results and uploads", async () => {

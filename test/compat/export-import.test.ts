@@ -34,7 +34,10 @@ test.each([
 
   for (const task of tasks) {
     const resultDir = task.resultDir.replace(source.dataDirectory, target.dataDirectory);
-    expect(await target.task(task.id)).toMatchObject(sameTask({ ...task, resultDir }));
+    const [original, imported] = [{ ...task, resultDir }, await target.task(task.id)];
+    // This version may show more fields, so the release's view decides which ones are compared.
+    const [oldView, newView] = from === release ? [original, imported] : [imported, original];
+    expect(newView).toMatchObject(sameTask(oldView));
   }
   expect(await getText(target, `/task/${success.id}/log/raw`)).toBe("out\n");
   expect(await getText(target, `/task/${success.id}/log/raw?stream=stderr`)).toBe("err\n");
