@@ -11,7 +11,7 @@ import { createDraftResolver } from "./replication/drafts.ts";
 import { createKeySpaceRepair } from "./submission/key-space-repair.ts";
 import type { TaskServices } from "./task-services.ts";
 
-/** The services that exchange tasks with other nodes, added to those that they are built on. */
+/** The task services, plus the services that exchange tasks with other nodes. */
 export type ClusterServices = ReturnType<typeof createClusterServices>;
 
 export function createClusterServices(tasks: TaskServices) {
@@ -22,7 +22,7 @@ export function createClusterServices(tasks: TaskServices) {
     missed: antiEntropy.soon,
     unstored: () => endCancelled(tasks),
     progress({ id, percent, note }) {
-      // Progress that arrives after the task's end would never be freed.
+      // Ignore progress for a closed or unknown task: nothing would ever free the entry.
       const phase = replica.live(id)?.working.decided.value.phase;
       if (phase === undefined || phase === "CLOSED") return;
       runs.progress.hear(id, { percent, note });

@@ -15,20 +15,20 @@ import { createStoreGuard } from "./recovery/store-guard.ts";
 import { type TaskServices, createTaskServices } from "./task-services.ts";
 import { endRuns } from "./tasks/end-runs.ts";
 
-/** Why a node ends by itself: its identity can't go on, or it can't join. */
+/** Why a node stops itself: the cluster has rejected its identity, or it cannot join. */
 export type EndReason = DisownedReason | AdmissionFault;
 
-/** The loops of one node, and the one door to them. */
+/** One node's services and background loops, and the API that controls them. */
 export interface Engine {
   readonly control: Control;
-  /** Resolves if this node must not go on, and has to stop. */
+  /** Resolves when this node must stop. */
   readonly over: Promise<EndReason>;
-  /** Reads the store and finds out what became of each attempt that may be running. */
+  /** Loads the store and recovers every attempt that may still be running. */
   start(): Promise<Recovered>;
-  /** REST listens: from now on tasks are started. */
+  /** Allows tasks to start. Call it once the REST server is listening. */
   open(served: ServedAt): void;
   runningTasks(): number;
-  /** Takes nothing new, ends running tasks if asked to, and waits for what is being stored. */
+  /** Refuses new work, stops running tasks if `stopTasks` is set, and waits for pending writes. */
   stop(options: { readonly stopTasks: boolean }): Promise<void>;
 }
 
@@ -41,7 +41,8 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
     lifecycle.reset();
     return recover(services);
   }
-  // The guard and `loadSession` write while the engine's own writes are refused.
+  // These get the ungated store: the guard and `loadSession` must write while the engine's own
+  // writes are refused.
   const guard = createStoreGuard(services, ports.store, load);
 
   return {
@@ -82,7 +83,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
   };
 }
 
-/** Builds the services from the store up, and connects the few calls that go back down. */
+/** Builds the services in module order, and connects their callbacks into later modules. */
 function createServices(
   ports: EnginePorts,
   options: EngineOptions,

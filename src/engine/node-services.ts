@@ -38,17 +38,17 @@ export interface NodeCallbacks {
 }
 
 export function createNodeServices(
-  given: EnginePorts,
+  rawPorts: EnginePorts,
   options: EngineOptions,
   callbacks: NodeCallbacks,
 ) {
   const session = createSession();
   const lifecycle = createLifecycle();
-  const external = createExternalRuns(given.clock);
+  const external = createExternalRuns(rawPorts.clock);
   const ports: EnginePorts = {
-    ...given,
-    runner: routeRunner(given.runner, external),
-    store: gateWrites(given.store, { session, options }),
+    ...rawPorts,
+    runner: routeRunner(rawPorts.runner, external),
+    store: gateWrites(rawPorts.store, { session, options }),
   };
   const replica = lifecycle.add(createReplica(ports.store));
   const trie = createDigestTrie();
@@ -129,7 +129,7 @@ function createConsensusServices(deps: ConsensusDeps, { dropExpiredKey }: NodeCa
     self,
     members,
     vote: (id, epoch) => votes.get(id, epoch),
-    // A quorum read brings a voter that lags up to date.
+    // A quorum read brings a lagging voter up to date.
     repair(task) {
       if (decisions.isBusy(task.id)) return;
       decisions

@@ -24,7 +24,7 @@ import { createCheckpoints } from "./tasks/checkpoint.ts";
 import { createEditor } from "./tasks/edit.ts";
 import { type TaskActions, createTaskActions } from "./tasks/task-actions.ts";
 
-/** The services of the modules `execution` to `tasks`, added to those that they are built on. */
+/** The node services, plus the services of the modules `execution` to `tasks`. */
 export type TaskServices = ReturnType<typeof createTaskServices>;
 
 /** Calls from these services up into later modules. */
@@ -64,7 +64,10 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
   };
 }
 
-/** These form a loop: a pick starts a run, and its completion frees the worker for the next pick. */
+/**
+ * These services form a cycle: a pick starts a run, and the run's completion frees the worker for
+ * the next pick.
+ */
 function createDispatchServices(
   node: NodeServices,
   { progressed }: TaskCallbacks,

@@ -84,7 +84,7 @@ test("a log is followed through another node while its own is killed and comes b
   await badger.kill("SIGKILL");
   await sees(rabbit, "badger dead");
   const late = await createCli(otter.url).blanket("logs", "-f", id);
-  expectFailed(late, 1, "only badger has this, and it is away since ");
+  expectFailed(late, 1, "only badger has this data, and it has been unreachable for ");
   badger = await badger.restart([]);
   writeFileSync(release, "");
   expect(await follower.ended).toEqual({ code: 0, out: "one\ntwo\n", err: "" });
@@ -103,7 +103,9 @@ test("one of three goes on alone, and holds what it can't decide until that is s
   expect(await rabbit.reaches(alone.id, "SUCCESS")).toMatchObject({ node: "rabbit" });
 
   expect(await rabbit.reaches(waiting.id, "HELD")).toMatchObject({
-    reason: expect.stringMatching(/^2 of its 3 voters are away \((badger, otter|otter, badger)\)$/),
+    reason: expect.stringMatching(
+      /^2 of its 3 voters are unreachable \((badger, otter|otter, badger)\)$/,
+    ),
   });
   expect(await rabbit.reaches(running.id, "HELD")).toMatchObject({
     reason: expect.stringMatching(
@@ -200,7 +202,7 @@ test("one of three that stays alone says how to settle what it holds, and that w
 
   const settle = async ({ id }: TaskView, verb: string): Promise<string> => {
     const why = await cli.output("why", id);
-    expect(why).toContain("is held: 2 of its 3 voters are away");
+    expect(why).toContain("is held: 2 of its 3 voters are unreachable");
     const [advice = ""] = new RegExp(`(?<=blanket )${verb} \\S+ \\S+`).exec(why) ?? [];
     return (await cli.output(...advice.split(" "), "-y", "-q")).trim();
   };

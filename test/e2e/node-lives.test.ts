@@ -86,7 +86,7 @@ describe("attempts", () => {
     expect(waiting).toMatchObject({
       attempt: 1,
       exitCode: 75,
-      reason: "waits before its next attempt",
+      reason: "waiting before its next attempt",
     });
     const answer = await node.request("PUT", `/task/${id}/cancel`);
     expect(await answer.json()).toMatchObject({ state: "STOPPED" });

@@ -3,7 +3,7 @@ import { type Clocks, claimableInMs } from "../task/claimable-at.ts";
 import { traitsOf } from "../task/kind.ts";
 import type { TaskRecord } from "../task/record.ts";
 
-/** Why this node must not claim a task now. Free workers, tags and types are a separate question. */
+/** Why this node must not claim a task now. Free workers, tags and types are checked elsewhere. */
 export type StartBlocker =
   /** It is claimed, closed or given up, or it is not a task. */
   | { readonly kind: "not-open" }

@@ -8,10 +8,12 @@ interface AfterClaimDeps {
 }
 
 /**
- * Has it decided what follows a claim. One that rode on the Create stands in its owner's record
- * from the first moment, and an owner that died then may be the only one that ever heard of it: its
- * voters agree that the task is open, and whatever follows the claim is refused. Then the claim is
- * decided after all, and given back: nothing is started before a majority has voted for it.
+ * Decides a change that must follow a claim, such as the attempt's outcome.
+ *
+ * A claim that is attached to a Create is in the owner's record before it is decided. If the owner
+ * died at that moment, the voters may still consider the task open, and they reject the change. In
+ * that case this function decides the claim and then releases it. That is safe because an attempt
+ * never starts before a quorum has accepted its claim.
  */
 export async function decideAfterClaim(
   { decisions, ports }: AfterClaimDeps,

@@ -2,7 +2,7 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { Rpc } from "../membership/rpc.ts";
 
-/** Tells a voter that a task counts, and whether it then has it on disk. */
+/** Commits a new task at a voter. Resolves to true once the voter has the task on disk. */
 export type Commit = (voter: NodeId, id: TaskId) => Promise<boolean>;
 
 interface CommitBatch {
@@ -10,29 +10,29 @@ interface CommitBatch {
   readonly stored: Promise<ReadonlySet<TaskId>>;
 }
 
-/** Ids in one question, some 38 bytes each. */
+/** Ids per request, at about 38 bytes each. */
 const idsMax = 1_000;
 
-/** The tasks that come to count in one turn of the loop, as those of one batch do, go together. */
+/** Commits that are issued together, as after one store write, share one request per voter. */
 export function createCommit(rpc: Pick<Rpc, "call">): Commit {
   const open = new Map<NodeId, CommitBatch>();
 
-  async function ask(voter: NodeId, ids: readonly TaskId[]): Promise<ReadonlySet<TaskId>> {
-    // Whoever waits for the same batch has been heard by then.
+  async function send(voter: NodeId, ids: readonly TaskId[]): Promise<ReadonlySet<TaskId>> {
+    // Yield, so that other callers that waited for the same store write can join this batch.
     await Promise.resolve();
     if (open.get(voter)?.ids === ids) open.delete(voter);
-    const answer = await rpc.call(voter, { kind: "commit", ids }, limits.answerMsMax);
-    return new Set(answer?.kind === "stored" ? answer.ids : []);
+    const response = await rpc.call(voter, { kind: "commit", ids }, limits.answerMsMax);
+    return new Set(response?.kind === "stored" ? response.ids : []);
   }
 
   return async (voter, id) => {
-    let question = open.get(voter);
-    if (question === undefined || question.ids.length === idsMax) {
+    let batch = open.get(voter);
+    if (batch === undefined || batch.ids.length === idsMax) {
       const ids: TaskId[] = [];
-      question = { ids, stored: ask(voter, ids) };
-      open.set(voter, question);
+      batch = { ids, stored: send(voter, ids) };
+      open.set(voter, batch);
     }
-    question.ids.push(id);
-    return (await question.stored).has(id);
+    batch.ids.push(id);
+    return (await batch.stored).has(id);
   };
 }

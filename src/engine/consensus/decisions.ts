@@ -24,41 +24,42 @@ import { otherVoters } from "./other-voters.ts";
 import { decideAlone } from "./single-voter.ts";
 import type { Votes } from "./votes.ts";
 
-/** A change of a task that is asked for, with what else goes to disk when it is decided. */
+/** A proposed change to a task, and the other writes that go to disk with it if it is applied. */
 export interface ChangeRequest {
   readonly command: Command;
-  /** What an edit brings. */
+  /** The new spec, for an edit. */
   readonly content?: Content;
-  /** Unix milliseconds that a majority of the voters' clocks must have come to. */
+  /** Unix milliseconds. The clocks of a quorum must have reached this time. */
   readonly notBefore?: number;
-  /** What the record says beside the decided value. */
+  /** Updates the record's other fields if the change is applied. */
   amend?(record: TaskRecord): TaskRecord;
   readonly more?: readonly StoreOperation[];
 }
 
-/** What became of a wish; told once it is on disk here. */
+/** The result of a change. It is reported only after it is on this node's disk. */
 export type ChangeResult =
-  /** `applied` is false where the command came too late: `record` says what stands instead. */
+  /** `applied` is false if the command's precondition failed. `record` has the current value. */
   | { readonly kind: "decided"; readonly applied: boolean; readonly record: TaskRecord }
-  /** A gate on time: nothing was changed, and later it may pass. */
+  /** A time condition or a lease blocked the change. Nothing changed, and a retry may succeed. */
   | { readonly kind: "refused"; readonly why: "early" | "leased" }
-  /** Too few voters are there: nothing was changed, and nothing can be now. */
+  /** No quorum is reachable. Nothing changed. */
   | { readonly kind: "held"; readonly reason: string }
-  /** Its voters did not agree in time: it may have been decided or not. */
+  /** The voters did not agree in time. The change may or may not have been decided. */
   | { readonly kind: "undecided" }
-  /** The voters have dropped the task after its retention. */
+  /** The voters have deleted the task at the end of its retention period. */
   | { readonly kind: "collected" };
 
-/** Has changes of tasks decided by their voters, and keeps what was decided. */
+/** The proposer: has a task's voters decide each change, and stores the decision. */
 export interface Decisions {
   /**
-   * Where this node is the only voter the task's working record has changed when this returns, and
-   * goes to disk with whatever else is written in this turn. @throws STORE_UNAVAILABLE
+   * If this node is the only voter, the task's working record is updated synchronously, and is
+   * written in one batch with the other writes of this event-loop turn.
+   * @throws STORE_UNAVAILABLE
    */
   decide(task: LiveTask, change: ChangeRequest): Promise<ChangeResult>;
-  /** Whether a change of the task is under way. */
+  /** Whether a change to the task is in progress. */
   isBusy(id: TaskId): boolean;
-  /** One question to a voter, which may be this node. */
+  /** Sends one request to a voter, which may be this node. */
   askVoter(
     voter: NodeId,
     request: Request,
@@ -83,42 +84,42 @@ type RegisterRequest = Extract<RpcRequest, { readonly kind: "register" }>;
 interface State {
   readonly deps: DecisionsDeps;
   readonly queue: KeyedQueue<TaskId>;
-  /** The greatest round seen of a register, for as long as its task is in memory. */
+  /** The highest round seen for each register, kept while its task is in memory. */
   readonly rounds: WeakMap<LiveTask, number>;
   readonly askVoter: Decisions["askVoter"];
 }
 
-/** How long a change is tried before its asker is told that nothing can be decided. */
+/** How long a change is retried before it is reported as undecided. */
 const decideMsMax = 5_000;
-/** Pauses between ballots: those of several proposers must come apart. */
-const pauseMs = { first: 25, most: 800 };
+/** Backoff between ballots, so that competing proposers stop preempting each other. */
+const backoffMs = { first: 25, max: 800 };
 
 export function createDecisions(deps: DecisionsDeps): Decisions {
-  let question: RegisterRequest | undefined;
+  let rpcRequest: RegisterRequest | undefined;
   const askVoter: Decisions["askVoter"] = async (voter, request, draft, waitMs) => {
     if (voter === deps.self) return deps.votes.answer(request, draft);
-    // The voters are asked in a row, and with one question.
-    if (question?.request !== request || question.draft !== draft) {
-      question = { kind: "register", request, ...(draft === undefined ? {} : { draft }) };
+    // Consecutive calls with the same request share one object, so that it is encoded only once.
+    if (rpcRequest?.request !== request || rpcRequest.draft !== draft) {
+      rpcRequest = { kind: "register", request, ...(draft === undefined ? {} : { draft }) };
     }
-    const answer = await deps.members.rpc.call(voter, question, waitMs);
-    return answer?.kind === "register" ? answer.reply : undefined;
+    const response = await deps.members.rpc.call(voter, rpcRequest, waitMs);
+    return response?.kind === "register" ? response.reply : undefined;
   };
   const state: State = { deps, queue: createKeyedQueue(), rounds: new WeakMap(), askVoter };
   return {
     askVoter,
     isBusy: state.queue.isBusy,
     decide(task, change) {
-      const isLone = isOnlyVoter(deps.self, task.working) && !state.queue.isBusy(task.id);
+      const isSingleVoter = isOnlyVoter(deps.self, task.working) && !state.queue.isBusy(task.id);
       const isMove = change.command.kind === "move";
-      if (isLone && !isMove) return alone(state, task, change);
-      return state.queue.run(task.id, () => together(state, task, change));
+      if (isSingleVoter && !isMove) return decideLocally(state, task, change);
+      return state.queue.run(task.id, () => decideByQuorum(state, task, change));
     },
     reset: state.queue.clear,
   };
 }
 
-function alone(state: State, task: LiveTask, change: ChangeRequest): Promise<ChangeResult> {
+function decideLocally(state: State, task: LiveTask, change: ChangeRequest): Promise<ChangeResult> {
   const { self, boot, votes } = state.deps;
   const { working } = task;
   const register = votes.get(task.id, working.chain.length - 1);
@@ -136,11 +137,11 @@ function alone(state: State, task: LiveTask, change: ChangeRequest): Promise<Cha
   });
   if (result.kind === "refused") return Promise.resolve(result);
   if (result.value.phase === "MOVED") {
-    return state.queue.run(task.id, () => together(state, task, change));
+    return state.queue.run(task.id, () => decideByQuorum(state, task, change));
   }
   const vote = result.applied ? [votes.cast(result.register)] : [];
   const epoch = working.chain.length - 1;
-  return keep(
+  return storeDecision(
     state,
     task,
     { ...change, more: [...vote, ...(change.more ?? [])] },
@@ -148,50 +149,53 @@ function alone(state: State, task: LiveTask, change: ChangeRequest): Promise<Cha
   );
 }
 
-/** Why a task whose only voter is this node can't be decided about. */
+/** The HELD reason for a task whose only voter is this node, if that vote cannot be read. */
 export const damagedVote = "this node's vote on it is damaged or missing";
 
-/** Whether votes were asked for that may have decided a wish unheard. */
-interface Asked {
-  forVotes: boolean;
+/** Whether a ballot sent accept requests and may have been decided without this node knowing. */
+interface Uncertainty {
+  mayBeDecided: boolean;
 }
 
-/** Once votes were asked for nobody may say any more that nothing was changed. */
-async function together(
+/**
+ * After accept requests may have reached the voters, it is no longer safe to report that nothing
+ * changed, so `held` and `refused` become `undecided`.
+ */
+async function decideByQuorum(
   state: State,
   task: LiveTask,
   change: ChangeRequest,
 ): Promise<ChangeResult> {
-  const asked = { forVotes: false };
-  const result = await tryBallots(state, task, change, asked);
-  const saysUnchanged = result.kind === "held" || result.kind === "refused";
-  return saysUnchanged && asked.forVotes ? { kind: "undecided" } : result;
+  const uncertainty = { mayBeDecided: false };
+  const result = await tryBallots(state, task, change, uncertainty);
+  const reportsUnchanged = result.kind === "held" || result.kind === "refused";
+  return reportsUnchanged && uncertainty.mayBeDecided ? { kind: "undecided" } : result;
 }
 
 async function tryBallots(
   state: State,
   task: LiveTask,
   change: ChangeRequest,
-  asked: Asked,
+  uncertainty: Uncertainty,
 ): Promise<ChangeResult> {
   const { clock, random, members, replica } = state.deps;
-  const until = clock.monotonic() + decideMsMax;
+  const deadline = clock.monotonic() + decideMsMax;
   const before = task.working.decided.value;
-  for (let delayMs = pauseMs.first; ; delayMs = Math.min(delayMs * 2, pauseMs.most)) {
+  for (let delayMs = backoffMs.first; ; delayMs = Math.min(delayMs * 2, backoffMs.max)) {
     const held = members.whyUndecided(votersOf(task.working));
     if (held !== undefined) return { kind: "held", reason: held };
     const epoch = task.working.chain.length - 1;
     const result = await ballot(state, task, change);
-    noteVotes(asked, result);
+    trackUncertainty(uncertainty, result);
     if (replica.live(task.id) !== task) return superseded(task, change, before);
     state.rounds.set(task, result.roundSeen);
     switch (result.kind) {
       case "decided":
         if (result.value.phase !== "MOVED") {
           const applied = isApplied(change, result, before);
-          return keep(state, task, change, { ...result, applied, epoch });
+          return storeDecision(state, task, change, { ...result, applied, epoch });
         }
-        if (await moveOn(state, task, epoch, result.value, result.spec)) {
+        if (await followMove(state, task, epoch, result.value, result.spec)) {
           if (change.command.kind === "move") return moved(task, result.applied);
           continue;
         }
@@ -205,17 +209,17 @@ async function tryBallots(
       case "unknown":
         break;
     }
-    if (clock.monotonic() >= until) return { kind: "undecided" };
+    if (clock.monotonic() >= deadline) return { kind: "undecided" };
     await sleep(clock, delayMs * (0.5 + random.float()));
     if (replica.live(task.id) !== task) return superseded(task, change, before);
   }
 }
 
-function noteVotes(asked: Asked, result: ProposalResult): void {
-  asked.forVotes ||= result.kind === "unknown" && result.mayBeDecided === true;
+function trackUncertainty(uncertainty: Uncertainty, result: ProposalResult): void {
+  uncertainty.mayBeDecided ||= result.kind === "unknown" && result.mayBeDecided === true;
 }
 
-/** Also where an earlier ballot of the wish was decided without this node hearing of it. */
+/** Also true if an earlier ballot for this change was decided but this node missed the replies. */
 function isApplied(
   { command }: ChangeRequest,
   { applied, value }: { readonly applied: boolean; readonly value: Value },
@@ -225,7 +229,8 @@ function isApplied(
 }
 
 /**
- * It was closed meanwhile and left memory, or the store was read anew: this is no longer the task.
+ * The result if `task` is no longer the live object: it was closed and evicted from memory, or the
+ * store was reloaded.
  */
 async function superseded(
   task: LiveTask,
@@ -253,7 +258,7 @@ function ballot(state: State, task: LiveTask, change: ChangeRequest): Promise<Pr
     {
       clock,
       askVoter: (voter, request) => state.askVoter(voter, request, undefined, limits.answerMsMax),
-      // Leases are granted by those who know of the claim.
+      // Contact all voters of a `rerun` task: only a voter that knows the claim can grant a lease.
       ...(decided.spec.onLost === "rerun" ? {} : { quickestFirst: members.quickestFirst }),
     },
     {
@@ -278,8 +283,8 @@ function contentsFor({ decided }: TaskRecord, { content }: ChangeRequest): reado
   return content === undefined ? [known] : [known, content];
 }
 
-/** Keeps what was decided, unless the record knows of something later by now. */
-async function keep(
+/** Stores the decided value, unless the record already has a later one. */
+async function storeDecision(
   { deps: { replica } }: State,
   task: LiveTask,
   change: ChangeRequest,
@@ -294,7 +299,7 @@ async function keep(
   const more = applied ? (change.more ?? []) : [];
   if (record === working && more.length === 0) await task.committed;
   else {
-    // What a read brings others have decided, and this node acts on it as on news.
+    // A quorum read returns a value that another node decided, so handle it like a remote update.
     const isOwn = applied && change.command.kind !== "read";
     await replica.commit(task, record, { more, source: isOwn ? "local" : "quorum-read" });
   }
@@ -302,11 +307,12 @@ async function keep(
 }
 
 /**
- * Goes on at the epoch that a decided move leads to, as anyone may who finds it. A majority of its
- * voters has the task on disk before they count, and makes its registers from the record. False
- * where too few answered; if they are gone it goes on all the same, and is held with that reason.
+ * Advances the record to the epoch after a decided move. Any node that finds the move may do this.
+ * It first stores the record on a quorum of the new voters, which create their registers from it.
+ * Returns false if too few respond although a quorum seems alive. If a quorum is known to be
+ * unreachable, it advances anyway, and the task is then HELD for that reason.
  */
-async function moveOn(
+async function followMove(
   state: State,
   task: LiveTask,
   epoch: number,
@@ -315,7 +321,7 @@ async function moveOn(
 ): Promise<boolean> {
   const { votes, replica, members, self } = state.deps;
   const { working } = task;
-  // Another node's word may have led on from there meanwhile: a move is followed once.
+  // A remote update may already have advanced the epoch. Follow each move only once.
   if (working.chain.length - 1 > epoch) return true;
   const next: TaskRecord = {
     ...working,
@@ -330,20 +336,21 @@ async function moveOn(
   if (holders.length < needed && members.whyUndecided(to) === undefined) return false;
   state.rounds.delete(task);
   await votes.withOwed(next, (more) =>
-    // Others may have found it too, and have gone on from there.
+    // Merge, because other nodes may have followed the same move and made later decisions.
     replica.commit(task, joinRecords(task.working, next).record, { more }),
   );
   return true;
 }
 
 /**
- * Voters that lack the register may only have missed its Create: with the record they make up for
- * it. Those who collected the task say so.
+ * Whether most of the other voters have deleted the task. A voter without the register may just
+ * have missed the Create, so send each the record: it either creates the register or reports the
+ * task as deleted.
  */
 async function isCollected({ deps: { members, self } }: State, task: LiveTask): Promise<boolean> {
   const { others } = otherVoters(self, votersOf(task.working));
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     others.map((voter) => storeRecords(members.rpc, voter, [task.working])),
   );
-  return answers.filter(({ gone }) => gone.length > 0).length > others.length / 2;
+  return responses.filter(({ gone }) => gone.length > 0).length > others.length / 2;
 }

@@ -18,9 +18,10 @@ interface KeySpaceDeps {
 }
 
 /**
- * The key space decides which submission makes the task of an idempotency key (PROTOCOL section 8).
- * Who its voters are is itself decided by a register like a task's, whose record travels the same
- * way; it is in no list, never runs and never ends.
+ * The key space is the set of voters that decides which submission creates the task for an
+ * idempotency key. That set is itself stored in a register, whose record is replicated like a
+ * task's but is never listed, run or closed.
+ * @see docs/protocol.md#idempotency-keys
  */
 export function keySpaceId(hash: Hash): TaskId {
   return taskIdOf(hash, { kind: "key", namespace: "cluster", key: "" });
@@ -37,16 +38,15 @@ const spec: TaskSpec = {
   submittedBy: "",
 };
 
-/** Who decides about keys now, and the how-manieth such group it is. */
 export interface KeyVoters {
   readonly epoch: number;
   readonly voters: readonly NodeId[];
 }
 
-/** This node's view of the key space, and its own part in it. */
+/** This node's view of the key space, and its role in it. */
 export interface KeySpace {
   readonly id: TaskId;
-  /** Undefined on a node that has joined and not received the record yet. */
+  /** Undefined on a node that has joined but has not received the record yet. */
   voters(): KeyVoters | undefined;
   /**
    * Whether this node may accept a task for a new key as one of `voters`: they must be the current
@@ -56,7 +56,10 @@ export interface KeySpace {
   isKnown(): boolean;
   /** Whether the record is on disk but cannot be read. */
   isDamaged(): boolean;
-  /** Makes this node the only voter. */
+  /**
+   * Makes this node the only voter. Used when there is no key space yet, or when it can no longer
+   * decide anything because its voters were permanently removed or its only vote is damaged.
+   */
   take(): Promise<void>;
   isSealed(epoch: number): boolean;
   /** Stops accepting new keys in this epoch at once; resolves when that is on disk. */
@@ -99,19 +102,15 @@ export function createKeySpace(deps: KeySpaceDeps): KeySpace {
   };
 }
 
-/**
- * Makes this node the one that decides about keys: where nobody did before, or where nothing can be
- * decided any more, since operators have removed its voters for good, or the only vote is damaged.
- */
 async function take(deps: KeySpaceDeps): Promise<void> {
   const { replica, ports, options, votes } = deps;
   const id = keySpaceId(ports.hash);
-  const there = replica.live(id);
-  const isAnew = there === undefined && !replica.damaged.delete(id);
-  const before = there?.working ?? newKeySpace(deps);
-  // A new epoch has a register of its own.
-  const record = isAnew ? before : takenOver(before, options.nodeId);
-  const task = there ?? replica.begin(record);
+  const existing = replica.live(id);
+  const isNew = existing === undefined && !replica.damaged.delete(id);
+  const before = existing?.working ?? newKeySpace(deps);
+  // A takeover starts a new epoch, which gets a fresh register.
+  const record = isNew ? before : takenOver(before, options.nodeId);
+  const task = existing ?? replica.begin(record);
   await votes.withOwed(record, (more) => replica.commit(task, record, { more }));
 }
 
@@ -129,7 +128,7 @@ function newKeySpace({ ports, options, session }: KeySpaceDeps): TaskRecord {
     id: keySpaceId(ports.hash),
     origin: self,
     boot: session.boot,
-    // Tasks count from 1.
+    // The sequence numbers of tasks start at 1.
     seq: 0,
     createdAt: 0,
     chain: [{ voters: [self], init }],

@@ -10,65 +10,69 @@ import type { LiveTask } from "../replica/replica.ts";
 import { isOnlyVoter } from "./only-voter.ts";
 
 /**
- * Leases of tasks that may run again (PROTOCOL section 7): the owner of an attempt lets it live
- * only while a majority of the voters grants it, and a voter lets another attempt follow only when
- * every lease that it gave, or may have forgotten, is over. So two attempts never overlap while
- * clocks run at about the same rate.
+ * Leases keep the attempts of a `rerun` task from overlapping. The owner lets an attempt run only
+ * while a quorum grants its lease. A voter allows the next attempt only after every lease that it
+ * granted, or may have forgotten, has expired. This is safe as long as clocks run at about the same
+ * rate.
+ * @see docs/protocol.md#leases
  * @see Gray and Cheriton, "Leases", 1989
  */
 export interface Leases {
   /**
-   * How long attempt `n` of a task may live from now on, in milliseconds; `noLease` where it needs
-   * none, undefined where too few voters grant it. It is renewed until `end`.
+   * Acquires a lease and renews it until `end` is called. Returns how many milliseconds the attempt
+   * may run from now, `noLease` if it needs no lease, or undefined if no quorum grants one.
    */
   begin(task: LiveTask, attempt: number): Promise<number | undefined>;
   /**
-   * Goes on renewing the lease of an attempt that an earlier daemon started. What no keeper has
-   * counted for meanwhile may live so long until the first renewal; `noLease` as for `begin`.
+   * Resumes renewing the lease of an attempt that an earlier daemon started. Returns how many
+   * milliseconds the attempt may run until the first renewal, for use if no keeper has been timing
+   * it, or `noLease` if it needs no lease.
    */
   adopt(task: LiveTask, attempt: number): number;
   end(id: TaskId, attempt: number): void;
-  /** As a voter: notes the leases of `from`, and gives those that it does not grant (any more). */
+  /** As a voter: grants the leases that `from` requests, and returns those that it refuses. */
   grant(from: NodeId, runs: readonly LeasedRun[]): readonly LeasedRun[];
-  /** As a voter: whether a lease of this attempt may still stand. */
+  /** As a voter: whether a lease for this attempt may still be valid. */
   mayStand(id: TaskId, attempt: number): boolean;
-  /** As a new voter of a task that was moved: its old voters may have given leases. */
+  /** As a new voter of a moved task: assumes that the old voters have just granted a lease. */
   tookOver(id: TaskId): void;
   reset(): void;
 }
 
-/** The attempt may live as long as it likes. */
+/** The attempt needs no lease and may run indefinitely. */
 export const noLease = Number.POSITIVE_INFINITY;
 
-/** How often an owner asks its voters, how long a grant lets an attempt live, and how long a voter
- * waits after the last grant before it lets another attempt follow. */
+/**
+ * The owner renews every `renewEveryMs`, and each grant lasts `leaseMs`. A voter allows the next
+ * attempt `voterWaitMs` after its last grant; the margin covers clocks that run at different rates.
+ */
 const renewEveryMs = 3_000;
-const liveMs = 15_000;
-const standMs = 20_000;
+const leaseMs = 15_000;
+const voterWaitMs = 20_000;
 
 export interface LeasesDeps {
   readonly ports: Pick<EnginePorts, "clock" | "runner">;
   readonly self: NodeId;
   readonly members: Members;
-  /** This node's vote, where it has one in memory. */
+  /** This node's vote, if it is in memory. */
   vote(id: TaskId, epoch: number): RegisterState | undefined;
-  /** A voter knows less than the others: they should agree again on what stands. */
+  /** Called when a voter refuses a lease, since it may have missed the claim. */
   repair(task: LiveTask): void;
 }
 
-/** An attempt of this node that lives by leases. */
-interface Holding {
+/** The lease of one attempt on this node. */
+interface HeldLease {
   readonly task: LiveTask;
   readonly attempt: number;
-  /** When the question that a voter granted was sent, monotonic. */
+  /** For each voter, the monotonic time at which the last request that it granted was sent. */
   readonly granted: Map<NodeId, number>;
 }
 
 interface State {
   readonly deps: LeasesDeps;
-  readonly holdings: Map<string, Holding>;
-  /** What this node granted as a voter, and when, monotonic; past `standMs` it means nothing. */
-  readonly given: Map<string, number>;
+  readonly held: Map<string, HeldLease>;
+  /** Monotonic times of this node's grants as a voter. Each is irrelevant after `voterWaitMs`. */
+  readonly grantedAt: Map<string, number>;
   readonly startedAt: number;
   cancel: (() => void) | undefined;
 }
@@ -77,36 +81,36 @@ export function createLeases(deps: LeasesDeps): Leases {
   const { clock } = deps.ports;
   const state: State = {
     deps,
-    holdings: new Map(),
-    given: new Map(),
+    held: new Map(),
+    grantedAt: new Map(),
     startedAt: clock.monotonic(),
     cancel: undefined,
   };
   return {
     async begin(task, attempt) {
       if (!isLeased(deps.self, task)) return noLease;
-      const holding = hold(state, task, attempt);
-      await renew(state, [holding]);
-      const leftMs = endOf(holding) - clock.monotonic();
+      const lease = track(state, task, attempt);
+      await renew(state, [lease]);
+      const leftMs = expiryOf(lease) - clock.monotonic();
       return leftMs > 0 ? leftMs : undefined;
     },
     adopt(task, attempt) {
       if (!isLeased(deps.self, task)) return noLease;
-      void renew(state, [hold(state, task, attempt)]);
-      return liveMs;
+      void renew(state, [track(state, task, attempt)]);
+      return leaseMs;
     },
-    end: (id, attempt) => void state.holdings.delete(keyOf(id, attempt)),
+    end: (id, attempt) => void state.held.delete(keyOf(id, attempt)),
     grant: (from, runs) => runs.filter((run) => !grants(state, from, run)),
     mayStand(id, attempt) {
-      const given = state.given.get(keyOf(id, attempt)) ?? 0;
-      const last = Math.max(state.startedAt, given, state.given.get(id) ?? 0);
-      return clock.monotonic() < last + standMs;
+      const grantedAt = state.grantedAt.get(keyOf(id, attempt)) ?? 0;
+      const last = Math.max(state.startedAt, grantedAt, state.grantedAt.get(id) ?? 0);
+      return clock.monotonic() < last + voterWaitMs;
     },
-    tookOver: (id) => note(state, id),
+    tookOver: (id) => recordGrant(state, id),
     reset() {
       state.cancel?.();
       state.cancel = undefined;
-      state.holdings.clear();
+      state.held.clear();
     },
   };
 }
@@ -115,94 +119,98 @@ function keyOf(id: TaskId, attempt: number): string {
   return `${id}/${attempt}`;
 }
 
-/** Where its owner is the only voter nobody else can let another attempt follow. */
+/** An owner that is the only voter needs no lease: no other node can allow another attempt. */
 function isLeased(self: NodeId, { working }: LiveTask): boolean {
   return working.decided.spec.onLost === "rerun" && !isOnlyVoter(self, working);
 }
 
-function hold(state: State, task: LiveTask, attempt: number): Holding {
-  const holding: Holding = { task, attempt, granted: new Map() };
-  state.holdings.set(keyOf(task.id, attempt), holding);
+function track(state: State, task: LiveTask, attempt: number): HeldLease {
+  const lease: HeldLease = { task, attempt, granted: new Map() };
+  state.held.set(keyOf(task.id, attempt), lease);
   state.cancel ??= state.deps.ports.clock.after(renewEveryMs, () => void renewAll(state));
-  return holding;
+  return lease;
 }
 
 async function renewAll(state: State): Promise<void> {
   const { clock, runner } = state.deps.ports;
-  const all = [...state.holdings.values()];
+  const all = [...state.held.values()];
   state.cancel = undefined;
   if (all.length === 0) return;
   state.cancel = clock.after(renewEveryMs, () => void renewAll(state));
   await renew(state, all);
-  for (const holding of all) {
-    const { task, attempt } = holding;
-    const leftMs = endOf(holding) - clock.monotonic();
-    // One that is over is ended by the keeper, which counts by itself.
-    if (leftMs > 0 && state.holdings.has(keyOf(task.id, attempt))) {
+  for (const lease of all) {
+    const { task, attempt } = lease;
+    const leftMs = expiryOf(lease) - clock.monotonic();
+    // An expired lease needs no action here: the keeper has its own timer and kills the attempt.
+    if (leftMs > 0 && state.held.has(keyOf(task.id, attempt))) {
       runner.extend(task.id, attempt, leftMs);
     }
   }
 }
 
-/** Asks each voter once for all of these; resolves when all have answered or had their time. */
-async function renew(state: State, holdings: readonly Holding[]): Promise<void> {
-  const byVoter = new Map<NodeId, Holding[]>();
-  for (const holding of holdings) {
-    for (const voter of votersOf(holding.task.working)) {
+/** Sends each voter one request for all these leases. Resolves when all respond or time out. */
+async function renew(state: State, held: readonly HeldLease[]): Promise<void> {
+  const byVoter = new Map<NodeId, HeldLease[]>();
+  for (const lease of held) {
+    for (const voter of votersOf(lease.task.working)) {
       const list = byVoter.get(voter) ?? [];
       byVoter.set(voter, list);
-      list.push(holding);
+      list.push(lease);
     }
   }
-  await Promise.all([...byVoter].map(([voter, list]) => askVoter(state, voter, list)));
+  await Promise.all([...byVoter].map(([voter, list]) => requestGrants(state, voter, list)));
 }
 
-async function askVoter(state: State, voter: NodeId, holdings: readonly Holding[]): Promise<void> {
+async function requestGrants(
+  state: State,
+  voter: NodeId,
+  held: readonly HeldLease[],
+): Promise<void> {
   const { members, self, ports, repair } = state.deps;
   const sentAt = ports.clock.monotonic();
-  const runs = holdings.map(({ task, attempt }) => {
+  const runs = held.map(({ task, attempt }) => {
     return { id: task.id, epoch: task.working.chain.length - 1, attempt };
   });
-  const answer =
+  const response =
     voter === self
       ? ({ kind: "lapsed", runs: runs.filter((run) => !grants(state, self, run)) } as const)
       : await members.rpc.call(voter, { kind: "lease", runs }, limits.answerMsMax);
-  if (answer?.kind !== "lapsed") return;
-  const lapsed = new Set(answer.runs.map(({ id, attempt }) => keyOf(id, attempt)));
-  for (const { task, attempt, granted } of holdings) {
+  if (response?.kind !== "lapsed") return;
+  const lapsed = new Set(response.runs.map(({ id, attempt }) => keyOf(id, attempt)));
+  for (const { task, attempt, granted } of held) {
     if (lapsed.has(keyOf(task.id, attempt))) repair(task);
     else granted.set(voter, sentAt);
   }
 }
 
-/** Until when a majority's grants let the attempt live, monotonic. */
-function endOf({ task, granted }: Holding): number {
+/** The monotonic time until which the grants of a quorum let the attempt run. */
+function expiryOf({ task, granted }: HeldLease): number {
   const voters = votersOf(task.working);
   const times = voters.map((voter) => granted.get(voter) ?? Number.NEGATIVE_INFINITY);
   const newestFirst = times.toSorted((a, b) => b - a);
-  return (newestFirst[quorum(voters.length) - 1] ?? Number.NEGATIVE_INFINITY) + liveMs;
+  return (newestFirst[quorum(voters.length) - 1] ?? Number.NEGATIVE_INFINITY) + leaseMs;
 }
 
 /**
- * A voter grants a lease while the claim stands in its register and it has not let another attempt
- * follow: what it gave away once it never renews (F33).
+ * A voter grants a lease only while its register holds that claim. Once it has allowed the next
+ * attempt, it never renews the lease, or the two attempts could overlap.
  */
 function grants(state: State, from: NodeId, { id, epoch, attempt }: LeasedRun): boolean {
   const vote = state.deps.vote(id, epoch);
   const value = vote?.accepted;
   if (value?.phase !== "CLAIMED" || value.n !== attempt || value.owner !== from) return false;
   if ((vote?.gave ?? 0) >= attempt) return false;
-  note(state, keyOf(id, attempt));
+  recordGrant(state, keyOf(id, attempt));
   return true;
 }
 
-/** The oldest come first, and go when they mean nothing any more. */
-function note({ given, deps }: State, key: string): void {
+/** Keeps the map ordered by time, oldest first, so that expired entries are cheap to drop. */
+function recordGrant({ grantedAt, deps }: State, key: string): void {
   const now = deps.ports.clock.monotonic();
-  given.delete(key);
-  given.set(key, now);
-  for (const [old, at] of given) {
-    if (now - at < standMs) break;
-    given.delete(old);
+  grantedAt.delete(key);
+  grantedAt.set(key, now);
+  for (const [old, at] of grantedAt) {
+    if (now - at < voterWaitMs) break;
+    grantedAt.delete(old);
   }
 }

@@ -9,7 +9,7 @@ import { createRequestOf } from "../../core/task/create-request.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { specHash, type TaskSpec } from "../../core/task/spec.ts";
 
-/** What a new task is known by before it has a register. */
+/** A new task before it has a register. */
 export interface NewTask {
   readonly id: TaskId;
   readonly seq: number;
@@ -17,23 +17,25 @@ export interface NewTask {
   readonly createdAt: number;
   readonly spec: TaskSpec;
   readonly voters: readonly NodeId[];
-  /** The node that may claim it by the fast ballot, where there is one. */
+  /** The node that may claim the task with the fast ballot, if any. */
   readonly fast: NodeId | undefined;
   readonly retryOf?: TaskId;
 }
 
-/** A task as its origin makes it, before any voter but this one knows of it. */
+/** A task as its origin creates it, before any other voter knows of it. */
 export interface NewRecord {
   readonly record: TaskRecord;
   /** This node's own vote. */
   readonly register: RegisterState;
-  /** For the other voters. */
+  /** The Create to send to the other voters. */
   readonly request: CreateRequest;
 }
 
 /**
- * Makes record, vote and Create of a new task. With `isClaimed` its origin, which is `fast`, claims
- * it in the same breath: the Accept rides on the Create (PROTOCOL section 5, "201").
+ * Builds the record, this node's vote and the Create request for a new task. With `isClaimed`, the
+ * origin (which must be `fast`) also claims the task, by attaching its accept request to the
+ * Create.
+ * @see docs/protocol.md#creating-a-task
  */
 export function newRecord(
   deps: { readonly hash: Hash; readonly self: NodeId; readonly boot: number },
@@ -63,7 +65,10 @@ export function newRecord(
   const request = createRequestOf(fresh, claimed);
   assert(request !== undefined, `${id} has no voters`);
   const { state, reply } = answer(undefined, request, context);
-  assert(state !== undefined && reply.kind !== "nack", `${id} is new and was refused`);
+  assert(
+    state !== undefined && reply.kind !== "nack",
+    `this node refused its own Create for ${id}`,
+  );
   const record =
     claimed === undefined ? fresh : { ...fresh, decided: { epoch: 0, value: claimed, spec } };
   return { record, register: state, request };

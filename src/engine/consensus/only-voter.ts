@@ -1,7 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 
-/** Whether nobody but this node has a say about the task. */
 export function isOnlyVoter(self: NodeId, record: TaskRecord): boolean {
   const voters = votersOf(record);
   return voters.length === 1 && voters[0] === self;

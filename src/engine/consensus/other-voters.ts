@@ -2,8 +2,8 @@ import type { NodeId } from "../../core/ids.ts";
 import { quorum } from "../../core/register/value.ts";
 
 /**
- * The voters but for `self`, and how many of them make a majority, with its own vote where it has
- * one.
+ * The voters other than `self`, and how many of them are needed for a quorum. If `self` is a voter,
+ * its own vote counts towards the quorum.
  */
 export function otherVoters(
   self: NodeId,

@@ -9,13 +9,12 @@ import type { Decisions } from "./decisions.ts";
 import type { NewRecord } from "./new-record.ts";
 import { otherVoters } from "./other-voters.ts";
 
-/** What became of a Create at its other voters. */
 export type CreateResult =
-  /** A majority holds the task, this node's own vote included: it counts once that is on disk. */
+  /** The task is committed: a quorum, including this node, has it on disk. */
   | { readonly kind: "counts" }
-  /** Too few hold it, and nobody was told that it counts: it never will. */
+  /** No quorum has the draft. No commit was sent, and none ever will be. */
   | { readonly kind: "abandoned"; readonly silent: readonly NodeId[] }
-  /** Some were told that it counts, and too few have said that they know: it may be lost. */
+  /** A commit was sent but too few voters confirmed it. The task may or may not survive. */
   | { readonly kind: "unsure" };
 
 interface ReplicateCreateDeps {
@@ -26,53 +25,54 @@ interface ReplicateCreateDeps {
   readonly commit: Commit;
 }
 
-/** How often voters are told that a task counts before its submitter hears that it is unsure. */
+/** How many times the commit is sent before the result is reported as `unsure`. */
 const commitTries = 5;
 
 /**
- * Has other voters of a new task create its register, as many as make a majority, then tells them
- * that it counts. Where a claim rides along, the majority's votes for it are decision and commit at
- * once (PROTOCOL 5). `own` is this node's own batch, before which nothing is told.
+ * Creates a new task's register on a quorum of its voters, then commits it. If the Create carries a
+ * claim, a quorum's votes decide the claim and commit the task in one step. `localWrite` is this
+ * node's own write, which must be on disk before a commit is sent or a result is returned.
+ * @see docs/protocol.md#creating-a-task
  */
 export async function replicateCreate(
   deps: ReplicateCreateDeps,
   { record, request }: NewRecord,
-  own: Promise<void>,
+  localWrite: Promise<void>,
 ): Promise<CreateResult> {
   const { others, needed } = otherVoters(deps.self, request.voters);
   const isVote = request.accept !== undefined;
-  const asked = new Map<NodeId, Promise<boolean>>();
+  const requests = new Map<NodeId, Promise<boolean>>();
   const create = async (voter: NodeId): Promise<boolean> => {
     const reply = await deps.decisions.askVoter(voter, request, record, limits.createMsMax);
     return reply?.kind === (isVote ? "accepted" : "ack");
   };
-  const hold = (voter: NodeId): Promise<boolean> => {
-    const held = asked.get(voter) ?? create(voter);
-    asked.set(voter, held);
-    return held;
+  const createOnce = (voter: NodeId): Promise<boolean> => {
+    const created = requests.get(voter) ?? create(voter);
+    requests.set(voter, created);
+    return created;
   };
-  const ranked = inOrder(deps, record, others);
-  const holders = await awaitQuorum(ranked, needed, hold, patient(deps, record));
+  const ranked = contactOrder(deps, record, others);
+  const holders = await awaitQuorum(ranked, needed, createOnce, hedgeClock(deps, record));
   if (holders.length < needed) {
-    await own;
+    await localWrite;
     return { kind: "abandoned", silent: others.filter((voter) => !holders.includes(voter)) };
   }
-  await own;
+  await localWrite;
   if (isVote || others.length === 0) return { kind: "counts" };
   const holdersFirst = [...holders, ...others.filter((voter) => !holders.includes(voter))];
   const commit = async (voter: NodeId): Promise<boolean> => {
-    await hold(voter);
+    await createOnce(voter);
     return deps.commit(voter, record.id);
   };
   for (let tries = 0; tries < commitTries; tries += 1) {
-    const told = await awaitQuorum(holdersFirst, needed, commit, deps.clock);
-    if (told.length >= needed) return { kind: "counts" };
+    const confirmed = await awaitQuorum(holdersFirst, needed, commit, deps.clock);
+    if (confirmed.length >= needed) return { kind: "counts" };
   }
   return { kind: "unsure" };
 }
 
-/** The node that may run it is asked first: it hears of the task that way. */
-function inOrder(
+/** Puts the node that is expected to run the task first, so that the Create notifies it. */
+function contactOrder(
   { members }: ReplicateCreateDeps,
   { fast }: TaskRecord,
   voters: readonly NodeId[],
@@ -82,7 +82,10 @@ function inOrder(
   return [...runner, ...ranked.filter((voter) => voter !== fast)];
 }
 
-/** Leases are granted by those who know of the claim: then all voters are asked at once. */
-function patient({ clock }: ReplicateCreateDeps, { decided }: TaskRecord): Clock | undefined {
+/**
+ * Undefined disables hedging. All voters of a `rerun` task are contacted at once, because only a
+ * voter that knows the claim can grant a lease.
+ */
+function hedgeClock({ clock }: ReplicateCreateDeps, { decided }: TaskRecord): Clock | undefined {
   return decided.spec.onLost === "rerun" ? undefined : clock;
 }

@@ -7,35 +7,36 @@ import { startProposal, stepProposal } from "../../core/register/proposer.ts";
 import type { Content, Value } from "../../core/register/value.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 
-/** One change of a register whose only voter is this node. */
+/** A change to a register whose only voter is this node. */
 export interface LoneChange {
   readonly self: NodeId;
   readonly boot: number;
   readonly register: RegisterState;
   readonly command: Command;
-  /** What the value names now, and what an edit brings. */
+  /** The current spec and, for an edit, the new one. */
   readonly contents: readonly Content[];
-  /** Unix milliseconds that the clock must have come to. */
+  /** Unix milliseconds. The clock must have reached this time. */
   readonly notBefore?: number;
   readonly context: AcceptorContext;
 }
 
-/** What came of it; only a change that was applied needs to be written. */
+/** The register needs to be written only if the change was applied. */
 export type LoneResult =
   | { readonly kind: "refused"; readonly why: "early" | "leased" }
   | {
       readonly kind: "decided";
       readonly applied: boolean;
       readonly value: Value;
-      /** What `value` names. */
+      /** The spec whose hash is in `value`. */
       readonly spec: TaskSpec;
       readonly register: RegisterState;
     };
 
 /**
- * Runs one proposal to its end against this node's own vote, within one turn of the loop: promise,
- * vote and whatever else the change writes can go to disk in one batch. It must not be done with
- * more voters (docs/decisions/0005-one-voter-in-one-turn.md).
+ * Runs both phases of a proposal synchronously against this node's own vote, so that the promise,
+ * the vote and the change's other writes go to disk in one batch. This is unsafe with more voters,
+ * because another node could act on a promise that is not on disk yet.
+ * @see docs/protocol.md#a-single-voter
  */
 export function decideAlone(change: LoneChange): LoneResult {
   const { self, boot, command, contents, notBefore, context } = change;
@@ -61,10 +62,10 @@ export function decideAlone(change: LoneChange): LoneResult {
     [proposal, effects] = stepProposal(proposal, { kind: "reply", from: self, reply });
   }
   const [end] = effects;
-  assert(end?.kind === "done", `the proposal for ${id} stands still`);
+  assert(end?.kind === "done", `the proposal for ${id} did not finish`);
   const { result } = end;
   if (result.kind === "refused") return result;
-  assert(result.kind === "decided", `${id} could not be decided alone: ${result.kind}`);
+  assert(result.kind === "decided", `the only voter could not decide ${id}: ${result.kind}`);
   const { applied, value, spec } = result;
   return { kind: "decided", applied, value, spec, register };
 }

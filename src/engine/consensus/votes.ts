@@ -21,40 +21,42 @@ import type { Replica } from "../replica/replica.ts";
 import type { Leases } from "./leases.ts";
 import { isOnlyVoter } from "./only-voter.ts";
 
-/** This node's votes: what it has promised and accepted, as it will stand on disk. */
+/** The acceptor: this node's promises and accepted values, including writes still in flight. */
 export interface Votes {
-  /** Of a task that may still change; others are on disk alone. */
+  /** Returns a vote from memory. Votes on closed tasks are only on disk. */
   get(id: TaskId, epoch: number): RegisterState | undefined;
-  /** Takes in what was read from disk. */
+  /** Caches a vote that was read from disk. */
   load(state: RegisterState): void;
   /**
-   * Makes `state` what the next answer starts from. The write that is returned must be on disk
-   * before anything that depends on the vote is told.
+   * Makes `state` the current vote in memory. The returned write must be on disk before anything
+   * that depends on the vote is reported.
    */
   cast(state: RegisterState): StoreOperation;
   /**
-   * Answers another node, or this one, once all that the answer depends on is on disk. `draft` is
-   * the record that a Create is tentative for. @throws STORE_UNAVAILABLE
+   * Handles a request from any node, including this one, and resolves once everything that the
+   * reply depends on is on disk. `draft` is the new task's record, if it is not committed yet.
+   * Requests for one register are serialized: each sees the state that the previous one left.
+   * @throws STORE_UNAVAILABLE
    */
   answer(request: Request, draft?: TaskRecord): Promise<Reply>;
   /**
-   * Calls `write` with the vote that the record says this node has and that is nowhere, since its
-   * Create never came; with nothing where there is nothing to be made up for. `write` must hand the
-   * operations to the store before it awaits anything: a vote must not be written over a later one.
+   * Calls `write` with the operations that create this node's vote, if the record lists this node
+   * as a voter but it missed the Create. Otherwise the list is empty. `write` must pass the
+   * operations to the store before it awaits anything, or they could overwrite a later vote.
    */
   withOwed<T>(
     record: TaskRecord,
     write: (owed: readonly StoreOperation[]) => Promise<T>,
   ): Promise<T>;
-  /** What this node's vote on the task depends on beside the register. */
+  /** The acceptor's inputs other than the register: the time, tombstones, leases and specs. */
   contextFor(id: TaskId): AcceptorContext;
-  /** What a Create brought along, while nobody has said that it counts. */
+  /** Records that arrived with a Create and are not committed yet. */
   readonly drafts: Map<TaskId, TaskRecord>;
-  /** Of closed tasks: from now on their votes are read from disk. */
+  /** Evicts a closed task's votes from memory. They are read from disk from then on. */
   release(id: TaskId): void;
-  /** Of a task that never counted. */
+  /** Drops the in-memory votes and draft of a task that was never committed. */
   forget(id: TaskId): void;
-  /** How many tasks have votes in memory. */
+  /** The number of tasks that have votes in memory. */
   count(): number;
   reset(): void;
 }
@@ -66,29 +68,29 @@ export interface VotesDeps {
   readonly store: Store;
   readonly clock: Clock;
   readonly replica: Replica;
-  /** @throws STORE_UNAVAILABLE while nothing can be written */
+  /** @throws STORE_UNAVAILABLE while the store cannot be written */
   assertWritable(): void;
   readonly gone: Pick<GoneNumbers, "has">;
-  /** Whether a submission under the task's key waits here. */
+  /** Whether this node has a pending submission for the task's key. */
   isPending(id: TaskId): boolean;
-  /** Lets go of a key's task whose time is over, before the key makes another one. */
+  /** Deletes a key's expired task before the key creates another. */
   dropExpiredKey(next: TaskRecord): Promise<void>;
-  /** Whether this node makes tasks for new keys, as one of these voters. */
+  /** Whether this node may accept a task for a new key as one of these voters. */
   isKeyVoter(voters: readonly NodeId[]): boolean;
   readonly leases: Pick<Leases, "mayStand" | "tookOver">;
 }
 
-/** Undefined: the disk was asked and has none. */
-type Held = RegisterState | "damaged" | undefined;
+/** Undefined means that the store was read and has no such vote. */
+type CachedVote = RegisterState | "damaged" | undefined;
 
 interface State {
   readonly deps: VotesDeps;
   /** By task, then by epoch. */
-  readonly votes: Map<TaskId, Map<number, Held>>;
+  readonly votes: Map<TaskId, Map<number, CachedVote>>;
   readonly drafts: Map<TaskId, TaskRecord>;
-  /** The last write of each task's votes that is on its way. */
+  /** The latest in-flight write of each task's votes. */
   readonly writing: Map<TaskId, Promise<void>>;
-  /** Reads on their way, by register: one at a time, so that none brings back what is past. */
+  /** In-flight reads, at most one per register, so that a late read cannot restore an old vote. */
   readonly reading: Map<string, Promise<void>>;
 }
 
@@ -103,23 +105,23 @@ export function createVotes(deps: VotesDeps): Votes {
   return {
     drafts: state.drafts,
     get(id, epoch) {
-      const held = state.votes.get(id)?.get(epoch);
-      return held === "damaged" ? undefined : held;
+      const cached = state.votes.get(id)?.get(epoch);
+      return cached === "damaged" ? undefined : cached;
     },
-    load: (vote) => hold(state, vote.id, vote.epoch, vote),
+    load: (vote) => cache(state, vote.id, vote.epoch, vote),
     cast: (vote) => cast(state, vote),
-    answer: (request, draft) => answerOne(state, request, draft),
+    answer: (request, draft) => handleRequest(state, request, draft),
     contextFor: (id) => contextFor(state, id),
     async withOwed(record, write) {
       const request = createRequestOf(record);
       if (request?.voters.includes(deps.self) !== true) return write([]);
       const { id, epoch } = request;
-      while (!isHeld(state, id, epoch)) await fetchVote(state, id, epoch);
+      while (!isCached(state, id, epoch)) await fetchVote(state, id, epoch);
       const isFirst = state.votes.get(id)?.get(epoch) === undefined;
       if (isFirst && !supports(record.decided.spec, deps.features)) return write([]);
-      return write(owed(state, request));
+      return write(missedCreate(state, request));
     },
-    release: (id) => letGo(state, id),
+    release: (id) => evict(state, id),
     forget(id) {
       state.votes.delete(id);
       state.drafts.delete(id);
@@ -132,50 +134,47 @@ export function createVotes(deps: VotesDeps): Votes {
   };
 }
 
-function hold({ votes }: State, id: TaskId, epoch: number, held: Held): void {
-  const epochs = votes.get(id) ?? new Map<number, Held>();
-  votes.set(id, epochs.set(epoch, held));
+function cache({ votes }: State, id: TaskId, epoch: number, cached: CachedVote): void {
+  const epochs = votes.get(id) ?? new Map<number, CachedVote>();
+  votes.set(id, epochs.set(epoch, cached));
 }
 
 function cast(state: State, vote: RegisterState): StoreOperation {
-  hold(state, vote.id, vote.epoch, vote);
+  cache(state, vote.id, vote.epoch, vote);
   return { kind: "put", table: "register", key: `${vote.id}/${vote.epoch}`, value: vote };
 }
 
-/**
- * Between reading the state and taking in the next one nothing is awaited: requests about one
- * register are answered one after the other, each from the state that the one before left.
- */
-async function answerOne(state: State, request: Request, draft?: TaskRecord): Promise<Reply> {
+/** Do not await between reading the vote and casting the next one: that serializes the requests. */
+async function handleRequest(state: State, request: Request, draft?: TaskRecord): Promise<Reply> {
   const { deps, writing } = state;
   const { id, epoch } = request;
   if (draft?.decided.spec.key !== undefined) await deps.dropExpiredKey(draft);
-  while (!isHeld(state, id, epoch)) await fetchVote(state, id, epoch);
-  // A vote that can't be written must not be in memory either.
+  while (!isCached(state, id, epoch)) await fetchVote(state, id, epoch);
+  // A vote that cannot be written must not be in memory either.
   deps.assertWritable();
   const keySpace = keySpaceOf(state, draft);
   const context = { ...contextFor(state, id), ...(keySpace && { keySpace }) };
-  // Once the key space is sealed also what was promised before binds nobody here.
+  // Once the key space is sealed, this node refuses a new key even if it has already promised.
   const isSealed = isForNewKey(state, draft) && keySpace === undefined;
   const vote = isSealed ? undefined : unlessGone(state, state.votes.get(id)?.get(epoch));
-  const held = keySpace === undefined ? vote : asOfNow(vote, keySpace);
-  const given = answer(held, request, context);
-  const operations = operationsOf(state, given, draft);
+  const cached = keySpace === undefined ? vote : withCurrentVoters(vote, keySpace);
+  const result = answer(cached, request, context);
+  const operations = operationsOf(state, result, draft);
   if (operations.length > 0) {
     const written = deps.store.write(operations);
     writing.set(id, written);
-    const unlist = (): void => {
+    const untrack = (): void => {
       if (writing.get(id) === written) writing.delete(id);
     };
-    written.then(unlist, unlist);
+    written.then(untrack, untrack);
   }
-  // Also an answer that changes nothing speaks of what was written before it.
+  // Even a reply that changes nothing reveals earlier writes, so wait until they are on disk.
   await Promise.all([writing.get(id), deps.replica.live(id)?.committed]);
-  letGo(state, id);
-  return given.reply;
+  evict(state, id);
+  return result.reply;
 }
 
-/** A register of the key space is empty without a Create, where nobody knows the key's task. */
+/** For a key whose task is unknown here, the register starts empty and needs no Create. */
 function keySpaceOf(state: State, draft: TaskRecord | undefined): AcceptorContext["keySpace"] {
   if (draft === undefined || !isForNewKey(state, draft)) return undefined;
   const { origin, boot, seq, chain } = draft;
@@ -184,17 +183,17 @@ function keySpaceOf(state: State, draft: TaskRecord | undefined): AcceptorContex
   return { voters, origin, boot, seq };
 }
 
-/** What is being collected has no register any more, though its deletion is on its way. */
-function unlessGone({ deps }: State, vote: Held): Held {
+/** Treats the vote on a deleted task as absent, even if its deletion is not on disk yet. */
+function unlessGone({ deps }: State, vote: CachedVote): CachedVote {
   if (vote === undefined || vote === "damaged") return vote;
   return deps.gone.has(vote) ? undefined : vote;
 }
 
 /**
- * What was promised or accepted outlives a change of the key space's voters, and belongs to those
- * of now: with the others, some of which may be gone for good, nothing could be decided.
+ * A promise or accepted value survives a change of the key space's voters and passes to the current
+ * ones. The old voters may have been permanently removed, and then could never decide.
  */
-function asOfNow(vote: Held, keySpace: KeySpace): Held {
+function withCurrentVoters(vote: CachedVote, keySpace: KeySpace): CachedVote {
   if (vote === undefined || vote === "damaged") return vote;
   return vote.accepted === undefined
     ? { ...vote, ...keySpace }
@@ -207,42 +206,43 @@ function isForNewKey({ deps }: State, draft: TaskRecord | undefined): boolean {
 
 function operationsOf(
   state: State,
-  given: Answer,
+  result: Answer,
   draft: TaskRecord | undefined,
 ): readonly StoreOperation[] {
-  if (given.state === undefined) return [];
-  const vote = cast(state, given.state);
-  const { id, accepted } = given.state;
-  // A promise says nothing of the task, and what was accepted keeps its own draft.
+  if (result.state === undefined) return [];
+  const vote = cast(state, result.state);
+  const { id, accepted } = result.state;
+  // Store a draft only if its spec was accepted. A promise alone stores none, and must not replace
+  // the draft of a value that was accepted earlier.
   const isNew = draft !== undefined && accepted?.specHash === draft.decided.value.specHash;
   if (!isNew || isKnown(state, id)) return [vote];
   state.drafts.set(id, draft);
   return [vote, { kind: "put", table: "draft", key: id, value: draft }];
 }
 
-/** A submission that waits for its key here is in the lists, and is not the key's task. */
+/** A pending submission is in the task index too, but it is not the key's task. */
 function isKnown({ deps }: State, id: TaskId): boolean {
   return deps.replica.rows.get(id) !== undefined && !deps.isPending(id);
 }
 
-/** Votes on tasks that are closed, or not known here, stay in memory while they are written. */
-function letGo({ deps, votes, drafts, writing }: State, id: TaskId): void {
+/** Evicts the votes on a closed or unknown task, but not while they are being written. */
+function evict({ deps, votes, drafts, writing }: State, id: TaskId): void {
   const isIdle = !writing.has(id) && deps.replica.live(id) === undefined && !drafts.has(id);
   if (isIdle) votes.delete(id);
 }
 
-function isHeld({ votes }: State, id: TaskId, epoch: number): boolean {
+function isCached({ votes }: State, id: TaskId, epoch: number): boolean {
   return votes.get(id)?.has(epoch) === true;
 }
 
 function fetchVote(state: State, id: TaskId, epoch: number): Promise<void> {
   const key = `${id}/${epoch}`;
-  const there = state.reading.get(key);
-  if (there !== undefined) return there;
+  const inFlight = state.reading.get(key);
+  if (inFlight !== undefined) return inFlight;
   const read = readVote(state, id, epoch)
     .then((found) => {
-      if (state.reading.get(key) === read && !isHeld(state, id, epoch)) {
-        hold(state, id, epoch, found);
+      if (state.reading.get(key) === read && !isCached(state, id, epoch)) {
+        cache(state, id, epoch, found);
       }
     })
     .finally(() => state.reading.delete(key));
@@ -250,7 +250,7 @@ function fetchVote(state: State, id: TaskId, epoch: number): Promise<void> {
   return read;
 }
 
-async function readVote({ deps }: State, id: TaskId, epoch: number): Promise<Held> {
+async function readVote({ deps }: State, id: TaskId, epoch: number): Promise<CachedVote> {
   try {
     return await deps.store.get("register", `${id}/${epoch}`);
   } catch (error) {
@@ -264,13 +264,14 @@ function contextFor(state: State, id: TaskId): AcceptorContext {
   return {
     now: deps.clock.now(),
     goneHas: (origin, boot, seq) => deps.gone.has({ origin, boot, seq }),
-    leaseMayStand: (_id, attempt) => !isOwnAlone(state, id) && deps.leases.mayStand(id, attempt),
+    leaseMayStand: (_id, attempt) =>
+      !isOwnerAndOnlyVoter(state, id) && deps.leases.mayStand(id, attempt),
     contentOf: (hash) => contentIn(deps.replica.live(id)?.working ?? drafts.get(id), hash),
   };
 }
 
-/** An owner that is the only voter needs no lease: nobody else lets another attempt follow. */
-function isOwnAlone({ deps, votes }: State, id: TaskId): boolean {
+/** An owner that is the only voter needs no lease: no other node can allow another attempt. */
+function isOwnerAndOnlyVoter({ deps, votes }: State, id: TaskId): boolean {
   const { self, replica } = deps;
   const record = replica.live(id)?.working;
   if (record === undefined || !isOnlyVoter(self, record)) return false;
@@ -283,28 +284,28 @@ function contentIn(record: TaskRecord | undefined, hash: string): TaskSpec | und
   return record?.decided.value.specHash === hash ? record.decided.spec : undefined;
 }
 
-/** As if the Create came now, at whatever epoch: the record names what the epoch starts from. */
-function owed(state: State, request: CreateRequest): readonly StoreOperation[] {
+/** Makes up for a missed Create in any epoch. The record has each epoch's initial value. */
+function missedCreate(state: State, request: CreateRequest): readonly StoreOperation[] {
   const { id, epoch } = request;
-  const held = state.votes.get(id)?.get(epoch);
-  // The voters before this one may have given leases that it knows nothing of.
-  if (epoch > 0 && held === undefined) state.deps.leases.tookOver(id);
-  if (held === "damaged") return [];
-  if (held !== undefined) return rectified(state, held, request);
-  const made = answer(undefined, request, contextFor(state, id)).state;
-  return made === undefined ? [] : [cast(state, made)];
+  const cached = state.votes.get(id)?.get(epoch);
+  // The previous voters may have granted leases that this node does not know about.
+  if (epoch > 0 && cached === undefined) state.deps.leases.tookOver(id);
+  if (cached === "damaged") return [];
+  if (cached !== undefined) return repairVote(state, cached, request);
+  const created = answer(undefined, request, contextFor(state, id)).state;
+  return created === undefined ? [] : [cast(state, created)];
 }
 
 /**
- * Of a key's task a voter may have promised and not heard what was decided; and its voters may be
- * others than those that the key had when this one first voted.
+ * Repairs a vote on a keyed task. This node may have promised and then missed the decision, or the
+ * voters may have changed since it first voted on the key.
  */
-function rectified(
+function repairVote(
   state: State,
-  held: RegisterState,
+  cached: RegisterState,
   { init, voters }: CreateRequest,
 ): readonly StoreOperation[] {
-  if (held.accepted !== undefined && sameData(held.voters, voters)) return [];
-  const accepted = held.accepted === undefined ? { init, accepted: init } : {};
-  return [cast(state, { ...held, ...accepted, voters })];
+  if (cached.accepted !== undefined && sameData(cached.voters, voters)) return [];
+  const accepted = cached.accepted === undefined ? { init, accepted: init } : {};
+  return [cast(state, { ...cached, ...accepted, voters })];
 }

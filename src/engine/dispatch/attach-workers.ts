@@ -7,13 +7,12 @@ interface AttachWorkersDeps {
   readonly localWorkers: LocalWorkers;
 }
 
-/** Workers that somebody asks for. */
 export interface WantedWorkers {
   readonly tags: readonly string[];
   readonly count: number;
 }
 
-/** Adds workers to this node that end, each after the task that it runs, once `signal` aborts. */
+/** Adds workers to this node. When `signal` aborts, each finishes its current task and stops. */
 export async function attachWorkers(
   { workers, localWorkers }: AttachWorkersDeps,
   { tags, count }: WantedWorkers,
@@ -21,7 +20,7 @@ export async function attachWorkers(
 ): Promise<readonly WorkerView[]> {
   const added = await localWorkers.add(tags, count, "attached");
   const end = (): void => {
-    // Some may have been stopped meanwhile, and their ids begin those of others.
+    // Check the exact id: a worker may be gone already, and `stop` would then match it as a prefix.
     for (const { id } of added) if (workers.byId(id) !== undefined) void localWorkers.stop(id);
   };
   signal.addEventListener("abort", end, { once: true });

@@ -11,39 +11,39 @@ interface ClaimOrderDeps {
   readonly members: Members;
 }
 
-/** Whose turn it is to take a waiting task, among the live nodes that could run it. */
+/** Decides when this node may claim a waiting task, from its rank among the eligible nodes. */
 export interface ClaimOrder {
   turnOf(task: WaitingTask): ClaimTurn;
-  /** Milliseconds until the next `later` of the last look becomes `due`; undefined: none was. */
+  /** Milliseconds until the first `later` task of this pass becomes `due`; undefined if none. */
   nextIn(): number | undefined;
-  /** Before each look. */
+  /** Call this before each pass over the waiting tasks. */
   reset(): void;
-  /** The task waits no longer. */
+  /** Call this when the task is no longer waiting. */
   forget(id: TaskId): void;
   clear(): void;
 }
 
-/** Each rank waits so much longer than the one before, so that claims are rarely contended. */
+/** Each rank waits this much longer than the previous one, so that claims rarely collide. */
 const rankWaitMs = 250;
 const rankWaitMsMax = 5_000;
 
-interface Place {
-  /** Monotonic milliseconds from which this node may take it. */
+interface Turn {
+  /** The monotonic time from which this node may claim the task. */
   readonly from: number;
-  /** Of the members, when it was computed. */
+  /** The membership version for which this was computed. */
   readonly version: number;
   readonly seenAt: number;
 }
 
 export function createClaimOrder({ ports, options, members }: ClaimOrderDeps): ClaimOrder {
   const { clock, hash } = ports;
-  const places = new Map<TaskId, Place>();
-  /** Who could run what, by needs, as of one version of the members. */
+  const turns = new Map<TaskId, Turn>();
+  /** Eligible nodes by task needs, cached for one membership version. */
   let eligible = new Map<string, readonly NodeId[]>();
   let eligibleVersion = -1;
   let next = Number.POSITIVE_INFINITY;
 
-  function runners(task: WaitingTask): readonly NodeId[] {
+  function eligibleNodes(task: WaitingTask): readonly NodeId[] {
     const version = members.version();
     if (version !== eligibleVersion) {
       eligible = new Map();
@@ -55,21 +55,21 @@ export function createClaimOrder({ ports, options, members }: ClaimOrderDeps): C
     return known;
   }
 
-  function placeOf(task: WaitingTask): Place {
-    const known = places.get(task.id);
+  function turnFor(task: WaitingTask): Turn {
+    const known = turns.get(task.id);
     const version = members.version();
     if (known?.version === version) return known;
     const seenAt = known?.seenAt ?? clock.monotonic();
     const rank = rankFor(task);
     const from = rank === 0 ? 0 : seenAt + Math.min(rank * rankWaitMs, rankWaitMsMax);
-    const place = { from, version, seenAt };
-    places.set(task.id, place);
-    return place;
+    const turn = { from, version, seenAt };
+    turns.set(task.id, turn);
+    return turn;
   }
 
-  /** Where its origin named a node for the first claim, that one goes before all others. */
+  /** The node that the origin named for the fast ballot ranks before all others. */
   function rankFor(task: WaitingTask): number {
-    const nodes = runners(task);
+    const nodes = eligibleNodes(task);
     const { fast } = task;
     if (fast === options.nodeId) return 0;
     const isNamed = fast !== undefined && nodes.includes(fast);
@@ -79,7 +79,7 @@ export function createClaimOrder({ ports, options, members }: ClaimOrderDeps): C
   return {
     turnOf(task) {
       if (members.isAlone()) return "first";
-      const { from } = placeOf(task);
+      const { from } = turnFor(task);
       if (from === 0) return "first";
       const left = from - clock.monotonic();
       if (left <= 0) return "due";
@@ -90,7 +90,7 @@ export function createClaimOrder({ ports, options, members }: ClaimOrderDeps): C
     reset() {
       next = Number.POSITIVE_INFINITY;
     },
-    forget: (id) => places.delete(id),
-    clear: () => places.clear(),
+    forget: (id) => turns.delete(id),
+    clear: () => turns.clear(),
   };
 }

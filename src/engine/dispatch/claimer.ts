@@ -24,19 +24,23 @@ interface ClaimerDeps {
 }
 
 /**
- * A claim that its voters do not answer keeps a worker for seconds: others get it for longer and
- * longer in between.
+ * A claim that gets no response ties up a worker for seconds. Back off, so that other tasks can use
+ * the worker in between.
  */
-const undecidedMs = { first: 1_000, growth: 4, most: 60_000 };
+const undecidedBackoffMs = { first: 1_000, growth: 4, max: 60_000 };
 const undecidedMax = 1_000;
 
 export interface Claimer {
+  /**
+   * Claims the task's next attempt for this node, and starts it. The worker is reserved at once,
+   * and released if the claim fails. Returns false if the attempt cannot be started now.
+   */
   take(task: LiveTask, worker: Worker): boolean;
 }
 
 interface State {
   readonly deps: ClaimerDeps;
-  /** Tasks whose last claim stayed undecided, with the backoff after it in milliseconds. */
+  /** Tasks whose last claim was undecided, with their current backoff in milliseconds. */
   readonly undecided: Map<TaskId, number>;
 }
 
@@ -45,11 +49,6 @@ export function createClaimer(deps: ClaimerDeps): Claimer {
   return { take: (task, worker) => takeTask(state, task, worker) };
 }
 
-/**
- * Has it decided that this node runs the next attempt of the task, and starts it. The worker is
- * taken from the first moment; it is given back where another node was faster. False where nothing
- * can be started now.
- */
 function takeTask(state: State, task: LiveTask, worker: Worker): boolean {
   const { deps } = state;
   const { options, workers, decisions } = deps;
@@ -57,9 +56,9 @@ function takeTask(state: State, task: LiveTask, worker: Worker): boolean {
   const claim = planAttempt(deps, task, value.n + 1, worker);
   if (claim === undefined) return false;
   workers.occupy(worker, task.id);
-  // Where nobody else can have it the directory is made while the claim is on its way to disk.
-  const isLone = isOnlyVoter(options.nodeId, task.working);
-  const directory = isLone ? makeDirectory(deps, claim) : undefined;
+  // No other node can decide a claim, so prepare the directory while the claim is being written.
+  const isSingleVoter = isOnlyVoter(options.nodeId, task.working);
+  const directory = isSingleVoter ? makeDirectory(deps, claim) : undefined;
   const decided = decisions.decide(task, {
     command: { kind: "claim", by: options.nodeId, rev: value.rev, n: claim.attempt },
     notBefore: claimableAt(task.working, deps.members.time),
@@ -69,10 +68,10 @@ function takeTask(state: State, task: LiveTask, worker: Worker): boolean {
     (result) => {
       if (result.kind !== "undecided") state.undecided.delete(task.id);
       if (isWon(result)) deps.runs.launch(claim, directory ?? makeDirectory(deps, claim));
-      else giveUp(state, claim, result);
+      else onClaimFailed(state, claim, result);
     },
-    // Who runs what is read anew once the store works again, the worker's task included.
-    (error: unknown) => deps.ports.log.warn("a claim was not stored", { task: task.id, error }),
+    // No cleanup is needed: worker assignments are reloaded when the store recovers.
+    (error: unknown) => deps.ports.log.warn("could not store a claim", { task: task.id, error }),
   );
   return true;
 }
@@ -81,21 +80,21 @@ function isWon(result: ChangeResult): boolean {
   return result.kind === "decided" && result.applied;
 }
 
-function giveUp(state: State, { task, worker }: AttemptPlan, result: ChangeResult): void {
+function onClaimFailed(state: State, { task, worker }: AttemptPlan, result: ChangeResult): void {
   const { picker } = state.deps;
   state.deps.workers.release(worker, task.id);
   if (result.kind === "decided") picker.reconsider(task.id);
-  else if (result.kind === "undecided") picker.postpone(task.id, nextPauseMs(state, task.id));
+  else if (result.kind === "undecided") picker.postpone(task.id, nextBackoffMs(state, task.id));
   else if (result.kind !== "collected") picker.postpone(task.id);
   picker.pick();
 }
 
-function nextPauseMs({ undecided }: State, id: TaskId): number {
-  // Others may have decided about many of them since.
+function nextBackoffMs({ undecided }: State, id: TaskId): number {
+  // Bound the map: other nodes may have claimed many of these tasks since.
   if (undecided.size >= undecidedMax) undecided.clear();
-  const { first, growth, most } = undecidedMs;
+  const { first, growth, max } = undecidedBackoffMs;
   const before = undecided.get(id);
-  const pauseMs = before === undefined ? first : Math.min(before * growth, most);
-  undecided.set(id, pauseMs);
-  return pauseMs;
+  const backoffMs = before === undefined ? first : Math.min(before * growth, max);
+  undecided.set(id, backoffMs);
+  return backoffMs;
 }

@@ -28,28 +28,31 @@ interface CompleterDeps {
   readonly picker: Picker;
 }
 
-/** Turns ends of attempts into decided outcomes, and stores them before anybody is told. */
+/** Has the voters decide each attempt's outcome, and stores it before reporting it. */
 export interface Completer {
-  /** The runner says that the attempt has ended. */
+  /** The runner reports that the attempt has ended. */
   ended(id: TaskId, attempt: number, end: RunEnd): void;
-  /** The runner says that it never started and never will. */
+  /** The runner reports that the attempt never started and never will. */
   voided(id: TaskId, attempt: number, reason: string): void;
-  /** The attempt was not started here, and is not going to be: another node may have it. */
+  /** This node did not start the attempt and will not. Releases the task for any node to claim. */
   unstarted(id: TaskId, attempt: number): void;
-  /** As `unstarted`, but another node could hardly start it now either: it waits for a while. */
+  /** Like `unstarted`, but delays the next claim, because no node could fetch the files now. */
   incomplete(id: TaskId, attempt: number): void;
-  /** Has it decided that an attempt of the task is over, and what follows. */
+  /**
+   * Decides `command`, which ends the attempt. The keeper may forget the attempt only after the
+   * decision is stored.
+   */
   conclude(task: LiveTask, attempt: number, command: Command): void;
 }
 
-/** A keeper that can't be started is asked again after this. */
-const voidedPauseMs = 1_000;
-/** Files that no node could be asked for are looked for again after this, growing. */
-const filesAgainMs = { first: 1_000, most: 30_000 };
-/** An end that the voters can't decide about now is told again after this, growing. */
-const tellAgainMs = { first: 500, most: 10_000 };
-/** But after no more than this where they are there, and only wait for a lease to be over. */
-const refusedAgainMs = 2_000;
+/** The delay before a task is released again if the keeper could not be started. */
+const voidedDelayMs = 1_000;
+/** Backoff for a task whose files could not be fetched from any node. */
+const filesBackoffMs = { first: 1_000, max: 30_000 };
+/** Backoff for an outcome that the voters cannot decide now. */
+const outcomeBackoffMs = { first: 500, max: 10_000 };
+/** A shorter maximum, used if the voters are reachable and only wait for a lease to expire. */
+const refusedBackoffMsMax = 2_000;
 
 export function createCompleter(deps: CompleterDeps): Completer {
   return {
@@ -57,13 +60,13 @@ export function createCompleter(deps: CompleterDeps): Completer {
     voided(id, attempt, reason) {
       const { log, clock } = deps.ports;
       if (!canSettle(deps.session)) return;
-      log.warn("an attempt could not be started", { task: id, attempt, reason });
-      clock.after(voidedPauseMs, () => concludeVoided(deps, id, attempt));
+      log.warn("could not start an attempt", { task: id, attempt, reason });
+      clock.after(voidedDelayMs, () => concludeVoided(deps, id, attempt));
     },
     unstarted: (id, attempt) => concludeVoided(deps, id, attempt),
     incomplete(id, attempt) {
-      const pauseMs = Math.min(filesAgainMs.first * 2 ** (attempt - 1), filesAgainMs.most);
-      concludeVoided(deps, id, attempt, deps.members.time() + pauseMs);
+      const delayMs = Math.min(filesBackoffMs.first * 2 ** (attempt - 1), filesBackoffMs.max);
+      concludeVoided(deps, id, attempt, deps.members.time() + delayMs);
     },
     conclude: (task, attempt, command) => conclude(deps, task, attempt, command),
   };
@@ -76,7 +79,7 @@ function ended(deps: CompleterDeps, id: TaskId, attempt: number, end: RunEnd): v
   const task = claimedHere(deps, id, attempt);
   if (task === undefined) return reportLateOutcome(deps, id, attempt, outcome);
   const { spec, value } = task.working.decided;
-  const over = {
+  const attemptEnd = {
     n: attempt,
     endedBefore: value.ended ?? 0,
     outcome,
@@ -84,10 +87,10 @@ function ended(deps: CompleterDeps, id: TaskId, attempt: number, end: RunEnd): v
     onLost: spec.onLost,
     retry: spec.retry,
   };
-  conclude(deps, task, attempt, commandAfter(over, members.time(), ports.random.float()));
+  conclude(deps, task, attempt, commandAfter(attemptEnd, members.time(), ports.random.float()));
 }
 
-/** With `notBefore` nobody claims it until then. */
+/** If `notBefore` is set, no node claims the task before that time. */
 function concludeVoided(
   deps: CompleterDeps,
   id: TaskId,
@@ -96,7 +99,7 @@ function concludeVoided(
 ): void {
   if (!canSettle(deps.session)) return;
   const task = claimedHere(deps, id, attempt);
-  // Given up meanwhile: there is nothing to settle, and its worker is free.
+  // The attempt was given up meanwhile. There is nothing to decide, so just free its worker.
   if (task === undefined) return deps.runs.finish(id, attempt);
   const at = deps.ports.clock.now();
   const outcome = { kind: "stopped", at, reason: neverStarted } as const;
@@ -106,12 +109,11 @@ function concludeVoided(
   conclude(deps, task, attempt, command);
 }
 
-/** Decides, stores, and only then lets the keeper forget. */
 function conclude(deps: CompleterDeps, task: LiveTask, attempt: number, command: Command): void {
   const { log, runner } = deps.ports;
   const { id } = task;
   const stored = decideEnd(deps, task, attempt, command);
-  // It does not run any more, and the next claim for its worker goes to disk in the same batch.
+  // Free the worker now, so that its next claim is written in the same batch as this outcome.
   deps.runs.finish(id, attempt);
   deps.picker.pick();
   stored.then(
@@ -123,11 +125,14 @@ function conclude(deps: CompleterDeps, task: LiveTask, attempt: number, command:
       countEnd(deps, result.record);
       deps.picker.reconsider(id);
     },
-    (error: unknown) => log.warn("an outcome waits for the store", { task: id, error }),
+    (error: unknown) => log.warn("could not store an outcome yet", { task: id, error }),
   );
 }
 
-/** Tries for ever: an end is never lost. Undefined where the engine has no more to do with it. */
+/**
+ * Retries indefinitely, so that an outcome is never lost. Returns undefined if recovery will report
+ * the outcome instead.
+ */
 async function decideEnd(
   deps: CompleterDeps,
   task: LiveTask,
@@ -142,23 +147,27 @@ async function decideEnd(
     more: [journal],
   };
   const { boot } = session;
-  for (let pauseMs = tellAgainMs.first; ; pauseMs = Math.min(pauseMs * 2, tellAgainMs.most)) {
+  for (
+    let delayMs = outcomeBackoffMs.first;
+    ;
+    delayMs = Math.min(delayMs * 2, outcomeBackoffMs.max)
+  ) {
     const result = await decideAfterClaim(deps, task, change);
     if (result.kind === "decided" || result.kind === "collected") return result;
-    ports.log.debug("the end of an attempt waits for its voters", { task: task.id, attempt });
+    ports.log.debug("the voters could not decide an outcome; retrying", { task: task.id, attempt });
     const isRefused = result.kind === "refused";
-    if (isRefused) await tellLoss(deps, task, attempt, command);
-    await sleep(ports.clock, isRefused ? Math.min(pauseMs, refusedAgainMs) : pauseMs);
+    if (isRefused) await publishLoss(deps, task, attempt, command);
+    await sleep(ports.clock, isRefused ? Math.min(delayMs, refusedBackoffMsMax) : delayMs);
     if (!canSettle(session) || session.boot !== boot) return undefined;
-    const now = claimedHere(deps, task.id, attempt);
-    if (now === undefined) return { kind: "decided", applied: false, record: task.working };
-    // Read anew after the store was away: the keeper was asked again, and this is told elsewhere.
-    if (now !== task) return undefined;
+    const current = claimedHere(deps, task.id, attempt);
+    if (current === undefined) return { kind: "decided", applied: false, record: task.working };
+    // The store was reloaded after an outage. Recovery queried the keeper and reports this outcome.
+    if (current !== task) return undefined;
   }
 }
 
-/** While voters wait for its lease, no node is to show the attempt as running. */
-async function tellLoss(
+/** Publishes the attempt's end, so that no node shows it as running while its lease runs out. */
+async function publishLoss(
   deps: CompleterDeps,
   task: LiveTask,
   attempt: number,
@@ -169,22 +178,19 @@ async function tellLoss(
   if (next !== task.working) await deps.replica.commit(task, next);
 }
 
-/**
- * The task was given up, followed by another attempt, or dropped: what it ended as is still told.
- */
+/** Records the real outcome of an attempt whose task was given up, rerun or deleted meanwhile. */
 function reportLateOutcome(
   deps: CompleterDeps,
   id: TaskId,
   attempt: number,
   outcome: Outcome | undefined,
 ): void {
-  const { runs, picker } = deps;
-  const { ports } = deps;
+  const { runs, picker, ports } = deps;
   runs.finish(id, attempt);
   picker.pick();
   storeLateOutcome(deps, id, attempt, outcome).then(
     () => ports.runner.acknowledge(id, attempt),
-    () => ports.log.warn("an outcome waits for the store", { task: id, attempt }),
+    () => ports.log.warn("could not store an outcome yet", { task: id, attempt }),
   );
 }
 
@@ -203,7 +209,7 @@ function isStopping(task: LiveTask): boolean {
   return value.phase === "CLAIMED" && value.stop;
 }
 
-/** Keeps how an attempt ended that another one follows. */
+/** Records the outcome of an attempt that will be retried. */
 function withEnded(record: TaskRecord, command: Command): TaskRecord {
   return command.kind === "retry" ? withAttemptEnd(record, command.n, command.outcome) : record;
 }

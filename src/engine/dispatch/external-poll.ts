@@ -16,55 +16,55 @@ interface ExternalPollDeps {
   readonly localWorkers: LocalWorkers;
 }
 
-/** Where external workers ask for tasks. One takes part in picks only while it asks. */
+/** Long polling for external workers. A worker is offered tasks only while it is polling. */
 export interface ExternalPoll {
   add(tags: readonly string[], count: number, leaseMs: number): Promise<readonly WorkerView[]>;
   /**
-   * What the worker is to run; undefined where nothing came before `signal` aborted, or where it
-   * has asked again meanwhile. @throws WORKER_UNKNOWN, ID_AMBIGUOUS, TRANSITION_ILLEGAL
+   * Waits for an attempt for the worker to run. Returns undefined if `signal` aborts first, or if a
+   * newer poll from the same worker replaces this one.
+   * @throws WORKER_UNKNOWN, ID_AMBIGUOUS, TRANSITION_ILLEGAL
    */
   claim(idOrPrefix: string, signal: AbortSignal): Promise<ExternalRun | undefined>;
 }
 
-/** A claim that is being decided when the time is up may take so much longer. */
-const lastWordMs = 5_000;
+/** Extra time for a claim that is still being decided when the poll times out. */
+const claimGraceMs = 5_000;
 
 interface State {
   readonly deps: ExternalPollDeps;
-
-  /** Of workers that are there and don't ask now: when they count as gone. */
+  /** Heartbeat timeouts of the workers that are not polling now. */
   readonly timers: Map<string, Timer>;
-  /** Those that ask, with who waits for the answer. */
-  readonly asking: Map<string, (run: ExternalRun | undefined) => void>;
+  /** The resolvers of the open polls, by worker id. */
+  readonly polls: Map<string, (run: ExternalRun | undefined) => void>;
 }
 
 export function createExternalPoll(deps: ExternalPollDeps): ExternalPoll {
-  const state: State = { deps, timers: new Map(), asking: new Map() };
+  const state: State = { deps, timers: new Map(), polls: new Map() };
   deps.external.listenToWorkers({
-    offered: (run) => state.asking.get(run.worker)?.(run),
-    heard: (workerId) => heard(state, workerId),
+    offered: (run) => state.polls.get(run.worker)?.(run),
+    heard: (workerId) => heartbeat(state, workerId),
   });
   return {
     async add(tags, count, leaseMs) {
       const workers = await deps.localWorkers.add(tags, count, "external", {
         silenceMsMax: leaseMs,
       });
-      for (const { id } of workers) heard(state, id);
+      for (const { id } of workers) heartbeat(state, id);
       return workers;
     },
     claim: (idOrPrefix, signal) => claim(state, idOrPrefix, signal),
   };
 }
 
-function heard({ deps, timers, asking }: State, workerId: string): void {
+function heartbeat({ deps, timers, polls }: State, workerId: string): void {
   const worker = deps.workers.byId(workerId);
-  if (worker?.external === undefined || asking.has(workerId)) return;
+  if (worker?.external === undefined || polls.has(workerId)) return;
   const timer = timers.get(workerId) ?? createTimer(deps.ports.clock);
   timers.set(workerId, timer);
   timer.set(worker.external.silenceMsMax, () => {
     timers.delete(workerId);
     if (deps.workers.byId(workerId) === undefined) return;
-    deps.ports.log.info("an external worker is gone", { worker: workerId });
+    deps.ports.log.info("an external worker timed out", { worker: workerId });
     void deps.localWorkers.stop(workerId);
   });
 }
@@ -74,14 +74,14 @@ async function claim(
   idOrPrefix: string,
   signal: AbortSignal,
 ): Promise<ExternalRun | undefined> {
-  const { deps, asking, timers } = state;
+  const { deps, polls, timers } = state;
   const worker = deps.workers.find(idOrPrefix);
   if (worker.external === undefined) throw notExternal(worker);
   const last = deps.external.ofWorker(worker.id);
   if (last !== undefined && last.stand().kind !== "offered") throw busy(worker, last);
   const { promise, resolve } = Promise.withResolvers<ExternalRun | undefined>();
-  asking.get(worker.id)?.(undefined);
-  asking.set(worker.id, resolve);
+  polls.get(worker.id)?.(undefined);
+  polls.set(worker.id, resolve);
   timers.get(worker.id)?.clear();
   if (last === undefined) {
     setAsking(deps, worker, true);
@@ -93,10 +93,10 @@ async function claim(
   const cancel = afterAbort(deps, signal, worker, () => resolve(undefined));
   const run = await promise;
   cancel();
-  if (asking.get(worker.id) === resolve) {
-    asking.delete(worker.id);
+  if (polls.get(worker.id) === resolve) {
+    polls.delete(worker.id);
     setAsking(deps, worker, false);
-    heard(state, worker.id);
+    heartbeat(state, worker.id);
   }
   return run;
 }
@@ -106,7 +106,7 @@ function setAsking({ workers }: ExternalPollDeps, worker: Worker, isAsking: bool
   workers.refresh(worker);
 }
 
-/** Where a claim for the worker is on its way it is waited for a little longer. */
+/** Calls `act` when `signal` aborts, or a little later if a claim for the worker is in flight. */
 function afterAbort(
   { ports }: ExternalPollDeps,
   signal: AbortSignal,
@@ -116,7 +116,7 @@ function afterAbort(
   const last = createTimer(ports.clock);
   const aborted = (): void => {
     if (worker.task === undefined) act();
-    else last.set(lastWordMs, act);
+    else last.set(claimGraceMs, act);
   };
   if (signal.aborted) aborted();
   else signal.addEventListener("abort", aborted, { once: true });
@@ -129,7 +129,7 @@ function afterAbort(
 function notExternal({ id }: Worker): BlanketError {
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `the worker ${id} belongs to its node; add one of your own with POST /worker/ {"external": true}.`,
+    `worker ${id} is not an external worker; add one with POST /worker/ {"external": true}.`,
     { id },
   );
 }
@@ -137,7 +137,7 @@ function notExternal({ id }: Worker): BlanketError {
 function busy({ id }: Worker, { id: task, attempt }: ExternalRun): BlanketError {
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `the worker ${id} runs ${task}; say PUT /task/${task}/finish first, or add another worker.`,
+    `worker ${id} is running ${task}; call PUT /task/${task}/finish first, or add another worker.`,
     { id, task, attempt },
   );
 }

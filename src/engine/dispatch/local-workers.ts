@@ -19,7 +19,7 @@ interface LocalWorkersDeps {
   readonly picker: Picker;
 }
 
-/** The workers of this node, as users and other nodes handle them. */
+/** Operations on this node's workers, for users and other nodes. */
 export interface LocalWorkers {
   list(): readonly WorkerView[];
   /** @throws FIELD_INVALID, QUEUE_FULL, STORE_UNAVAILABLE */
@@ -29,7 +29,7 @@ export interface LocalWorkers {
     kind: "added" | "attached" | "external",
     external?: ExternalTerms,
   ): Promise<readonly WorkerView[]>;
-  /** Ids may be a unique prefix. @throws WORKER_UNKNOWN, ID_AMBIGUOUS, TRANSITION_ILLEGAL */
+  /** Accepts an id or a unique prefix. @throws WORKER_UNKNOWN, ID_AMBIGUOUS, TRANSITION_ILLEGAL */
   stop(idOrPrefix: string): Promise<WorkerView>;
   pause(idOrPrefix: string): Promise<WorkerView>;
   resume(idOrPrefix: string): Promise<WorkerView>;
@@ -39,10 +39,10 @@ export function createLocalWorkers(deps: LocalWorkersDeps): LocalWorkers {
   const { options, workers, picker, announce } = deps;
   const { store, clock } = deps.ports;
 
-  const show = (worker: Worker): WorkerView => shown(options, worker);
+  const show = (worker: Worker): WorkerView => toWorkerView(options, worker);
 
-  /** Stores new workers and their numbers; those that could not be stored were never there. */
-  async function keepNew(added: readonly Worker[]): Promise<void> {
+  /** Stores new workers and the id counter. Removes the workers again if the write fails. */
+  async function storeNew(added: readonly Worker[]): Promise<void> {
     const value = workers.lastNumber();
     try {
       await store.write([
@@ -58,7 +58,7 @@ export function createLocalWorkers(deps: LocalWorkersDeps): LocalWorkers {
   async function setPaused(idOrPrefix: string, paused: boolean): Promise<WorkerView> {
     assertReady(deps);
     const worker = workers.find(idOrPrefix);
-    refuseImpossible(worker, paused);
+    assertCanSetPaused(worker, paused);
     worker.stopping = false;
     worker.paused = paused;
     workers.refresh(worker);
@@ -73,17 +73,18 @@ export function createLocalWorkers(deps: LocalWorkersDeps): LocalWorkers {
     list: () => workers.list().map(show),
     async add(tags, count, kind, external) {
       assertReady(deps);
-      refusePastMost(deps, count);
+      assertCapacity(deps, count);
       const added = Array.from({ length: count }, () =>
         workers.add(tags, kind, clock.now(), external),
       );
-      await keepNew(added);
+      await storeNew(added);
       announce();
       picker.pick();
       return added.map(show);
     },
     async stop(idOrPrefix) {
-      // Nothing of these is stored: they go with their connection or their program, store or not.
+      // Attached and external workers are not stored. They end with their connection or program,
+      // even while the store is unavailable.
       const kind = workers.byId(idOrPrefix)?.kind;
       if (kind !== "attached" && kind !== "external") assertReady(deps);
       const worker = workers.find(idOrPrefix);
@@ -102,7 +103,7 @@ export function createLocalWorkers(deps: LocalWorkersDeps): LocalWorkers {
   };
 }
 
-function shown({ name, daemonPid }: EngineOptions, worker: Worker): WorkerView {
+function toWorkerView({ name, daemonPid }: EngineOptions, worker: Worker): WorkerView {
   return {
     id: worker.id,
     node: name,
@@ -116,16 +117,16 @@ function shown({ name, daemonPid }: EngineOptions, worker: Worker): WorkerView {
   };
 }
 
-function refusePastMost({ options, workers }: LocalWorkersDeps, count: number): void {
+function assertCapacity({ options, workers }: LocalWorkersDeps, count: number): void {
   if (workers.total() + count <= limits.slotsMax) return;
   throw new BlanketError(
     "QUEUE_FULL",
-    `${options.name} has ${workers.total()} workers and may have ${limits.slotsMax}; ask for fewer.`,
+    `${options.name} has ${workers.total()} workers (limit ${limits.slotsMax}); add fewer.`,
     { workersMax: limits.slotsMax },
   );
 }
 
-/** Workers of users outlive the node; its own slots are made anew at each start. */
+/** Only user-added workers are stored. The node's own slots are recreated on every start. */
 function storedOperations(workers: readonly Worker[]): readonly StoreOperation[] {
   const added = workers.filter(({ kind }) => kind === "added");
   return added.map(({ id, tags, paused, createdAt }) => {
@@ -135,16 +136,17 @@ function storedOperations(workers: readonly Worker[]): readonly StoreOperation[]
 }
 
 /**
- * One that is to end can be kept, unless somebody holds it who may be gone: nobody would end it.
+ * A stopping worker can be resumed, unless it is attached or external: its client may be gone, and
+ * then nothing would ever stop it.
  * @throws TRANSITION_ILLEGAL
  */
-function refuseImpossible(worker: Worker, paused: boolean): void {
+function assertCanSetPaused(worker: Worker, paused: boolean): void {
   const isOurs = worker.kind === "node" || worker.kind === "added";
   if (worker.stopping ? isOurs && !paused : worker.paused !== paused) return;
   const state = workerState(worker);
   throw new BlanketError(
     "TRANSITION_ILLEGAL",
-    `the worker ${worker.id} is ${state} and can't be ${paused ? "paused" : "resumed"}.`,
+    `worker ${worker.id} is ${state} and cannot be ${paused ? "paused" : "resumed"}.`,
     { id: worker.id, state },
   );
 }

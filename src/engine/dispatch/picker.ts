@@ -27,46 +27,45 @@ interface PickerDeps {
   readonly startGate: StartGate;
 }
 
-/** Brings claimable tasks and free workers together. */
+/** Matches claimable tasks with free workers. */
 export interface Picker {
-  /** Looks at a task anew: it may wait, wait for its time, have expired, or be none of these. */
+  /** Re-evaluates a task, and queues, delays, holds, expires or ignores it. */
   reconsider(id: TaskId): void;
-  /** Looks at it anew after a while: it could not be claimed now. */
+  /** Re-evaluates a task after a delay, because it could not be claimed now. */
   postpone(id: TaskId, pauseMs?: number): void;
-  /** The task left OPEN: it waits no longer. */
+  /** Removes a task that is no longer OPEN from the queues. */
   withdraw(id: TaskId): void;
-  /** Looks anew at the tasks that too few voters answered for: members have come or gone. */
+  /** Re-evaluates the HELD tasks. Call this when the membership changes. */
   reconsiderHeld(): void;
-  /** Gives every free worker the task that is first for it. */
+  /** Gives each free worker the first waiting task that it can run. */
   pick(): void;
-  /** A free worker that has what a new task needs: then no older task waits for it. */
+  /** A free worker that can run a new task. If one is free, no older task is waiting for it. */
   freeWorkerFor(needs: Needs): Worker | undefined;
   waiting(): number;
   reset(): void;
 }
 
-/** What follows from a pick. */
 export interface PickerCallbacks {
-  /** Claims the task for that worker; false where that can't even be tried now. */
+  /** Claims the task for the worker. Returns false if no claim can be proposed now. */
   take(task: LiveTask, worker: Worker): boolean;
-  /** Closes a task that was not claimed in its time. */
+  /** Closes a task that was not claimed before it expired. */
   expire(task: LiveTask): void;
 }
 
-/** A task that could not be claimed yet, or whose type is not here, is looked at again so soon. */
-const claimAgainMs = 250;
-const typeLookMs = 1_000;
+/** Retry delays for a task that could not be claimed, and for one whose type is missing here. */
+const claimRetryMs = 250;
+const typePollMs = 1_000;
 
 interface State {
   readonly deps: PickerDeps;
   readonly callbacks: PickerCallbacks;
   readonly queues: ReadyQueues;
   readonly waiting: Map<TaskId, WaitingTask>;
-  /** Open tasks about which nothing can be decided while members are as they are. */
+  /** Open tasks that cannot be decided until the membership changes. */
   readonly held: Set<TaskId>;
   readonly timers: TimerQueue;
   readonly claimOrder: ClaimOrder;
-  cancelLook: (() => void) | undefined;
+  cancelTypePoll: (() => void) | undefined;
   cancelTurn: (() => void) | undefined;
 }
 
@@ -79,12 +78,12 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
     held: new Set(),
     timers: createTimerQueue(deps.ports.clock, (id) => reconsider(state, id)),
     claimOrder: createClaimOrder(deps),
-    cancelLook: undefined,
+    cancelTypePoll: undefined,
     cancelTurn: undefined,
   };
   return {
     reconsider: (id) => reconsider(state, id),
-    postpone: (id, pauseMs = claimAgainMs) => state.timers.at(deps.ports.clock.now() + pauseMs, id),
+    postpone: (id, pauseMs = claimRetryMs) => state.timers.at(deps.ports.clock.now() + pauseMs, id),
     reconsiderHeld() {
       const held = [...state.held];
       state.held.clear();
@@ -100,9 +99,9 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
       state.held.clear();
       state.timers.clear();
       state.claimOrder.clear();
-      state.cancelLook?.();
+      state.cancelTypePoll?.();
       state.cancelTurn?.();
-      state.cancelLook = undefined;
+      state.cancelTypePoll = undefined;
       state.cancelTurn = undefined;
     },
   };
@@ -123,10 +122,10 @@ function reconsider(state: State, id: TaskId): void {
   pick(state);
 }
 
-/** Arranges for a blocked task to be reconsidered when its blocker may have gone. */
+/** Arranges for a blocked task to be reconsidered when its blocker may have cleared. */
 function waitFor(state: State, task: LiveTask, blocker: StartBlocker): void {
   switch (blocker.kind) {
-    // A change of the record, or the end of its recovery, brings these back.
+    // These are reconsidered when the record changes or its recovery ends.
     case "not-open":
     case "recovering":
       return;
@@ -176,11 +175,11 @@ function pick(state: State): void {
   });
 }
 
-/** Whether there was a task for the worker. Those that can't be claimed now leave their line. */
+/** Returns whether the worker got a task. Tasks that cannot be claimed now leave their queue. */
 function pickFor(state: State, group: SlotGroup, worker: Worker): boolean {
   const { deps, callbacks, queues, claimOrder } = state;
   const accepts = (needs: Needs): boolean =>
-    hasTags(needs.tags, group.tags) && isHere(state, needs);
+    hasTags(needs.tags, group.tags) && hasType(state, needs);
   const next = (): WaitingTask | undefined => queues.first(accepts, claimOrder.turnOf);
   for (let waiting = next(); waiting; waiting = next()) {
     withdraw(state, waiting.id);
@@ -191,17 +190,17 @@ function pickFor(state: State, group: SlotGroup, worker: Worker): boolean {
     if (blocker !== undefined) waitFor(state, task, blocker);
     else if (accepts(needsOf(task.working.decided.spec)) && callbacks.take(task, worker))
       return true;
-    else state.timers.at(deps.ports.clock.now() + claimAgainMs, task.id);
+    else state.timers.at(deps.ports.clock.now() + claimRetryMs, task.id);
   }
   return false;
 }
 
-/** Type files come and go without a word: while a task waits for one, look again. */
-function isHere(state: State, { type }: Needs): boolean {
+/** Nothing reports changes to type files, so poll while a task is waiting for one. */
+function hasType(state: State, { type }: Needs): boolean {
   const { types, clock } = state.deps.ports;
   if (typeFault(types.lookup(type)) === undefined) return true;
-  state.cancelLook ??= clock.after(typeLookMs, () => {
-    state.cancelLook = undefined;
+  state.cancelTypePoll ??= clock.after(typePollMs, () => {
+    state.cancelTypePoll = undefined;
     pick(state);
   });
   return false;
@@ -210,7 +209,7 @@ function isHere(state: State, { type }: Needs): boolean {
 function freeWorkerFor(state: State, needs: Needs): Worker | undefined {
   const { session, workers, members } = state.deps;
   if (startsFrom(session) === undefined || !members.mayClaim()) return undefined;
-  if (!isHere(state, needs)) return undefined;
+  if (!hasType(state, needs)) return undefined;
   for (const group of workers.groups()) {
     if (group.free.size === 0 || !hasTags(needs.tags, group.tags)) continue;
     for (const worker of group.free) return worker;

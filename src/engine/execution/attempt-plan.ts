@@ -22,28 +22,28 @@ interface AttemptPlanDeps {
   readonly members: Members;
 }
 
-/** A claim with all that the start of its attempt needs. */
+/** A claim, with everything that is needed to start its attempt. */
 export interface AttemptPlan {
   readonly task: LiveTask;
   readonly attempt: number;
   readonly worker: Worker;
   readonly journal: JournalStarting;
-  /** Go to disk in one batch with the claim. */
+  /** Written in the same batch as the claim. */
   readonly operations: readonly StoreOperation[];
   readonly plan: RunPlan;
 }
 
 /**
- * What became of the task's directory. `abandoned`: nobody wants it any more. `incomplete`: nodes
- * that may have its uploads are away.
+ * The result of preparing the task's directory. `abandoned`: the attempt is no longer wanted.
+ * `incomplete`: the nodes that may have the task's uploads are unreachable.
  */
 export type DirectoryResult =
   | { readonly kind: "ready" | "abandoned" | "incomplete" }
   | { readonly kind: "failed"; readonly reason: string };
 
 /**
- * Plans attempt `attempt` of a task on a free worker of this node, by the type as it is now;
- * undefined where tasks can't be started, or the type is not here.
+ * Plans an attempt on a free local worker, using the current version of the task type. Returns
+ * undefined if this node cannot start tasks now, or if the type is missing or invalid.
  */
 export function planAttempt(
   deps: AttemptPlanDeps,
@@ -63,13 +63,20 @@ export function planAttempt(
   return { task, attempt, worker, journal, operations, plan };
 }
 
-/** A disk that is full, or a process that has no file left to open, is looked at again so soon. */
-const directoryAgainMs = 1_000;
-const mayPass: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT", "EMFILE", "ENFILE", "EROFS"]);
+/** The retry delay after a temporary failure, such as a full disk or too many open files. */
+const directoryRetryMs = 1_000;
+const transientErrnos: ReadonlySet<unknown> = new Set([
+  "ENOSPC",
+  "EDQUOT",
+  "EMFILE",
+  "ENFILE",
+  "EROFS",
+]);
 
 /**
- * Begun while the claim is on its way to disk: an empty directory promises nothing. Where the disk
- * has no room the task keeps its worker and waits, as what waits behind it would have to.
+ * May be called before the claim is on disk, because creating a directory commits to nothing. If
+ * the disk is full, the task keeps its worker and waits, since any other task would have to wait
+ * too.
  */
 export async function makeDirectory(
   deps: AttemptPlanDeps,
@@ -84,44 +91,47 @@ export async function makeDirectory(
       return { kind: "ready" };
     } catch (error) {
       const reason = errorMessage(error);
-      if (!isShortage(error)) return { kind: "failed", reason };
-      log.warn("a task waits for its directory", { task: task.id, reason });
-      await sleep(clock, directoryAgainMs);
+      if (!isTransient(error)) return { kind: "failed", reason };
+      log.warn("could not prepare the task directory; retrying", { task: task.id, reason });
+      await sleep(clock, directoryRetryMs);
       if (!isWanted(deps, task)) return { kind: "abandoned" };
     }
   }
 }
 
-/** False where those that are missing may be on nodes that can't be asked now. */
+/** Fetches missing uploads. Returns false if an unreachable node may have one that is missing. */
 async function hasUploads(
   deps: AttemptPlanDeps,
   { id, working }: LiveTask,
   files: readonly FileReference[],
 ): Promise<boolean> {
   if (files.length === 0) return true;
-  const unheard = await fetchBlobs(deps, files, [working.origin, ...votersOf(working)]);
-  if (unheard.length === 0) return true;
-  const nodes = unheard.map(deps.members.nameOf);
-  deps.ports.log.warn("a task waits for nodes that may have its files", { task: id, nodes });
+  const unreachable = await fetchBlobs(deps, files, [working.origin, ...votersOf(working)]);
+  if (unreachable.length === 0) return true;
+  const nodes = unreachable.map(deps.members.nameOf);
+  deps.ports.log.warn("could not fetch task files: the nodes that may have them are unreachable", {
+    task: id,
+    nodes,
+  });
   return false;
 }
 
-function isShortage(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   return (
     error instanceof BlanketError &&
     error.code === "STORE_UNAVAILABLE" &&
-    mayPass.has(error.details["errno"])
+    transientErrnos.has(error.details["errno"])
   );
 }
 
-/** Whether the claim still stands, and its task is to be started. */
+/** Whether the claim is still valid and the task should still start. */
 function isWanted({ session, replica }: AttemptPlanDeps, task: LiveTask): boolean {
   const { value } = task.working.decided;
   const isClaimed = value.phase === "CLAIMED" && !value.stop;
   return session.phase === "ready" && replica.live(task.id) === task && isClaimed;
 }
 
-/** Whether and why tasks of this type can't be run here now. */
+/** Why this node cannot run tasks of this type; undefined if it can. */
 export function typeFault(entry: TypeEntry | undefined): TypeFault {
   if (entry === undefined) return "missing";
   return entry.type === undefined ? "invalid" : undefined;

@@ -13,7 +13,7 @@ interface ExternalAttemptDeps {
 }
 
 /**
- * The attempt that a worker outside of this node has, and which now has called about it.
+ * Returns the attempt that an external worker is calling about, and counts the call as a heartbeat.
  * @throws TRANSITION_ILLEGAL
  */
 export function heardOf(
@@ -27,19 +27,20 @@ export function heardOf(
   return run;
 }
 
-/** @throws TRANSITION_ILLEGAL where the worker is to stop working on it */
-export function refuseEnding({ id, attempt, stand }: ExternalRun): void {
-  const now = stand();
-  if (now.kind !== "ending") return;
-  const why = now.cause === "stopped" ? "was cancelled" : "has run out of its time";
+/** @throws TRANSITION_ILLEGAL if the attempt was cancelled or has timed out */
+export function refuseEnding(run: ExternalRun): void {
+  const { id, attempt } = run;
+  const status = run.stand();
+  if (status.kind !== "ending") return;
+  const why = status.cause === "stopped" ? "was cancelled" : "timed out";
   throw new BlanketError(
     "TRANSITION_ILLEGAL",
-    `${id} ${why}; stop working on it, and say so with PUT /task/${id}/finish.`,
+    `${id} ${why}; stop working on it and confirm with PUT /task/${id}/finish.`,
     { id, attempt },
   );
 }
 
-/** Says who has the task now, if this node knows. */
+/** The error for a worker that does not own the attempt. It names the current owner, if known. */
 export function notYours(
   { members, unrecorded }: Pick<ExternalAttemptDeps, "members" | "unrecorded">,
   record: TaskRecord,
@@ -47,18 +48,20 @@ export function notYours(
 ): BlanketError {
   const { id, started } = record;
   if (unrecorded.has(id)) {
-    const sentence = `who has ${id} is not known yet, after a start of this node; go on, and say it again.`;
-    return new BlanketError("TASK_UNDECIDED", sentence, { id, attempt });
+    const message =
+      `this node has just started and does not know the owner of ${id} yet; ` +
+      "keep working and retry.";
+    return new BlanketError("TASK_UNDECIDED", message, { id, attempt });
   }
   const { value } = record.decided;
   const state = ownState(record);
   const node = value.phase === "CLAIMED" ? members.nameOf(value.owner) : null;
   const worker = node === null ? null : (started[value.n]?.worker ?? null);
-  const holder = worker === null ? node : `the worker ${worker} of ${node}`;
-  const now = holder === null ? `the task is ${state}` : `${holder} has attempt ${value.n}`;
+  const holder = worker === null ? node : `worker ${worker} on ${node}`;
+  const current = holder === null ? `the task is ${state}` : `${holder} has attempt ${value.n}`;
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `attempt ${attempt} of ${id} is not yours: ${now}; stop working on it.`,
+    `attempt ${attempt} of ${id} is not assigned to this worker: ${current}; stop working on it.`,
     { id, state, attempt: value.n, node, worker },
   );
 }

@@ -5,133 +5,134 @@ import type { Clock } from "../../ports/clock.ts";
 import type { RunnerListener, RunRequest } from "../../ports/runner.ts";
 import { createTimer, type Timer } from "../base/timer.ts";
 
-/** What an external worker was given. */
+/** An attempt that was assigned to an external worker. */
 export interface GivenAttempt {
   readonly id: TaskId;
   readonly attempt: number;
-  /** Id of the worker, which may be gone by now. */
+  /** The worker's id. The worker may no longer exist. */
   readonly worker: string;
   readonly terms: ExternalTerms;
-  /** 0 is none. */
+  /** 0 means no timeout. */
   readonly timeoutMs: number;
   readonly killGraceMs: number;
-  /** Absent where an earlier daemon gave it. */
+  /** Absent if an earlier daemon assigned the attempt. */
   readonly request?: RunRequest;
 }
 
-/** Where it stands; its worker works on it, or may, while it is `running` or `ending`. */
+/** The attempt's status. The worker may be executing it while it is `running` or `ending`. */
 export type Stand =
   | { readonly kind: "offered" | "running" }
   | { readonly kind: "ending"; readonly cause: "stopped" | "timedout" }
-  /** Kept until it is acknowledged: while the store is away nobody takes the word. */
+  /** Kept until acknowledged, because the outcome cannot be recorded while the store is down. */
   | { readonly kind: "over"; readonly end: RunEnd };
 
 /**
- * One attempt from the offer to its end. Nothing can be ended by force here: a worker is told to
- * stop when it calls, and one that does not call is gone.
+ * One external attempt, from its offer to its end. The node cannot kill it. Instead, it asks the
+ * worker to stop when the worker next calls, and considers a worker that does not call to be gone.
  */
 export interface ExternalRun extends GivenAttempt {
   stand(): Stand;
   begin(): void;
-  /** The worker has called. */
+  /** Records a heartbeat. This does not extend the deadline of an attempt that is `ending`. */
   heard(): void;
-  /** The worker says that it is over. */
+  /** The worker reports that the attempt has ended. */
   end(end: RunEnd): void;
-  /** It has to end: the worker gets `graceMs` for that from its next call on. */
+  /** Asks the worker to stop. The worker has its heartbeat timeout plus `graceMs` to confirm. */
   stop(cause: "stopped" | "timedout", graceMs: number): void;
-  /** It may live so long from now on, and then is over, whatever its worker does. */
+  /**
+   * Sets the lease to expire `leaseMs` from now. The attempt then ends, whatever its worker does.
+   */
   extend(leaseMs: number): void;
-  /** Nothing more is told of it. */
+  /** Cancels the attempt's timers, so that it reports nothing further. */
   drop(): void;
 }
 
 interface State {
   readonly clock: Clock;
-  readonly told: RunnerListener;
-  readonly given: GivenAttempt;
-  readonly silence: Timer;
+  readonly listener: RunnerListener;
+  readonly assignment: GivenAttempt;
+  readonly heartbeatTimer: Timer;
   readonly timeout: Timer;
   readonly lease: Timer;
-  stand: Stand;
+  status: Stand;
 }
 
-/** `startedAt`, in unix milliseconds: an earlier daemon saw it begin. */
+/** `startedAt` (Unix milliseconds) is set if the attempt started under an earlier daemon. */
 export function createExternalRun(
   clock: Clock,
-  told: RunnerListener,
-  given: GivenAttempt,
+  listener: RunnerListener,
+  assignment: GivenAttempt,
   startedAt?: number,
 ): ExternalRun {
   const state: State = {
     clock,
-    told,
-    given,
-    silence: createTimer(clock),
+    listener,
+    assignment,
+    heartbeatTimer: createTimer(clock),
     timeout: createTimer(clock),
     lease: createTimer(clock),
-    stand: { kind: startedAt === undefined ? "offered" : "running" },
+    status: { kind: startedAt === undefined ? "offered" : "running" },
   };
-  heard(state);
-  if (startedAt !== undefined) limit(state, clock.now() - startedAt);
+  heartbeat(state);
+  if (startedAt !== undefined) startTimeout(state, clock.now() - startedAt);
   return {
-    ...given,
-    stand: () => state.stand,
+    ...assignment,
+    stand: () => state.status,
     begin: () => begin(state),
-    heard: () => heard(state),
+    heard: () => heartbeat(state),
     end(end) {
-      const { stand } = state;
-      close(state, stand.kind === "ending" ? { ...end, cause: stand.cause } : end);
+      const { status } = state;
+      close(state, status.kind === "ending" ? { ...end, cause: status.cause } : end);
     },
     stop: (cause, graceMs) => stop(state, cause, graceMs),
     extend(leaseMs) {
-      if (state.stand.kind === "over") return;
-      state.lease.set(leaseMs, () => lose(state, "lapsed", cutOff));
+      if (state.status.kind === "over") return;
+      state.lease.set(leaseMs, () => lose(state, "lapsed", leaseExpired));
     },
     drop: () => drop(state),
   };
 }
 
-/** A worker's processes are its own affair. */
+/** The node does not know an external worker's processes. */
 export const noPid = 0;
-const cutOff = "its node was cut off: the lease of this attempt ended";
+const leaseExpired = "the attempt's lease expired because its node was cut off from the cluster";
 
 function begin(state: State): void {
-  const { given, told, clock } = state;
-  if (state.stand.kind !== "offered") return;
-  state.stand = { kind: "running" };
-  heard(state);
-  limit(state, 0);
-  told.started(given.id, given.attempt, noPid, clock.now());
+  const { assignment, listener, clock } = state;
+  if (state.status.kind !== "offered") return;
+  state.status = { kind: "running" };
+  heartbeat(state);
+  startTimeout(state, 0);
+  listener.started(assignment.id, assignment.attempt, noPid, clock.now());
 }
 
-/** One that has to end has its time for that, however often its worker calls. */
-function heard(state: State): void {
-  const { stand, silence, told, given } = state;
-  if (stand.kind !== "offered" && stand.kind !== "running") return;
-  const { silenceMsMax } = given.terms;
-  const reason = `its worker ${given.worker} was not heard of for ${silenceMsMax / 1_000} s`;
-  silence.set(silenceMsMax, () => {
-    if (stand.kind === "running") return lose(state, "lost", reason);
+function heartbeat(state: State): void {
+  const { status, heartbeatTimer, listener, assignment } = state;
+  if (status.kind !== "offered" && status.kind !== "running") return;
+  const { silenceMsMax } = assignment.terms;
+  const reason = `its worker ${assignment.worker} sent no heartbeat for ${silenceMsMax / 1_000} s`;
+  heartbeatTimer.set(silenceMsMax, () => {
+    if (status.kind === "running") return lose(state, "lost", reason);
     drop(state);
-    told.voided(given.id, given.attempt, reason);
+    listener.voided(assignment.id, assignment.attempt, reason);
   });
 }
 
-function limit(state: State, sinceMs: number): void {
-  const { timeoutMs, killGraceMs } = state.given;
+function startTimeout(state: State, elapsedMs: number): void {
+  const { timeoutMs, killGraceMs } = state.assignment;
   if (timeoutMs === 0) return;
-  state.timeout.set(timeoutMs - sinceMs, () => stop(state, "timedout", killGraceMs));
+  state.timeout.set(timeoutMs - elapsedMs, () => stop(state, "timedout", killGraceMs));
 }
 
 function stop(state: State, cause: "stopped" | "timedout", graceMs: number): void {
-  const { stand, clock, silence, given } = state;
-  if (stand.kind === "offered") {
+  const { status, clock, heartbeatTimer, assignment } = state;
+  if (status.kind === "offered") {
     return close(state, { cause, at: clock.now(), reason: neverStarted });
   }
-  if (stand.kind !== "running") return;
-  state.stand = { kind: "ending", cause };
-  const reason = `its worker ${given.worker} did not say that it has stopped`;
-  silence.set(given.terms.silenceMsMax + graceMs, () => lose(state, "lost", reason));
+  if (status.kind !== "running") return;
+  state.status = { kind: "ending", cause };
+  const reason = `its worker ${assignment.worker} did not confirm that it stopped`;
+  heartbeatTimer.set(assignment.terms.silenceMsMax + graceMs, () => lose(state, "lost", reason));
 }
 
 function lose(state: State, cause: "lost" | "lapsed", reason: string): void {
@@ -139,12 +140,12 @@ function lose(state: State, cause: "lost" | "lapsed", reason: string): void {
 }
 
 function close(state: State, end: RunEnd): void {
-  if (state.stand.kind === "over") return;
-  state.stand = { kind: "over", end };
+  if (state.status.kind === "over") return;
+  state.status = { kind: "over", end };
   drop(state);
-  state.told.ended(state.given.id, state.given.attempt, end);
+  state.listener.ended(state.assignment.id, state.assignment.attempt, end);
 }
 
-function drop({ silence, timeout, lease }: State): void {
-  for (const timer of [silence, timeout, lease]) timer.clear();
+function drop({ heartbeatTimer, timeout, lease }: State): void {
+  for (const timer of [heartbeatTimer, timeout, lease]) timer.clear();
 }

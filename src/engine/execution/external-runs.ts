@@ -4,25 +4,25 @@ import type { Clock } from "../../ports/clock.ts";
 import type { Runner, RunnerListener } from "../../ports/runner.ts";
 import { createExternalRun, noPid, type ExternalRun, type GivenAttempt } from "./external-run.ts";
 
-/** Who looks after the workers themselves. */
+/** Callbacks for the service that manages external workers. */
 export interface WorkerListener {
-  /** There is something for the worker that the attempt names. */
+  /** An attempt is ready for the worker that it names. */
   offered(run: ExternalRun): void;
-  /** The worker lives. */
+  /** The worker sent a heartbeat. */
   heard(workerId: string): void;
 }
 
 /**
- * What the keeper is for the node's own workers: it knows what became of each attempt that external
- * workers were given, and tells it to the same listener.
+ * The counterpart of the keeper for external workers. It tracks each attempt that they were given,
+ * and reports to the same listener as the keeper.
  */
 export interface ExternalRuns extends Pick<Runner, "listen" | "stop" | "extend" | "acknowledge"> {
   listenToWorkers(workerListener: WorkerListener): void;
-  /** Keeps the attempt for its worker, which has not begun it until it says so. */
-  offer(given: GivenAttempt): void;
+  /** Reserves the attempt for its worker. It starts only when the worker confirms the start. */
+  offer(assignment: GivenAttempt): void;
   /**
-   * What became of an attempt from before. `startedAt` is that of its record: only an attempt whose
-   * start is on disk was ever begun, and any other never will be.
+   * Returns the status of an attempt during recovery. `startedAt` comes from the task record. If
+   * the start is not on disk, the attempt never began and never will.
    */
   inquire(
     id: TaskId,
@@ -31,33 +31,33 @@ export interface ExternalRuns extends Pick<Runner, "listen" | "stop" | "extend" 
     startedAt: number | undefined,
   ): RunFacts;
   has(id: TaskId, attempt: number): boolean;
-  /** The attempt, unless it is over. */
+  /** Returns the attempt, unless it has ended. */
   find(id: TaskId, attempt: number): ExternalRun | undefined;
-  /** What a worker has now. */
+  /** The worker's current attempt. */
   ofWorker(workerId: string): ExternalRun | undefined;
-  /** The worker of the attempt has called. */
+  /** Records a heartbeat for the attempt and its worker. */
   heard(run: ExternalRun): void;
 }
 
 interface State {
   readonly clock: Clock;
   readonly runs: Map<string, ExternalRun>;
-  readonly told: RunnerListener;
+  readonly forwarder: RunnerListener;
 }
 
 export function createExternalRuns(clock: Clock): ExternalRuns {
   const runs = new Map<string, ExternalRun>();
   let listener: RunnerListener | undefined;
   let workerListener: WorkerListener | undefined;
-  const told: RunnerListener = {
-    started: (...given) => listener?.started(...given),
-    ended: (...given) => listener?.ended(...given),
+  const forwarder: RunnerListener = {
+    started: (...args) => listener?.started(...args),
+    ended: (...args) => listener?.ended(...args),
     voided(id, attempt, reason) {
       runs.delete(keyOf(id, attempt));
       listener?.voided(id, attempt, reason);
     },
   };
-  const state: State = { clock, runs, told };
+  const state: State = { clock, runs, forwarder };
   const get = (id: TaskId, attempt: number): ExternalRun | undefined =>
     runs.get(keyOf(id, attempt));
   return {
@@ -67,15 +67,15 @@ export function createExternalRuns(clock: Clock): ExternalRuns {
     listenToWorkers(next) {
       workerListener = next;
     },
-    offer(given) {
-      const run = enter(state, given);
+    offer(assignment) {
+      const run = register(state, assignment);
       workerListener?.offered(run);
     },
     inquire: (id, attempt, journal, startedAt) => inquire(state, id, attempt, journal, startedAt),
     has: (id, attempt) => get(id, attempt) !== undefined,
-    find: (id, attempt) => openOnly(get(id, attempt)),
+    find: (id, attempt) => unlessEnded(get(id, attempt)),
     ofWorker: (workerId) =>
-      [...runs.values()].find((run) => run.worker === workerId && openOnly(run) !== undefined),
+      [...runs.values()].find((run) => run.worker === workerId && unlessEnded(run) !== undefined),
     heard(run) {
       workerListener?.heard(run.worker);
       run.heard();
@@ -90,13 +90,17 @@ function keyOf(id: TaskId, attempt: number): string {
   return `${id}/${attempt}`;
 }
 
-function openOnly(run: ExternalRun | undefined): ExternalRun | undefined {
+function unlessEnded(run: ExternalRun | undefined): ExternalRun | undefined {
   return run?.stand().kind === "over" ? undefined : run;
 }
 
-function enter({ clock, runs, told }: State, given: GivenAttempt, startedAt?: number): ExternalRun {
-  const run = createExternalRun(clock, told, given, startedAt);
-  runs.set(keyOf(given.id, given.attempt), run);
+function register(
+  { clock, runs, forwarder }: State,
+  assignment: GivenAttempt,
+  startedAt?: number,
+): ExternalRun {
+  const run = createExternalRun(clock, forwarder, assignment, startedAt);
+  runs.set(keyOf(assignment.id, assignment.attempt), run);
   return run;
 }
 
@@ -115,9 +119,9 @@ function inquire(
     return { kind: "voided" };
   }
   const seen = { pid: noPid, startedAt };
-  const given = { id, attempt, worker, terms: external, timeoutMs, killGraceMs };
-  const stand = (known ?? enter(state, given, startedAt)).stand();
-  return stand.kind === "over"
-    ? { kind: "ended", ...seen, end: stand.end }
+  const assignment = { id, attempt, worker, terms: external, timeoutMs, killGraceMs };
+  const status = (known ?? register(state, assignment, startedAt)).stand();
+  return status.kind === "over"
+    ? { kind: "ended", ...seen, end: status.end }
     : { kind: "running", ...seen };
 }

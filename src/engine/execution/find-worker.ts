@@ -1,8 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 
-/**
- * The worker of that id, or the only one whose id begins so. @throws WORKER_UNKNOWN, ID_AMBIGUOUS
- */
+/** Finds a worker by id or unique id prefix. @throws WORKER_UNKNOWN, ID_AMBIGUOUS */
 export function findWorker<T extends { readonly id: string }>(
   workers: readonly T[],
   idOrPrefix: string,
@@ -14,15 +12,16 @@ export function findWorker<T extends { readonly id: string }>(
   if (only === undefined || idOrPrefix === "") {
     throw new BlanketError(
       "WORKER_UNKNOWN",
-      `no worker is called ${idOrPrefix}; \`blanket ls workers\` lists all ${workers.length}.`,
+      `no worker matches ${idOrPrefix}; run \`blanket ls workers\` to list all ${workers.length}.`,
       { id: idOrPrefix },
     );
   }
   if (second !== undefined) {
     const candidates = found.map(({ id }) => id);
+    const examples = candidates.slice(0, 3).join(", ");
     throw new BlanketError(
       "ID_AMBIGUOUS",
-      `several workers start with ${idOrPrefix} (${candidates.slice(0, 3).join(", ")} …); give the whole id.`,
+      `several worker ids start with ${idOrPrefix} (${examples} …); use the full id.`,
       { id: idOrPrefix, candidates },
     );
   }

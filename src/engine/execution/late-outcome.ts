@@ -10,8 +10,8 @@ interface LateOutcomeDeps {
 }
 
 /**
- * Stores how an attempt of this node truly ended, where others had stopped waiting for it, and that
- * it is over. Undefined is an end of which nothing can be told.
+ * Stores the real outcome of a local attempt that the cluster had given up, and deletes its journal
+ * entry. `outcome` is undefined if there is none to report.
  */
 export async function storeLateOutcome(
   { replica, ports }: LateOutcomeDeps,

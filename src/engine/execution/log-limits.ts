@@ -10,44 +10,44 @@ interface LogLimitsDeps {
   readonly runs: Runs;
 }
 
-/** Between two looks a log may outgrow its bound by what is written meanwhile. */
-const lookEveryMs = 5_000;
-/** Thousands may have ended since the last look. */
-const trimsAtOnce = 32;
+/** A log can exceed its limit by as much as the task writes in this interval. */
+const trimEveryMs = 5_000;
+/** Thousands of attempts may have ended since the last pass. */
+const trimConcurrency = 32;
 
 /**
- * Keeps task logs within their size limit while they run, and once more after they end. `stop` trims
- * one last time, because the next daemon does not know which attempts have just ended.
+ * Keeps task logs within their size limit while they run, and once more after they end. `stop`
+ * trims one last time, because the next daemon does not know which attempts have just ended.
  */
 export function createLogLimits({ ports, options, runs }: LogLimitsDeps): Loop {
   const { clock, files, log } = ports;
-  let looked = Promise.resolve();
-  /** Their logs could not be shortened at the last look, which is told once. */
-  let growing: ReadonlySet<TaskId> = new Set();
+  let lastPass = Promise.resolve();
+  /** Tasks whose logs could not be trimmed in the last pass, so that each is logged only once. */
+  let failing: ReadonlySet<TaskId> = new Set();
 
-  async function look(): Promise<void> {
+  async function trimAll(): Promise<void> {
     const attempts = [...runs.takeFinished(), ...runs.all()];
     const failed = new Set<TaskId>();
-    await mapConcurrent(attempts, trimsAtOnce, async ({ id, attempt }) => {
+    await mapConcurrent(attempts, trimConcurrency, async ({ id, attempt }) => {
       try {
         await files.trimLogs(id, options.logBytesMax, attempt);
       } catch (error) {
         failed.add(id);
-        if (growing.has(id)) return;
-        log.warn("the logs of a task can't be shortened now, and grow", { task: id, error });
+        if (failing.has(id)) return;
+        log.warn("could not trim task logs; they may exceed the size limit", { task: id, error });
       }
     });
-    growing = failed;
+    failing = failed;
   }
 
-  const loop = createPeriodic(clock, lookEveryMs, () => (looked = look()));
+  const loop = createPeriodic(clock, trimEveryMs, () => (lastPass = trimAll()));
 
   return {
     start: loop.start,
     async stop() {
       await loop.stop();
-      await looked;
-      await look();
+      await lastPass;
+      await trimAll();
     },
   };
 }

@@ -5,49 +5,48 @@ import type { Progress } from "../../core/task/to-view.ts";
 import type { ProgressLine } from "../../ports/files.ts";
 import type { EnginePorts } from "../base/ports.ts";
 
-/** How far running tasks say they are: told over REST, or read from the file they write. */
+/** The progress of running tasks, as reported over REST or read from their progress files. */
 export interface ProgressBoard {
   get(id: TaskId): Progress | undefined;
-  /** Told here: other nodes are to hear of it. */
+  /** Records a local task's progress and, if it changed, reports it to other nodes. */
   set(id: TaskId, progress: Progress): void;
-  /** Told by another node. */
+  /** Records progress that another node reported. */
   hear(id: TaskId, progress: Progress): void;
   forget(id: TaskId): void;
-  /** Files are read while there are tasks to read from. */
+  /** Starts polling the progress files. Polling stops when no task is running. */
   wake(): void;
   clear(): void;
 }
 
-/** How often the files of running tasks are looked at. */
-const readEveryMs = 500;
+const pollEveryMs = 500;
 
-/** `running` names the tasks whose files are worth a look; `isNew` hears what others have not. */
+/** `running` returns the tasks whose files to poll. `onChange` receives new local progress. */
 export function createProgressBoard(
   { clock, files, log }: EnginePorts,
   running: () => readonly TaskId[],
-  isNew: (id: TaskId, progress: Progress) => void = () => undefined,
+  onChange: (id: TaskId, progress: Progress) => void = () => undefined,
 ): ProgressBoard {
-  const told = new Map<TaskId, Progress>();
-  /** Of the files that were read: they are read again once they are changed. */
+  const latest = new Map<TaskId, Progress>();
+  /** The version of each file when it was last read. A file is read again only after it changes. */
   const marks = new Map<TaskId, string>();
-  const nextRunning = inTurn(running);
+  const nextRunning = roundRobin(running);
   let cancel: (() => void) | undefined;
-  /** While files are read: the tasks that ended meanwhile. */
+  /** The tasks that ended during the current poll; undefined between polls. */
   let endedMeanwhile: Set<TaskId> | undefined;
 
   function set(id: TaskId, progress: Progress): void {
-    if (sameData(told.get(id), progress)) return;
-    told.set(id, progress);
-    isNew(id, progress);
+    if (sameData(latest.get(id), progress)) return;
+    latest.set(id, progress);
+    onChange(id, progress);
   }
 
-  async function readSome(): Promise<void> {
+  async function poll(): Promise<void> {
     cancel = undefined;
     const ended = new Set<TaskId>();
     endedMeanwhile = ended;
     for (const id of nextRunning()) {
       const line = await read(id);
-      // Cleared in the middle: another look may be under way by now.
+      // `clear` was called during the read, and another poll may have started since.
       if (endedMeanwhile !== ended) return;
       if (line === undefined || ended.has(id)) continue;
       marks.set(id, line.mark);
@@ -62,28 +61,28 @@ export function createProgressBoard(
     try {
       return await files.readProgress(id, marks.get(id));
     } catch (error) {
-      log.debug("a progress file can't be read", { task: id, error });
+      log.debug("could not read a progress file", { task: id, error });
       return undefined;
     }
   }
 
   function wake(): void {
     if (endedMeanwhile !== undefined) return;
-    cancel ??= clock.after(readEveryMs, () => void readSome());
+    cancel ??= clock.after(pollEveryMs, () => void poll());
   }
 
   return {
-    get: (id) => told.get(id),
+    get: (id) => latest.get(id),
     set,
-    hear: (id, progress) => void told.set(id, progress),
+    hear: (id, progress) => void latest.set(id, progress),
     forget(id) {
-      told.delete(id);
+      latest.delete(id);
       marks.delete(id);
       endedMeanwhile?.add(id);
     },
     wake,
     clear() {
-      told.clear();
+      latest.clear();
       marks.clear();
       cancel?.();
       cancel = undefined;
@@ -92,8 +91,8 @@ export function createProgressBoard(
   };
 }
 
-/** As many of `all` as are looked at each time; the others come after them. */
-function inTurn(all: () => readonly TaskId[]): () => readonly TaskId[] {
+/** Returns a function that yields the next batch of `all` on each call, wrapping around. */
+function roundRobin(all: () => readonly TaskId[]): () => readonly TaskId[] {
   let next = 0;
   return () => {
     const ids = all();
@@ -103,7 +102,7 @@ function inTurn(all: () => readonly TaskId[]): () => readonly TaskId[] {
   };
 }
 
-/** `40 half way`: a number from 0 to 100, and a note. */
+/** Parses a line such as `40 half way`: a percentage from 0 to 100, then an optional note. */
 function parseProgress(line: string): Progress | undefined {
   const match = /^\s*(\d{1,3}(?:\.\d+)?)(?:\s*%)?(?:\s+(.*))?$/.exec(line);
   const percent = Number(match?.[1]);

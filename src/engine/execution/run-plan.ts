@@ -17,7 +17,7 @@ interface RunPlanDeps {
   readonly session: Session;
 }
 
-/** Everything an attempt is started with, or the sentence why it can't be. */
+/** Everything that is needed to start an attempt, or the reason why it cannot start. */
 export type RunPlan =
   | {
       readonly kind: "ready";
@@ -28,8 +28,8 @@ export type RunPlan =
   | { readonly kind: "impossible"; readonly reason: string };
 
 /**
- * Reads the type as it stands now, which may have been edited since the submission, and puts the
- * command, its environment and its bounds together.
+ * Builds the command, its environment and its limits from the current task type, which may have
+ * been edited since the task was submitted.
  */
 export function planRun(
   deps: RunPlanDeps,

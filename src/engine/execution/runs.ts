@@ -28,51 +28,56 @@ interface RunsDeps {
   readonly external: ExternalRuns;
 }
 
-/** An attempt of this node that is being started, or runs. */
+/** A local attempt that is starting or running. */
 export interface Run {
   readonly id: TaskId;
   readonly attempt: number;
-  /** Absent where it was adopted and its worker is no longer there. */
+  /** Undefined if the attempt was adopted and its worker no longer exists. */
   readonly worker: Worker | undefined;
   readonly journal: JournalStarting;
-  /** From here on only the keeper knows whether it runs. */
+  /** Once this is true, only the keeper knows whether the attempt is running. */
   launched: boolean;
-  /** From its start on, the order of its logs is noted. */
+  /** Stops recording the order of the attempt's log output. Set when the attempt starts. */
   stopNotes?: () => void;
 }
 
-/** The attempts of this node between claim and end. */
+/** This node's attempts, from claim to end. */
 export interface Runs {
   readonly progress: ProgressBoard;
-  /** The claim is decided and on disk: starts the command once its directory is made. */
+  /** Starts the command when its directory is ready. The claim must be decided and on disk. */
   launch(claim: AttemptPlan, directory: Promise<DirectoryResult>): void;
-  /** Takes in an attempt that an earlier daemon started. */
+  /** Adopts an attempt that an earlier daemon started. */
   adopt(run: Run, pid: number, startedAt: number): void;
+  /**
+   * Records that the attempt has started. A node without peers publishes the start at once and
+   * stores it with the outcome, since the keeper can report it again until then. With peers or an
+   * external worker, the start is stored first, because others may only see what is on disk.
+   */
   started(id: TaskId, attempt: number, pid: number, at: number): void;
-  /** Stores the starts that were only shown while this node was alone. */
+  /** Stores the starts that were published only in memory while this node had no peers. */
   storeStarts(): void;
-  /** A cancel of it is on disk. */
+  /** Stops the attempt. The cancellation must already be on disk. */
   stop(id: TaskId, attempt: number): void;
-  /** It has ended: gives its worker back. */
+  /** Forgets an attempt that has ended, and frees its worker. */
   finish(id: TaskId, attempt: number): void;
   has(id: TaskId, attempt: number): boolean;
-  /** Several only while one that is followed by another is being ended. */
+  /** Returns more than one attempt only while a superseded one is being stopped. */
   ofTask(id: TaskId): readonly Run[];
   all(): readonly Run[];
-  /** Those that have ended since this was last asked, or while no daemon ran. */
+  /** The attempts that ended since the last call, or while no daemon was running. */
   takeFinished(): readonly Pick<Run, "id" | "attempt">[];
   count(): number;
   reset(): void;
 }
 
-/** Who is told of attempts that are over without the keeper's word: they never started. */
+/** Receives progress, and the attempts that end before they reach the keeper. */
 export interface RunCallbacks {
   over(id: TaskId, attempt: number, end: RunEnd): void;
-  /** Too few voters grant its lease, or this node stops: another node may run it. */
+  /** No quorum granted the lease, or this node is stopping. Another node may run the task. */
   unstarted(id: TaskId, attempt: number): void;
-  /** Nodes that may have its files are away: it is tried again later, here or elsewhere. */
+  /** The nodes that may have the task's files are unreachable. Any node may retry it later. */
   incomplete(id: TaskId, attempt: number): void;
-  /** A task of this node has said how far it is. */
+  /** A task on this node has reported its progress. */
   progressed(id: TaskId, progress: Progress): void;
 }
 
@@ -129,7 +134,7 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
   };
 }
 
-/** Whether its command is up to the keeper: what runs elsewhere writes no file here. */
+/** Whether the keeper runs the command. External attempts write no files on this node. */
 export function isWithKeeper({ launched, journal }: Run): boolean {
   return launched && journal.external === undefined;
 }
@@ -153,22 +158,24 @@ async function launch(
   const { clock, runner } = ports;
   const run: Run = { id: task.id, attempt, worker, journal, launched: false };
   add(state, run);
-  const made = await directory;
-  // The lease counts from here: a directory may take long, and the keeper counts from the start.
-  const leaseMs = made.kind === "ready" ? await leases.begin(task, attempt) : undefined;
-  // Read anew meanwhile: the keeper was asked after it, and never starts it if it had not.
+  const prepared = await directory;
+  // Acquire the lease only now: preparing the directory can be slow, and the keeper times the lease
+  // from the launch.
+  const leaseMs = prepared.kind === "ready" ? await leases.begin(task, attempt) : undefined;
+  // The store was reloaded meanwhile. Recovery has asked the keeper about this attempt, so the
+  // keeper will never start it.
   if (state.runs.get(keyOf(run.id, attempt)) !== run) return;
   const at = clock.now();
   if (isGivenUp(task, attempt)) {
     return state.over(run.id, attempt, { cause: "stopped", at, reason: neverStarted });
   }
-  if (made.kind === "failed") {
-    return state.over(run.id, attempt, { cause: "unstartable", at, reason: made.reason });
+  if (prepared.kind === "failed") {
+    return state.over(run.id, attempt, { cause: "unstartable", at, reason: prepared.reason });
   }
-  if (made.kind === "incomplete") return state.incomplete(run.id, attempt);
-  // Without a directory it is left as claimed: the next start finds that it never started.
-  if (made.kind === "abandoned" || plan.kind === "impossible") return;
-  // Others need not wait for this node to come back.
+  if (prepared.kind === "incomplete") return state.incomplete(run.id, attempt);
+  // Leave the task claimed. The next recovery finds that the attempt never started.
+  if (prepared.kind === "abandoned" || plan.kind === "impossible") return;
+  // Release the task at shutdown, so that other nodes need not wait for this one to return.
   const isLeaving = session.phase === "stopping" && !members.isAlone();
   if (leaseMs === undefined || isLeaving) return state.unstarted(run.id, attempt);
   run.launched = true;
@@ -176,7 +183,7 @@ async function launch(
   else runner.launch(leaseMs === noLease ? plan.request : { ...plan.request, leaseMs });
 }
 
-/** Meanwhile: who waits for it long enough may run it elsewhere. */
+/** True if the attempt was cancelled, given up or reassigned while this node prepared it. */
 function isGivenUp({ working }: LiveTask, attempt: number): boolean {
   const { value } = working.decided;
   return value.phase !== "CLAIMED" || value.n !== attempt || value.stop || working.forced;
@@ -194,10 +201,6 @@ function offer(
   if (leaseMs !== noLease) external.extend(id, attempt, leaseMs);
 }
 
-/**
- * Alone it is shown at once and stored with the end: until then the keeper can repeat it. Others
- * are told only what is on disk, external workers among them.
- */
 function started(state: State, id: TaskId, attempt: number, pid: number, at: number): void {
   const { replica, options, ports, members, feed } = state.deps;
   const run = state.runs.get(keyOf(id, attempt));
@@ -222,7 +225,9 @@ function storeStart({ deps }: State, task: LiveTask, record: TaskRecord): void {
   const { replica, ports } = deps;
   replica
     .commit(task, record)
-    .catch((error: unknown) => ports.log.warn("a start was not stored", { task: task.id, error }));
+    .catch((error: unknown) =>
+      ports.log.warn("could not store the start of an attempt", { task: task.id, error }),
+    );
 }
 
 function startedFact({ journal }: Run, node: NodeId, pid: number, at: number): Started {

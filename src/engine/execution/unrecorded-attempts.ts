@@ -4,7 +4,7 @@ import type { JournalEntry } from "../../core/journal.ts";
 export interface UnrecordedTask {
   /** Journal entries by attempt number. */
   readonly entries: ReadonlyMap<number, JournalEntry>;
-  /** A quorum read of the task is under way. */
+  /** A quorum read of the task is in progress. */
   isAsked: boolean;
 }
 

@@ -17,10 +17,10 @@ interface WorkerGroupsDeps {
 }
 
 /**
- * The workers of all nodes that are there, by node and tags, for a task of this type; of nodes that
- * take no work those that are cordoned are among them, and say so.
- * Of other nodes it is known how many are free in all, not in which group: each is taken to have as
- * many as it can.
+ * The workers of all live nodes, grouped by node and tags, for a task with these needs. Cordoned
+ * nodes are included and marked. Nodes that are syncing or lack a required feature are left out.
+ * Other nodes report only their total of free workers, so each of their groups is assumed to have
+ * as many of those as it can hold.
  */
 export function workerGroups(
   { workers, members, ports, options, session }: WorkerGroupsDeps,
@@ -44,7 +44,7 @@ export function workerGroups(
   return [...own, ...others];
 }
 
-/** The workers that another node has told of. */
+/** The worker groups that another node has announced. */
 export function groupsOf({ member, vitals }: SeenMember): readonly WorkerGroup[] {
   return member.groups.map(({ tags, slots }) => ({
     node: member.name,
@@ -54,7 +54,7 @@ export function groupsOf({ member, vitals }: SeenMember): readonly WorkerGroup[]
   }));
 }
 
-/** Whether and why tasks of this type can't be run by any node that is there. */
+/** Why no live node can run tasks of this type; undefined if one can. */
 export function clusterTypeFault({ ports, members }: WorkerGroupsDeps, type: string): TypeFault {
   const fault = typeFault(ports.types.lookup(type));
   if (fault === undefined || members.isAlone()) return fault;

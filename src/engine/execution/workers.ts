@@ -6,30 +6,30 @@ import type { WorkerGroup } from "../../core/placement/why.ts";
 import type { WorkerView, StoredWorker, WorkerState } from "../../core/worker.ts";
 import { findWorker } from "./find-worker.ts";
 
-/** A slot with tags on this node. */
+/** A slot on this node that runs one task at a time. */
 export interface Worker {
   readonly id: WorkerId;
   readonly kind: WorkerView["kind"];
   readonly tags: readonly string[];
   readonly createdAt: number;
   readonly group: SlotGroup;
-  /** Where its kind is `external`, and only there. */
+  /** Set if and only if `kind` is `external`. */
   readonly external: ExternalTerms | undefined;
   paused: boolean;
   stopping: boolean;
-  /** False only while an external worker does not ask for a task. */
+  /** False only while an external worker is not polling for a task. */
   isAsking: boolean;
   task: TaskId | undefined;
 }
 
-/** Workers with equal tags: a pick asks once for all of them. */
+/** Workers with the same tags. The picker matches tasks once per group. */
 export interface SlotGroup {
   readonly tags: ReadonlySet<string>;
   readonly members: Set<Worker>;
   readonly free: Set<Worker>;
 }
 
-/** The slots of this node. */
+/** This node's workers. */
 export interface Workers {
   list(): readonly Worker[];
   /** By id or unique prefix. @throws WORKER_UNKNOWN, ID_AMBIGUOUS */
@@ -42,26 +42,26 @@ export interface Workers {
     createdAt: number,
     external?: ExternalTerms,
   ): Worker;
-  /** Takes in a worker read from the store, unless it is there already. */
+  /** Adds a worker that was read from the store, unless it already exists. */
   restore(stored: StoredWorker): void;
   remove(worker: Worker): void;
-  /** Takes a task: the worker is free no longer. */
+  /** Marks the worker as busy with the task. */
   occupy(worker: Worker, task: TaskId): void;
   /**
-   * Lets go of that task; a stopping worker then ends. After the store was read anew it may have
-   * another one, or be gone.
+   * Frees the worker, or removes it if it is stopping. Does nothing if the worker has another task
+   * or is gone, which can happen after the store was reloaded.
    */
   release(worker: Worker, task: TaskId): void;
-  /** After `paused`, `stopping` or `isAsking` was set. */
+  /** Call this after changing `paused`, `stopping` or `isAsking`. */
   refresh(worker: Worker): void;
-  /** Forgets who runs what, and the workers of users: both are about to be read anew. */
+  /** Forgets all task assignments and user-added workers, before both are reloaded. */
   reset(): void;
-  /** The number last given to a worker of users. */
+  /** The last number that was used in the id of a user's worker. */
   lastNumber(): number;
-  /** Numbers up to this one were given before this start. */
+  /** Resumes numbering after `last`, the last number that an earlier daemon used. */
   numberFrom(last: number): void;
   groups(): Iterable<SlotGroup>;
-  /** The groups as `why` wants them. */
+  /** The groups in the form that `why` needs. */
   summary(): readonly WorkerGroup[];
   total(): number;
   free(): number;
@@ -124,16 +124,14 @@ function add(state: State, wanted: NewWorker): Worker {
   if (workers.size >= limits.slotsMax) {
     throw new BlanketError(
       "QUEUE_FULL",
-      `${nodeName} has ${workers.size} workers, the most it may have; remove some first.`,
+      `${nodeName} already has the maximum of ${workers.size} workers; remove some first.`,
       { workersMax: limits.slotsMax },
     );
   }
   return put(state, newId(state, wanted.kind), { ...wanted, paused: false });
 }
 
-/**
- * The node's own slots are the same at each start; a worker of users is never another one again.
- */
+/** The node's own slots get the same ids on every start. Other workers' ids are never reused. */
 function newId(state: State, kind: Worker["kind"]): WorkerId {
   const { workers, nodeName } = state;
   const stem = kind === "node" ? nodeName : `${nodeName}-${kind}`;
@@ -182,7 +180,7 @@ function groupKey(tags: readonly string[]): string {
   return tags.toSorted().join("\n");
 }
 
-/** What a worker is doing, as users see it. */
+/** The worker's state as shown to users. */
 export function workerState(worker: Worker): WorkerState {
   if (worker.stopping) return "stopping";
   if (worker.task !== undefined) return "running";

@@ -4,21 +4,22 @@ import type { Membership } from "../../core/membership/state.ts";
 import { seenMembers } from "../../core/membership/view.ts";
 import type { Store } from "../../ports/store.ts";
 
-/** What is known of the members, on disk: where to look for them, and who never comes back. */
+/** The stored list of members: their addresses, and which of them were permanently removed. */
 export interface AddressBook {
   /**
-   * Stores what is known of these, and of those that failed to be stored before: nobody tells a
-   * node again what it has in memory. @throws STORE_UNAVAILABLE
+   * Stores these members, and any whose last write failed. Gossip would not trigger a retry,
+   * because this node already has their updates in memory.
+   * @throws STORE_UNAVAILABLE
    */
   keep(state: Membership, ids: readonly NodeId[]): Promise<void>;
 }
 
 export function createAddressBook(store: Store): AddressBook {
-  const owed = new Set<NodeId>();
+  const unsaved = new Set<NodeId>();
   return {
     async keep(state, ids) {
-      const due = new Set([...owed, ...ids]);
-      owed.clear();
+      const due = new Set([...unsaved, ...ids]);
+      unsaved.clear();
       const known = seenMembers(state).filter(({ member }) => due.has(member.id));
       const operations = known.map(({ member, status }) => {
         return { kind: "put", table: "member", key: member.id, value: { member, status } } as const;
@@ -26,18 +27,18 @@ export function createAddressBook(store: Store): AddressBook {
       try {
         await store.write(operations);
       } catch (error) {
-        for (const id of due) owed.add(id);
+        for (const id of due) unsaved.add(id);
         throw error;
       }
     },
   };
 }
 
-/** All that is in it; what is damaged others tell again. */
+/** Skips damaged entries: gossip restores them. */
 export async function readAddressBook(store: Store): Promise<readonly MemberUpdate[]> {
-  const rumours: MemberUpdate[] = [];
+  const updates: MemberUpdate[] = [];
   for await (const { value } of store.scan("member")) {
-    if (value !== undefined) rumours.push(value);
+    if (value !== undefined) updates.push(value);
   }
-  return rumours;
+  return updates;
 }

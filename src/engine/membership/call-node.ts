@@ -8,36 +8,39 @@ interface CallNodeDeps {
   readonly members: Members;
 }
 
-/** What only one node can answer may take it a while, and there is nobody else to ask. */
-const waitMsMax = 5_000;
+/** The timeout is long because these requests can be slow and no other node can serve them. */
+const timeoutMs = 5_000;
 
 /**
- * Asks the one node that can tell. What it refuses is thrown here as it would be there.
- * @throws NODE_AWAY where it does not answer
+ * Sends a request that only `node` can serve, and rethrows its error if it refuses.
+ * @throws NODE_AWAY if the node does not respond
  */
 export async function callNode<K extends RpcResponse["kind"]>(
   deps: CallNodeDeps,
   node: NodeId,
-  question: NodeRequest,
+  request: NodeRequest,
   kind: K,
 ): Promise<Extract<RpcResponse, { kind: K }>> {
   const { members } = deps;
-  const isThere = members.isAlive(node);
-  const answer = isThere ? await members.rpc.call(node, question, waitMsMax) : undefined;
-  if (answer?.kind === "refused") {
-    throw new BlanketError(answer.code, answer.message, answer.details);
+  const isAlive = members.isAlive(node);
+  const response = isAlive ? await members.rpc.call(node, request, timeoutMs) : undefined;
+  if (response?.kind === "refused") {
+    throw new BlanketError(response.code, response.message, response.details);
   }
-  if (answer !== undefined && isOfKind(answer, kind)) return answer;
-  throw nodeAway(deps, node, isChange(question));
+  if (response !== undefined && isOfKind(response, kind)) return response;
+  throw nodeAway(deps, node, isChange(request));
 }
 
-/** For a node that gives no answer; `isToAct`: it is to do something, rather than to tell. */
-export function nodeAway({ members }: CallNodeDeps, node: NodeId, isToAct: boolean): BlanketError {
+/** The error for a node that does not respond. `isWrite` is false if the request only reads. */
+export function nodeAway({ members }: CallNodeDeps, node: NodeId, isWrite: boolean): BlanketError {
   const name = members.nameOf(node);
   const awayMs = members.awayMs(node);
-  const why = awayMs === undefined ? "does not answer" : `is away since ${formatDuration(awayMs)}`;
-  const what = isToAct ? `${name} ${why}` : `only ${name} has this, and it ${why}`;
-  return new BlanketError("NODE_AWAY", `${what}; try again when it is back.`, { node: name });
+  const why =
+    awayMs === undefined
+      ? "is not responding"
+      : `has been unreachable for ${formatDuration(awayMs)}`;
+  const problem = isWrite ? `${name} ${why}` : `only ${name} has this data, and it ${why}`;
+  return new BlanketError("NODE_AWAY", `${problem}; try again when it is back.`, { node: name });
 }
 
 function isChange({ kind }: NodeRequest): boolean {
@@ -45,8 +48,8 @@ function isChange({ kind }: NodeRequest): boolean {
 }
 
 function isOfKind<K extends RpcResponse["kind"]>(
-  answer: RpcResponse,
+  response: RpcResponse,
   kind: K,
-): answer is Extract<RpcResponse, { kind: K }> {
-  return answer.kind === kind;
+): response is Extract<RpcResponse, { kind: K }> {
+  return response.kind === kind;
 }

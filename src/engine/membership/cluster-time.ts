@@ -11,9 +11,9 @@ export function clockOffsetMs(
 }
 
 /**
- * Unix milliseconds by the clock in the middle of this node's and those of the members that it has
- * heard: a few wrong ones don't move it. Of two in the middle it is the one that is behind, so that
- * all nodes tell the same.
+ * The median of this node's clock and the members' known clocks, in Unix milliseconds, so a few
+ * wrong clocks do not affect it. With an even number of clocks it uses the earlier of the middle
+ * two, so that all nodes choose the same one.
  */
 export function clusterTime(clock: Clock, members: readonly SeenMember[]): number {
   const offsets = [0, ...members.flatMap((seen) => clockOffsetMs(clock, seen) ?? [])];

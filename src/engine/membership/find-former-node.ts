@@ -10,23 +10,23 @@ interface FindFormerNodeDeps {
 }
 
 /**
- * The node of that id, or of the end of it that is shown, which is no member and which tasks wait
- * for all the same: everybody who knew it is gone as well.
+ * Finds, by full or short id, a node that is not a known member but is still a voter or owner of a
+ * live task. This happens when all members that knew the node are gone too.
  */
 export function findFormerNode(
   { members, replica }: FindFormerNodeDeps,
-  idOrEnd: string,
+  idOrShortId: string,
 ): NodeId | undefined {
-  const isMeant = (node: NodeId): boolean =>
-    members.find(node) === undefined && (node === idOrEnd || shortNodeId(node) === idOrEnd);
+  const matches = (node: NodeId): boolean =>
+    members.find(node) === undefined && (node === idOrShortId || shortNodeId(node) === idOrShortId);
   for (const { working } of replica.liveTasks()) {
-    const node = namedBy(working).find(isMeant);
+    const node = ownerAndVoters(working).find(matches);
     if (node !== undefined) return node;
   }
   return undefined;
 }
 
-function namedBy(record: TaskRecord): readonly NodeId[] {
+function ownerAndVoters(record: TaskRecord): readonly NodeId[] {
   const { value } = record.decided;
   return value.phase === "CLAIMED" ? [value.owner, ...votersOf(record)] : votersOf(record);
 }

@@ -6,14 +6,14 @@ interface FindNodeDeps {
   readonly members: Members;
 }
 
-/** The node of that name or id, or the only one whose id begins so. @throws NODE_UNKNOWN */
+/** Finds a node by name, id or unique id prefix. @throws NODE_UNKNOWN */
 export function findNode(deps: FindNodeDeps, nameOrId: string): NodeId {
   const id = findMember(deps, nameOrId);
   if (id === undefined) throw unknownNode(nameOrId);
   return id;
 }
 
-/** The same, undefined where there is none. */
+/** Like `findNode`, but returns undefined if no single node matches. */
 export function findMember({ members }: FindNodeDeps, nameOrId: string): NodeId | undefined {
   const exact = members.idOf(nameOrId);
   if (exact !== undefined || nameOrId === "") return exact;
@@ -21,11 +21,10 @@ export function findMember({ members }: FindNodeDeps, nameOrId: string): NodeId 
   return found.length === 1 ? found[0]?.member.id : undefined;
 }
 
-/** To be thrown. */
 export function unknownNode(nameOrId: string): BlanketError {
   return new BlanketError(
     "NODE_UNKNOWN",
-    `no node is called ${nameOrId}; \`blanket ls nodes\` lists all.`,
+    `no node matches ${nameOrId}; run \`blanket ls nodes\` to list them.`,
     { node: nameOrId },
   );
 }

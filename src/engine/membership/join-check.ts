@@ -11,13 +11,13 @@ interface JoinCheckDeps {
   readonly members: Members;
 }
 
-const lookEveryMs = 500;
-/** By then a node that has learnt what the others know has met them all. */
+const checkEveryMs = 500;
+/** This long after its first sync, a node has met all other members. */
 const settledAfterMs = 10_000;
 
 /**
- * Watches a node that has not settled under its name yet, since it is new or was renamed, and tells
- * why it can't stay. Members of long standing are left alone, whatever their names.
+ * Watches a new or renamed node until its name is settled, and calls `refuse` if the node cannot
+ * stay in the cluster. An established member is never refused, whatever its name.
  */
 export async function checkJoin(
   { session, members, options, ports: { clock, store, log } }: JoinCheckDeps,
@@ -25,32 +25,32 @@ export async function checkJoin(
 ): Promise<void> {
   const { name, nodeId } = options;
   const isNew = session.isSyncing;
-  let learntAt: number | undefined;
+  let syncedAt: number | undefined;
 
-  /** Who comes when a new node has learnt what the others know is newer still. */
+  /** A member that appears after this new node has synced is newer than this node. */
   function isOlder({ statusSince }: SeenMember): boolean {
-    return !isNew || learntAt === undefined || statusSince <= learntAt;
+    return !isNew || syncedAt === undefined || statusSince <= syncedAt;
   }
 
-  function look(): void {
+  function check(): void {
     if (session.phase === "stopping") return;
     const older = members.all().filter((seen) => seen.member.id === nodeId || isOlder(seen));
     const fault = admissionFault(nodeId, older);
     if (fault !== undefined) return refuse(fault);
-    if (!session.isSyncing) learntAt ??= clock.monotonic();
-    const isSettled = learntAt !== undefined && clock.monotonic() - learntAt > settledAfterMs;
+    if (!session.isSyncing) syncedAt ??= clock.monotonic();
+    const isSettled = syncedAt !== undefined && clock.monotonic() - syncedAt > settledAfterMs;
     if (isSettled) settle();
-    else clock.after(lookEveryMs, look);
+    else clock.after(checkEveryMs, check);
   }
 
   function settle(): void {
     store
       .write([{ kind: "put", table: "meta", key: "name", value: name }])
-      .catch((error: unknown) => log.warn("could not be stored", { error }));
+      .catch((error: unknown) => log.warn("could not store the node name", { error }));
   }
 
   if ((await store.get("meta", "name")) === name) return;
-  // Nobody was there before the founder of a cluster.
+  // The founder of a cluster has no older members to conflict with.
   if (members.isAlone() && options.seeds.length === 0) settle();
-  else clock.after(lookEveryMs, look);
+  else clock.after(checkEveryMs, check);
 }

@@ -14,77 +14,86 @@ import { clockOffsetMs, clusterTime } from "./cluster-time.ts";
 import { storeRecords } from "./record-rpc.ts";
 import type { Rpc } from "./rpc.ts";
 
-/**
- * Who is there, what they can do, and how to ask them: what the other loops know of the cluster.
- */
+/** This node's view of the cluster: which members are alive, what they can run, and RPC to them. */
 export interface Members {
   readonly rpc: Rpc;
-  /** All that are known, this node and those that are gone included. */
+  /** All known members, including this node and those that are dead, have left or were removed. */
   all(): readonly SeenMember[];
   find(id: NodeId): SeenMember | undefined;
-  /** Grows whenever anybody came, went, or has something else to say. */
+  /** Increases whenever a member joins, leaves, or changes its status or description. */
   version(): number;
-  /** Calls back at each such change, until the returned function is called. */
+  /** Calls `listener` whenever `version` increases. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
-  /** No other node belongs to the cluster, but for those that left. */
+  /** Whether every other member, if any, has left or was permanently removed. */
   isAlone(): boolean;
-  /** Counts as there; this node always is. */
+  /** True for alive and suspect members, and always for this node. */
   isAlive(id: NodeId): boolean;
-  /** How long it has not been there, in milliseconds; undefined while it is. */
+  /** How long the node has been unreachable; undefined if it is alive. */
   awayMs(id: NodeId): number | undefined;
   isRetired(id: NodeId): boolean;
-  /** Whether it says that it can't store anything now; what this node says of itself may be old. */
+  /**
+   * Whether another node reports that it cannot write to its store. Always false for this node,
+   * whose own report may be out of date.
+   */
   isStoreless(id: NodeId): boolean;
-  /** Whether nobody is away who may come back. */
+  /** Whether every member is alive, ignoring those that have left or were permanently removed. */
   areAllThere(): boolean;
-  /** Whether all members are there, and the id of this one is the lowest: one does it for all. */
+  /**
+   * Whether all members are alive and this node has the lowest id. Selects a single node to do work
+   * for the whole cluster.
+   */
   isFirstOfAll(): boolean;
-  /** The others that are there. */
+  /** The other members that are alive. */
   others(): readonly NodeId[];
-  /** Unix milliseconds by the clocks of most, also of those that have gone since. */
+  /** Cluster time in Unix milliseconds: the median clock, counting unreachable members too. */
   time(): number;
   nameOf(id: NodeId): string;
-  /** By name or id. */
+  /** Looks up a member by name or full id. */
   idOf(name: string): NodeId | undefined;
   /** Whether this node may claim tasks. */
   mayClaim(): boolean;
-  /** Who is there and could run a task with these needs, busy or not. */
+  /** The live nodes that could run a task with these needs, whether or not they are busy. */
   eligible(needs: Needs): readonly NodeId[];
-  /** Another node with a free worker that a new task may be given to at once. */
+  /** Another eligible node with a free worker, which can claim a new task at once. */
   runnerFor(id: TaskId, needs: Needs): NodeId | undefined;
   /**
-   * Voters for a task: this node and two others where three are fit, else this node alone
-   * (PROTOCOL section 5).
+   * Chooses a task's voters: this node and two other fit nodes, or only this node if fewer than two
+   * others are fit.
+   * @see docs/protocol.md#choosing-voters
    */
   votersFor(id: TaskId, required: Requirements, without: ReadonlySet<NodeId>): readonly NodeId[];
-  /** Those from whom an answer is likely to come first, before the others. */
+  /** Sorts nodes by expected response time, shortest first. */
   quickestFirst(nodes: readonly NodeId[]): readonly NodeId[];
-  /** Another node that may decide about a task in the place of this one. */
+  /** Another fit node that can replace this one as a voter of the task. */
   heirOf(id: TaskId, required: Requirements): NodeId | undefined;
-  /** Why these voters can't decide now, as a phrase; undefined where enough of them are there. */
+  /** A phrase that says why these voters have no quorum; undefined if a quorum is alive. */
   whyUndecided(voters: readonly NodeId[]): string | undefined;
-  /** Puts the record on another node's disk, where one is there. */
+  /**
+   * Stores the record on one other node, if any is alive. Several members may have just died and
+   * still count as alive. So if the first does not respond, this tries all the others at once, and
+   * then retries with those that still respond to probes.
+   */
   copy(record: TaskRecord): Promise<void>;
 }
 
-/** How long a node is there before it is made a voter, and how far its clock may be off. */
+/** To be chosen as a voter, a node must have been alive this long and have a clock this close. */
 const fitAfterMs = 3_000;
-const clockOffMsMax = 2_000;
+const clockOffsetMsMax = 2_000;
 
 export interface MembersDeps extends Pick<Members, "rpc" | "version" | "onChange"> {
   readonly self: NodeId;
   readonly clock: Clock;
   readonly hash: Hash;
-  /** As of now; undefined before the membership is started. */
+  /** The current state; undefined until the membership loop has started. */
   membership(): Membership | undefined;
 }
 
 interface State {
   readonly deps: MembersDeps;
   readonly startedAt: number;
-  /** As of `seenIn`. */
+  /** A cache of the members in `cachedFrom`. */
   byId: ReadonlyMap<NodeId, SeenMember>;
-  seenIn: Membership | undefined;
+  cachedFrom: Membership | undefined;
 }
 
 export function createMembers(deps: MembersDeps): Members {
@@ -93,7 +102,7 @@ export function createMembers(deps: MembersDeps): Members {
     deps,
     startedAt: clock.monotonic(),
     byId: new Map(),
-    seenIn: undefined,
+    cachedFrom: undefined,
   };
   return {
     rpc,
@@ -105,18 +114,18 @@ export function createMembers(deps: MembersDeps): Members {
       all(state).every(({ member, status }) => {
         return member.id === self || status === "left" || status === "retired";
       }),
-    isAlive: (id) => isThere(state, id),
+    isAlive: (id) => isNodeAlive(state, id),
     awayMs: (id) => awayMs(state, id),
     isRetired: (id) => known(state).get(id)?.status === "retired",
     isStoreless: (id) => id !== self && known(state).get(id)?.member.storeless === true,
-    areAllThere: () => areAllThere(state),
-    isFirstOfAll: () => areAllThere(state) && staying(state).toSorted()[0] === self,
+    areAllThere: () => areAllAlive(state),
+    isFirstOfAll: () => areAllAlive(state) && currentMembers(state).toSorted()[0] === self,
     others: () => others(state),
     time: () => clusterTime(clock, all(state)),
     nameOf: (id) => nameOf(state, id),
     idOf(name) {
       const named = all(state).filter(({ member }) => member.id === name || member.name === name);
-      // A machine that lost its disk came back under its name as another member.
+      // A machine that lost its disk returns with the same name and a new id. Prefer the live one.
       return (named.find((seen) => isAlive(seen)) ?? named[0])?.member.id;
     },
     mayClaim() {
@@ -139,29 +148,29 @@ function all(state: State): readonly SeenMember[] {
 
 function known(state: State): ReadonlyMap<NodeId, SeenMember> {
   const now = state.deps.membership();
-  if (now !== undefined && now !== state.seenIn) {
+  if (now !== undefined && now !== state.cachedFrom) {
     state.byId = new Map(seenMembers(now).map((seen) => [seen.member.id, seen]));
-    state.seenIn = now;
+    state.cachedFrom = now;
   }
   return state.byId;
 }
 
-function isThere(state: State, id: NodeId): boolean {
+function isNodeAlive(state: State, id: NodeId): boolean {
   return id === state.deps.self || isAlive(known(state).get(id));
 }
 
 function awayMs(state: State, id: NodeId): number | undefined {
-  if (isThere(state, id)) return undefined;
-  // One that was never heard of has been away since this node began to listen, at least.
+  if (isNodeAlive(state, id)) return undefined;
+  // An unknown node has been unreachable at least since this node started.
   return state.deps.clock.monotonic() - (known(state).get(id)?.statusSince ?? state.startedAt);
 }
 
-function areAllThere(state: State): boolean {
-  return staying(state).every((id) => isThere(state, id));
+function areAllAlive(state: State): boolean {
+  return currentMembers(state).every((id) => isNodeAlive(state, id));
 }
 
-/** All but those that said goodbye, or were removed. */
-function staying(state: State): readonly NodeId[] {
+/** All members except those that have left or were permanently removed. */
+function currentMembers(state: State): readonly NodeId[] {
   return all(state)
     .filter(({ status }) => status !== "retired" && status !== "left")
     .map(idOfSeen);
@@ -175,7 +184,7 @@ function others(state: State): readonly NodeId[] {
 }
 
 function nameOf(state: State, id: NodeId): string {
-  return known(state).get(id)?.member.name ?? `a node that is not known here (${shortNodeId(id)})`;
+  return known(state).get(id)?.member.name ?? `an unknown node (${shortNodeId(id)})`;
 }
 
 function eligible(state: State, needs: Needs): readonly NodeId[] {
@@ -207,7 +216,7 @@ function votersFor(
   return second === undefined || third === undefined ? [self] : [self, second, third];
 }
 
-/** Below this round trip two nodes are equally near: what counts is how much each has to do. */
+/** Shorter round trips count as equal, so the number of outstanding requests decides the order. */
 const nearMs = 5;
 
 function quickestFirst(state: State, nodes: readonly NodeId[]): readonly NodeId[] {
@@ -224,7 +233,7 @@ function quickestFirst(state: State, nodes: readonly NodeId[]): readonly NodeId[
     .map(({ node }) => node);
 }
 
-/** The others that may vote on a task, the first ones first. */
+/** The other nodes that are fit to vote on the task, in order of preference. */
 function fitFor(
   state: State,
   id: TaskId,
@@ -242,31 +251,27 @@ function fitFor(
 function isFit({ self, clock }: MembersDeps, seen: SeenMember): boolean {
   const { member, statusSince, isConnected } = seen;
   if (member.id === self) return true;
-  const isSteady = isAlive(seen) && clock.monotonic() - statusSince >= fitAfterMs;
-  const offMs = clockOffsetMs(clock, seen);
-  const isInTime = offMs !== undefined && Math.abs(offMs) <= clockOffMsMax;
-  return isSteady && isConnected && isInTime && !member.syncing;
+  const isStable = isAlive(seen) && clock.monotonic() - statusSince >= fitAfterMs;
+  const offsetMs = clockOffsetMs(clock, seen);
+  const isClockClose = offsetMs !== undefined && Math.abs(offsetMs) <= clockOffsetMsMax;
+  return isStable && isConnected && isClockClose && !member.syncing;
 }
 
 function whyUndecided(state: State, voters: readonly NodeId[]): string | undefined {
-  const away = voters.filter((voter) => !isThere(state, voter));
-  if (voters.length - away.length >= quorum(voters.length)) return undefined;
+  const unreachable = voters.filter((voter) => !isNodeAlive(state, voter));
+  if (voters.length - unreachable.length >= quorum(voters.length)) return undefined;
   if (!voters.some((voter) => known(state).has(voter))) {
-    return "its voters are not reachable (this node has a new identity)";
+    return "its voters are unreachable (this node has a new identity)";
   }
-  const names = away.map((voter) => nameOf(state, voter)).join(", ");
+  const names = unreachable.map((voter) => nameOf(state, voter)).join(", ");
   return voters.length === 1
-    ? `its only voter is away (${names})`
-    : `${away.length} of its ${voters.length} voters are away (${names})`;
+    ? `its only voter is unreachable (${names})`
+    : `${unreachable.length} of its ${voters.length} voters are unreachable (${names})`;
 }
 
-/** How often others are asked for a copy before a task is accepted without one. */
+/** Rounds of requests for a copy before a task is accepted without one. */
 const copyTries = 5;
 
-/**
- * One that has it is enough. Several may have gone a moment ago, and still count as there: where
- * the first does not answer all others are asked at once, and then again whoever answers pings.
- */
 async function copy(state: State, record: TaskRecord): Promise<void> {
   const store = async (node: NodeId): Promise<boolean> => {
     const { ids, gone } = await storeRecords(state.deps.rpc, node, [record]);
@@ -274,10 +279,10 @@ async function copy(state: State, record: TaskRecord): Promise<void> {
   };
   const [first, ...rest] = others(state);
   if (first === undefined || (await store(first))) return;
-  let asked: readonly NodeId[] = rest;
+  let targets: readonly NodeId[] = rest;
   for (let tries = 1; tries < copyTries; tries += 1) {
-    if ((await awaitQuorum(asked, 1, store)).length > 0) return;
-    asked = others(state).filter((node) => known(state).get(node)?.status === "alive");
+    if ((await awaitQuorum(targets, 1, store)).length > 0) return;
+    targets = others(state).filter((node) => known(state).get(node)?.status === "alive");
   }
 }
 

@@ -12,29 +12,29 @@ import type {
 import type { EnginePorts } from "../base/ports.ts";
 import { createAddressBook } from "./address-book.ts";
 
-/** Runs the membership machine: its messages, its timers, and the address book on disk. */
+/** Drives the membership state machine: sends its messages, runs its timers, stores its members. */
 export interface MembershipLoop {
   state(): Membership | undefined;
   version(): number;
   onChange(listener: () => void): () => void;
   start(start: MembershipLoopStart): void;
   step(input: MembershipInput): void;
-  /** Removes a member for good; resolves once that is on disk. @throws STORE_UNAVAILABLE */
+  /** Permanently removes a member, and resolves when that is on disk. @throws STORE_UNAVAILABLE */
   retire(id: NodeId): Promise<void>;
   stop(): void;
 }
 
-/** What is known once the store was read. */
+/** The initial state, available once the store has been read. */
 export interface MembershipLoopStart {
   readonly boot: number;
   readonly nonce: string;
   readonly seed: number;
   readonly facts: MemberFacts;
-  /** The address book. */
+  /** The contents of the address book. */
   readonly rumours: readonly MemberUpdate[];
 }
 
-/** Gossips what has changed about this node: its workers, task types and flags. */
+/** Gossips changes to this node's workers, task types and flags. */
 export type Announce = () => void;
 
 export interface MembershipLoopDeps {
@@ -42,7 +42,7 @@ export interface MembershipLoopDeps {
   readonly self: NodeId;
   readonly softwareVersion: string;
   vitals(): Vitals;
-  /** This identity must not go on. */
+  /** The cluster no longer accepts this node's identity. */
   disowned(reason: DisownedReason): void;
 }
 
@@ -62,20 +62,22 @@ export function createMembershipLoop(deps: MembershipLoopDeps): MembershipLoop {
     for (const effect of effects) perform(deps, effect);
     if (changed.length > 0) {
       version += 1;
-      keep(changed).catch((error: unknown) => log.debug("members could not be stored", { error }));
+      storeMembers(changed).catch((error: unknown) =>
+        log.debug("could not store the address book", { error }),
+      );
       for (const listener of Array.from(listeners)) listener();
     }
-    planTick();
+    scheduleTick();
   }
 
-  async function keep(ids: readonly NodeId[]): Promise<void> {
-    // Whoever was told just before may have stopped the loop.
+  async function storeMembers(ids: readonly NodeId[]): Promise<void> {
+    // An effect or listener that has just run may have stopped the loop.
     if (state !== undefined) await book.keep(state, ids);
   }
 
-  function planTick(): void {
+  function scheduleTick(): void {
     cancelTick?.();
-    // With nobody to ping nothing falls due: whoever comes says hello.
+    // With no member to probe, no timer is needed: a new member's hello triggers the next step.
     const at = state === undefined || state.known.size === 1 ? undefined : nextTickAt(state);
     cancelTick =
       at === undefined
@@ -98,7 +100,7 @@ export function createMembershipLoop(deps: MembershipLoopDeps): MembershipLoop {
     step,
     retire(id) {
       step({ kind: "retire", id });
-      return keep([id]);
+      return storeMembers([id]);
     },
     stop() {
       cancelTick?.();

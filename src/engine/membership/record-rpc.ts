@@ -5,31 +5,31 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { frameSize, fitToFrame } from "../base/frame-size.ts";
 import type { Rpc } from "./rpc.ts";
 
-/** Ids in one question: about as many ordinary records fill a frame. */
+/** Ids per request. About this many typical records fill a frame. */
 const idsMax = 24;
-/** Questions under way at once: a newcomer would take a round trip for each frame otherwise. */
+/** Concurrent requests. Without them, a joining node would wait one round trip per frame. */
 const fetchesMax = 8;
 
-/** `isWhole` is false where the other node stopped answering before all was said. */
+/** `isWhole` is false if the other node stopped responding before it had sent everything. */
 export interface Fetched {
   readonly records: readonly TaskRecord[];
   readonly isWhole: boolean;
 }
 
-/** What `from` has of these tasks, in as many answers as it takes; each may take `answerMs`. */
+/** Fetches the records that `from` has for these tasks. `timeoutMs` applies to each request. */
 export async function fetchRecords(
   rpc: Rpc,
   from: NodeId,
   ids: readonly TaskId[],
-  answerMs: number = limits.answerMsMax,
+  timeoutMs: number = limits.answerMsMax,
 ): Promise<Fetched> {
   const parts: (readonly TaskId[])[] = [];
   for (let at = 0; at < ids.length; at += idsMax) parts.push(ids.slice(at, at + idsMax));
-  const atOnce = Math.min(parts.length, fetchesMax);
-  // On a thin line each answer waits for those before it.
-  const waitMs = answerMs + (atOnce - 1) * limits.answerMsMax;
+  const concurrency = Math.min(parts.length, fetchesMax);
+  // On a slow link, each response queues behind the earlier ones.
+  const waitMs = timeoutMs + (concurrency - 1) * limits.answerMsMax;
   let isWhole = true;
-  const found = await mapConcurrent(parts, atOnce, async (part) => {
+  const found = await mapConcurrent(parts, concurrency, async (part) => {
     if (!isWhole) return [];
     const fetched = await fetchPart(rpc, from, part, waitMs);
     isWhole &&= fetched.isWhole;
@@ -47,32 +47,34 @@ async function fetchPart(
   const found: TaskRecord[] = [];
   let left = ids;
   while (left.length > 0) {
-    const answer = await rpc.call(from, { kind: "fetch", ids: left }, waitMs);
-    if (answer?.kind !== "records") return { records: found, isWhole: false };
-    found.push(...answer.records);
-    // An answer is cut to the size of a frame; an empty one says that it has none of them.
-    const known = new Set(answer.records.map(({ id }) => id));
+    const response = await rpc.call(from, { kind: "fetch", ids: left }, waitMs);
+    if (response?.kind !== "records") return { records: found, isWhole: false };
+    found.push(...response.records);
+    // A response is truncated to one frame. An empty one means that the peer has none of these ids.
+    const known = new Set(response.records.map(({ id }) => id));
     left = known.size === 0 ? [] : left.filter((id) => !known.has(id));
   }
   return { records: found, isWhole: true };
 }
 
-/** Has `to` store these records; gives the ids of those that it then has or has collected. */
+/**
+ * Stores records on `to`. Returns the ids that it now has, and those that it has deleted (`gone`).
+ */
 export async function storeRecords(
   rpc: Rpc,
   to: NodeId,
   records: readonly TaskRecord[],
-  answerMs: number = limits.answerMsMax,
+  timeoutMs: number = limits.answerMsMax,
 ): Promise<{ readonly ids: readonly TaskId[]; readonly gone: readonly TaskId[] }> {
   const ids: TaskId[] = [];
   const gone: TaskId[] = [];
   const left = records.map(fitToFrame);
   while (left.length > 0) {
-    const some = left.splice(0, frameSize(left));
-    const answer = await rpc.call(to, { kind: "store", records: some }, answerMs);
-    if (answer?.kind !== "stored") break;
-    ids.push(...answer.ids);
-    gone.push(...answer.gone);
+    const batch = left.splice(0, frameSize(left));
+    const response = await rpc.call(to, { kind: "store", records: batch }, timeoutMs);
+    if (response?.kind !== "stored") break;
+    ids.push(...response.ids);
+    gone.push(...response.gone);
   }
   return { ids, gone };
 }

@@ -4,13 +4,14 @@ import type { BulkRequest } from "../../core/peer/bulk.ts";
 import type { BulkReply } from "../../ports/network.ts";
 import type { EnginePorts } from "../base/ports.ts";
 
-/** Only a disk that hangs keeps a node silent for so long whose connection lives. */
-const silenceMsMax = 60_000;
+/** A connected node stays silent this long only if its disk hangs. */
+const idleTimeoutMs = 60_000;
 
 /**
- * Asks another node for bytes. Nothing is awaited for longer than a minute, and the pauses of
- * whoever reads don't count. It goes on until `reader` is aborted, or all was read.
- * @throws PEER_UNREACHABLE, also while the body is read
+ * Requests a byte stream from another node. Fails if the node sends nothing for a minute, not
+ * counting time in which the caller is not reading. The stream stays open until it has been read to
+ * the end or `reader` is aborted.
+ * @throws PEER_UNREACHABLE, also while the body is being read
  */
 export async function requestBulk(
   { clock, network }: Pick<EnginePorts, "clock" | "network">,
@@ -18,10 +19,10 @@ export async function requestBulk(
   request: BulkRequest,
   reader: AbortController,
 ): Promise<BulkReply> {
-  async function inTime<T>(answer: Promise<T>): Promise<T> {
-    const cancel = clock.after(silenceMsMax, () => reader.abort(silent()));
+  async function withTimeout<T>(pending: Promise<T>): Promise<T> {
+    const cancel = clock.after(idleTimeoutMs, () => reader.abort(timeoutError()));
     try {
-      return await answer;
+      return await pending;
     } catch (error) {
       reader.signal.throwIfAborted();
       throw error;
@@ -30,22 +31,22 @@ export async function requestBulk(
     }
   }
 
-  async function* piecesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    const pieces = body[Symbol.asyncIterator]();
+  async function* chunksOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    const chunks = body[Symbol.asyncIterator]();
     for (;;) {
-      const { done, value } = await inTime(pieces.next());
+      const { done, value } = await withTimeout(chunks.next());
       if (done === true) return;
       yield value;
     }
   }
 
-  const { head, body } = await inTime(network.request(node, request, reader.signal));
-  return { head, body: piecesOf(body) };
+  const { head, body } = await withTimeout(network.request(node, request, reader.signal));
+  return { head, body: chunksOf(body) };
 }
 
-function silent(): BlanketError {
+function timeoutError(): BlanketError {
   return new BlanketError(
     "PEER_UNREACHABLE",
-    "the other node has sent nothing for a minute; see whether its disk answers, and try again.",
+    "the other node has sent nothing for a minute; check its disk and try again.",
   );
 }

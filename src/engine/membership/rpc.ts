@@ -4,54 +4,54 @@ import type { RpcResponse, RpcRequest } from "../../core/peer/rpc.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Network } from "../../ports/network.ts";
 
-/** Questions to other nodes, each with one answer or none. */
+/** Requests to other nodes. Each gets at most one response. */
 export interface Rpc {
-  /** Undefined where no answer came within `waitMs`, or none can come any more. */
-  call(to: NodeId, question: RpcRequest, waitMs: number): Promise<RpcResponse | undefined>;
-  /** An answer has come; one that nobody waits for any more is dropped. */
-  onResponse(from: NodeId, call: number, answer: RpcResponse): void;
-  /** Nobody there answers any more: whoever waits for it is told at once. */
+  /** Resolves to undefined if the peer is disconnected or does not respond within `waitMs`. */
+  call(to: NodeId, request: RpcRequest, waitMs: number): Promise<RpcResponse | undefined>;
+  /** Delivers a response. Drops it if the call has already ended. */
+  onResponse(from: NodeId, call: number, response: RpcResponse): void;
+  /** Ends all outstanding calls to this peer at once, without a response. */
   onDisconnect(peer: NodeId): void;
-  /** How many questions it has not answered yet. */
+  /** The number of outstanding calls to this peer. */
   openCalls(peer: NodeId): number;
 }
 
 type RequestMessage = Extract<PeerMessage, { readonly kind: "question" }>;
 
-/** What ends the calls that wait for one node, by their numbers. */
-type Calls = Map<number, (answer: RpcResponse | undefined) => void>;
+/** The resolvers of the outstanding calls to one node, by call number. */
+type Calls = Map<number, (response: RpcResponse | undefined) => void>;
 
 export function createRpc(clock: Clock, network: Pick<Network, "send">): Rpc {
   const waiting = new Map<NodeId, Calls>();
-  let last: { readonly message: RequestMessage; readonly asked: Set<NodeId> } | undefined;
+  let last: { readonly message: RequestMessage; readonly sentTo: Set<NodeId> } | undefined;
 
-  /** A question that goes to several nodes is one message, which the network encodes once. */
-  function messageFor(to: NodeId, question: RpcRequest): RequestMessage {
-    if (last?.message.question !== question || last.asked.has(to)) {
+  /** Reuses the message when a request goes to several nodes, so that it is encoded only once. */
+  function messageFor(to: NodeId, request: RpcRequest): RequestMessage {
+    if (last?.message.question !== request || last.sentTo.has(to)) {
       const call = (last?.message.call ?? 0) + 1;
-      last = { message: { kind: "question", call, question }, asked: new Set() };
+      last = { message: { kind: "question", call, question: request }, sentTo: new Set() };
     }
-    last.asked.add(to);
+    last.sentTo.add(to);
     return last.message;
   }
 
   return {
-    call(to, question, waitMs) {
-      const message = messageFor(to, question);
+    call(to, request, waitMs) {
+      const message = messageFor(to, request);
       if (!network.send(to, message)) return Promise.resolve(undefined);
       const calls = waiting.get(to) ?? (new Map() as Calls);
       waiting.set(to, calls);
       return new Promise((resolve) => {
-        const end = (answer: RpcResponse | undefined): void => {
+        const end = (response: RpcResponse | undefined): void => {
           cancel();
           calls.delete(message.call);
-          resolve(answer);
+          resolve(response);
         };
         const cancel = clock.after(waitMs, () => end(undefined));
         calls.set(message.call, end);
       });
     },
-    onResponse: (from, call, answer) => waiting.get(from)?.get(call)?.(answer),
+    onResponse: (from, call, response) => waiting.get(from)?.get(call)?.(response),
     onDisconnect(peer) {
       for (const end of Array.from(waiting.get(peer)?.values() ?? [])) end(undefined);
       waiting.delete(peer);

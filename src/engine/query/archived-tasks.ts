@@ -6,8 +6,8 @@ import type { Files } from "../../ports/files.ts";
 type ArchiveFilter = Pick<TaskFilter, "states" | "types">;
 
 /**
- * The newest `limit` of the kept tasks that the filter leaves, each once. No list is read that is
- * older than these, and none once `signal` says that nobody waits for the answer.
+ * The newest `limit` archived tasks that match the filter, without duplicates. Stops reading the
+ * archive once it has enough tasks or `signal` aborts.
  */
 export async function archivedTasks(
   files: Files,
@@ -17,9 +17,9 @@ export async function archivedTasks(
 ): Promise<readonly TaskView[]> {
   let found: readonly TaskView[] = [];
   for await (const list of files.kept()) {
-    const known = new Set(found.map(nameOf));
+    const known = new Set(found.map(keyOf));
     const older = await newestOf(list, filter, limit, signal);
-    found = [...older.filter((task) => !known.has(nameOf(task))), ...found].slice(-limit);
+    found = [...older.filter((task) => !known.has(keyOf(task))), ...found].slice(-limit);
     if (found.length >= limit || signal?.aborted === true) break;
   }
   return found;
@@ -34,17 +34,17 @@ async function newestOf(
   const found = new Map<string, TaskView>();
   for await (const { record: _record, nodes: _nodes, ...task } of list) {
     if (signal?.aborted === true) break;
-    const isAsked = types?.includes(task.type) ?? true;
-    if (!isAsked || states?.includes(task.state) === false) continue;
-    found.delete(nameOf(task));
-    found.set(nameOf(task), task);
+    const matchesType = types?.includes(task.type) ?? true;
+    if (!matchesType || states?.includes(task.state) === false) continue;
+    found.delete(keyOf(task));
+    found.set(keyOf(task), task);
     const [oldest] = found.size > limit ? found.keys() : [];
     if (oldest !== undefined) found.delete(oldest);
   }
   return [...found.values()];
 }
 
-/** A key gives one id to all that it makes. */
-function nameOf({ id, createdAt }: TaskView): string {
+/** The id alone is not unique: all tasks that one idempotency key creates share it. */
+function keyOf({ id, createdAt }: TaskView): string {
   return `${id}/${createdAt}`;
 }

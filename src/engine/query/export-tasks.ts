@@ -15,19 +15,18 @@ interface ExportTasksDeps {
   readonly presenter: TaskPresenter;
 }
 
-/** Records that are read from disk at once. */
+/** Records per store read. */
 const chunkTasks = 100;
 
-/** Tasks that have ended, oldest first, as they are when their turn comes. */
+/** Yields finished tasks, oldest first. Records are read in chunks, so this is not a snapshot. */
 export async function* exportTasks(
   deps: ExportTasksDeps,
-
   filter: ExportFilter,
 ): AsyncGenerator<ExportedTask> {
   const { replica, ports } = deps;
   const rows = taskStates
     .filter(isFinal)
-    .flatMap((state) => replica.rows.bucket(state).filter((row) => isAsked(row, filter)))
+    .flatMap((state) => replica.rows.bucket(state).filter((row) => matchesFilter(row, filter)))
     .toSorted((a, b) => a.createdAt - b.createdAt);
   for (let next = 0; next < rows.length; next += chunkTasks) {
     const ids = rows.slice(next, next + chunkTasks).map(({ id }) => id);
@@ -37,10 +36,9 @@ export async function* exportTasks(
   }
 }
 
-/** An ended task with all that another cluster needs of it, but its files. */
+/** A finished task with everything that another cluster needs to import it, except its files. */
 export function exportedTask(
   { members, presenter }: ExportTasksDeps,
-
   record: TaskRecord,
 ): ExportedTask {
   const names = ownersOf(record).map((id) => {
@@ -49,7 +47,10 @@ export function exportedTask(
   return { ...presenter.show(record), record, nodes: Object.fromEntries(names) };
 }
 
-function isAsked({ type, finishedAt }: Row, { finishedAfter = 0, types }: ExportFilter): boolean {
+function matchesFilter(
+  { type, finishedAt }: Row,
+  { finishedAfter = 0, types }: ExportFilter,
+): boolean {
   return finishedAt >= finishedAfter && (types === undefined || types.includes(type));
 }
 

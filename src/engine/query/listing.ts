@@ -8,9 +8,9 @@ import type { Replica } from "../replica/replica.ts";
 import type { Bucket, Row, TaskIndex } from "../replica/task-index.ts";
 import { mergeRows, type MergedRows } from "./merged-rows.ts";
 
-/** Finds tasks without looking at more rows than the answer needs. */
+/** Lists and counts tasks, reading no more index rows than the query needs. */
 export interface Listing {
-  /** Records in the order of the page. */
+  /** Returns the records in page order. */
   page(filter: TaskFilter, page: TaskPage): Promise<readonly TaskRecord[]>;
   count(filter: TaskFilter): Promise<number>;
 }
@@ -22,14 +22,14 @@ export interface ListingDeps {
   nameOf(node: NodeId): string;
 }
 
-/** Records read from disk at once while a search goes through old tasks. */
+/** Records per store read during a search. */
 const chunkRows = 500;
 
 export function createListing(deps: ListingDeps): Listing {
   return {
     page: (filter, page) => pageOf(deps, filter, page),
     async count(filter) {
-      return filter.search === undefined ? countRows(deps, filter) : countFound(deps, filter);
+      return filter.search === undefined ? countRows(deps, filter) : countMatches(deps, filter);
     },
   };
 }
@@ -49,7 +49,7 @@ async function pageOf(
   const records = await recordsOf(deps, taken, filter);
   const last = taken.at(-1);
   if (last === undefined || records.length === taken.length) return records;
-  // Some can't be read: others take their place, so that a page that is not full is the last one.
+  // Replace unreadable records with later ones, because a short page signals the end of the list.
   const rest = { ...page, offset: 0, limit: limit - records.length, after: last };
   return [...records, ...(await pageOf(deps, filter, rest))];
 }
@@ -61,7 +61,7 @@ function takePage(
   rows: MergedRows,
 ): readonly Row[] {
   const buckets = bucketsFor(deps.replica.rows, filter.states);
-  if (buckets.every((bucket) => isBucketAlone(filter, bucket))) {
+  if (buckets.every((bucket) => matchesWholeBucket(filter, bucket))) {
     rows.skip(offset);
     return take(rows, limit);
   }
@@ -78,7 +78,7 @@ function take<T>(items: Iterable<T>, count: number): T[] {
   return taken;
 }
 
-/** The first `wanted` records that mention the text; old ones are read from disk in chunks. */
+/** The first `wanted` records that contain the search string, read from disk in chunks. */
 async function search(
   deps: ListingDeps,
   rows: readonly Row[],
@@ -92,8 +92,8 @@ async function search(
   return found.slice(0, wanted);
 }
 
-/** As `search`, but never with more than one chunk in memory. */
-async function countFound(deps: ListingDeps, filter: TaskFilter): Promise<number> {
+/** Counts the matches of `search`, with at most one chunk in memory. */
+async function countMatches(deps: ListingDeps, filter: TaskFilter): Promise<number> {
   const rows = [
     ...matchingRows(deps, filter, rowsFor(deps.replica, filter, { newestFirst: false })),
   ];
@@ -113,20 +113,20 @@ function countRows(deps: ListingDeps, filter: TaskFilter): number {
   let count = 0;
   for (const bucket of bucketsFor(deps.replica.rows, filter.states)) {
     const list = rows.bucket(bucket);
-    if (isBucketAlone(filter, bucket)) count += list.length;
+    if (matchesWholeBucket(filter, bucket)) count += list.length;
     else for (const row of list) if (rowMatches(deps, row, filter)) count += 1;
   }
   return count;
 }
 
-/** Whether being in the bucket is all that the filter asks. */
-function isBucketAlone(filter: TaskFilter, bucket: Bucket): boolean {
+/** Whether every row in the bucket matches the filter. */
+function matchesWholeBucket(filter: TaskFilter, bucket: Bucket): boolean {
   const { states, ...others } = filter;
   if (Object.values(others).some((value) => value !== undefined)) return false;
   return states === undefined || (bucket !== "open" && bucket !== "claimed");
 }
 
-/** The rows of all buckets in question, merged by age, from where the page begins. */
+/** The rows of all relevant buckets, merged by creation time, starting at the page's cursor. */
 function rowsFor(
   { rows }: Replica,
   { createdAfter, states }: TaskFilter,
@@ -138,8 +138,8 @@ function rowsFor(
     if (after === undefined) return { rows: list, from, to: list.length };
     const place = rows.firstSince(bucket, after.createdAt, after.id);
     if (newestFirst) return { rows: list, from, to: place };
-    const isThere = list[place]?.id === after.id;
-    return { rows: list, from: Math.max(from, isThere ? place + 1 : place), to: list.length };
+    const hasCursorRow = list[place]?.id === after.id;
+    return { rows: list, from: Math.max(from, hasCursorRow ? place + 1 : place), to: list.length };
   });
   return mergeRows(lists, newestFirst);
 }
@@ -152,7 +152,7 @@ function bucketsFor(rows: TaskIndex, states: TaskFilter["states"]): readonly Buc
     else if (state === "CLAIMED" || state === "RUNNING") buckets.add("claimed");
     else buckets.add("open");
     if (state === "HELD") buckets.add("claimed");
-    // One that was given up is not closed before its voters are there.
+    // A task that was given up stays open or claimed until a quorum can close it.
     if (state === "LOST") buckets.add("open").add("claimed");
   }
   return [...buckets];
@@ -167,7 +167,7 @@ function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
   if (filter.nodes !== undefined) {
     const { owner } = row;
     if (owner === undefined) return false;
-    // Its node may have had another identity then.
+    // Match by name too: the node may have had another id when it ran the task.
     const named = deps.nameOf(owner);
     if (!filter.nodes.some((node) => node === named || node === owner)) return false;
   }
@@ -184,7 +184,7 @@ function timesMatch(row: Row, filter: TaskFilter): boolean {
   return finishedBefore === undefined || row.finishedAt < finishedBefore;
 }
 
-/** Open and claimed rows hold their record: their state depends on more than it. */
+/** The state of an open or claimed task is computed, so its row holds the whole record. */
 function stateMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
   if (filter.states === undefined) return true;
   return row.record !== undefined && filter.states.includes(deps.stateOf(row.record));
@@ -195,7 +195,7 @@ async function recordsOf(
   rows: readonly Row[],
   filter: TaskFilter,
 ): Promise<readonly TaskRecord[]> {
-  // Taken before anything is read: memory may let go of a record meanwhile.
+  // Take the in-memory records before awaiting, because they may be evicted during the read.
   const records = rows.map((row) => row.record);
   const missing = [...records.keys()].filter((index) => records[index] === undefined);
   if (missing.length > 0) {
@@ -205,11 +205,11 @@ async function recordsOf(
   }
   const text = filter.search;
   return records.filter(
-    (record) => record !== undefined && (text === undefined || mentions(record, text)),
+    (record) => record !== undefined && (text === undefined || containsText(record, text)),
   ) as readonly TaskRecord[];
 }
 
-function mentions(record: TaskRecord, wanted: string): boolean {
+function containsText(record: TaskRecord, wanted: string): boolean {
   const text = wanted.toLowerCase();
   const { spec } = record.decided;
   const places = [record.id, spec.type, spec.key ?? "", ...userTags(spec.tags)];

@@ -1,12 +1,12 @@
 import type { Row } from "../replica/task-index.ts";
 
-/** Several lists of rows, each oldest first, read as one in order of age. */
+/** Several lists of rows, each sorted oldest first, merged by creation time. */
 export interface MergedRows extends Iterable<Row> {
-  /** Passes over the first `count` rows in steps of many, where all of them count. */
+  /** Skips `count` rows without visiting each one. Use it only if no row will be filtered out. */
   skip(count: number): void;
 }
 
-/** One list with the place that is read next. */
+/** A cursor into one list. */
 interface Head {
   readonly rows: readonly Row[];
   readonly step: 1 | -1;
@@ -14,7 +14,7 @@ interface Head {
   next: number;
 }
 
-/** Of each list the part from index `from` up to `to`, which is not in it, in any direction. */
+/** Merges each list's rows from index `from` (inclusive) to `to` (exclusive). */
 export function mergeRows(
   lists: readonly { readonly rows: readonly Row[]; readonly from: number; readonly to: number }[],
   newestFirst: boolean,
@@ -43,8 +43,9 @@ export function mergeRows(
 }
 
 /**
- * With h lists and n rows to pass over, the list whose row n/h places on comes first of all such
- * rows can be moved past it: fewer than n rows of all lists come before. Logarithmic in n.
+ * To skip n rows across h lists, look n/h rows ahead in each list. The list whose row comes first
+ * can advance past it, because fewer than n rows in all lists precede that row. The number of steps
+ * is logarithmic in n.
  */
 function skip(heads: readonly Head[], count: number, newestFirst: boolean): void {
   let left = count;
@@ -60,7 +61,7 @@ function skip(heads: readonly Head[], count: number, newestFirst: boolean): void
   }
 }
 
-/** The list whose row `stride` places on (or whose last one) comes first. */
+/** Compares each list's row `stride` ahead (or its last row), and returns the earliest list. */
 function firstHead(heads: readonly Head[], stride: number, newestFirst: boolean): Head | undefined {
   let best: Head | undefined;
   let bestRow: Row | undefined;

@@ -27,11 +27,12 @@ interface StartGateDeps {
   readonly unrecorded: UnrecordedAttempts;
 }
 
-/** Gathers what this node knows about a task, for the pure rules of `startBlocker`. */
+/** Collects this node's facts about a task and passes them to the pure rules in `startBlocker`. */
 export interface StartGate {
   blocker(record: TaskRecord): StartBlocker | undefined;
-  /** For a task that is about to be created, and has no votes yet. */
+  /** For a task that is about to be created and has no votes yet. */
   blockerOfNew(spec: TaskSpec): StartBlocker | undefined;
+  /** Why no change to the task, not even its outcome, can be decided now; otherwise undefined. */
   heldReason(record: TaskRecord): string | undefined;
   stateOf(record: TaskRecord): TaskState;
 }
@@ -59,7 +60,6 @@ export function createStartGate(deps: StartGateDeps): StartGate {
   };
 }
 
-/** Why nothing can be decided about a task now, its end included; undefined where all is well. */
 function heldReason(deps: StartGateDeps, record: TaskRecord): string | undefined {
   const { members, votes, options, pendingSubmissions } = deps;
   const pending = pendingSubmissions.reasonFor(record.id);
@@ -74,7 +74,7 @@ function heldReason(deps: StartGateDeps, record: TaskRecord): string | undefined
   return value.phase === "CLAIMED" ? whyClaimHeld(deps, record, value, undecided) : undecided;
 }
 
-/** `undecided` is why its voters can't decide, if they can't. */
+/** `undecided` is the reason why the voters have no quorum, if they have none. */
 function whyClaimHeld(
   { members, options, session }: StartGateDeps,
   { decided: { spec }, ended }: TaskRecord,
@@ -87,11 +87,11 @@ function whyClaimHeld(
     return whyStoreless(members.nameOf(owner));
   if (awayMs === undefined && ended[n] !== undefined) return undecided ?? whyLeased(n, stop);
   if (awayMs === undefined || members.find(owner) === undefined) return undecided;
-  // Whether it runs again, or is skipped, is up to its voters.
+  // Rerunning or skipping the task needs a quorum, so report the missing quorum first.
   if (spec.onLost !== "hold" && undecided !== undefined) return undecided;
   return whyOwnerAway({ node: members.nameOf(owner), awayMs, onLost: spec.onLost, stop });
 }
 
 function whyStoreless(node: string): string {
-  return `${node} can't store anything now; how the task ends is known once it can`;
+  return `${node} cannot write to its disk; the task's outcome is unknown until it can`;
 }

@@ -29,11 +29,11 @@ interface PresenterDeps {
   readonly startGate: StartGate;
 }
 
-/** Tasks as users see them: records with what is known around them. */
+/** Builds the user's view of a task from its record and this node's view of the cluster. */
 export interface TaskPresenter {
   stateOf(record: TaskRecord): TaskState;
   show(record: TaskRecord): TaskView;
-  /** For many at once: each type file is looked at once. */
+  /** Like `show`, but looks up each task type only once. */
   showAll(records: readonly TaskRecord[]): readonly TaskView[];
 }
 
@@ -74,15 +74,15 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
   });
 }
 
-/** Of a type that is not here, as a node has it that may run the task. */
+/** The digest of a type that this node lacks, taken from a live node that has it. */
 function digestElsewhere({ members }: PresenterDeps, type: string): string {
   const digests = members.others().map((node) => members.find(node)?.member.types[type]);
   return digests.find((digest) => digest !== undefined) ?? "";
 }
 
 /**
- * Its directory on the node that has it; empty where that is not known, or none has it yet. A node
- * that is alone has all.
+ * The task's directory on the node that holds it; empty if that is unknown or no node holds it yet.
+ * A node without peers holds all directories.
  */
 function directoryOf({ members, options }: PresenterDeps, record: TaskRecord): string {
   const holder = members.isAlone() ? options.nodeId : holderOf(record);
@@ -95,7 +95,7 @@ function reasonFor(deps: PresenterDeps, record: TaskRecord, state: TaskState): s
   if (state === "HELD") return deps.startGate.heldReason(record) ?? null;
   const { spec, value } = record.decided;
   if (state === "LOST" && value.phase !== "CLOSED") return givenUpReason;
-  if (state === "SCHEDULED") return value.n > 0 ? whyBetween(deps, record) : null;
+  if (state === "SCHEDULED") return value.n > 0 ? whyDelayed(deps, record) : null;
   if (state !== "WAITING") return null;
   const needs = needsOf(spec);
   const why = whyWaiting(needs, clusterTypeFault(deps, spec.type), workerGroups(deps, needs));
@@ -106,12 +106,17 @@ function reasonFor(deps: PresenterDeps, record: TaskRecord, state: TaskState): s
     : `${why} (counting only nodes that support ${describeFeatures(features)})`;
 }
 
-/** Why no other attempt has begun. One that did not end was given back for want of files. */
-function whyBetween({ members }: PresenterDeps, record: TaskRecord): string {
-  if (record.ended[record.decided.value.n] !== undefined) return "waits before its next attempt";
-  const able = new Set([record.origin, ...votersOf(record)]);
-  const away = [...able].filter((node) => !members.isAlive(node) && !members.isRetired(node));
-  return away.length === 0
-    ? "waits for its files, which could not be fetched"
-    : `waits for its files, which ${away.map(members.nameOf).join(" or ")} may have`;
+/**
+ * Why the next attempt has not started. If the last attempt has no outcome, it was released because
+ * its files could not be fetched.
+ */
+function whyDelayed({ members }: PresenterDeps, record: TaskRecord): string {
+  if (record.ended[record.decided.value.n] !== undefined) return "waiting before its next attempt";
+  const sources = new Set([record.origin, ...votersOf(record)]);
+  const unreachable = [...sources].filter(
+    (node) => !members.isAlive(node) && !members.isRetired(node),
+  );
+  return unreachable.length === 0
+    ? "waiting for its files, which could not be fetched"
+    : `waiting for its files, which ${unreachable.map(members.nameOf).join(" or ")} may have`;
 }

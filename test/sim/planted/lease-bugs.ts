@@ -8,8 +8,8 @@ export const leaseBugs: Bugs = {
     changes: [
       {
         file: "src/engine/consensus/leases.ts",
-        text: "Math.max(state.startedAt, given, state.given.get(id) ?? 0)",
-        fault: "Math.max(given, state.given.get(id) ?? 0)",
+        text: "Math.max(state.startedAt, grantedAt, state.grantedAt.get(id) ?? 0)",
+        fault: "Math.max(grantedAt, state.grantedAt.get(id) ?? 0)",
       },
     ],
   },
@@ -19,7 +19,7 @@ export const leaseBugs: Bugs = {
     changes: [
       {
         file: "src/engine/consensus/votes.ts",
-        text: "if (epoch > 0 && held === undefined) state.deps.leases.tookOver(id);",
+        text: "if (epoch > 0 && cached === undefined) state.deps.leases.tookOver(id);",
         fault: "",
       },
     ],

@@ -159,7 +159,7 @@ describe("retries", () => {
       await world.clock.run(0);
       expect(await world.find(task.id)).toMatchObject({
         state: "SCHEDULED",
-        reason: "waits before its next attempt",
+        reason: "waiting before its next attempt",
         attempt,
       });
       await world.clock.run(10_000);

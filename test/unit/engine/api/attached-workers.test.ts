@@ -153,6 +153,6 @@ describe("a worker of another node", () => {
     other.kill();
     networks.crash(otter);
     await clock.run(60_000);
-    await expect(attach("otter")).rejects.toThrow(/^otter is away since .+; try again/);
+    await expect(attach("otter")).rejects.toThrow(/^otter has been unreachable for .+; try again/);
   });
 });

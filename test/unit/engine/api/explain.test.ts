@@ -61,7 +61,7 @@ it("says who has to be back before a task may run again", async () => {
   cluster.machines.otter.killDaemon();
   await cluster.sees("rabbit", "otter", "dead");
   const { summary } = await explainTask(id);
-  expect(summary).toMatch(/^2 of its 3 voters are away \((badger, otter|otter, badger)\)$/);
+  expect(summary).toMatch(/^2 of its 3 voters are unreachable \((badger, otter|otter, badger)\)$/);
 });
 
 it("names the node that alone could run a task and is cordoned", async () => {

@@ -24,7 +24,7 @@ it("a node that is away can't be told to take no work, and that is what is said"
   await cluster.sees("rabbit", "badger", "dead");
   await cluster.pass(240_000);
   await expect(cluster.ask("rabbit", (control) => control.cordon("badger", true))).rejects.toThrow(
-    /^badger is away since 4m; try again when it is back\.$/,
+    /^badger has been unreachable for 4m; try again when it is back\.$/,
   );
 });
 
@@ -39,7 +39,7 @@ it("task types are listed though the only node that has one does not answer", as
 
 it.each([
   { action: "cancel", answer: /^HELD$/ },
-  { action: "remove", answer: /2 of its 3 voters are away.*rm --force/ },
+  { action: "remove", answer: /2 of its 3 voters are unreachable.*rm --force/ },
 ] as const)("$action is answered where voters go while the command ends", async (one) => {
   const { rabbit, otter, badger } = cluster.machines;
   const deaf = environmentOf(600_000, [0], true);

@@ -76,7 +76,7 @@ describe("a task that nothing can be decided about", () => {
     const { queues, tasks } = next.engine.control.status();
     expect(queues).toMatchObject({ open: 2, waiting: 1 });
     expect(tasks).toEqual({ HELD: 2, WAITING: 1 });
-    expect((await next.find(old.id)).reason).toContain("its only voter is away");
+    expect((await next.find(old.id)).reason).toContain("its only voter is unreachable");
     expect((await next.find(young.id)).state).toBe("WAITING");
   });
 });

@@ -135,7 +135,7 @@ describe("an external worker", () => {
       code: "WORKER_UNKNOWN",
     });
     const { id } = await world.submit({});
-    await expect(control.finishTask(id, 1, { exitCode: 0 })).rejects.toThrow(/rabbit-1 of rabbit/);
+    await expect(control.finishTask(id, 1, { exitCode: 0 })).rejects.toThrow(/rabbit-1 on rabbit/);
   });
 
   it("may say the end twice, and nothing else about what is over", async () => {
@@ -265,7 +265,7 @@ describe("a task of an external worker that is to end", () => {
     await claim();
     await control.runTask(id, 1);
     await world.clock.run(5_001);
-    await expect(control.runTask(id, 1)).rejects.toThrow(/out of its time/);
+    await expect(control.runTask(id, 1)).rejects.toThrow(/timed out/);
     expect(await control.finishTask(id, 1, { exitCode: 1 })).toMatchObject({ state: "TIMEDOUT" });
   });
 });
@@ -306,7 +306,7 @@ describe("after a restart of the daemon", () => {
     await world.clock.run(30_000);
     await restart();
     await world.clock.run(20_001);
-    await expect(control.runTask(id, 1)).rejects.toThrow(/out of its time/);
+    await expect(control.runTask(id, 1)).rejects.toThrow(/timed out/);
   });
 });
 

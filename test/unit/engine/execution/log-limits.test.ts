@@ -43,7 +43,7 @@ it("a log that can't be shortened holds up no other, and is tried again", async 
   [stubborn] = ids;
   await world.clock.run(3 * lookMs);
   expect(await areCut()).toEqual([false, true]);
-  const told = world.log.entries.filter(({ message }) => message.includes("shortened"));
+  const told = world.log.entries.filter(({ message }) => message.includes("could not trim"));
   expect(told).toMatchObject([{ level: "warn", fields: { task: stubborn } }]);
   stubborn = undefined;
   await world.clock.run(lookMs);

@@ -76,7 +76,7 @@ describe("a task whose file is nowhere but on a node that is away", () => {
   it("waits for that node, and is not claimed all the time", async () => {
     const { cluster, id } = await begin();
     const { attempt, reason } = await cluster.ask("otter", (control) => control.find(id));
-    expect(reason).toBe("waits for its files, which rabbit may have");
+    expect(reason).toBe("waiting for its files, which rabbit may have");
     expect(attempt).toBeGreaterThan(1);
     expect(attempt).toBeLessThan(12);
     await cluster.start("rabbit");

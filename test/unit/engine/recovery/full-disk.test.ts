@@ -16,7 +16,7 @@ it("a cancel does not wait for the disk of its node, nor do the processes", asyn
   await cluster.submit("otter", 10);
   expect(await cluster.ask("otter", (control) => control.cancel(id))).toMatchObject({
     state: "HELD",
-    reason: "rabbit can't store anything now; how the task ends is known once it can",
+    reason: "rabbit cannot write to its disk; the task's outcome is unknown until it can",
   });
   await cluster.until("its command has ended", async () => rabbit.keeper().running() === 0);
   await cluster.reaches("badger", id, "HELD");
