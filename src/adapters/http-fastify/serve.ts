@@ -15,9 +15,9 @@ export interface HttpDeps {
   readonly clock: Clock;
 }
 
-export interface RouteDeps<Part> extends Omit<HttpDeps, "control"> {
+export interface RouteDeps<Api> extends Omit<HttpDeps, "control"> {
   /** The part of {@link Control} that the group serves. */
-  readonly control: Part;
+  readonly control: Api;
   /** Tracks streams and long polls. */
   readonly holds: Holds;
   /** Aborted once the server stops. */

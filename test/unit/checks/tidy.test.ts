@@ -3,7 +3,7 @@
  * version number, no leftovers. Method: read the files of the checkout.
  */
 import { readdirSync, readFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 
 import { expect, test } from "vitest";
 
@@ -57,6 +57,12 @@ test("lines are at most 100 columns wide, not counting string literals", () => {
 test("code files have at most 400 lines", () => {
   const long = files.filter((file) => isCode(file) && textOf(file).split("\n").length > 401);
   expect(long).toEqual([]);
+});
+
+test("no folder of the source has more than 25 files, except for the commands", () => {
+  const byFolder = Map.groupBy(filesUnder("src"), dirname);
+  const crowded = [...byFolder].filter(([, inside]) => inside.length > 25).map(([name]) => name);
+  expect(crowded).toEqual(["src/cli/commands"]);
 });
 
 test("names are kebab-case", () => {
