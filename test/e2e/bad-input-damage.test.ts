@@ -143,9 +143,13 @@ describe("a flipped byte", () => {
     await expectRefused(await node.request("PUT", `/task/${id}/cancel`), {
       status: 409,
       code: "TRANSITION_ILLEGAL",
-      says: "held and nothing can be decided about it",
+      says: "is HELD and cannot be changed",
     });
-    expectFailed(await createCli(node.url).blanket("cancel", id), 5, "held and nothing can be");
+    expectFailed(
+      await createCli(node.url).blanket("cancel", id),
+      5,
+      "is HELD and cannot be changed",
+    );
     await expectTold(1, `${id}/0`);
   });
 

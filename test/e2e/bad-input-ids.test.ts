@@ -127,7 +127,7 @@ describe("a change", () => {
     ["retry", "running", "RUNNING", "retried"],
   ] as const)("%s of a task that has %s is refused", async (action, which, state, done) => {
     const id = which === "ended" ? ended : running;
-    const says = new RegExp(`${id} (?:is ${state}|has not ended) and can't be ${done}`);
+    const says = new RegExp(`${id} (?:is ${state}|has not ended) and cannot be ${done}`);
     const answer = await node.request("PUT", `/task/${id}/${action}`);
     await expectRefused(answer, { status: 409, code: "TRANSITION_ILLEGAL", says });
     expectFailed(await createCli(node.url).blanket(action, id.slice(0, 8)), 5, says);

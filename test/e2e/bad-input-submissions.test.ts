@@ -154,7 +154,7 @@ const submissions: readonly (Refusal & {
     body: JSON.stringify({ type: "bash_task", environment: { LONG: tooLong } }),
     status: 413,
     code: "SPEC_TOO_LARGE",
-    says: "a task may have 48; upload large content as a file",
+    says: "the limit is 48 KiB; upload large content as a file",
   },
   {
     name: "a required variable that is missing",
@@ -210,7 +210,7 @@ describe("blanket submit", () => {
     { args: ["bash_task", "-e", '{"DEEP": {"a": 1}}'], says: "environment.DEEP is an object" },
     { args: ["bash_task", "-e", "NOT-A-NAME=1"], says: "is not a valid variable name" },
     { args: ["bash_task", "-e", String.raw`{"A": "a\u0000b"}`], says: "contains a NUL byte" },
-    { args: ["bash_task", "-e", `LONG=${tooLong}`], says: "a task may have 48" },
+    { args: ["bash_task", "-e", `LONG=${tooLong}`], says: "the limit is 48 KiB" },
     { args: ["needs"], says: "WORD" },
     { args: ["undefined", "-e", "SHAPE=round"], says: "{{.COLOUR}}" },
   ])("with $args.0 $says exits with 2", async ({ args, says }) => {

@@ -93,7 +93,7 @@ function writeType(name: string, text: string): string {
 
 describe("a bad task type file", () => {
   it.each(badFiles)("$name is refused at submit with its place", async ({ name, says }) => {
-    const sentence = `the task type ${name} does not load; mend ${join(types, name)}.toml${says}`;
+    const sentence = `the task type ${name} is invalid; fix ${join(types, name)}.toml${says}`;
     await expectRefused(await node.request("POST", "/task/", { type: name }), {
       status: 422,
       code: "TYPE_INVALID",

@@ -117,7 +117,7 @@ test("one of three goes on alone, and holds what it can't decide until that is s
   const keyed = (await unsure.json()) as TaskView;
   expect(keyed).toMatchObject({
     state: "HELD",
-    reason: expect.stringMatching(/^its key can't be decided now: /),
+    reason: expect.stringMatching(/^its key cannot be decided now: /),
   });
 
   const cli = createCli(rabbit.url);
@@ -169,7 +169,7 @@ test("a node with another secret is refused and counted, and harms nothing", asy
 
 test("a dead node that is removed is gone for good, and comes back as a new one", async () => {
   const cli = createCli(rabbit.url);
-  expectFailed(await cli.blanket("rm", "node", "badger"), 5, "badger is there");
+  expectFailed(await cli.blanket("rm", "node", "badger"), 5, "badger is still running");
   const [before] = (await shownBy(badger)).filter(({ name }) => name === "badger");
   await badger.kill("SIGKILL");
   await sees(rabbit, "badger dead");

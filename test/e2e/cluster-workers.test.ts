@@ -66,7 +66,7 @@ test("an external worker of the other node is told where to claim", async () => 
   const answer = await rabbit.request("POST", `/task/claim/${worker?.id}`);
   expect([answer.status, await answer.json()]).toMatchObject([
     409,
-    { error: expect.stringContaining("otter; ask there"), details: { node: "otter" } },
+    { error: expect.stringContaining("belongs to the node otter"), details: { node: "otter" } },
   ]);
   expect((await rabbit.request("POST", "/task/claim/otter-external-99")).status).toBe(404);
 });

@@ -81,7 +81,7 @@ describe.skipIf(!canUnshare())("five hosts", () => {
     const kept = (await answers.find(({ status }) => status === 202)?.json()) as TaskView;
     expect(kept).toMatchObject({
       state: "HELD",
-      reason: expect.stringMatching(/^its key can't be decided now: /),
+      reason: expect.stringMatching(/^its key cannot be decided now: /),
     });
     await Promise.all([untilSucceeded(nodes[0], byMany), untilSucceeded(nodes[4], byFew)]);
 

@@ -26,35 +26,34 @@ interface AccessApiDeps {
   readonly runs: Runs;
 }
 
-/** The part of control that says who may ask. */
 export function createAccessApi(deps: AccessApiDeps): AccessControl {
   const { tokens } = deps;
   return {
-    bearerOf: (word) => bearerOf(deps, word),
+    bearerOf: (text) => bearerOf(deps, text),
     accessTokens() {
       assertLoaded(deps);
-      const shown = tokens.all().filter(({ revoked }) => !revoked);
-      return shown.toSorted((a, b) => a.createdAt - b.createdAt).map(show);
+      const active = tokens.all().filter(({ revoked }) => !revoked);
+      return active.toSorted((a, b) => a.createdAt - b.createdAt).map(toView);
     },
-    async createAccessToken(wanted, createdBy) {
+    async createAccessToken(requested, createdBy) {
       assertReady(deps);
-      const { token, secret } = newToken(deps, wanted, createdBy);
+      const { token, secret } = newToken(deps, requested, createdBy);
       await tokens.merge([token]);
       const untold = await broadcastToken(deps, token);
-      const word = credentialText({ kind: "access", id: token.id, secret });
-      return { ...show(token), token: word, untold };
+      const text = credentialText({ kind: "access", id: token.id, secret });
+      return { ...toView(token), token: text, untold };
     },
     async removeAccessToken(nameOrId) {
       assertReady(deps);
-      const token = { ...tokenNamed(deps, nameOrId), revoked: true };
+      const token = { ...findToken(deps, nameOrId), revoked: true };
       await tokens.merge([token]);
-      return { ...show(token), untold: await broadcastToken(deps, token) };
+      return { ...toView(token), untold: await broadcastToken(deps, token) };
     },
   };
 }
 
-function bearerOf(deps: AccessApiDeps, word: string): Bearer | undefined {
-  const credential = readCredential(word);
+function bearerOf(deps: AccessApiDeps, text: string): Bearer | undefined {
+  const credential = readCredential(text);
   if (credential === undefined) return undefined;
   if (credential.kind === "task") {
     const { kind, id, attempt } = credential;
@@ -65,18 +64,18 @@ function bearerOf(deps: AccessApiDeps, word: string): Bearer | undefined {
   const { tokens, ports, session } = deps;
   const token = tokens.get(credential.id);
   if (token === undefined) {
-    if (session.isSyncing) throw stillLearning(deps);
+    if (session.isSyncing) throw stillSyncing(deps);
     return undefined;
   }
-  const isHolder = isSameSecret(hashOf(deps, credential.secret), token.hash);
-  if (!isHolder || !isGood(token, ports.clock.now())) return undefined;
+  const secretMatches = isSameSecret(hashOf(deps, credential.secret), token.hash);
+  if (!secretMatches || !isGood(token, ports.clock.now())) return undefined;
   return { kind: "token", name: token.name, scope: token.scope };
 }
 
-function stillLearning({ options }: AccessApiDeps): BlanketError {
+function stillSyncing({ options }: AccessApiDeps): BlanketError {
   return new BlanketError(
     "NODE_SYNCING",
-    `${options.name} has just joined and does not know all access tokens yet; ask again in a moment, or ask another node.`,
+    `${options.name} has just joined and does not have all access tokens yet; try again in a moment, or use another node.`,
   );
 }
 
@@ -103,20 +102,20 @@ function newToken(
     ...(lifeMs === undefined ? {} : { expiresAt: createdAt + lifeMs }),
     revoked: false,
   };
-  refuseName(deps, token.name);
+  assertNameAvailable(deps, token.name);
   if (tokens.all().length < limits.accessTokensMax) return { token, secret };
   throw new BlanketError(
     "QUEUE_FULL",
-    `there are ${limits.accessTokensMax} access tokens, removed ones included, and no more are kept; those with an expiry leave a day after it.`,
+    `the limit of ${limits.accessTokensMax} access tokens has been reached; revoked tokens count too, and a token with an expiry is deleted one day after it expires.`,
   );
 }
 
-/** In tasks and in the log a name has to mean one holder. */
-function refuseName({ tokens, ports }: AccessApiDeps, name: string): void {
+/** Tasks and logs identify a caller by token name, so the name must be unambiguous. */
+function assertNameAvailable({ tokens, ports }: AccessApiDeps, name: string): void {
   if (reservedNames.includes(name)) {
     throw new BlanketError(
       "FIELD_INVALID",
-      `the name ${name} stands for callers without a token; choose another one.`,
+      `the name ${name} is reserved for callers without a token; choose another name.`,
       { field: "name" },
     );
   }
@@ -124,23 +123,23 @@ function refuseName({ tokens, ports }: AccessApiDeps, name: string): void {
   if (!tokens.all().some((token) => token.name === name && isGood(token, now))) return;
   throw new BlanketError(
     "TOKEN_EXISTS",
-    `there is an access token ${name} already; remove it with \`blanket token rm ${name}\`, or choose another name.`,
+    `an access token named ${name} already exists; remove it with \`blanket token rm ${name}\`, or choose another name.`,
     { name },
   );
 }
 
-function tokenNamed({ tokens, ports }: AccessApiDeps, nameOrId: string): AccessToken {
+function findToken({ tokens, ports }: AccessApiDeps, nameOrId: string): AccessToken {
   const known = tokens.all().filter(({ revoked }) => !revoked);
   const named = known.filter(({ id, name }) => id === nameOrId || name === nameOrId);
-  // The name of one that has expired may have been given again while it is still listed.
-  const good = named.filter((token) => isGood(token, ports.clock.now()));
-  const begun = known.filter(({ id }) => id.startsWith(nameOrId));
-  const found = [good, named, begun].find(({ length }) => length > 0) ?? [];
+  // An expired token is still listed, and a valid token may have reused its name.
+  const valid = named.filter((token) => isGood(token, ports.clock.now()));
+  const byPrefix = known.filter(({ id }) => id.startsWith(nameOrId));
+  const found = [valid, named, byPrefix].find(({ length }) => length > 0) ?? [];
   const [only, second] = nameOrId === "" ? [] : found;
   if (only === undefined) {
     throw new BlanketError(
       "TOKEN_UNKNOWN",
-      `there is no access token ${nameOrId}; \`blanket token ls\` lists all.`,
+      `there is no access token ${nameOrId}; \`blanket token ls\` lists all tokens.`,
       { token: nameOrId },
     );
   }
@@ -148,12 +147,12 @@ function tokenNamed({ tokens, ports }: AccessApiDeps, nameOrId: string): AccessT
   const candidates = found.map(({ id }) => id).slice(0, 3);
   throw new BlanketError(
     "ID_AMBIGUOUS",
-    `several access tokens are called ${nameOrId} (${candidates.join(", ")}); give the id.`,
+    `several access tokens match ${nameOrId} (${candidates.join(", ")}); use the full id.`,
     { token: nameOrId, candidates },
   );
 }
 
-function show({ id, name, scope, createdAt, createdBy, expiresAt }: AccessToken): TokenView {
+function toView({ id, name, scope, createdAt, createdBy, expiresAt }: AccessToken): TokenView {
   return {
     id,
     name,

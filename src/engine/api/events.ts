@@ -23,45 +23,44 @@ interface EventApiDeps {
 
 interface Reader {
   readonly deps: EventApiDeps;
-
   readonly names: ReadonlySet<EventName>;
   readonly signal: AbortSignal;
   readonly self: Pick<HeardFrom, "node" | "boot">;
-  /** Number of the event that it is told next, if it wants it. */
+  /** The number of the next event to read. It is sent only if it matches `names`. */
   next: number;
-  /** What it has heard of all that other nodes know. */
+  /** The reader's position in the event streams of other nodes. */
   others: EventPosition;
 }
 
 export function createEventApi(deps: EventApiDeps): EventControl {
   return {
-    async events(names, behind, signal) {
+    async events(names, after, signal) {
       assertLoaded(deps);
       const { ring } = deps.feed;
       const self = { node: shortNodeId(deps.options.nodeId), boot: deps.session.boot };
-      const next = behind === undefined ? ring.next() : resumeAt(ring, self, behind);
-      const others = behind?.filter(({ node }) => node !== self.node) ?? knownOf(deps);
+      const next = after === undefined ? ring.next() : resumeAt(ring, self, after);
+      const others = after?.filter(({ node }) => node !== self.node) ?? peerPositions(deps);
       const reader = { deps, names, signal, self, next, others };
       return read(reader, deps.streamSlots.take(signal));
     },
   };
 }
 
-/** Silence after which a reader is told that there is nothing to tell. */
+/** After this long without events, the reader gets an `idle` item as a heartbeat. */
 const idleMs = 15_000;
 
 /** Reads the ring at the reader's own pace. */
-async function* read(reader: Reader, giveBack: () => void): AsyncGenerator<EventItem> {
+async function* read(reader: Reader, releaseSlot: () => void): AsyncGenerator<EventItem> {
   const { deps, signal } = reader;
   try {
-    // Whoever is cut off before anything has happened can go on from here.
+    // Send a position first, so that a reader that disconnects before any event can resume.
     yield { kind: "idle", position: positionOf(reader) };
     while (!signal.aborted) {
       yield* newEvents(reader);
-      if (await isQuiet(deps, signal)) yield { kind: "idle", position: positionOf(reader) };
+      if (await waitForIdle(deps, signal)) yield { kind: "idle", position: positionOf(reader) };
     }
   } finally {
-    giveBack();
+    releaseSlot();
   }
 }
 
@@ -69,15 +68,15 @@ function* newEvents(reader: Reader): Generator<EventItem> {
   const { deps, names } = reader;
   const { ring } = deps.feed;
   while (reader.next < ring.next()) {
-    const kept = ring.get(reader.next);
-    reader.next = kept === undefined ? ring.first() : reader.next + 1;
-    // Only a reader that was told all that is here knows what this node knows.
-    if (reader.next === ring.next()) reader.others = knownOf(deps);
-    if (kept !== undefined && !names.has(kept.event.event)) continue;
+    const entry = ring.get(reader.next);
+    reader.next = entry === undefined ? ring.first() : reader.next + 1;
+    // This node's positions for its peers apply only to a reader that has caught up with the ring.
+    if (reader.next === ring.next()) reader.others = peerPositions(deps);
+    if (entry !== undefined && !names.has(entry.event.event)) continue;
     const event =
-      kept === undefined
+      entry === undefined
         ? ({ event: "gap", at: rfc3339(deps.ports.clock.now()) } as const)
-        : { ...kept.event, at: rfc3339(kept.at) };
+        : { ...entry.event, at: rfc3339(entry.at) };
     yield { kind: "event", event, position: positionOf(reader) };
   }
 }
@@ -86,31 +85,32 @@ function positionOf({ self, next, others }: Reader): EventPosition {
   return [{ ...self, number: next - 1 }, ...others];
 }
 
-/** What this node has told includes all that these others had told by then. */
-function knownOf({ members, session, antiEntropy }: EventApiDeps): EventPosition {
-  // What is read from disk, or learnt by joining, is told to nobody.
+/** For each peer, the last of its events that this node's own events already cover. */
+function peerPositions({ members, session, antiEntropy }: EventApiDeps): EventPosition {
+  // Records that are loaded from disk or received in the first sync produce no events.
   if (!session.isRecovered || session.isSyncing) return [];
   const known = members.all().flatMap(({ member: { id }, status }) => {
-    // Who is back after a goodbye counts anew.
-    const told = status === "left" || status === "retired" ? undefined : antiEntropy.heldUpTo(id);
-    return told === undefined ? [] : [{ node: shortNodeId(id), ...told }];
+    // A node that left restarts its event numbers when it returns.
+    const covered =
+      status === "left" || status === "retired" ? undefined : antiEntropy.heldUpTo(id);
+    return covered === undefined ? [] : [{ node: shortNodeId(id), ...covered }];
   });
   return known.slice(0, limits.heardFromMax);
 }
 
-/** Resolves with whether nothing has happened for a while; at once where the reader goes. */
-function isQuiet({ feed, ports }: EventApiDeps, signal: AbortSignal): Promise<boolean> {
+/** Resolves with true after `idleMs` without events, and with false on an event or an abort. */
+function waitForIdle({ feed, ports }: EventApiDeps, signal: AbortSignal): Promise<boolean> {
   return new Promise((resolve) => {
-    const end = (isQuietStill: boolean): void => {
+    const end = (isIdle: boolean): void => {
       stopListening();
       cancel();
-      signal.removeEventListener("abort", leave);
-      resolve(isQuietStill);
+      signal.removeEventListener("abort", wake);
+      resolve(isIdle);
     };
-    const leave = (): void => end(false);
-    const stopListening = feed.listen(leave);
+    const wake = (): void => end(false);
+    const stopListening = feed.listen(wake);
     const cancel = ports.clock.after(idleMs, () => end(true));
-    signal.addEventListener("abort", leave);
-    if (signal.aborted) leave();
+    signal.addEventListener("abort", wake);
+    if (signal.aborted) wake();
   });
 }

@@ -25,12 +25,8 @@ interface ExplainDeps {
   readonly nodeApi: NodeControl;
 }
 
-/** Why a task is where it is: for all nodes together, and for each where it waits for one. */
-export async function explainTask(
-  deps: ExplainDeps,
-
-  record: TaskRecord,
-): Promise<Why> {
+/** Explains a task's state with a summary and, if it is WAITING or HELD, a reason for each node. */
+export async function explainTask(deps: ExplainDeps, record: TaskRecord): Promise<Why> {
   const task = deps.presenter.show(record);
   const summary = task.reason ?? "";
   const isWaiting = task.state === "WAITING";
@@ -54,44 +50,47 @@ function nodeWhy(deps: ExplainDeps, record: TaskRecord, node: NodeView): NodeWhy
   };
 }
 
-/**
- * Of a claimed task there is nothing to wait for but the node that has it, unless it may run again.
- */
+/** A claimed task depends only on its owner, unless it may be rerun on another node. */
 function reasonOfOwner(
   { members }: ExplainDeps,
   { decided: { value, spec } }: TaskRecord,
   { id, state }: NodeView,
 ): string | undefined {
   if (value.phase !== "CLAIMED") return undefined;
-  if (value.owner === id) return isThere(state) ? "has it" : "has it, and may still run it";
-  return spec.onLost === "rerun" ? undefined : `leaves it to ${members.nameOf(value.owner)}`;
+  if (value.owner === id)
+    return isReachable(state) ? "has claimed it" : "has claimed it and may still be running it";
+  return spec.onLost === "rerun"
+    ? undefined
+    : `cannot run it while ${members.nameOf(value.owner)} has the claim`;
 }
 
-function isThere(state: NodeView["state"]): boolean {
+function isReachable(state: NodeView["state"]): boolean {
   return state === "alive" || state === "suspect";
 }
 
-/** Why it does not claim a task that anybody may; empty where nothing is in the way. */
+/** Why a node does not claim an available task. Empty if nothing prevents it. */
 function reasonOf(deps: ExplainDeps, record: TaskRecord, node: NodeView): string {
   const needs = needsOf(record.decided.spec);
   const missing = missingFeatures(needs, node.features);
   if (missing.length > 0) return `does not support ${describeFeatures(missing)}; upgrade it`;
-  const seen = deps.members.find(node.id as NodeId);
-  const isOwn = node.id === deps.options.nodeId;
-  const fault = isOwn
+  const peer = deps.members.find(node.id as NodeId);
+  const isLocal = node.id === deps.options.nodeId;
+  const fault = isLocal
     ? typeFault(deps.ports.types.lookup(needs.type))
-    : seen?.member.types[needs.type] === undefined
+    : peer?.member.types[needs.type] === undefined
       ? "missing"
       : undefined;
-  const others = seen === undefined ? [] : groupsOf(seen);
-  const groups = isOwn ? deps.workers.summary() : others;
-  if (!isThere(node.state)) {
-    return whyNotHere(needs, fault, groups.map(idle)) || "could run it: it does when it is back";
+  const remoteGroups = peer === undefined ? [] : groupsOf(peer);
+  const groups = isLocal ? deps.workers.summary() : remoteGroups;
+  if (!isReachable(node.state)) {
+    return whyNotHere(needs, fault, groups.map(asIdle)) || "can run it once it is reachable again";
   }
   return node.cordoned ? "is cordoned" : whyNotHere(needs, fault, groups);
 }
 
-/** Of a node that is away it matters what it can do, not what it was doing. */
-function idle(group: WorkerGroup): WorkerGroup {
+/**
+ * Treats all slots as free: for an unreachable node, capacity matters and its last load does not.
+ */
+function asIdle(group: WorkerGroup): WorkerGroup {
   return { ...group, free: group.total };
 }

@@ -29,13 +29,14 @@ interface ExternalWorkerApiDeps {
   readonly workerApi: WorkerControl;
 }
 
-/** The part of control that external workers use. */
 export function createExternalWorkerApi(deps: ExternalWorkerApiDeps): ExternalControl {
   const { externalPoll, presenter, workerApi } = deps;
   const { files } = deps.ports;
 
-  /** A worker that calls while the store is away lives all the same. */
-  async function held(idOrPrefix: string, attempt: number): Promise<ExternalRun> {
+  /**
+   * Records the heartbeat first: the call shows that the worker is alive even if the store is down.
+   */
+  async function activeRun(idOrPrefix: string, attempt: number): Promise<ExternalRun> {
     const run = heardOf(deps, await deps.lookup.record(idOrPrefix), attempt);
     assertReady(deps);
     return run;
@@ -47,65 +48,67 @@ export function createExternalWorkerApi(deps: ExternalWorkerApiDeps): ExternalCo
       assertReady(deps);
       const run = await externalPoll.claim(workerId, signal).catch(async (error: unknown) => {
         const isUnknown = error instanceof BlanketError && error.code === "WORKER_UNKNOWN";
-        throw isUnknown ? elsewhere(await workerApi.worker(workerId)) : error;
+        throw isUnknown ? wrongNode(await workerApi.worker(workerId)) : error;
       });
       return run === undefined ? undefined : assignmentOf(deps, run);
     },
     async runTask(idOrPrefix, attempt) {
-      const run = await held(idOrPrefix, attempt);
+      const run = await activeRun(idOrPrefix, attempt);
       refuseEnding(run);
       run.begin();
       await deps.replica.live(run.id)?.committed;
       const record = await deps.lookup.record(run.id);
-      // What is not on disk never began: it is given up when the store is read anew.
+      // A start that is not on disk does not count. The attempt is released when the store reloads.
       if (record.started[attempt] === undefined) throw notYours(deps, record, attempt);
       return presenter.show(record);
     },
     finishTask: async (idOrPrefix, attempt, end) =>
       presenter.show(await finishTask(deps, idOrPrefix, attempt, end)),
     async addToLog(idOrPrefix, attempt, stream, bytes) {
-      const { id } = await held(idOrPrefix, attempt);
+      const { id } = await activeRun(idOrPrefix, attempt);
       await files.appendLog(id, stream, bytes, attempt);
     },
     async addResult(idOrPrefix, attempt, path, chunks) {
-      const run = await held(idOrPrefix, attempt);
+      const run = await activeRun(idOrPrefix, attempt);
       const { uploadBytesMax } = deps.options;
-      const blob = await files.storeBlob(heardWith(deps, run, chunks), uploadBytesMax);
-      // It may have taken long.
-      await held(idOrPrefix, attempt);
+      const blob = await files.storeBlob(withHeartbeats(deps, run, chunks), uploadBytesMax);
+      // Check again, because the attempt may have ended during a long upload.
+      await activeRun(idOrPrefix, attempt);
       await files.placeResult(run.id, { path, ...blob }, attempt);
     },
   };
 }
 
-function elsewhere({ id, node }: WorkerView): BlanketError {
+function wrongNode({ id, node }: WorkerView): BlanketError {
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `the worker ${id} gets its tasks from the node ${node}; ask there.`,
+    `the worker ${id} belongs to the node ${node}; send its requests to that node.`,
     { id, node },
   );
 }
 
-/** The node's own part of the environment means nothing elsewhere, nor does a path of its disk. */
+/**
+ * Omits the node's base environment and progress file path, which mean nothing on another machine.
+ */
 async function assignmentOf(
   deps: ExternalWorkerApiDeps,
   { id, request, terms }: ExternalRun,
 ): Promise<Assignment | undefined> {
   if (request === undefined) return undefined;
   const { baseEnvironment } = deps.options;
-  const own = Object.entries(request.environment).filter(
+  const variables = Object.entries(request.environment).filter(
     ([name, value]) => baseEnvironment[name] !== value && name !== "BLANKET_PROGRESS_FILE",
   );
   return {
     task: deps.presenter.show(await deps.lookup.record(id)),
     argv: request.argv,
-    environment: Object.fromEntries(own),
+    environment: Object.fromEntries(variables),
     lease: terms.silenceMsMax / 1_000,
   };
 }
 
-/** Each part of an upload says that the worker lives. */
-async function* heardWith(
+/** Counts each uploaded chunk as a heartbeat from the worker. */
+async function* withHeartbeats(
   { external }: ExternalWorkerApiDeps,
   run: ExternalRun,
   chunks: AsyncIterable<Uint8Array>,

@@ -32,7 +32,7 @@ export function declareGauges({ ports, replica, votes, workers, runs }: GaugesDe
   metrics.gauge("loop_delay_seconds", () => host().loopDelayMs.p99 / 1_000);
 }
 
-/** Lets metrics show how this node sees each of the others that are there. */
+/** Declares the gauges that have one value for each live peer. */
 export function declarePeerGauges({ ports, members, antiEntropy, broadcast }: GaugesDeps): void {
   const { metrics, clock } = ports;
 

@@ -27,7 +27,6 @@ interface LogApiDeps {
 
 interface State {
   readonly deps: LogApiDeps;
-
   readonly files: ResultFiles;
 }
 
@@ -37,7 +36,8 @@ export function createLogApi(deps: LogApiDeps): LogControl {
   return {
     async log(idOrPrefix, request, signal) {
       const id = await findAttempt(state, idOrPrefix, request.attempt);
-      // Once the answer has begun, it can't be said any more that the node with the log is away.
+      // Fail now if the node with the log is unreachable. Once streaming starts, it is too late to
+      // return an error status.
       await files.logSize(id, "stdout", request.attempt ?? request.from.attempt);
       return events(state, id, request, signal, deps.streamSlots.take(signal));
     },
@@ -73,14 +73,15 @@ export function createLogApi(deps: LogApiDeps): LogControl {
       const bytes = await files.pack(id, attempt);
       if (bytes === undefined) throw noResult(id, "");
       const tarBytes = await files.tarBytes(id, attempt);
-      return { id, tarBytes, bytes: withPlace(bytes, deps.streamSlots.take(signal)) };
+      return { id, tarBytes, bytes: withSlot(bytes, deps.streamSlots.take(signal)) };
     },
   };
 }
 
 /**
- * The task, where it has that attempt: one that will never be is no empty log. An open task may
- * have it yet, or have it elsewhere.
+ * Resolves the task id, and rejects an attempt that a finished task never had, so that it does not
+ * look like an empty log. An unfinished task may reach that attempt later, or may already have on
+ * another node.
  */
 async function findAttempt(
   { deps }: State,
@@ -92,62 +93,65 @@ async function findAttempt(
   const { id } = record;
   const { n } = record.decided.value;
   if (attempt <= n || !isFinal(deps.presenter.stateOf(record))) return id;
-  const last = n === 0 ? "it never started" : `its last one was ${n}`;
+  const last = n === 0 ? "it never started" : `its last attempt was ${n}`;
   throw new BlanketError("FILE_UNKNOWN", `${id} has no attempt ${attempt}: ${last}.`, { id });
 }
 
 function noResult(id: TaskId, path: string): BlanketError {
-  const sentence =
+  const message =
     path === ""
       ? `${id} has no results: it has not started yet, or its directory was removed.`
-      : `${id} has no file ${path}; \`/results/${id}/\` lists what is there.`;
-  return new BlanketError("FILE_UNKNOWN", sentence, { id, path });
+      : `${id} has no file ${path}; \`/results/${id}/\` lists its files.`;
+  return new BlanketError("FILE_UNKNOWN", message, { id, path });
 }
 
-async function* withPlace(
+async function* withSlot(
   bytes: AsyncIterable<Uint8Array>,
-  giveBack: () => void,
+  releaseSlot: () => void,
 ): AsyncGenerator<Uint8Array> {
   try {
     yield* bytes;
   } finally {
-    giveBack();
+    releaseSlot();
   }
 }
 
-/** Reads on until the task is closed, which a watcher tells at once. */
+/**
+ * Streams log events until the task is closed. A watcher wakes the reader as soon as that happens.
+ */
 async function* events(
   state: State,
   id: TaskId,
   request: LogRequest,
   signal: AbortSignal,
-  giveBack: () => void,
+  releaseSlot: () => void,
 ): AsyncGenerator<LogEvent> {
   const { replica, ports } = state.deps;
-  let told: TaskRecord | undefined;
+  let updated: TaskRecord | undefined;
   let found: TaskRecord | undefined;
   let wake: (() => void) | undefined;
   const stop = replica.watch(id, (next) => {
-    told = next;
+    updated = next;
     wake?.();
   });
-  const last = (): TaskRecord | undefined => told ?? found;
+  const last = (): TaskRecord | undefined => updated ?? found;
   const isEnded = (): TaskState | undefined => {
     const record = last();
-    const now = record === undefined ? undefined : state.deps.presenter.stateOf(record);
-    return now !== undefined && isFinal(now) ? now : undefined;
+    const taskState = record === undefined ? undefined : state.deps.presenter.stateOf(record);
+    return taskState !== undefined && isFinal(taskState) ? taskState : undefined;
   };
   const newestAttempt = (): number => Math.max(1, last()?.decided.value.n ?? 1);
   const onEnd = (call: () => void): void => {
     wake = call;
   };
   try {
-    // Only now: it may have ended since the reader was let in.
+    // Fetch after starting to watch, because the task may have ended since the request was
+    // accepted.
     found = await replica.fetch(id);
     const reader = { files: state.files, clock: ports.clock };
     yield* readLogEvents(reader, { id, ...request, isEnded, newestAttempt, onEnd, signal });
   } finally {
-    giveBack();
+    releaseSlot();
     stop();
   }
 }

@@ -37,7 +37,7 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
   const { members, options } = deps;
   const show = (id: NodeId): NodeView => {
     const seen = members.find(id);
-    return id === options.nodeId || seen === undefined ? self(deps) : other(deps, seen);
+    return id === options.nodeId || seen === undefined ? localView(deps) : peerView(deps, seen);
   };
 
   async function cordon(nameOrId: string, isCordoned: boolean): Promise<NodeView> {
@@ -50,7 +50,7 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
   return {
     nodes: () =>
       Promise.resolve([
-        self(deps),
+        localView(deps),
         ...members.all().flatMap(({ member, status }) => {
           return member.id === options.nodeId || status === "retired" ? [] : [show(member.id)];
         }),
@@ -61,30 +61,31 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
     drain: (nameOrId) => cordon(nameOrId, true),
     async removeNode(nameOrId) {
       assertReady(deps);
-      // A machine that lost its disk came back under its name as another member.
+      // A machine that lost its disk rejoins under the same name with a new id. Prefer the old
+      // member.
       const lost = members.all().find(({ member, status }) => {
         return member.name === nameOrId && status !== "retired" && !members.isAlive(member.id);
       });
       const known = lost?.member.id ?? findMember(deps, nameOrId);
-      // Last, since that looks through all open tasks.
+      // Try this last, because it scans all open tasks.
       const id = known ?? findFormerNode(deps, nameOrId);
       if (id === undefined) throw unknownNode(nameOrId);
-      if (members.isAlive(id)) throw stillThere(show(id));
+      if (members.isAlive(id)) throw stillAlive(show(id));
       await deps.membership.retire(id);
       return show(id);
     },
   };
 }
 
-function stillThere({ id, name }: NodeView): BlanketError {
+function stillAlive({ id, name }: NodeView): BlanketError {
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `${name} is there, and only a node that is gone can be removed; stop it first.`,
+    `${name} is still running and cannot be removed; stop it first.`,
     { id },
   );
 }
 
-function self({ ports, options, session, workers }: NodeApiDeps): NodeView {
+function localView({ ports, options, session, workers }: NodeApiDeps): NodeView {
   const { load, disk } = ports.host();
   const valid = ports.types.all().filter(({ type }) => type !== undefined);
   return {
@@ -112,7 +113,7 @@ function self({ ports, options, session, workers }: NodeApiDeps): NodeView {
   };
 }
 
-/** Of workers that take tasks, also where a user has added them. */
+/** The tags and slots of all workers that accept tasks, including those that users added. */
 function capacityOf(
   groups: readonly WorkerGroup[],
   free: number,
@@ -123,7 +124,7 @@ function capacityOf(
   };
 }
 
-function other({ ports, antiEntropy, broadcast }: NodeApiDeps, seen: SeenMember): NodeView {
+function peerView({ ports, antiEntropy, broadcast }: NodeApiDeps, seen: SeenMember): NodeView {
   const { member, status, evidence, statusSince, lastHeardAt, vitals, rttMs } = seen;
   const { clock, network } = ports;
   const now = clock.monotonic();

@@ -8,28 +8,28 @@ interface RemoteWorkersDeps {
   readonly members: Members;
 }
 
-/** All workers of another node, in as many answers as it takes, in the order of their making. */
+/** Lists another node's workers in creation order, fetching as many pages as needed. */
 export async function workersAt(
   deps: RemoteWorkersDeps,
   node: NodeId,
 ): Promise<readonly WorkerView[]> {
   const found: WorkerView[] = [];
   for (;;) {
-    const question = { kind: "workers", skip: found.length } as const;
-    const { workers, isCut } = await callNode(deps, node, question, "workers");
+    const request = { kind: "workers", skip: found.length } as const;
+    const { workers, isCut } = await callNode(deps, node, request, "workers");
     found.push(...workers);
     if (isCut !== true) return found;
   }
 }
 
-/** Adds workers to another node, which stay. */
+/** Adds persistent workers to another node. */
 export async function addWorkersAt(
   deps: RemoteWorkersDeps,
   node: NodeId,
   { tags, count }: WantedWorkers,
 ): Promise<readonly WorkerView[]> {
-  const question = { kind: "add-workers", tags, count, workerKind: "added" } as const;
-  const { workers, isCut } = await callNode(deps, node, question, "workers");
+  const request = { kind: "add-workers", tags, count, workerKind: "added" } as const;
+  const { workers, isCut } = await callNode(deps, node, request, "workers");
   if (isCut !== true) return workers;
   const listed = await workersAt(deps, node);
   const first = listed.findIndex((worker) => worker.id === workers[0]?.id);

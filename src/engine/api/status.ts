@@ -28,7 +28,6 @@ export function createStatusApi(deps: StatusApiDeps): StatusControl {
   return { status: () => statusOf(deps), config: () => config, version: () => version };
 }
 
-/** How this node is doing now. */
 function statusOf(deps: StatusApiDeps): NodeStatus {
   const { runs, picker, ports, options, replica, session, members } = deps;
   return {
@@ -51,37 +50,40 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
   };
 }
 
-/** What the node can't do now, one sentence each; empty where all is well. */
+/** One phrase for each current problem. Empty if the node is healthy. */
 function problemsOf({ session, ports, members, quarantine }: StatusApiDeps): readonly string[] {
-  const keptOut = quarantine.ids();
+  const quarantined = quarantine.ids();
   const { damaged, corrupted } = ports.store.status();
   return [
     ...(session.phase === "loading" ? ["it is starting"] : []),
     ...(session.phase === "stopping" ? ["it is stopping"] : []),
-    ...(session.isSyncing ? [members.isAlone() ? unjoined : learning] : []),
+    ...(session.isSyncing ? [members.isAlone() ? notJoinedMessage : syncingMessage] : []),
     ...(session.storeProblem === undefined ? [] : [session.storeProblem]),
-    ...(damaged === 0 ? [] : [damageSentence(damaged)]),
+    ...(damaged === 0 ? [] : [damageMessage(damaged)]),
     ...(corrupted ? ["the database reports that it lost records"] : []),
-    ...(keptOut.length === 0 ? [] : [quarantineSentence(keptOut)]),
+    ...(quarantined.length === 0 ? [] : [quarantineMessage(quarantined)]),
   ];
 }
 
-const learning = "it has joined and is learning what the others know";
-const unjoined =
-  "it has reached no node of the cluster that it is to join: address or secret may be wrong";
+const syncingMessage = "it has just joined and is syncing with the cluster";
+const notJoinedMessage =
+  "it has not reached any node of the cluster that it is joining; the address or secret may be wrong";
 
-function damageSentence(damaged: number): string {
+function damageMessage(damaged: number): string {
   return damaged === 1
-    ? "1 record on disk is damaged and was left out"
-    : `${damaged} records on disk are damaged and were left out`;
+    ? "1 record on disk is damaged and was skipped"
+    : `${damaged} records on disk are damaged and were skipped`;
 }
 
-function quarantineSentence([first, ...others]: readonly string[]): string {
+function quarantineMessage([first, ...others]: readonly string[]): string {
   const more = others.length === 0 ? "" : ` and ${others.length} more`;
-  return `it can't handle what others say of task ${first}${more}, and goes on without it: upgrade this node`;
+  return `it cannot process task ${first}${more} from other nodes and is ignoring ${others.length === 0 ? "it" : "them"}; upgrade this node`;
 }
 
-/** Closed tasks are counted by their lists; open ones one by one only where some do not wait. */
+/**
+ * Closed tasks are counted by index bucket size. Open tasks are examined one by one only if some of
+ * them are not WAITING.
+ */
 function countsByState({
   replica,
   picker,
@@ -95,9 +97,9 @@ function countsByState({
   }
   const open = rows.bucket("open");
   const claimed = rows.bucket("claimed");
-  const isPlain = open.length === picker.waiting();
-  if (isPlain && open.length > 0) counts.WAITING = open.length;
-  for (const { record } of isPlain ? claimed : [...open, ...claimed]) {
+  const areAllWaiting = open.length === picker.waiting();
+  if (areAllWaiting && open.length > 0) counts.WAITING = open.length;
+  for (const { record } of areAllWaiting ? claimed : [...open, ...claimed]) {
     if (record === undefined) continue;
     const state = presenter.stateOf(record);
     counts[state] = (counts[state] ?? 0) + 1;

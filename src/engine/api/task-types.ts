@@ -28,23 +28,23 @@ export function createTypeApi(deps: TypeApiDeps): TypeControl {
     return nodes;
   }
 
-  function view(entry: TypeEntry, isHere: boolean): ClusterType {
-    const own = isHere ? { [options.name]: entry.digest } : {};
+  function view(entry: TypeEntry, isLocal: boolean): ClusterType {
+    const own = isLocal ? { [options.name]: entry.digest } : {};
     return { ...entry, nodes: { ...own, ...nodesWith(entry.name) } };
   }
 
-  /** As the first node that has it tells it. @throws NODE_AWAY where it does not answer */
-  async function fromElsewhere(name: string): Promise<ClusterType | undefined> {
-    const holder = members.others().find((id) => digestAt(id, name) !== undefined);
-    if (holder === undefined) return undefined;
-    const { entry } = await callNode(deps, holder, { kind: "type", name }, "type");
+  /** Fetches the type from the first peer that has it. @throws NODE_AWAY if it does not respond */
+  async function fetchFromPeer(name: string): Promise<ClusterType | undefined> {
+    const peer = members.others().find((id) => digestAt(id, name) !== undefined);
+    if (peer === undefined) return undefined;
+    const { entry } = await callNode(deps, peer, { kind: "type", name }, "type");
     return entry === undefined ? undefined : view(entry, false);
   }
 
-  /** Where its node does not answer, what all were told of it: it is there, and loads. */
-  async function summaryOf(name: string): Promise<ClusterType | undefined> {
+  /** If the peer does not respond, falls back to what gossip says: the type exists and is valid. */
+  async function fetchOrSummarize(name: string): Promise<ClusterType | undefined> {
     try {
-      return await fromElsewhere(name);
+      return await fetchFromPeer(name);
     } catch (error) {
       if (!(error instanceof BlanketError && error.code === "NODE_AWAY")) throw error;
       const nodes = nodesWith(name);
@@ -55,23 +55,23 @@ export function createTypeApi(deps: TypeApiDeps): TypeControl {
 
   return {
     async types() {
-      const here = ports.types.all().map((entry) => view(entry, true));
-      const known = new Set(here.map(({ name }) => name));
-      const elsewhere = new Set(
+      const local = ports.types.all().map((entry) => view(entry, true));
+      const known = new Set(local.map(({ name }) => name));
+      const remoteNames = new Set(
         members.others().flatMap((id) => Object.keys(members.find(id)?.member.types ?? {})),
       );
-      const missing = [...elsewhere].filter((name) => !known.has(name));
-      const others = await Promise.all(missing.map(summaryOf));
-      const all = [...here, ...others.filter((entry) => entry !== undefined)];
+      const missing = [...remoteNames].filter((name) => !known.has(name));
+      const others = await Promise.all(missing.map(fetchOrSummarize));
+      const all = [...local, ...others.filter((entry) => entry !== undefined)];
       return all.toSorted((a, b) => (a.name < b.name ? -1 : 1));
     },
     async type(name) {
       const entry = ports.types.lookup(name);
-      const found = entry === undefined ? await fromElsewhere(name) : view(entry, true);
+      const found = entry === undefined ? await fetchFromPeer(name) : view(entry, true);
       if (found !== undefined) return found;
       throw new BlanketError(
         "TYPE_NOT_FOUND",
-        `there is no task type ${name}; \`blanket ls types\` shows all ${ports.types.names().length}.`,
+        `there is no task type ${name}; \`blanket ls types\` lists all ${ports.types.names().length} types.`,
         { type: name },
       );
     },

@@ -44,7 +44,7 @@ interface TaskApiDeps {
 export function createTaskApi(deps: TaskApiDeps): TaskControl {
   const { presenter, taskActions, editor, listing, runs } = deps;
 
-  /** For what changes a task: refused while nothing can be stored. */
+  /** Runs an action that changes a task. It is rejected while the store is unavailable. */
   async function change(idOrPrefix: string, act: (id: TaskId) => Promise<TaskRecord>) {
     assertReady(deps);
     return presenter.show(await act(await deps.lookup.id(idOrPrefix)));
@@ -78,21 +78,21 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     async retry(idOrPrefix, submittedBy, isForced = false) {
       assertReady(deps);
       const found = await deps.lookup.record(idOrPrefix);
-      const isOver = found.decided.value.phase === "CLOSED" || found.forced;
-      const make = async (of: TaskRecord) =>
-        presenter.show((await deps.submitter.retry(of, submittedBy)).record);
-      if (isOver) return make(found);
+      const isFinished = found.decided.value.phase === "CLOSED" || found.forced;
+      const resubmit = async (original: TaskRecord) =>
+        presenter.show((await deps.submitter.retry(original, submittedBy)).record);
+      if (isFinished) return resubmit(found);
       if (!isForced)
-        throw illegal(found, presenter, "has not ended and can't be retried; cancel it first");
+        throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
       // Checked before the task is given up, which cannot be undone.
       assertClusterSupports(deps, found.decided.spec);
-      return taskActions.replace(found.id, make);
+      return taskActions.replace(found.id, resubmit);
     },
     async progress(idOrPrefix, percent, note, attempt) {
       const record = await deps.lookup.record(idOrPrefix);
       if (attempt !== undefined) fence(deps, record, attempt);
       const state = presenter.stateOf(record);
-      // A command may say something before its keeper has said that it runs.
+      // A command can report progress before the keeper has reported its start.
       if (state !== "RUNNING" && !runs.ofTask(record.id).some(isWithKeeper)) {
         throw illegal(record, presenter, `is ${state}; only a running task has progress`);
       }
@@ -106,7 +106,7 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
   };
 }
 
-/** A process of an attempt that is over must not speak for the one that followed. */
+/** Rejects requests from a finished attempt, so that they do not affect the attempt after it. */
 function fence(deps: TaskApiDeps, record: TaskRecord, attempt: number): void {
   if (record.decided.value.n !== attempt) throw notYours(deps, record, attempt);
   if (deps.external.has(record.id, attempt)) {
@@ -114,9 +114,9 @@ function fence(deps: TaskApiDeps, record: TaskRecord, attempt: number): void {
   }
 }
 
-function illegal(record: TaskRecord, presenter: TaskPresenter, why: string): BlanketError {
+function illegal(record: TaskRecord, presenter: TaskPresenter, problem: string): BlanketError {
   const { id } = record;
-  return new BlanketError("TRANSITION_ILLEGAL", `${id} ${why}.`, {
+  return new BlanketError("TRANSITION_ILLEGAL", `${id} ${problem}.`, {
     id,
     state: presenter.stateOf(record),
   });

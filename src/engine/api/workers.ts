@@ -24,17 +24,17 @@ interface WorkerApiDeps {
 }
 
 export function createWorkerApi(deps: WorkerApiDeps): WorkerControl {
-  const { options, members, ports, localWorkers: own } = deps;
+  const { options, members, ports, localWorkers } = deps;
 
   const idOf = (node: string | undefined): NodeId =>
     node === undefined ? options.nodeId : findNode(deps, node);
 
-  /** Of a node that does not answer none are listed: nobody can use them now. */
+  /** Lists no workers for a node that does not respond, because they cannot be used now. */
   async function workersOf(node: NodeId): Promise<readonly WorkerView[]> {
     try {
       return await workersAt(deps, node);
     } catch (error) {
-      ports.log.debug("a node does not tell its workers", { node, error });
+      ports.log.debug("could not list the workers of a peer", { node, error });
       return [];
     }
   }
@@ -42,22 +42,25 @@ export function createWorkerApi(deps: WorkerApiDeps): WorkerControl {
   async function all(): Promise<readonly WorkerView[]> {
     assertLoaded(deps);
     const others = await Promise.all(members.others().map(workersOf));
-    return [...own.list(), ...others.flat()];
+    return [...localWorkers.list(), ...others.flat()];
   }
 
   async function find(idOrPrefix: string): Promise<WorkerView> {
     return findWorker(await all(), idOrPrefix);
   }
 
-  async function change(idOrPrefix: string, how: "stop" | "pause" | "resume"): Promise<WorkerView> {
-    // Own ones are found without asking anybody, and go on being handled when nobody answers.
-    if (own.list().some(({ id }) => id === idOrPrefix) || members.isAlone()) {
-      return own[how](idOrPrefix);
+  async function change(
+    idOrPrefix: string,
+    action: "stop" | "pause" | "resume",
+  ): Promise<WorkerView> {
+    // Local workers need no RPC, so they can be managed even if no peer responds.
+    if (localWorkers.list().some(({ id }) => id === idOrPrefix) || members.isAlone()) {
+      return localWorkers[action](idOrPrefix);
     }
     const { id, node } = await find(idOrPrefix);
-    if (node === options.name) return own[how](id);
-    const question = { kind: "change-worker", id, change: how } as const;
-    const { workers } = await callNode(deps, findNode(deps, node), question, "workers");
+    if (node === options.name) return localWorkers[action](id);
+    const request = { kind: "change-worker", id, change: action } as const;
+    const { workers } = await callNode(deps, findNode(deps, node), request, "workers");
     return findWorker(workers, id);
   }
 
@@ -68,29 +71,29 @@ export function createWorkerApi(deps: WorkerApiDeps): WorkerControl {
     async addWorkers(tags, count, node) {
       const id = idOf(node);
       return id === options.nodeId
-        ? own.add(tags, count, "added")
+        ? localWorkers.add(tags, count, "added")
         : addWorkersAt(deps, id, { tags, count });
     },
     async attachWorkers(tags, count, hold, node) {
       const id = idOf(node);
-      const wanted = { tags, count };
+      const requested = { tags, count };
       return id === options.nodeId
-        ? attachWorkers(deps, wanted, hold.signal)
-        : holdWorkers(deps, id, wanted, hold);
+        ? attachWorkers(deps, requested, hold.signal)
+        : holdWorkers(deps, id, requested, hold);
     },
     stopWorker: (idOrPrefix) => change(idOrPrefix, "stop"),
     pauseWorker: (idOrPrefix) => change(idOrPrefix, "pause"),
     resumeWorker: (idOrPrefix) => change(idOrPrefix, "resume"),
     restartWorker: (idOrPrefix) =>
       change(idOrPrefix, "resume").catch((error: unknown) => {
-        if (takesTasksAlready(error)) return find(idOrPrefix);
+        if (isAlreadyActive(error)) return find(idOrPrefix);
         throw error;
       }),
   };
 }
 
-/** Told by the refusal to resume it, which nodes of every version give. */
-function takesTasksAlready(error: unknown): boolean {
+/** Detects an already active worker from the error of `resume`, which all versions return. */
+function isAlreadyActive(error: unknown): boolean {
   if (!(error instanceof BlanketError)) return false;
   return error.code === "TRANSITION_ILLEGAL" && error.details["state"] !== "stopping";
 }

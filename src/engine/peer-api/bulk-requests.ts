@@ -14,15 +14,15 @@ interface BulkRequestsDeps {
   readonly localWorkers: LocalWorkers;
 }
 
-/** Gives other nodes the bytes of results and uploads that are here, and workers to hold. */
+/** Serves bulk streams to other nodes: result files, uploads and worker attachments. */
 export function createBulkHandler(deps: BulkRequestsDeps): BulkHandler {
   const { files } = deps.ports;
-  const giveWorkers = createWorkerGiver(deps);
+  const serveWorkers = createWorkerGiver(deps);
   return async (from, head, signal) => {
     const request = readBulkRequest(head);
     if (request === undefined) return absent;
     if (request.kind === "workers") {
-      return { head: bytes, body: giveWorkers(from, request, signal) };
+      return { head: bytes, body: serveWorkers(from, request, signal) };
     }
     if (request.kind === "blob") {
       const { sha256 } = request;

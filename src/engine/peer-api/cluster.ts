@@ -93,11 +93,12 @@ export function createCluster(deps: ClusterDeps): Cluster {
   };
 }
 
-/** Where the connection still stands, its size is why an answer can't be sent. */
+/** Sent if a response cannot be sent. If the connection is still up, its size was the cause. */
 const tooLarge: RpcResponse = {
   kind: "refused",
   code: "PEER_UNREACHABLE",
-  message: "the other node's answer is too large to come here; ask that node itself.",
+  message:
+    "the other node's response is too large to forward; send the request to that node directly.",
   details: {},
 };
 
@@ -108,10 +109,10 @@ function createListener(deps: ClusterDeps): NetworkListener {
 
   async function respond(from: NodeId, call: number, request: RpcRequest): Promise<void> {
     const connection = connections.get(from);
-    const answer = await deps.handleRequest(from, request);
+    const response = await deps.handleRequest(from, request);
     // The peer may have restarted since, and reused the call number.
     if (connections.get(from) !== connection) return;
-    const isSent = ports.network.send(from, { kind: "answer", call, answer });
+    const isSent = ports.network.send(from, { kind: "answer", call, answer: response });
     if (!isSent) ports.network.send(from, { kind: "answer", call, answer: tooLarge });
   }
 

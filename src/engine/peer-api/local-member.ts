@@ -17,13 +17,15 @@ interface LocalMemberDeps {
   readonly workers: Workers;
 }
 
-/** What this node tells of itself: to all when it changes, and to whoever it talks to. */
+/**
+ * This node's description of itself. Facts are gossiped when they change; vitals go with probes.
+ */
 export interface LocalMember {
   facts(): MemberFacts;
   vitals(): Vitals;
 }
 
-/** `lastEvent` is the number of the last event that was told. */
+/** `lastEvent` returns the number of the last event that this node emitted. */
 export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number): LocalMember {
   const { options, ports, session, workers, trie } = deps;
   return {
@@ -40,7 +42,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         groups: firstThatFit(groups, limits.memberGroupsBytesMax),
         types: Object.fromEntries(types.map(({ name, digest }) => [name, digest])),
         cordoned: isCordoned,
-        // Until REST listens nothing can be started.
+        // Tasks cannot start until the REST API is listening.
         syncing: isSyncing || served === undefined,
         results: options.resultsDirectory,
         storeless: storeProblem !== undefined,

@@ -23,42 +23,45 @@ interface NodeRequestsDeps {
   readonly localStatus: LocalStatus;
 }
 
+/**
+ * Handles requests that only this node can serve. Errors become `refused` responses, which the
+ * calling node passes on to its user.
+ */
 export type NodeRequestHandler = (from: NodeId, request: NodeRequest) => Promise<RpcResponse>;
 
 export function createNodeRequestHandler(deps: NodeRequestsDeps): NodeRequestHandler {
   return (from, request) => handleNodeRequest(deps, from, request);
 }
 
-/** Answers what only this node can tell; its refusals are for the user of the node that asks. */
 async function handleNodeRequest(
   deps: NodeRequestsDeps,
   from: NodeId,
-  question: NodeRequest,
+  request: NodeRequest,
 ): Promise<RpcResponse> {
   try {
-    return await answer(deps, from, question);
+    return await dispatch(deps, from, request);
   } catch (error) {
     return refusalOf(error);
   }
 }
 
-/** An error that is for the user of the node that asks; others are thrown again. */
+/** Converts a BlanketError into a response for the calling node's user. Rethrows other errors. */
 export function refusalOf(error: unknown): Extract<RpcResponse, { kind: "refused" }> {
   if (!(error instanceof BlanketError)) throw error;
   const { code, message, details } = error;
   return { kind: "refused", code, message, details };
 }
 
-async function answer(
+async function dispatch(
   deps: NodeRequestsDeps,
   from: NodeId,
-  question: NodeRequest,
+  request: NodeRequest,
 ): Promise<RpcResponse> {
-  const { localWorkers: workers } = deps;
+  const { localWorkers } = deps;
   const { files, types } = deps.ports;
-  switch (question.kind) {
+  switch (request.kind) {
     case "log": {
-      const { id, stream, attempt, offset, bytesMax } = question;
+      const { id, stream, attempt, offset, bytesMax } = request;
       const sizeBytes = await files.logSize(id, stream, attempt);
       const bytes =
         bytesMax === 0
@@ -68,37 +71,39 @@ async function answer(
       return { kind: "log", sizeBytes, bytes, ...(hole === undefined ? {} : { hole }) };
     }
     case "results":
-      return results(files, question);
+      return resultsResponse(files, request);
     case "hold":
-      return hold(deps, from, question);
+      return storeBlobs(deps, from, request);
     case "check":
       return {
         kind: "spec",
-        spec: specOf(deps, question.submission, question.submittedBy),
+        spec: specOf(deps, request.submission, request.submittedBy),
       };
     case "type": {
-      const found = types.lookup(question.name);
+      const found = types.lookup(request.name);
       if (found === undefined) return { kind: "type" };
       const { type: _type, ...entry } = found;
       return { kind: "type", entry };
     }
     case "workers":
-      return workersOf(workers.list().slice(question.skip));
+      return workersResponse(localWorkers.list().slice(request.skip));
     case "add-workers":
       assertReady(deps);
-      return workersOf(await workers.add(question.tags, question.count, question.workerKind));
+      return workersResponse(
+        await localWorkers.add(request.tags, request.count, request.workerKind),
+      );
     case "change-worker":
       assertReady(deps);
-      return { kind: "workers", workers: [await workers[question.change](question.id)] };
+      return { kind: "workers", workers: [await localWorkers[request.change](request.id)] };
     case "checkpoint":
-      return { kind: "records", records: [fitToFrame(await deps.checkpoints.store(question))] };
+      return { kind: "records", records: [fitToFrame(await deps.checkpoints.store(request))] };
     case "cordon":
-      await deps.localStatus.cordon(question.isCordoned);
+      await deps.localStatus.cordon(request.isCordoned);
       return { kind: "done" };
   }
 }
 
-async function results(
+async function resultsResponse(
   files: Files,
   { id, path, attempt, isMeasured }: Extract<NodeRequest, { kind: "results" }>,
 ): Promise<RpcResponse> {
@@ -120,12 +125,12 @@ function listingOf(found: Listing): Listing {
   return entries === found.entries ? found : { ...found, entries, isCut: true };
 }
 
-function workersOf(all: readonly WorkerView[]): RpcResponse {
+function workersResponse(all: readonly WorkerView[]): RpcResponse {
   const workers = firstThatFit(all);
   return { kind: "workers", workers, ...(workers === all ? {} : { isCut: true }) };
 }
 
-async function hold(
+async function storeBlobs(
   deps: NodeRequestsDeps,
   from: NodeId,
   { files }: Extract<NodeRequest, { kind: "hold" }>,

@@ -15,21 +15,21 @@ interface OnRemoteChangeDeps {
 }
 
 /**
- * Does here what another node's word about a task asks for: it may be claimed now, or no longer;
- * and what runs here may have been stopped, removed, or followed by another attempt elsewhere.
+ * Reacts to a task update from another node. The task may have become claimable or stopped being
+ * so, and a local attempt may have been cancelled, removed or superseded by an attempt elsewhere.
  */
 export function onRemoteChange(deps: OnRemoteChangeDeps): (record: TaskRecord) => void {
   const { ports, picker, runs } = deps;
 
-  function end(run: Run, record: TaskRecord): void {
-    const stop = stopFor(deps, run, record);
+  function stopIfNeeded(run: Run, record: TaskRecord): void {
+    const stop = stopActionFor(deps, run, record);
     if (stop === "kill") ports.runner.stop(run.id, run.attempt, 0);
     else if (stop === "term") runs.stop(run.id, run.attempt);
   }
 
   return (record) => {
-    for (const run of runs.ofTask(record.id)) end(run, record);
-    // Also where it stays open: an edit may have changed what it needs.
+    for (const run of runs.ofTask(record.id)) stopIfNeeded(run, record);
+    // Requeue even a task that stays open, because an edit may have changed its requirements.
     picker.withdraw(record.id);
     if (record.decided.value.phase === "OPEN" && !record.removed) picker.reconsider(record.id);
     if (record.removed) void removeFiles(deps, record.id);
@@ -37,8 +37,8 @@ export function onRemoteChange(deps: OnRemoteChangeDeps): (record: TaskRecord) =
 }
 
 /**
- * Ends what was cancelled elsewhere, though that can't be stored here: what runs may be what fills
- * the disk.
+ * Stops local attempts that were cancelled on another node, even though the cancellation cannot be
+ * stored here. The running task may be the one that is filling the disk.
  */
 export function endCancelled({ replica, options, runs }: OnRemoteChangeDeps): void {
   for (const { id, attempt } of runs.all()) {
@@ -49,10 +49,10 @@ export function endCancelled({ replica, options, runs }: OnRemoteChangeDeps): vo
 }
 
 /**
- * An attempt that another one follows is killed at once: its lease is over. One that was given up
- * as lost or skipped goes on, and its true end is told late.
+ * A superseded attempt is killed at once, because its lease has expired. An attempt that was given
+ * up as lost or skipped keeps running, and reports a late outcome.
  */
-function stopFor(
+function stopActionFor(
   { options }: OnRemoteChangeDeps,
   { attempt }: Run,
   { decided, removed }: TaskRecord,

@@ -43,29 +43,29 @@ interface TaskRequestsDeps {
   readonly handleNodeRequest: NodeRequestHandler;
 }
 
+/**
+ * Handles all RPCs from other nodes. Responds with `busy` while the store is unavailable, so that
+ * the caller retries or tries another node.
+ */
 export type RequestHandler = (from: NodeId, request: RpcRequest) => Promise<RpcResponse>;
 
 export function createRequestHandler(deps: TaskRequestsDeps): RequestHandler {
   return (from, request) => respond(deps, from, request);
 }
 
-/**
- * Answers what other nodes ask: as a voter, and as one that holds the same tasks. `busy` while
- * nothing can be stored or read: the asker turns to others, or asks again.
- */
 async function respond(
   deps: TaskRequestsDeps,
   from: NodeId,
-  question: RpcRequest,
+  request: RpcRequest,
 ): Promise<RpcResponse> {
   if (!canSettle(deps.session)) return { kind: "busy" };
   try {
-    return isForNode(question)
-      ? await deps.handleNodeRequest(from, question)
-      : await handleTaskRequest(deps, from, question);
+    return isNodeRequest(request)
+      ? await deps.handleNodeRequest(from, request)
+      : await handleTaskRequest(deps, from, request);
   } catch (error) {
     const { log } = deps.ports;
-    log.warn("a question could not be answered", { from, reason: errorMessage(error) });
+    log.warn("could not handle a request from a peer", { from, reason: errorMessage(error) });
     return { kind: "busy" };
   }
 }
@@ -83,93 +83,94 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   cordon: true,
 };
 
-function isForNode(question: RpcRequest): question is NodeRequest {
-  return Object.hasOwn(nodeRequestKinds, question.kind);
+function isNodeRequest(request: RpcRequest): request is NodeRequest {
+  return Object.hasOwn(nodeRequestKinds, request.kind);
 }
 
 async function handleTaskRequest(
   deps: TaskRequestsDeps,
   from: NodeId,
-  question: TaskRequest,
+  request: TaskRequest,
 ): Promise<RpcResponse> {
   const { votes, leases, trie, replica } = deps;
-  switch (question.kind) {
+  switch (request.kind) {
     case "register": {
-      // The proposer then turns to other voters.
-      if (!supports(question.draft?.decided.spec ?? {}, deps.options.features))
+      // `busy` makes the proposer try other voters.
+      if (!supports(request.draft?.decided.spec ?? {}, deps.options.features))
         return { kind: "busy" };
-      const known = await keyedTask(deps, question.draft);
+      const known = await keyedTask(deps, request.draft);
       if (known !== undefined) return { kind: "records", records: [known] };
-      const reply = await votes.answer(question.request, question.draft);
+      const reply = await votes.answer(request.request, request.draft);
       return { kind: "register", reply };
     }
     case "commit": {
-      const drafts = question.ids.map((id) => votes.drafts.get(id));
+      const drafts = request.ids.map((id) => votes.drafts.get(id));
       await deps.merger.merge(drafts.filter((draft) => draft !== undefined));
-      return { kind: "stored", ids: question.ids.filter((id) => isHere(deps, id)), gone: [] };
+      return { kind: "stored", ids: request.ids.filter((id) => isStored(deps, id)), gone: [] };
     }
     case "abandon":
-      await dropDraft(deps, from, question);
+      await dropDraft(deps, from, request);
       return { kind: "done" };
     case "store":
-      return { kind: "stored", ...(await deps.merger.mergeWithoutWaiting(question.records)) };
+      return { kind: "stored", ...(await deps.merger.mergeWithoutWaiting(request.records)) };
     case "fetch": {
-      // What is over for all others is nothing to them, and could be very many.
-      const ids = question.ids.filter((id) => !deps.collector.isArchiveRetryPending(id));
+      // Skip expired tasks that could not be archived: peers do not need them, and they pile up.
+      const ids = request.ids.filter((id) => !deps.collector.isArchiveRetryPending(id));
       return { kind: "records", records: await readFrame(deps, ids) };
     }
     case "draft": {
-      const draft = votes.drafts.get(question.id);
+      const draft = votes.drafts.get(request.id);
       return { kind: "records", records: draft === undefined ? [] : [draft] };
     }
     case "find": {
-      const ids = replica.rows.byPrefix(question.prefix, foundMax);
+      const ids = replica.rows.byPrefix(request.prefix, prefixMatchesMax);
       return { kind: "records", records: await readFrame(deps, ids) };
     }
     case "compare":
-      return { kind: "branches", branches: answerComparison(trie, question.prefixes) };
+      return { kind: "branches", branches: answerComparison(trie, request.prefixes) };
     case "seal":
-      return answerSeal(deps, question);
+      return answerSeal(deps, request);
     case "lease":
-      return { kind: "lapsed", runs: leases.grant(from, question.runs) };
+      return { kind: "lapsed", runs: leases.grant(from, request.runs) };
     case "learn-tokens":
-      await deps.tokens.merge(question.tokens);
+      await deps.tokens.merge(request.tokens);
       return { kind: "done" };
     case "tokens":
-      return { kind: "tokens", tokens: tokensAfter(deps, question.after) };
+      return { kind: "tokens", tokens: tokensAfter(deps, request.after) };
   }
 }
 
-/** Enough to tell that a beginning of an id is ambiguous. */
-const foundMax = 3;
+/** Enough matches to show that an id prefix is ambiguous. */
+const prefixMatchesMax = 3;
 
-function isHere({ replica }: TaskRequestsDeps, id: TaskId): boolean {
+function isStored({ replica }: TaskRequestsDeps, id: TaskId): boolean {
   return replica.rows.get(id) !== undefined || replica.removed.has(id);
 }
 
-/** The task of a key, where it is known here: then there is nothing to decide about. */
+/** The existing task for the draft's key, if this node has it. No vote is needed in that case. */
 async function keyedTask(
   deps: TaskRequestsDeps,
   draft: TaskRecord | undefined,
 ): Promise<TaskRecord | undefined> {
   if (draft?.decided.spec.key === undefined) return undefined;
   await deps.expiredKeys.dropPredecessor(draft);
-  // A submission that waits for the key here, perhaps since a moment ago, is not its task.
+  // A pending submission is not the key's task. Check now: one may have been added during the
+  // await.
   return deps.pendingSubmissions.has(draft.id) ? undefined : deps.replica.fetch(draft.id);
 }
 
-/** Few: of what is read and does not fit, all is read again. */
-const readAtOnce = 8;
+/** Kept small, because records that do not fit in the frame are read again for the next request. */
+const readBatchSize = 8;
 
-/** What is here of these tasks, until a frame is full: the asker asks again for the others. */
+/** Reads the local records for `ids` until a frame is full. The caller requests the rest again. */
 async function readFrame(
   deps: TaskRequestsDeps,
   ids: readonly TaskId[],
 ): Promise<readonly TaskRecord[]> {
   const fits = createFrameMeasure();
   const records: TaskRecord[] = [];
-  for (let next = 0; next < ids.length; next += readAtOnce) {
-    const read = await readRecords(deps, ids.slice(next, next + readAtOnce));
+  for (let next = 0; next < ids.length; next += readBatchSize) {
+    const read = await readRecords(deps, ids.slice(next, next + readBatchSize));
     for (const record of read.map(fitToFrame)) {
       if (!fits(record)) return records;
       records.push(record);

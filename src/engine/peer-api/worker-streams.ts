@@ -21,103 +21,103 @@ interface WorkerStreamsDeps {
   readonly localWorkers: LocalWorkers;
 }
 
-/** The first line of the stream; the others are empty, and say that it lives. */
+/** The first line of the stream. All later lines are empty heartbeats. */
 type FirstLine = Extract<RpcResponse, { kind: "workers" | "refused" }>;
 
-/** A stream by which nothing comes for two minutes may be taken for dead. */
+/** A stream that is idle for two minutes may be treated as dead. */
 const heartbeatMs = 5_000;
-/** Commands of one other node that hold workers here: files need streams between the two, too. */
-const holdsMax = 16;
+/** Attachment streams allowed per peer. File transfers need streams on the same connection. */
+const attachmentsMax = 16;
 const encoder = new TextEncoder();
 
 /**
- * Adds workers to another node, which has them for as long as a stream between the two lives: they
- * end with `hold`, and whatever else ends the stream aborts it.
- * @throws NODE_AWAY, PEER_UNREACHABLE, and what the node refuses
+ * Attaches workers to another node for the lifetime of a stream. Aborting `hold` closes the stream
+ * and removes the workers. If the stream ends for any other reason, `hold` is aborted.
+ * @throws NODE_AWAY, PEER_UNREACHABLE, or the error that the other node returns
  */
 export async function holdWorkers(
   deps: WorkerStreamsDeps,
   node: NodeId,
-  wanted: WantedWorkers,
+  requested: WantedWorkers,
   hold: WorkerHold,
 ): Promise<readonly WorkerView[]> {
   const { ports, members } = deps;
-  const letGo = (): void => hold.abort();
+  const release = (): void => hold.abort();
   try {
     if (!members.isAlive(node)) throw nodeAway(deps, node, true);
-    const request: BulkRequest = { kind: "workers", ...wanted };
+    const request: BulkRequest = { kind: "workers", ...requested };
     const { head, body } = await ports.network.request(node, request, hold.signal);
     if (head !== ("bytes" satisfies BulkAnswer)) throw tooOld(members.nameOf(node));
-    const pieces = body[Symbol.asyncIterator]();
-    const answer = await firstLine(pieces);
-    if (answer === undefined) throw nodeAway(deps, node, true);
-    if (answer.kind === "refused") {
-      throw new BlanketError(answer.code, answer.message, answer.details);
+    const chunks = body[Symbol.asyncIterator]();
+    const response = await firstLine(chunks);
+    if (response === undefined) throw nodeAway(deps, node, true);
+    if (response.kind === "refused") {
+      throw new BlanketError(response.code, response.message, response.details);
     }
-    untilEnd(pieces).then(letGo, letGo);
-    return answer.workers;
+    drain(chunks).then(release, release);
+    return response.workers;
   } catch (error) {
-    letGo();
+    release();
     throw error;
   }
 }
 
-/** The other end of it: gives workers of this node to another one, until `signal` aborts. */
+/** The serving side of `holdWorkers`: attaches local workers for a peer until `signal` aborts. */
 export type GiveWorkers = (
   to: NodeId,
-  wanted: WantedWorkers,
+  requested: WantedWorkers,
   signal: AbortSignal,
 ) => AsyncIterable<Uint8Array>;
 
 export function createWorkerGiver(deps: WorkerStreamsDeps): GiveWorkers {
-  const holders = new Map<AbortSignal, NodeId>();
+  const peerByStream = new Map<AbortSignal, NodeId>();
 
   async function attach(
     to: NodeId,
-    wanted: WantedWorkers,
+    requested: WantedWorkers,
     signal: AbortSignal,
   ): Promise<readonly WorkerView[]> {
-    const holds = [...holders.values()].filter((holder) => holder === to);
-    if (holds.length >= holdsMax) throw tooMany(deps, to);
-    if (!signal.aborted) holders.set(signal, to);
-    signal.addEventListener("abort", () => holders.delete(signal), { once: true });
-    return attachWorkers(deps, wanted, signal);
+    const attachments = [...peerByStream.values()].filter((peer) => peer === to);
+    if (attachments.length >= attachmentsMax) throw tooMany(deps, to);
+    if (!signal.aborted) peerByStream.set(signal, to);
+    signal.addEventListener("abort", () => peerByStream.delete(signal), { once: true });
+    return attachWorkers(deps, requested, signal);
   }
 
-  return async function* give(to, wanted, signal) {
-    const answer: FirstLine = await attach(to, wanted, signal).then(
+  return async function* serve(to, requested, signal) {
+    const response: FirstLine = await attach(to, requested, signal).then(
       (added) => ({ kind: "workers", workers: added }),
       refusalOf,
     );
-    yield encoder.encode(`${JSON.stringify(answer)}\n`);
-    while (answer.kind === "workers" && !signal.aborted) {
+    yield encoder.encode(`${JSON.stringify(response)}\n`);
+    while (response.kind === "workers" && !signal.aborted) {
       await sleep(deps.ports.clock, heartbeatMs);
       yield encoder.encode("\n");
     }
   };
 }
 
-/** Undefined where the stream ends before. */
-async function firstLine(pieces: AsyncIterator<Uint8Array>): Promise<FirstLine | undefined> {
+/** Undefined if the stream ends before the first line is complete. */
+async function firstLine(chunks: AsyncIterator<Uint8Array>): Promise<FirstLine | undefined> {
   const decoder = new TextDecoder();
   let text = "";
   while (!text.includes("\n")) {
-    const { done, value } = await pieces.next();
+    const { done, value } = await chunks.next();
     if (done === true) return undefined;
     text += decoder.decode(value, { stream: true });
   }
   return JSON.parse(text) as FirstLine;
 }
 
-async function untilEnd(pieces: AsyncIterator<Uint8Array>): Promise<void> {
-  while ((await pieces.next()).done !== true) continue;
+async function drain(chunks: AsyncIterator<Uint8Array>): Promise<void> {
+  while ((await chunks.next()).done !== true) continue;
 }
 
-function tooMany({ options, members }: WorkerStreamsDeps, holder: NodeId): BlanketError {
+function tooMany({ options, members }: WorkerStreamsDeps, peer: NodeId): BlanketError {
   const { name } = options;
   return new BlanketError(
     "QUEUE_FULL",
-    `${holdsMax} commands hold workers of ${name} by way of ${members.nameOf(holder)}, and no more may; ask ${name} itself, or for more workers with one command.`,
+    `${name} has reached its limit of ${attachmentsMax} worker commands attached through ${members.nameOf(peer)}; connect to ${name} directly, or start more workers per command.`,
     { node: name },
   );
 }
@@ -125,7 +125,7 @@ function tooMany({ options, members }: WorkerStreamsDeps, holder: NodeId): Blank
 function tooOld(node: string): BlanketError {
   return new BlanketError(
     "NODE_AWAY",
-    `${node} runs an earlier version of Blanket, which gives its workers to no other node; update it, or ask ${node} itself.`,
+    `${node} runs an older version of Blanket that cannot attach workers through another node; upgrade it, or connect to ${node} directly.`,
     { node },
   );
 }

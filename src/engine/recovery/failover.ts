@@ -33,36 +33,35 @@ interface FailoverDeps {
 }
 
 /**
- * Looks after tasks whose owner or voters are gone: what may run again runs again, what may be
- * skipped is skipped, and voters that stay away are replaced (PROTOCOL sections 7 and 9).
+ * Handles tasks whose owner or voters are unreachable: applies `on_lost`, and replaces voters that
+ * do not return. See "Lost nodes" and "Changing voters" in docs/protocol.md.
  */
 export type Failover = Loop;
 
-const lookEveryMs = 2_000;
-/** How long a voter is dead before it is replaced. */
-const voterAwayMs = 60_000;
-/** Each voter waits so much longer than the one before it: one proposer is enough. */
-const rankWaitMs = 5_000;
-/** Changes under way at once: healing must not become a storm. */
+const tickEveryMs = 2_000;
+const replaceVoterAfterMs = 60_000;
+/** Extra delay per voter rank, so that normally only one voter proposes a change. */
+const rankDelayMs = 5_000;
+/** Limits concurrent changes, so that recovery does not overload the cluster. */
 const changesMax = 100;
-/** Of these, moves: they may wait long for files, and lost tasks must not wait for them. */
+/** How many of those may be moves. Moves can wait long for files and must not block lost tasks. */
 const movesMax = 50;
 
-/** Tasks looked at in one look: the next one goes on from there. */
-const tasksMax = 5_000;
+/** The next tick continues where the previous one stopped. */
+const tasksPerTickMax = 5_000;
 
 interface State {
   readonly deps: FailoverDeps;
-  /** Those that a change is under way for. */
+  /** Tasks with a change in flight. */
   readonly busy: Set<TaskId>;
   moves: number;
-  /** What is left of this round through all tasks. */
-  rest: Iterator<LiveTask>;
+  /** Position in the current pass over all live tasks. */
+  cursor: Iterator<LiveTask>;
 }
 
 export function createFailover(deps: FailoverDeps): Failover {
-  const state: State = { deps, busy: new Set(), moves: 0, rest: [].values() };
-  return createPeriodic(deps.ports.clock, lookEveryMs, () => tick(state));
+  const state: State = { deps, busy: new Set(), moves: 0, cursor: [].values() };
+  return createPeriodic(deps.ports.clock, tickEveryMs, () => tick(state));
 }
 
 type Move = Extract<Command, { kind: "move" }>;
@@ -72,41 +71,41 @@ function tick(state: State): void {
   const { session, replica, ports, picker, draftResolver, keySpaceRepair } = deps;
   if (session.phase !== "ready" || !session.isRecovered) return;
   const warn = (error: unknown): void =>
-    ports.log.warn("a task could not be looked after", { reason: errorMessage(error) });
+    ports.log.warn("failover step failed", { reason: errorMessage(error) });
   draftResolver.tick().catch(warn);
   keySpaceRepair.tick();
-  for (let count = 0; count < tasksMax && busy.size < changesMax; count += 1) {
-    const { value: task, done } = state.rest.next();
+  for (let count = 0; count < tasksPerTickMax && busy.size < changesMax; count += 1) {
+    const { value: task, done } = state.cursor.next();
     if (done === true) {
-      state.rest = replica.liveTasks()[Symbol.iterator]();
+      state.cursor = replica.liveTasks()[Symbol.iterator]();
       return;
     }
     if (task.published === undefined || busy.has(task.id) || !traitsOf(task.working).failsOver)
       continue;
-    const care = careFor(state, task);
-    if (care === undefined) continue;
+    const repair = startRepair(state, task);
+    if (repair === undefined) continue;
     busy.add(task.id);
-    care
+    repair
       .then(() => picker.reconsider(task.id))
       .catch(warn)
       .finally(() => busy.delete(task.id));
   }
 }
 
-function careFor(state: State, task: LiveTask): Promise<unknown> | undefined {
+function startRepair(state: State, task: LiveTask): Promise<unknown> | undefined {
   const { deps } = state;
   const { value } = task.working.decided;
   const isOwn = isClaimedBy(value, deps.options.nodeId);
   if (isOwn && !deps.runs.has(task.id, value.n)) return releaseOrphan(deps, task);
   const command = commandFor(deps, task);
   if (command === undefined) return undefined;
-  if (command.kind === "move") return moveInTurn(state, task, command);
+  if (command.kind === "move") return startMove(state, task, command);
   return value.phase === "CLAIMED"
     ? decideAfterClaim(deps, task, { command })
     : deps.decisions.decide(task, { command });
 }
 
-function moveInTurn(state: State, task: LiveTask, command: Move): Promise<void> | undefined {
+function startMove(state: State, task: LiveTask, command: Move): Promise<void> | undefined {
   if (state.moves >= movesMax) return undefined;
   state.moves += 1;
   return moveTo(state.deps, task, command).finally(() => {
@@ -116,7 +115,8 @@ function moveInTurn(state: State, task: LiveTask, command: Move): Promise<void> 
 
 async function moveTo(deps: FailoverDeps, task: LiveTask, command: Move): Promise<void> {
   if (!(await seedVoters(deps, task, command.to))) return;
-  // Meanwhile it may have been claimed, and run without the lease that three voters want.
+  // The task may have been claimed meanwhile, and be running without the lease that three voters
+  // need.
   if (deps.decisions.isBusy(task.id) || commandFor(deps, task)?.kind !== "move") return;
   await deps.decisions.decide(task, { command });
 }
@@ -128,19 +128,19 @@ function commandFor(deps: FailoverDeps, { working }: LiveTask): Command | undefi
   if (!supports(working.decided.spec, options.features)) return undefined;
   if (members.whyUndecided(voters) !== undefined) return undefined;
   if (working.forced) return closingCommand(deps, working);
-  const patienceMs = ownRank(deps, voters) * rankWaitMs;
-  const afterOwner = lostOwnerCommand(deps, working, patienceMs);
-  if (afterOwner !== undefined) return afterOwner;
-  const to = betterVoters(deps, working, patienceMs);
+  const delayMs = ownRank(deps, voters) * rankDelayMs;
+  const ownerCommand = lostOwnerCommand(deps, working, delayMs);
+  if (ownerCommand !== undefined) return ownerCommand;
+  const to = replacementVoters(deps, working, delayMs);
   return to === undefined ? undefined : { kind: "move", to };
 }
 
-/** The place of this node, itself a voter, among the voters that are there. */
+/** This node's index among the live voters. It must be a voter itself. */
 function ownRank({ members, options }: FailoverDeps, voters: readonly NodeId[]): number {
   return voters.filter((voter) => members.isAlive(voter)).indexOf(options.nodeId);
 }
 
-/** What an operator gave up while nothing could be decided is closed once that can be. */
+/** Closes the register of a task that an operator gave up while there was no quorum. */
 function closingCommand({ ports }: FailoverDeps, { decided }: TaskRecord): Command | undefined {
   const { value } = decided;
   const at = ports.clock.now();
@@ -153,40 +153,44 @@ function closingCommand({ ports }: FailoverDeps, { decided }: TaskRecord): Comma
 function lostOwnerCommand(
   { members, ports }: FailoverDeps,
   { decided }: TaskRecord,
-  patienceMs: number,
+  delayMs: number,
 ): Command | undefined {
   const { value, spec } = decided;
   if (value.phase !== "CLAIMED") return undefined;
-  // Nobody waits for a node that was removed for good, but for its leases, which voters see to.
+  // A permanently removed owner cannot return, so skip the wait. The voters still enforce its
+  // leases.
   const isRetired = members.isRetired(value.owner);
   if (spec.onLost === "hold" && !isRetired) return undefined;
   const awayMs = members.awayMs(value.owner);
-  if (awayMs === undefined || awayMs < (isRetired ? 0 : ownerAwayMs) + patienceMs) return undefined;
+  if (awayMs === undefined || awayMs < (isRetired ? 0 : ownerAwayMs) + delayMs) return undefined;
   const { n } = value;
   const at = ports.clock.now();
-  const reason = `${members.nameOf(value.owner)} went away while it ran there`;
+  const reason = `${members.nameOf(value.owner)} became unreachable while running it`;
   const outcome = { kind: "lost", at, reason } as const;
   if (spec.onLost === "rerun") return { kind: "retry", n, outcome };
   return { kind: "giveup", n, why: spec.onLost === "skip" ? "skipped" : "lost", outcome };
 }
 
 /**
- * Three voters where there were fewer, or others in the place of one that stays away; undefined
- * where the task is well off as it is, or nobody better is there.
+ * New voters for a task that has fewer than three, or one that has been unreachable for too long.
+ * Undefined if the current voters are fine or too few nodes are fit.
  */
-function betterVoters(
+function replacementVoters(
   { members }: FailoverDeps,
   record: TaskRecord,
-  patienceMs: number,
+  delayMs: number,
 ): readonly NodeId[] | undefined {
   const voters = votersOf(record);
   const { value, spec } = record.decided;
-  // It runs without a lease, since nobody else could let another attempt follow.
+  // This attempt has no lease, because no other node can allow the next one. A move would change
+  // that.
   const isUnleased = voters.length === 1 && value.phase === "CLAIMED" && spec.onLost === "rerun";
   if (isUnleased && voters[0] === value.owner) return undefined;
-  const gone = voters.filter((voter) => (members.awayMs(voter) ?? 0) >= voterAwayMs + patienceMs);
-  const isWell = voters.length >= 3 && gone.length === 0;
-  if (isWell) return undefined;
-  const to = members.votersFor(record.id, spec, new Set(gone));
+  const unreachable = voters.filter(
+    (voter) => (members.awayMs(voter) ?? 0) >= replaceVoterAfterMs + delayMs,
+  );
+  const isHealthy = voters.length >= 3 && unreachable.length === 0;
+  if (isHealthy) return undefined;
+  const to = members.votersFor(record.id, spec, new Set(unreachable));
   return to.length < 3 ? undefined : to;
 }

@@ -21,36 +21,35 @@ interface HandoffDeps {
   readonly runs: Runs;
 }
 
-/** A node that stops keeps nobody waiting longer: what is left then waits until it is back. */
-const handOverMsMax = 2_000;
-const lookEveryMs = 20;
-/** Tasks handed over at a time. */
-const atOnce = 50;
+/** Limits how long the handoff delays shutdown. Remaining tasks wait until this node returns. */
+const handoffMsMax = 2_000;
+const pollEveryMs = 20;
+const concurrency = 50;
 
 /**
- * Before this node says goodbye: what it has claimed and not started is given back, and waiting
- * tasks that it alone decides about are left to another node, which can then run them.
+ * Runs before this node leaves. Waits for its unstarted claims to be released, then moves the
+ * waiting tasks for which it is the only voter to other nodes, so that they can still run.
  */
 export async function handOff(deps: HandoffDeps): Promise<void> {
   const { members, ports, session, replica, runs } = deps;
   if (members.others().length === 0 || session.storeProblem !== undefined) return;
   const { clock } = ports;
-  const until = clock.monotonic() + handOverMsMax;
-  const isTimeLeft = (): boolean => clock.monotonic() < until;
+  const deadline = clock.monotonic() + handoffMsMax;
+  const isTimeLeft = (): boolean => clock.monotonic() < deadline;
   while (runs.all().some(({ launched }) => !launched) && isTimeLeft()) {
-    await sleep(clock, lookEveryMs);
+    await sleep(clock, pollEveryMs);
   }
-  const own = [...replica.liveTasks()].filter((task) => isOwnToGive(deps, task));
-  // Files may take long: no task without any waits for them.
-  const waiting = own.toSorted((a, b) => fileCount(a) - fileCount(b)).values();
-  const timeIsUp = sleep(clock, Math.max(0, until - clock.monotonic()));
+  const tasks = [...replica.liveTasks()].filter((task) => needsHandoff(deps, task));
+  // Copying files can be slow, so tasks without files go first.
+  const waiting = tasks.toSorted((a, b) => fileCount(a) - fileCount(b)).values();
+  const timeout = sleep(clock, Math.max(0, deadline - clock.monotonic()));
   const work = async (): Promise<void> => {
-    for (const task of waiting) if (isTimeLeft()) await give(deps, task, isTimeLeft);
+    for (const task of waiting) if (isTimeLeft()) await handOffTask(deps, task, isTimeLeft);
   };
-  await Promise.race([Promise.all(Array.from({ length: atOnce }, work)), timeIsUp]);
+  await Promise.race([Promise.all(Array.from({ length: concurrency }, work)), timeout]);
 }
 
-function isOwnToGive(
+function needsHandoff(
   { options, pendingSubmissions }: HandoffDeps,
   { id, working }: LiveTask,
 ): boolean {
@@ -62,16 +61,20 @@ function fileCount({ working }: LiveTask): number {
   return working.decided.spec.files.length;
 }
 
-/** One that the heir can't take in time stays. */
-async function give(deps: HandoffDeps, task: LiveTask, isTimeLeft: () => boolean): Promise<void> {
+/** The task stays here if the successor does not store it in time. */
+async function handOffTask(
+  deps: HandoffDeps,
+  task: LiveTask,
+  isTimeLeft: () => boolean,
+): Promise<void> {
   const { members, decisions, ports } = deps;
-  const heir = members.heirOf(task.id, task.working.decided.spec);
-  if (heir === undefined) return;
+  const successor = members.heirOf(task.id, task.working.decided.spec);
+  if (successor === undefined) return;
   try {
-    if (!(await seedVoters(deps, task, [heir])) || !isTimeLeft()) return;
-    await decisions.decide(task, { command: { kind: "move", to: [heir] } });
+    if (!(await seedVoters(deps, task, [successor])) || !isTimeLeft()) return;
+    await decisions.decide(task, { command: { kind: "move", to: [successor] } });
   } catch (error) {
-    ports.log.warn("a task could not be handed over", {
+    ports.log.warn("could not hand over a task", {
       task: task.id,
       reason: errorMessage(error),
     });

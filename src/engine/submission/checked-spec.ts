@@ -14,24 +14,25 @@ interface CheckedSpecDeps {
 }
 
 /**
- * The spec of a submission, held against its type here, or on a node that has the type.
- * @throws as `specOf`, and NODE_AWAY
+ * Builds a submission's spec and validates it against its task type. If the type is not installed
+ * here, a node that has it does the work.
+ * @throws NODE_AWAY, and the errors of `specOf`
  */
 export async function checkedSpec(
   deps: CheckedSpecDeps,
   submission: Submission,
   submittedBy: string,
 ): Promise<TaskSpec> {
-  const checker = checkerFor(deps, submission.type);
-  if (checker === undefined) return specOf(deps, submission, submittedBy);
-  const question = { kind: "check", submission, submittedBy } as const;
-  const { spec } = await callNode(deps, checker, question, "spec");
-  // An older node leaves out the options that it does not know.
+  const validator = validatorFor(deps, submission.type);
+  if (validator === undefined) return specOf(deps, submission, submittedBy);
+  const request = { kind: "check", submission, submittedBy } as const;
+  const { spec } = await callNode(deps, validator, request, "spec");
+  // An older node drops the fields that it does not know, so restore them.
   return { ...spec, ...pickUserFields(submission) };
 }
 
-/** A node that could check a submission whose type is not here. */
-function checkerFor({ ports, members }: CheckedSpecDeps, type: string): NodeId | undefined {
+/** A live node that has the task type, if this node does not. */
+function validatorFor({ ports, members }: CheckedSpecDeps, type: string): NodeId | undefined {
   if (members.isAlone() || ports.types.lookup(type) !== undefined) return undefined;
   return members.others().find((id) => members.find(id)?.member.types[type] !== undefined);
 }

@@ -30,20 +30,21 @@ interface ClaimKeyDeps {
   readonly merger: Merger;
 }
 
-/** What became of a submission under a key. */
 export type KeyClaim =
-  /**
-   * The key's task is on disk here and with a majority of its voters: this one, or an older one.
-   */
+  /** The key's task, new or existing, is stored here and on a quorum of its voters. */
   | { readonly kind: "settled"; readonly record: TaskRecord }
-  /** Nothing can be decided about keys now. */
+  /** The key cannot be decided now. */
   | { readonly kind: "held"; readonly reason: string };
 
-/** Ballots before a claim is given up for now: others may try at the same moment. */
+/** Ballots to try before reporting `held`. Other nodes may be competing for the same key. */
 const triesMax = 6;
-const pauseMs = 40;
+const backoffMs = 40;
 
-/** Decides which submission creates the task of a key. */
+/**
+ * Asks the key-space voters to decide which submission creates the key's task. `draft` is the task
+ * that this node would create. Its spec contains a nonce, so the decided hash identifies the
+ * winner.
+ */
 export type ClaimKey = (voters: KeyVoters, draft: TaskRecord) => Promise<KeyClaim>;
 
 /** Returns a round above `seen` and above every round that this node has used since it started. */
@@ -55,11 +56,6 @@ export function createClaimKey(deps: ClaimKeyDeps): ClaimKey {
   return (voters, draft) => claimKey(deps, nextRound, voters, draft);
 }
 
-/**
- * Has the voters of the key space decide which submission makes the task of its key. `draft` is the
- * task as this node would make it; its content names the submission, so that what is decided tells
- * whose it is.
- */
 async function claimKey(
   deps: ClaimKeyDeps,
   nextRound: NextRound,
@@ -70,7 +66,7 @@ async function claimKey(
   const held = members.whyUndecided(voters);
   if (held !== undefined) return { kind: "held", reason: held };
   if (!(await replicateBlobs(deps, voters, draft.decided.spec.files))) {
-    return { kind: "held", reason: "too few voters of its key could take its files" };
+    return { kind: "held", reason: "its files could not be copied to a quorum of voters" };
   }
   let roundSeen = 0;
   for (let tries = 1; tries <= triesMax; tries += 1) {
@@ -79,23 +75,26 @@ async function claimKey(
       return settleKnown(deps, known);
     const found: TaskRecord[] = [];
     const result = await ballot(deps, voters, draft, nextRound(roundSeen), found);
-    const [told] = found;
-    if (told !== undefined) return settleKnown(deps, told);
+    const [existing] = found;
+    if (existing !== undefined) return settleKnown(deps, existing);
     if (result.kind === "decided") {
       const winner =
         result.value.specHash === draft.decided.value.specHash
           ? draft
-          : await draftOf(deps, voters, draft, result.value.specHash);
+          : await fetchDraft(deps, voters, draft, result.value.specHash);
       if (winner !== undefined) return settleNew(deps, winner, voters);
     }
     ({ roundSeen } = result);
-    const waitMs = pauseMs * tries * (0.5 + ports.random.float());
+    const waitMs = backoffMs * tries * (0.5 + ports.random.float());
     await sleep(ports.clock, waitMs);
   }
-  return { kind: "held", reason: "the voters of its key did not agree in time" };
+  return { kind: "held", reason: "the key's voters did not agree in time" };
 }
 
-/** One ballot over an empty register. Voters that know the key's task say so instead. */
+/**
+ * Runs one ballot on the key's empty register. A voter that already has the key's task returns it
+ * instead of voting, and the task is added to `found`.
+ */
 function ballot(
   deps: ClaimKeyDeps,
   voters: readonly NodeId[],
@@ -109,28 +108,29 @@ function ballot(
 
   let winner: Promise<TaskRecord | undefined> | undefined;
   /**
-   * Whoever accepts another submission's value is given that one's draft: one of them must tell.
+   * The draft to send with a request. A voter that accepts another submission's value needs that
+   * submission's draft, so it must first be fetched from a voter that has it.
    */
   const draftWith = (request: Request): Promise<TaskRecord | undefined> => {
     if (request.kind !== "accept" || request.value.specHash === specHash) {
       return Promise.resolve(draft);
     }
-    winner ??= draftOf(deps, voters, draft, request.value.specHash);
+    winner ??= fetchDraft(deps, voters, draft, request.value.specHash);
     return winner;
   };
   return runBallot(
     {
       clock: ports.clock,
       async askVoter(voter, request) {
-        const carried = await draftWith(request);
-        if (carried === undefined) return undefined;
+        const attached = await draftWith(request);
+        if (attached === undefined) return undefined;
         if (voter === options.nodeId) {
-          return decisions.askVoter(voter, request, carried, limits.answerMsMax);
+          return decisions.askVoter(voter, request, attached, limits.answerMsMax);
         }
-        const question = { kind: "register", request, draft: carried } as const;
-        const answer = await members.rpc.call(voter, question, limits.answerMsMax);
-        if (answer?.kind === "records") found.push(...answer.records);
-        return answer?.kind === "register" ? answer.reply : undefined;
+        const message = { kind: "register", request, draft: attached } as const;
+        const response = await members.rpc.call(voter, message, limits.answerMsMax);
+        if (response?.kind === "records") found.push(...response.records);
+        return response?.kind === "register" ? response.reply : undefined;
       },
     },
     {
@@ -148,10 +148,11 @@ function ballot(
 }
 
 /**
- * The draft of another submission that won, from the voters that accepted it. It was made for those
- * of its time, some of which may be gone for good: it is for the voters of now to decide about.
+ * Fetches another submission's winning draft from the voters that accepted it. The draft names the
+ * voters at the time it was made, and some of those may have been removed since, so they are
+ * replaced with the current voters.
  */
-async function draftOf(
+async function fetchDraft(
   { members, votes, options }: ClaimKeyDeps,
   voters: readonly NodeId[],
   { id }: TaskRecord,
@@ -159,15 +160,17 @@ async function draftOf(
 ): Promise<TaskRecord | undefined> {
   const own = votes.drafts.get(id);
   const { others } = otherVoters(options.nodeId, voters);
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     others.map((voter) => members.rpc.call(voter, { kind: "draft", id }, limits.answerMsMax)),
   );
-  const drafts = answers.flatMap((answer) => (answer?.kind === "records" ? answer.records : []));
+  const drafts = responses.flatMap((response) =>
+    response?.kind === "records" ? response.records : [],
+  );
   const won = [own, ...drafts].find((draft) => draft?.decided.value.specHash === specHash);
   return won && { ...won, chain: [{ voters, init: won.decided.value }] };
 }
 
-/** The key had made its task before: others have it. */
+/** Stores a task that the key created earlier. Other nodes already have it. */
 async function settleKnown(deps: ClaimKeyDeps, record: TaskRecord): Promise<KeyClaim> {
   await deps.merger.merge([record]);
   return settled(deps, record);
@@ -177,7 +180,7 @@ async function settled({ replica }: ClaimKeyDeps, record: TaskRecord): Promise<K
   return { kind: "settled", record: (await replica.fetch(record.id)) ?? record };
 }
 
-/** Decided just now: it counts once it is on disk here and with a majority of its voters. */
+/** Stores a newly decided task. It is settled once this node and a quorum of voters have it. */
 async function settleNew(
   deps: ClaimKeyDeps,
   record: TaskRecord,
@@ -186,13 +189,14 @@ async function settleNew(
   const { members, options } = deps;
   await deps.merger.merge([record], "quorum-read");
   const { others, needed } = otherVoters(options.nodeId, voters);
-  const told = await awaitQuorum(others, needed, async (voter) => {
-    const question = { kind: "store", records: [record] } as const;
-    const answer = await members.rpc.call(voter, question, limits.answerMsMax);
-    return answer?.kind === "stored" && answer.ids.length + answer.gone.length > 0;
+  const confirmed = await awaitQuorum(others, needed, async (voter) => {
+    const request = { kind: "store", records: [record] } as const;
+    const response = await members.rpc.call(voter, request, limits.answerMsMax);
+    return response?.kind === "stored" && response.ids.length + response.gone.length > 0;
   });
-  if (told.length < needed) return { kind: "held", reason: "its voters do not confirm it yet" };
-  // The only voter may be lost with its disk.
+  if (confirmed.length < needed)
+    return { kind: "held", reason: "a quorum of voters has not confirmed it yet" };
+  // Keep a second copy in case the only voter loses its disk.
   if (others.length === 0) await members.copy(record);
   return settled(deps, record);
 }

@@ -37,20 +37,25 @@ interface CreatorDeps {
   readonly picker: Picker;
 }
 
-/** Makes tasks that count: on disk with a majority of their voters before anybody is told. */
+/** Creates tasks that have no idempotency key. */
 export interface Creator {
-  /** @throws STORE_UNAVAILABLE, TASK_UNDECIDED, NODE_STOPPING */
+  /**
+   * Resolves once the task is on disk at a quorum of its voters.
+   * A create is tentative until its origin commits it. If too few voters respond in time, the id is
+   * abandoned and the task is created under a new id without those voters. As a last resort, this
+   * node becomes the only voter. See "Creating a task" in docs/protocol.md.
+   * @throws STORE_UNAVAILABLE, TASK_UNDECIDED, NODE_STOPPING
+   */
   create(spec: TaskSpec, retryOf?: TaskId): Promise<TaskRecord>;
 }
 
 interface State {
   readonly deps: CreatorDeps;
-
   readonly commit: Commit;
 }
 
-/** One try to make a task; with a claim where a worker of this node is free for it. */
-interface Try {
+/** A tentative create. It includes a claim if a local worker is free to run the task. */
+interface TentativeCreate {
   readonly task: LiveTask;
   readonly created: NewRecord;
   readonly claim: AttemptPlan | undefined;
@@ -62,14 +67,9 @@ export function createCreator(deps: CreatorDeps): Creator {
   return { create: (spec, retryOf) => create(state, spec, retryOf) };
 }
 
-/**
- * Creates are tentative: only their origin knows which one counts. One that too few voters answered
- * in time is abandoned and tried again under another number without the silent ones, at the end
- * with this node as the only voter (PROTOCOL section 5, "201").
- */
 async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<TaskRecord> {
   const { ports, options, session, members } = state.deps;
-  const silent = new Set<NodeId>();
+  const unresponsive = new Set<NodeId>();
   for (;;) {
     session.seq += 1;
     const { seq } = session;
@@ -77,109 +77,107 @@ async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<T
     const id = taskIdOf(ports.hash, source);
     const voters =
       spec.files.length === 0
-        ? members.votersFor(id, spec, silent)
-        : await votersWithFiles(state.deps, id, spec, silent);
-    const one = begin(state, { id, seq, spec, voters, ...(retryOf && { retryOf }) });
-    const spread = await follow(state, one);
-    if (spread.kind === "counts") return one.task.published ?? one.task.working;
-    if (spread.kind === "unsure") throw unsure(one.task.id);
-    await abandon(state, one);
-    for (const node of spread.silent) silent.add(node);
+        ? members.votersFor(id, spec, unresponsive)
+        : await votersWithFiles(state.deps, id, spec, unresponsive);
+    const tentative = begin(state, { id, seq, spec, voters, ...(retryOf && { retryOf }) });
+    const result = await persist(state, tentative);
+    if (result.kind === "counts") return tentative.task.published ?? tentative.task.working;
+    if (result.kind === "unsure") throw unconfirmed(tentative.task.id);
+    await abandon(state, tentative);
+    for (const node of result.silent) unresponsive.add(node);
   }
 }
 
-/**
- * Voters for the task; a majority of them has its uploads on disk before they are asked to vote.
- */
+/** Chooses voters and copies the task's uploads to a quorum of them before the vote. */
 async function votersWithFiles(
   deps: CreatorDeps,
   id: TaskId,
   spec: TaskSpec,
-  silent: Set<NodeId>,
+  unresponsive: Set<NodeId>,
 ): Promise<readonly NodeId[]> {
   const { members, options } = deps;
   for (;;) {
-    const voters = members.votersFor(id, spec, silent);
+    const voters = members.votersFor(id, spec, unresponsive);
     const { others, needed } = otherVoters(options.nodeId, voters);
     if (needed === 0) return voters;
     const holders = await holdFiles(deps, others, needed, spec.files);
     if (holders.length >= needed) return voters;
-    for (const voter of others) if (!holders.includes(voter)) silent.add(voter);
+    for (const voter of others) if (!holders.includes(voter)) unresponsive.add(voter);
   }
 }
 
-function begin(state: State, wanted: Omit<NewTask, "createdAt" | "fast">): Try {
+function begin(state: State, newTask: Omit<NewTask, "createdAt" | "fast">): TentativeCreate {
   const { deps } = state;
   const { ports, options, session, members, votes, replica, workers, picker } = deps;
-  const { id, spec } = wanted;
+  const { id, spec } = newTask;
   assertReady(deps);
   const createdAt = ports.clock.now();
   // A start time must be checked against a quorum's clocks, and the fast path skips that phase.
-  const isOpen = spec.notBefore === undefined && deps.startGate.blockerOfNew(spec) === undefined;
-  const free = isOpen ? picker.freeWorkerFor(needsOf(spec)) : undefined;
+  const canStart = spec.notBefore === undefined && deps.startGate.blockerOfNew(spec) === undefined;
+  const free = canStart ? picker.freeWorkerFor(needsOf(spec)) : undefined;
   const runner = free === undefined ? members.runnerFor(id, needsOf(spec)) : options.nodeId;
-  const worker = mayClaimAtOnce(wanted) ? free : undefined;
+  const worker = canClaimWithCreate(newTask) ? free : undefined;
   const created = newRecord(
     { hash: ports.hash, self: options.nodeId, boot: session.boot },
-    { ...wanted, createdAt, fast: isOpen ? runner : undefined },
+    { ...newTask, createdAt, fast: canStart ? runner : undefined },
     worker !== undefined,
     votes.contextFor(id),
   );
   const task = replica.begin(created.record);
   if (worker === undefined) return { task, created, claim: undefined };
   const claim = planAttempt(deps, task, 1, worker);
-  assert(claim !== undefined, `the type of ${id} went within a turn of the loop`);
+  assert(claim !== undefined, `the task type of ${id} disappeared within one event loop turn`);
   workers.occupy(worker, id);
   return { task, created, claim };
 }
 
 /**
- * Voters that hear of a claim, and not that its try was abandoned, take it for decided. What is
- * safe to run again they would run again, beside the task that was made in its place.
+ * Whether the claim may be sent with the create. Voters that see the claim but miss the abandonment
+ * treat the claim as decided. They would then rerun a `rerun` task beside its replacement.
  */
-function mayClaimAtOnce({ spec, voters }: Pick<NewTask, "spec" | "voters">): boolean {
+function canClaimWithCreate({ spec, voters }: Pick<NewTask, "spec" | "voters">): boolean {
   return spec.onLost !== "rerun" || voters.length === 1;
 }
 
-/** Writes it here and at the other voters, shows it once it counts, and starts what was claimed. */
-async function follow(
+/** Stores the task here and on the other voters, publishes it, and launches it if claimed. */
+async function persist(
   { deps, commit }: State,
-  { task, created, claim }: Try,
+  { task, created, claim }: TentativeCreate,
 ): Promise<CreateResult> {
   const { replica, votes, ports, members, decisions, options, picker, runs } = deps;
   const { record, register } = created;
   const self = options.nodeId;
   const directory = claim === undefined ? undefined : makeDirectory(deps, claim);
-  const own = ports.store.write([
+  const localWrite = ports.store.write([
     { kind: "put", table: "task", key: task.id, value: record },
     votes.cast(register),
     ...(claim?.operations ?? []),
   ]);
   const voting = { self, clock: ports.clock, members, decisions, commit };
-  const spreading = replicateCreate(voting, created, own);
-  const both = Promise.all([spreading, own]);
+  const replication = replicateCreate(voting, created, localWrite);
+  const both = Promise.all([replication, localWrite]);
   task.committed = both.then(() => undefined);
-  let spread: CreateResult;
+  let result: CreateResult;
   try {
     await task.committed;
-    [spread] = await both;
+    [result] = await both;
   } catch (error) {
     if (replica.live(task.id) === task) replica.forget(task.id);
     throw error;
   }
-  if (spread.kind === "abandoned") return spread;
-  // Read anew after the store was away: what became of it is looked after like any other task.
-  if (replica.live(task.id) !== task) return spread;
-  await replica.settle(task, record, own);
+  if (result.kind === "abandoned") return result;
+  // The replica was reloaded after a store failure. Recovery now handles this task like any other.
+  if (replica.live(task.id) !== task) return result;
+  await replica.settle(task, record, localWrite);
   if (claim === undefined || directory === undefined) picker.reconsider(task.id);
   else runs.launch(claim, directory);
-  // The only voter may be lost with its disk: another node has a copy before anybody is told.
+  // The only voter could lose its disk, so copy the record to another node before responding.
   if (register.voters.length === 1) await members.copy(record);
-  return spread;
+  return result;
 }
 
-/** An abandoned try never happened: its number is collected before there is another one. */
-async function abandon({ deps }: State, { task, claim }: Try): Promise<void> {
+/** Deletes an abandoned create. Its tombstone is written before the next id is tried. */
+async function abandon({ deps }: State, { task, claim }: TentativeCreate): Promise<void> {
   const { replica, votes, workers, options, ports, members } = deps;
   const { id, boot, seq } = task.working;
   const self = options.nodeId;
@@ -192,18 +190,18 @@ async function abandon({ deps }: State, { task, claim }: Try): Promise<void> {
     { kind: "delete", table: "register", key: `${id}/0` },
     { kind: "delete", table: "journal", key: `${id}/1` },
   ]);
-  // Whoever voted too late would take the claim for decided if this node died now. One that does
-  // not hear of it asks later.
+  // A voter that accepted too late would treat the claim as decided if this node died now. A voter
+  // that misses this message asks about its draft later.
   const { others } = otherVoters(self, votersOf(task.working));
   for (const voter of others) {
     void members.rpc.call(voter, { kind: "abandon", id, boot, seq }, limits.answerMsMax);
   }
 }
 
-function unsure(id: TaskId): BlanketError {
+function unconfirmed(id: TaskId): BlanketError {
   return new BlanketError(
     "TASK_UNDECIDED",
-    `too few nodes have confirmed that they hold the task; it may run as ${id}: look before you submit it again.`,
+    `too few nodes confirmed storing the task, but it may still run as ${id}; check that task before you submit it again.`,
     { id },
   );
 }

@@ -30,28 +30,27 @@ interface KeySpaceRepairDeps {
 }
 
 /**
- * Replaces voters of the key space that stay away, makes them three once three are fit, and settles
- * the submissions that wait for their keys.
+ * Maintains the key space: replaces voters that stay unreachable, grows it to three voters once
+ * three nodes are fit, and retries pending submissions.
  */
 export interface KeySpaceRepair {
-  /** To be called from time to time; at most one move is under way. */
+  /** Call periodically. At most one move runs at a time. */
   tick(): void;
 }
 
-const voterAwayMs = 60_000;
-/** Each voter waits so much longer than the one before it: one mover is enough. */
-const rankWaitMs = 5_000;
-/** Whoever takes the key space waits so long for those that can't say all that they know. */
-const learnMsMax = 40_000;
+const replaceVoterAfterMs = 60_000;
+/** Extra delay per voter rank, so that normally only one voter proposes the move. */
+const rankDelayMs = 5_000;
+/** How long a takeover waits for a complete sync with every peer before it proceeds anyway. */
+const takeoverSyncMsMax = 40_000;
 
 interface State {
   readonly deps: KeySpaceRepairDeps;
-
   isMoving: boolean;
-  /** Since when the key space has been sealed, as far as this node has looked. */
+  /** When this node first saw the key space sealed (monotonic). */
   sealedSince: number | undefined;
-  /** Since when it has been for this node to take the key space. */
-  leftSince: number | undefined;
+  /** When this node first found that it should take over the key space (monotonic). */
+  takeoverSince: number | undefined;
 }
 
 export function createKeySpaceRepair(deps: KeySpaceRepairDeps): KeySpaceRepair {
@@ -59,104 +58,111 @@ export function createKeySpaceRepair(deps: KeySpaceRepairDeps): KeySpaceRepair {
     deps,
     isMoving: false,
     sealedSince: undefined,
-    leftSince: undefined,
+    takeoverSince: undefined,
   };
   const pending = createPendingQueue(deps);
   return {
     tick() {
       pending.tryAll();
-      if (!state.isMoving) moveIfWanted(state);
+      if (!state.isMoving) repairIfNeeded(state);
     },
   };
 }
 
-function moveIfWanted(state: State): void {
+function repairIfNeeded(state: State): void {
   const { log } = state.deps.ports;
-  const isLeft = isForThisNode(state.deps);
-  if (!isLeft) state.leftSince = undefined;
-  const work = isLeft ? take(state) : moveIfBetter(state);
+  const needsTakeover = shouldTakeOver(state.deps);
+  if (!needsTakeover) state.takeoverSince = undefined;
+  const work = needsTakeover ? takeOver(state) : moveIfNeeded(state);
   if (work === undefined) return;
   state.isMoving = true;
   work
     .catch((error: unknown) =>
-      log.warn("the key space could not move", { reason: errorMessage(error) }),
+      log.warn("could not move the key space", { reason: errorMessage(error) }),
     )
     .finally(() => {
       state.isMoving = false;
     });
 }
 
-function moveIfBetter(state: State): Promise<void> | undefined {
-  const to = wantedVoters(state);
+function moveIfNeeded(state: State): Promise<void> | undefined {
+  const to = targetVoters(state);
   return to === undefined ? undefined : move(state, to);
 }
 
-function wantedVoters(state: State): readonly NodeId[] | undefined {
+function targetVoters(state: State): readonly NodeId[] | undefined {
   const { members, ports, options, keySpace } = state.deps;
-  const now = state.deps.keySpace.voters();
-  if (now === undefined || members.whyUndecided(now.voters) !== undefined) return undefined;
-  const rank = now.voters.filter(members.isAlive).indexOf(options.nodeId);
+  const current = state.deps.keySpace.voters();
+  if (current === undefined || members.whyUndecided(current.voters) !== undefined) return undefined;
+  const rank = current.voters.filter(members.isAlive).indexOf(options.nodeId);
   if (rank === -1) return undefined;
-  const patienceMs = rank * rankWaitMs;
-  const isSealed = keySpace.isSealed(now.epoch);
+  const delayMs = rank * rankDelayMs;
+  const isSealed = keySpace.isSealed(current.epoch);
   const since = isSealed ? (state.sealedSince ?? ports.clock.monotonic()) : undefined;
   state.sealedSince = since;
-  const isStuck = since !== undefined && ports.clock.monotonic() - since >= patienceMs;
-  const gone = now.voters.filter((id) => (members.awayMs(id) ?? 0) >= voterAwayMs + patienceMs);
-  const isWell = now.voters.length >= 3 && gone.length === 0;
-  if (isWell && !isStuck) return undefined;
-  const to = members.votersFor(keySpace.id, {}, new Set(gone));
+  const isStuck = since !== undefined && ports.clock.monotonic() - since >= delayMs;
+  const unreachable = current.voters.filter(
+    (id) => (members.awayMs(id) ?? 0) >= replaceVoterAfterMs + delayMs,
+  );
+  const isHealthy = current.voters.length >= 3 && unreachable.length === 0;
+  if (isHealthy && !isStuck) return undefined;
+  const to = members.votersFor(keySpace.id, {}, new Set(unreachable));
   if (to.length >= 3) return to;
-  return isStuck ? now.voters : undefined;
+  return isStuck ? current.voters : undefined;
 }
 
 async function move({ deps }: State, to: readonly NodeId[]): Promise<void> {
   const { members, ports, replica, keySpace } = deps;
   const task = replica.live(keySpace.id);
-  const now = deps.keySpace.voters();
-  if (task === undefined || now === undefined) return;
-  const isMoved = await moveKeySpace(deps, task, now, to);
-  ports.log.info(isMoved ? "the key space has new voters" : "the key space could not move yet", {
-    voters: to.map(members.nameOf),
-  });
+  const current = deps.keySpace.voters();
+  if (task === undefined || current === undefined) return;
+  const isMoved = await moveKeySpace(deps, task, current, to);
+  ports.log.info(
+    isMoved ? "moved the key space to new voters" : "could not move the key space yet; will retry",
+    {
+      voters: to.map(members.nameOf),
+    },
+  );
 }
 
 /**
- * Nobody brings along what keys have made, as in a move: it is learnt from all others first, or a
- * key would get a second task. One that is there and can't say all of it holds up keys for a while.
+ * Takes over the key space. Unlike in a move, no quorum of old voters passes on the keys in use, so
+ * this node first syncs with every peer. Otherwise a key could get a second task. A live peer whose
+ * sync keeps failing delays the takeover by at most `takeoverSyncMsMax`.
  */
-async function take(state: State): Promise<void> {
+async function takeOver(state: State): Promise<void> {
   const { deps } = state;
   const { clock } = deps.ports;
-  state.leftSince ??= clock.monotonic();
-  const isPatient = clock.monotonic() - state.leftSince < learnMsMax;
+  state.takeoverSince ??= clock.monotonic();
+  const requiresFullSync = clock.monotonic() - state.takeoverSince < takeoverSyncMsMax;
   for (const peer of deps.members.others()) {
-    if (!(await deps.antiEntropy.syncWith(peer)) && isPatient) return;
+    if (!(await deps.antiEntropy.syncWith(peer)) && requiresFullSync) return;
   }
-  if (!isForThisNode(deps)) return;
-  deps.ports.log.info("this node decides about keys from now on");
+  if (!shouldTakeOver(deps)) return;
+  deps.ports.log.info("taking over the key space");
   await deps.keySpace.take();
 }
 
 /**
- * Nobody can decide about keys, and that is final: what operators removed never votes again. One
- * takes it, while all others are there to hear of it.
+ * True if the key space has permanently lost its quorum (a removed node never votes again) and this
+ * node should take it over. Only one node does so, and only while all others are reachable and will
+ * learn of it.
  */
-function isForThisNode(deps: KeySpaceRepairDeps): boolean {
+function shouldTakeOver(deps: KeySpaceRepairDeps): boolean {
   const { members, session } = deps;
   if (session.isSyncing) return false;
-  const now = deps.keySpace.voters();
-  if (now !== undefined && isOnlyVoteLost(deps, now)) return members.areAllThere();
-  const left = now?.voters.filter((id) => !members.isRetired(id)) ?? [];
-  if (now !== undefined && left.length >= quorum(now.voters.length)) return false;
+  const current = deps.keySpace.voters();
+  if (current !== undefined && isOnlyVoteLost(deps, current)) return members.areAllThere();
+  const remaining = current?.voters.filter((id) => !members.isRetired(id)) ?? [];
+  if (current !== undefined && remaining.length >= quorum(current.voters.length)) return false;
   return members.isFirstOfAll();
 }
 
-/** Whether this node decides alone, and its vote is damaged. */
+/** Whether this node is the only voter and its vote is damaged. */
 function isOnlyVoteLost(
   { votes, keySpace, options }: KeySpaceRepairDeps,
   { epoch, voters }: KeyVoters,
 ): boolean {
-  const isAlone = voters.length === 1 && voters[0] === options.nodeId;
-  return isAlone && votes.get(keySpace.id, epoch) === undefined;
+  const isOnlyVoter = voters.length === 1 && voters[0] === options.nodeId;
+  return isOnlyVoter && votes.get(keySpace.id, epoch) === undefined;
 }

@@ -27,15 +27,15 @@ interface MoveKeySpaceDeps {
 }
 
 /**
- * Moves the key space as a whole (PROTOCOL section 8). Its voters are sealed: from then on they
- * make no task for a key that has none. What a majority of them knows is brought to a majority of
- * the new voters, who therefore know each key that was ever used, and only then are these decided
- * upon. False where it has to be tried again: a sealed key space makes no new tasks until it has
+ * Moves the key space to new voters (see "Moving the key space" in docs/protocol.md):
+ * 1. Seal the old voters, so that they create no tasks for new keys.
+ * 2. Sync with a quorum of them, then with a quorum of the new voters, which now know every key.
+ * 3. Decide the move.
+ * Returns false if the move must be retried. A sealed key space creates no tasks until it has
  * moved.
  */
 export async function moveKeySpace(
   deps: MoveKeySpaceDeps,
-
   task: LiveTask,
   { epoch, voters }: KeyVoters,
   to: readonly NodeId[],
@@ -44,13 +44,17 @@ export async function moveKeySpace(
   const { syncWith } = deps.antiEntropy;
   const self = options.nodeId;
   const sealed = await Promise.all(voters.map((voter) => seal(deps, voter, epoch)));
-  const answers = sealed.filter((drafts) => drafts !== undefined);
-  if (answers.length < quorum(voters.length)) return false;
-  const agreed = await gather(voters, sealed, async (voter) => voter === self || syncWith(voter));
-  if (agreed < quorum(voters.length)) return false;
-  await deps.merger.merge(await unsettled(deps, newest(answers.flat())));
-  const taught = await gather(to, to, async (voter) => voter === self || syncWith(voter));
-  if (taught < quorum(to.length)) return false;
+  const responses = sealed.filter((drafts) => drafts !== undefined);
+  if (responses.length < quorum(voters.length)) return false;
+  const oldSynced = await countPassing(
+    voters,
+    sealed,
+    async (voter) => voter === self || syncWith(voter),
+  );
+  if (oldSynced < quorum(voters.length)) return false;
+  await deps.merger.merge(await unsettled(deps, highestBallotDrafts(responses.flat())));
+  const newSynced = await countPassing(to, to, async (voter) => voter === self || syncWith(voter));
+  if (newSynced < quorum(to.length)) return false;
   const result = await decisions.decide(task, { command: { kind: "move", to } });
   return result.kind === "decided";
 }
@@ -64,16 +68,16 @@ async function seal(
   const drafts: AcceptedDraft[] = [];
   for (;;) {
     const after = drafts.at(-1)?.record.id ?? "";
-    const question = { kind: "seal", epoch, after } as const;
-    const answer = await deps.members.rpc.call(voter, question, limits.answerMsMax);
-    if (answer?.kind !== "sealed") return undefined;
-    drafts.push(...answer.drafts);
-    if (answer.isCut !== true) return drafts;
+    const request = { kind: "seal", epoch, after } as const;
+    const response = await deps.members.rpc.call(voter, request, limits.answerMsMax);
+    if (response?.kind !== "sealed") return undefined;
+    drafts.push(...response.drafts);
+    if (response.isCut !== true) return drafts;
   }
 }
 
-/** Of each key the draft of the greatest ballot: if any was decided, it is that one. */
-function newest(drafts: readonly AcceptedDraft[]): readonly TaskRecord[] {
+/** For each key, the draft with the highest ballot. No other draft can have been decided. */
+function highestBallotDrafts(drafts: readonly AcceptedDraft[]): readonly TaskRecord[] {
   const byId = new Map<string, AcceptedDraft>();
   for (const draft of drafts) {
     const before = byId.get(draft.record.id);
@@ -84,7 +88,7 @@ function newest(drafts: readonly AcceptedDraft[]): readonly TaskRecord[] {
   return [...byId.values()].map(({ record }) => record);
 }
 
-/** Those whose key has no task yet, as far as a majority of its voters knows. */
+/** The drafts whose key has no task yet. Call after syncing with a quorum of the old voters. */
 async function unsettled(
   { replica, pendingSubmissions }: MoveKeySpaceDeps,
   drafts: readonly TaskRecord[],
@@ -97,12 +101,12 @@ async function unsettled(
   return drafts.filter((_, index) => isKnown[index] === false);
 }
 
-/** How many of those whose answer there is pass the test. */
-async function gather(
+/** Counts the nodes that pass `test`, skipping those whose entry in `responses` is undefined. */
+async function countPassing(
   nodes: readonly NodeId[],
-  answers: readonly unknown[],
+  responses: readonly unknown[],
   test: (node: NodeId) => Promise<boolean>,
 ): Promise<number> {
-  const there = nodes.filter((_, index) => answers[index] !== undefined);
-  return (await Promise.all(there.map(test))).filter(Boolean).length;
+  const responsive = nodes.filter((_, index) => responses[index] !== undefined);
+  return (await Promise.all(responsive.map(test))).filter(Boolean).length;
 }

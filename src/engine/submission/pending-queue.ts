@@ -17,20 +17,20 @@ interface PendingQueueDeps {
 }
 
 /**
- * Decides about the submissions that wait for their keys. One that waits on holds up no other: only
- * its own task may be what nobody can read, and its files may take long.
+ * Retries pending keyed submissions. They run concurrently so that one stuck submission does not
+ * block the rest: its task may be unreadable, or its files may be slow to copy.
  */
 export interface PendingQueue {
-  /** Gives another try to each that has none under way. */
+  /** Retries every pending submission that is not already in flight. */
   tryAll(): void;
 }
 
-const settledAtOnce = 8;
+const concurrencyMax = 8;
 
 export function createPendingQueue(deps: PendingQueueDeps): PendingQueue {
   const { members, pendingSubmissions, ports, session } = deps;
   const due = new Map<TaskId, TaskRecord>();
-  const underWay = new Set<TaskId>();
+  const inFlight = new Set<TaskId>();
 
   function canDecide(): boolean {
     const voters = deps.keySpace.voters()?.voters;
@@ -38,31 +38,31 @@ export function createPendingQueue(deps: PendingQueueDeps): PendingQueue {
     return members.whyUndecided(voters) === undefined;
   }
 
-  function goOn(): void {
+  function startNext(): void {
     if (!canDecide()) due.clear();
     for (const draft of due.values()) {
-      if (underWay.size >= settledAtOnce) return;
+      if (inFlight.size >= concurrencyMax) return;
       void settle(draft);
     }
   }
 
   async function settle(draft: TaskRecord): Promise<void> {
     due.delete(draft.id);
-    underWay.add(draft.id);
+    inFlight.add(draft.id);
     await deps.keyedSubmitter
       .settlePending(draft)
       .catch((error: unknown) =>
-        ports.log.warn("a key could not be decided about", { reason: errorMessage(error) }),
+        ports.log.warn("could not decide a pending submission", { reason: errorMessage(error) }),
       );
-    underWay.delete(draft.id);
-    goOn();
+    inFlight.delete(draft.id);
+    startNext();
   }
 
   return {
     tryAll() {
       for (const draft of pendingSubmissions.all())
-        if (!underWay.has(draft.id)) due.set(draft.id, draft);
-      if (due.size > 0) goOn();
+        if (!inFlight.has(draft.id)) due.set(draft.id, draft);
+      if (due.size > 0) startNext();
     },
   };
 }

@@ -8,21 +8,26 @@ interface SealKeysDeps {
   readonly keySpace: KeySpace;
 }
 
-/** The drafts behind `after`, as many as one frame holds; without it all, as older nodes ask. */
+/**
+ * Handles a `seal` request. Returns as many drafts with ids above `after` as fit in one frame, or
+ * all drafts if `after` is missing, as it is in requests from older nodes.
+ */
 export async function answerSeal(
   deps: SealKeysDeps,
   { epoch, after }: Extract<TaskRequest, { kind: "seal" }>,
 ): Promise<RpcResponse> {
   const accepted = await sealKeys(deps, epoch);
   if (after === undefined) return { kind: "sealed", drafts: accepted };
-  const left = accepted
+  const remaining = accepted
     .filter(({ record }) => record.id > after)
     .toSorted((a, b) => (a.record.id < b.record.id ? -1 : 1));
-  const drafts = firstThatFit(left);
-  return { kind: "sealed", drafts, ...(drafts === left ? {} : { isCut: true }) };
+  const drafts = firstThatFit(remaining);
+  return { kind: "sealed", drafts, ...(drafts === remaining ? {} : { isCut: true }) };
 }
 
-/** As a voter: makes no task for a new key at this epoch any more, and tells what it accepted. */
+/**
+ * Stops this voter from creating tasks for new keys in `epoch`, and returns its accepted drafts.
+ */
 export async function sealKeys(
   { keySpace, votes }: SealKeysDeps,
   epoch: number,

@@ -18,7 +18,7 @@ interface SubmissionSpecDeps {
 }
 
 /**
- * The spec of a submission, held against its type as it stands now.
+ * Builds a submission's spec and validates it against the current local version of its task type.
  * @throws TYPE_UNKNOWN, TYPE_INVALID, VARIABLE_MISSING, ENVIRONMENT_INVALID, SPEC_TOO_LARGE
  */
 export function specOf(
@@ -46,7 +46,7 @@ export function refuseTooLarge(spec: TaskSpec): void {
   if (bytes > limits.specBytesMax) throw tooLarge(bytes);
 }
 
-/** What the type says over what the node does; nothing where neither does. */
+/** The type's retention settings override the node's. The field is omitted if both are empty. */
 function retentionOf(node: RetentionRule, type: RetentionRule): Pick<TaskSpec, "retention"> {
   const { bytesMax: _bytesMax, ...retention } = { ...node, ...type };
   return Object.keys(retention).length === 0 ? {} : { retention };
@@ -55,11 +55,11 @@ function retentionOf(node: RetentionRule, type: RetentionRule): Pick<TaskSpec, "
 function checkedType({ types }: EnginePorts, submission: Submission): TaskType {
   const entry = types.lookup(submission.type);
   if (entry === undefined) {
-    const close = didYouMean(submission.type, types.names());
-    const advice = close === undefined ? "" : `; did you mean ${close}?`;
+    const suggestion = didYouMean(submission.type, types.names());
+    const advice = suggestion === undefined ? "" : `; did you mean ${suggestion}?`;
     throw new BlanketError(
       "TYPE_UNKNOWN",
-      `there is no task type ${submission.type}${advice === "" ? "." : advice} \`blanket ls types\` shows all.`,
+      `there is no task type ${submission.type}${advice === "" ? "." : advice} \`blanket ls types\` lists all types.`,
       { type: submission.type },
     );
   }
@@ -73,11 +73,11 @@ function checkedType({ types }: EnginePorts, submission: Submission): TaskType {
 
 function typeInvalid({ name, configFile, problems }: TypeEntry): BlanketError {
   const [first] = problems;
-  const where = first === undefined ? `${configFile}.` : placedProblem(configFile, first);
-  const all = problems.length > 1 ? ` \`blanket validate ${name}\` shows all.` : "";
+  const location = first === undefined ? `${configFile}.` : placedProblem(configFile, first);
+  const all = problems.length > 1 ? ` \`blanket validate ${name}\` lists all problems.` : "";
   return new BlanketError(
     "TYPE_INVALID",
-    `the task type ${name} does not load; mend ${where}${all}`,
+    `the task type ${name} is invalid; fix ${location}${all}`,
     { type: name, problems },
   );
 }
@@ -106,27 +106,27 @@ function specFrom(
 }
 
 /**
- * Whether a submission is the one that a key's task was made of (PROTOCOL 8). The parts of a form
- * may come in any order.
+ * Whether a submission matches the one that created a key's task. The order of the files is
+ * ignored, because multipart fields may arrive in any order.
  */
 export function asksForSame(
   hash: EnginePorts["hash"],
   submission: Submission,
-  { files, givenHash: made }: TaskSpec,
+  spec: TaskSpec,
 ): boolean {
-  const paths = files.map(({ path }) => path);
-  const asMade = submission.files.toSorted(
-    (one, other) => paths.indexOf(one.path) - paths.indexOf(other.path),
+  const paths = spec.files.map(({ path }) => path);
+  const inTaskOrder = submission.files.toSorted(
+    (a, b) => paths.indexOf(a.path) - paths.indexOf(b.path),
   );
-  // An edit may have changed the files of the task since.
-  return [submission.files, asMade].some(
-    (inOrder) => givenHash(hash, { ...submission, files: inOrder }) === made,
+  // Try the submitted order too, because an edit may have changed the task's files since.
+  return [submission.files, inTaskOrder].some(
+    (inOrder) => givenHash(hash, { ...submission, files: inOrder }) === spec.givenHash,
   );
 }
 
 /**
- * What the user chose, without times. Nodes of all versions must come to the same, and older ones
- * take files in the order in which they are given.
+ * Hashes the fields that the user supplied, except times. All versions must compute the same hash,
+ * and older ones hash files in the submitted order, so files are not sorted.
  */
 function givenHash(hash: EnginePorts["hash"], submission: Submission): string {
   const { files, ...chosen } = withoutTimes(submission);
@@ -138,7 +138,7 @@ function tooLarge(bytes: number): BlanketError {
   const kib = Math.ceil(bytes / 1_024);
   return new BlanketError(
     "SPEC_TOO_LARGE",
-    `the task is ${kib} KiB, and a task may have 48; upload large content as a file (-F name=@file).`,
+    `the task is ${kib} KiB, but the limit is 48 KiB; upload large content as a file (-F name=@file).`,
     { bytes, bytesMax: limits.specBytesMax },
   );
 }

@@ -27,13 +27,13 @@ interface KeyedSubmitterDeps {
   readonly claimKey: ClaimKey;
 }
 
-/** What a user hands in under a key, and the task that it would make. */
+/** A submission with an idempotency key, and the spec that it would create. */
 export interface KeyedSubmission {
   readonly submission: Submission;
   readonly spec: TaskSpec;
 }
 
-/** The task of a key, and whether this submission made it. */
+/** A key's task, and whether this submission created it. */
 export interface KeyedTask {
   readonly record: TaskRecord;
   readonly created: boolean;
@@ -46,7 +46,7 @@ export interface KeyedSubmitter {
    * submission is stored as pending and decided later.
    * @throws KEY_REUSED if the earlier submission was different
    */
-  submit(id: TaskId, given: KeyedSubmission): Promise<KeyedTask>;
+  submit(id: TaskId, keyed: KeyedSubmission): Promise<KeyedTask>;
   /** Tries a pending submission again with the current voters; it may stay pending. */
   settlePending(pending: TaskRecord): Promise<void>;
   /** Runs `work` while no submission can create a task with this id. */
@@ -57,7 +57,7 @@ export interface KeyedSubmitter {
 export function createKeyedSubmitter(deps: KeyedSubmitterDeps): KeyedSubmitter {
   const locks = createKeyedQueue<TaskId>();
   return {
-    submit: (id, given) => locks.run(id, () => decideKey(deps, id, given)),
+    submit: (id, keyed) => locks.run(id, () => decideKey(deps, id, keyed)),
     settlePending: (pending) => locks.run(pending.id, () => settle(deps, pending)),
     withKeyLock: locks.run,
     reset: locks.clear,
@@ -67,36 +67,39 @@ export function createKeyedSubmitter(deps: KeyedSubmitterDeps): KeyedSubmitter {
 async function decideKey(
   deps: KeyedSubmitterDeps,
   id: TaskId,
-  given: KeyedSubmission,
+  keyed: KeyedSubmission,
 ): Promise<KeyedTask> {
   const { replica, ports, pendingSubmissions } = deps;
   await replica.live(id)?.committed;
   await deps.expiredKeys.dropIfExpired(id, () => true);
-  const there = await replica.fetch(id);
-  const pending = pendingSubmissions.reasonFor(id);
-  if (there !== undefined && pending !== undefined) return stillHeld(deps, there, given, pending);
-  if (there !== undefined) return { record: same(deps, there, given), created: false };
-  // The store may have failed while it was asked.
+  const existing = await replica.fetch(id);
+  const pendingReason = pendingSubmissions.reasonFor(id);
+  if (existing !== undefined && pendingReason !== undefined) {
+    return repeatPending(deps, existing, keyed, pendingReason);
+  }
+  if (existing !== undefined)
+    return { record: requireMatch(deps, existing, keyed), created: false };
+  // The store may have failed during the reads above.
   assertReady(deps);
-  const spec = { ...given.spec, nonce: hexOf(ports.random.bytes(8)) };
-  const now = deps.keySpace.voters();
-  if (now === undefined) throw unverified(given.spec, notHeard);
-  const draft = draftFor(deps, now, id, spec);
-  const claim = await deps.claimKey(now, draft);
+  const spec = { ...keyed.spec, nonce: hexOf(ports.random.bytes(8)) };
+  const keyVoters = deps.keySpace.voters();
+  if (keyVoters === undefined) throw keyUndecided(keyed.spec, votersUnknown);
+  const draft = draftFor(deps, keyVoters, id, spec);
+  const claim = await deps.claimKey(keyVoters, draft);
   if (claim.kind === "settled") {
     const created = claim.record.decided.spec.nonce === spec.nonce;
-    return { record: same(deps, claim.record, given), created };
+    return { record: requireMatch(deps, claim.record, keyed), created };
   }
-  // It may have come from another node meanwhile.
-  const late = await replica.fetch(id);
-  if (late !== undefined) return { record: same(deps, late, given), created: false };
-  await pendingSubmissions.keep(draft, `its key can't be decided now: ${claim.reason}`);
-  // While that was written another node may have told what the key had made.
-  if (!pendingSubmissions.has(id)) return decideKey(deps, id, given);
+  // The task may have arrived from another node in the meantime.
+  const arrived = await replica.fetch(id);
+  if (arrived !== undefined) return { record: requireMatch(deps, arrived, keyed), created: false };
+  await pendingSubmissions.keep(draft, `its key cannot be decided now: ${claim.reason}`);
+  // The key's task may have arrived from another node during that write.
+  if (!pendingSubmissions.has(id)) return decideKey(deps, id, keyed);
   return { record: draft, created: true };
 }
 
-const notHeard = "this node has not heard yet who decides about keys";
+const votersUnknown = "this node does not know the key's voters yet";
 
 function draftFor(
   deps: KeyedSubmitterDeps,
@@ -116,53 +119,56 @@ function draftFor(
   ).record;
 }
 
-function same(
+function requireMatch(
   { ports }: KeyedSubmitterDeps,
-  there: TaskRecord,
+  existing: TaskRecord,
   { submission }: KeyedSubmission,
 ): TaskRecord {
-  if (asksForSame(ports.hash, submission, there.decided.spec)) return there;
-  const { id } = there;
+  if (asksForSame(ports.hash, submission, existing.decided.spec)) return existing;
+  const { id } = existing;
   const { key } = submission;
   throw new BlanketError(
     "KEY_REUSED",
-    `the key ${key ?? ""} belongs to task ${id}, which asks for something else; use another key.`,
+    `the key ${key ?? ""} was already used for task ${id} with different content; use another key.`,
     { id, key },
   );
 }
 
-/** The key may have made another task elsewhere: nothing is found yet, and nothing refused. */
-function stillHeld(
+/**
+ * Handles a repeat of a pending submission. The key may have created a different task elsewhere, so
+ * this can report neither an existing task nor KEY_REUSED.
+ */
+function repeatPending(
   { ports }: KeyedSubmitterDeps,
   draft: TaskRecord,
   { submission, spec }: KeyedSubmission,
   reason: string,
 ): KeyedTask {
-  if (!asksForSame(ports.hash, submission, draft.decided.spec)) throw unverified(spec, reason);
+  if (!asksForSame(ports.hash, submission, draft.decided.spec)) throw keyUndecided(spec, reason);
   return { record: draft, created: true };
 }
 
-function unverified({ key }: TaskSpec, reason: string): BlanketError {
+function keyUndecided({ key }: TaskSpec, reason: string): BlanketError {
   return new BlanketError(
     "TASK_UNDECIDED",
-    `the key ${key ?? ""} can't be decided about: ${reason}; try again in a moment.`,
+    `the key ${key ?? ""} cannot be decided now: ${reason}; try again in a moment.`,
     { key },
   );
 }
 
-async function settle(deps: KeyedSubmitterDeps, kept: TaskRecord): Promise<void> {
-  // It may have been removed while others were settled.
-  if (!deps.pendingSubmissions.has(kept.id)) return;
-  const { spec } = kept.decided;
-  const now = deps.keySpace.voters();
-  if (now === undefined) return;
-  const draft = { ...draftFor(deps, now, kept.id, spec), createdAt: kept.createdAt };
-  const claim = await deps.claimKey(now, draft);
+async function settle(deps: KeyedSubmitterDeps, pending: TaskRecord): Promise<void> {
+  // It may have been removed while it waited for its turn.
+  if (!deps.pendingSubmissions.has(pending.id)) return;
+  const { spec } = pending.decided;
+  const keyVoters = deps.keySpace.voters();
+  if (keyVoters === undefined) return;
+  const draft = { ...draftFor(deps, keyVoters, pending.id, spec), createdAt: pending.createdAt };
+  const claim = await deps.claimKey(keyVoters, draft);
   if (claim.kind === "held") return;
   const winner = claim.record.decided.spec;
   if (winner.nonce !== spec.nonce && winner.givenHash !== spec.givenHash) {
-    deps.ports.log.warn("a submission was dropped: another one had its key before", {
-      task: kept.id,
+    deps.ports.log.warn("dropped a pending submission: a different submission used its key first", {
+      task: pending.id,
       key: spec.key,
     });
   }

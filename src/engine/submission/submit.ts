@@ -31,24 +31,23 @@ interface SubmitterDeps {
   readonly keyedSubmitter: KeyedSubmitter;
 }
 
-/** A task that is on disk, new or found under its key. */
+/** A stored task, either new or found by its idempotency key. */
 export interface Accepted {
   readonly record: TaskRecord;
   readonly created: boolean;
   readonly warnings: readonly string[];
 }
 
-/** Takes submissions in. */
 export interface Submitter {
   submit(submission: Submission, submittedBy: string): Promise<Accepted>;
-  /** A new task like an ended one. @throws NODE_AWAY where nobody there has its files */
-  retry(of: TaskRecord, submittedBy: string): Promise<Accepted>;
+  /** Creates a copy of a finished task. @throws NODE_AWAY if no reachable node has its files */
+  retry(original: TaskRecord, submittedBy: string): Promise<Accepted>;
 }
 
 export function createSubmitter(deps: SubmitterDeps): Submitter {
   return {
     submit: async (submission, submittedBy) => submit(deps, submission, submittedBy),
-    retry: async (of, submittedBy) => retry(deps, of, submittedBy),
+    retry: async (original, submittedBy) => retry(deps, original, submittedBy),
   };
 }
 
@@ -58,7 +57,7 @@ async function submit(
   submittedBy: string,
 ): Promise<Accepted> {
   const { ports } = deps;
-  refuseWhenFull(deps);
+  assertQueueNotFull(deps);
   // Checked first, because the node that checks the type would drop what it does not know.
   assertClusterSupports(deps, { requires: requiredBy(submission) });
   const spec = await checkedSpec(deps, submission, submittedBy);
@@ -81,12 +80,16 @@ async function accept(deps: SubmitterDeps, spec: TaskSpec, retryOf?: TaskId): Pr
   return { record, created: true, warnings: warningsFor(deps, spec) };
 }
 
-async function retry(deps: SubmitterDeps, of: TaskRecord, submittedBy: string): Promise<Accepted> {
-  refuseWhenFull(deps);
-  assertClusterSupports(deps, of.decided.spec);
-  await bringUploads(deps, of, of.decided.spec.files);
-  const { key: _key, givenHash: _givenHash, ...rest } = withoutTimes(of.decided.spec);
-  return accept(deps, { ...rest, submittedBy }, of.id);
+async function retry(
+  deps: SubmitterDeps,
+  original: TaskRecord,
+  submittedBy: string,
+): Promise<Accepted> {
+  assertQueueNotFull(deps);
+  assertClusterSupports(deps, original.decided.spec);
+  await bringUploads(deps, original, original.decided.spec.files);
+  const { key: _key, givenHash: _givenHash, ...rest } = withoutTimes(original.decided.spec);
+  return accept(deps, { ...rest, submittedBy }, original.id);
 }
 
 function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
@@ -95,22 +98,22 @@ function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
   const fault = clusterTypeFault(deps, spec.type);
   const groups = workerGroups(deps, needs);
   const unrunnable = isUnrunnable(needs, fault, groups) ? [whyWaiting(needs, fault, groups)] : [];
-  const own = ports.types.lookup(spec.type)?.digest;
+  const localDigest = ports.types.lookup(spec.type)?.digest;
   const differing = members.others().filter((id) => {
     const digest = members.find(id)?.member.types[spec.type];
-    return digest !== undefined && own !== undefined && digest !== own;
+    return digest !== undefined && localDigest !== undefined && digest !== localDigest;
   });
   if (differing.length === 0) return unrunnable;
   const names = [options.name, ...differing.map(members.nameOf)].join(", ");
-  return [...unrunnable, `nodes hold different versions of the task type ${spec.type} (${names})`];
+  return [...unrunnable, `nodes have different versions of the task type ${spec.type} (${names})`];
 }
 
-function refuseWhenFull({ replica, options }: SubmitterDeps): void {
+function assertQueueNotFull({ replica, options }: SubmitterDeps): void {
   const { openTasksMax } = limits;
   if (replica.liveCount() < openTasksMax) return;
   throw new BlanketError(
     "QUEUE_FULL",
-    `${options.name} holds ${openTasksMax} tasks that have not ended, the most it takes; wait for some to end, or remove some.`,
+    `${options.name} has reached its limit of ${openTasksMax} unfinished tasks; wait for some to finish, or remove some.`,
     { openTasksMax },
   );
 }

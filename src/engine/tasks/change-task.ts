@@ -15,14 +15,14 @@ interface ChangeTaskDeps {
   readonly picker: Picker;
 }
 
-// What all changes that users make to a task have in common.
+// Helpers shared by all user-requested changes to a task.
 
-/** What was asked for, as sentences say that it can't be done. */
+/** The requested change, as it appears in "cannot be ..." messages. */
 export type Action = "cancelled" | "removed" | "edited" | "paused" | "resumed" | "expired";
 
 /**
- * The live task once its last write is on disk.
- * @throws `tooLate` where it is closed, TRANSITION_ILLEGAL where it waits for its key
+ * Returns the live task once its last write is on disk.
+ * @throws the result of `tooLate` if it is closed, TRANSITION_ILLEGAL if its key is pending
  */
 export async function liveTask(
   deps: ChangeTaskDeps,
@@ -39,8 +39,9 @@ export async function liveTask(
 }
 
 /**
- * One that waits for its key may run all the same: its voters may have accepted it, and their
- * answers were lost. @throws TRANSITION_ILLEGAL
+ * Rejects changes to a pending submission. It may run anyway, because its voters may have accepted
+ * it and their responses may have been lost.
+ * @throws TRANSITION_ILLEGAL
  */
 export function refusePending(
   { pendingSubmissions }: ChangeTaskDeps,
@@ -51,7 +52,7 @@ export function refusePending(
   if (reason !== undefined) throw held(id, reason, action);
 }
 
-/** Decides and stores; the task waits no longer, whatever it was waiting for. */
+/** Decides and stores a command, and removes the task from the dispatch queue. */
 export async function decideChange(
   deps: ChangeTaskDeps,
   task: LiveTask,
@@ -59,23 +60,26 @@ export async function decideChange(
   action: Action,
 ): Promise<void> {
   const { picker } = deps;
-  const notBefore = gateOf(task, command);
-  const gate = notBefore === undefined ? {} : { notBefore };
-  const decided = decide(deps, task, { command, ...gate }, action);
+  const notBefore = notBeforeOf(task, command);
+  const timeCondition = notBefore === undefined ? {} : { notBefore };
+  const decided = decide(deps, task, { command, ...timeCondition }, action);
   if (task.working.decided.value.phase !== "OPEN") picker.withdraw(task.id);
   const { applied, record } = await decided;
   if (!applied) throw illegal(record, action);
   picker.withdraw(task.id);
 }
 
-/** Times are gated where a vote is asked for, never where it is counted (PROTOCOL F34). */
-function gateOf(task: LiveTask, command: Command): number | undefined {
+/**
+ * The earliest time at which voters may promise this command. They check it in the prepare phase
+ * only (see "Time conditions" in docs/protocol.md).
+ */
+function notBeforeOf(task: LiveTask, command: Command): number | undefined {
   return command.kind === "expire" ? task.working.decided.spec.expires : undefined;
 }
 
 /**
- * Whether the wish came in time, and the task as it stands then.
- * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED, TASK_UNKNOWN where nothing is known to be decided
+ * Returns whether the change was applied, and the task's record after the decision.
+ * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED or TASK_UNKNOWN if no decision is known
  */
 export async function decide(
   { decisions }: ChangeTaskDeps,
@@ -109,14 +113,14 @@ export async function recordOf(
 }
 
 export function gone(id: TaskId): BlanketError {
-  return new BlanketError("TASK_UNKNOWN", `the task ${id} is not here any more.`, { id });
+  return new BlanketError("TASK_UNKNOWN", `the task ${id} no longer exists.`, { id });
 }
 
 export function illegal(record: TaskRecord, action: string): BlanketError {
   const state = ownState(record);
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `${record.id} is ${state} and can't be ${action}; \`blanket show ${record.id.slice(0, 8)}\` tells more.`,
+    `${record.id} is ${state} and cannot be ${action}; see \`blanket show ${record.id.slice(0, 8)}\`.`,
     { id: record.id, state },
   );
 }
@@ -124,30 +128,30 @@ export function illegal(record: TaskRecord, action: string): BlanketError {
 function held(id: TaskId, reason: string, action: Action): BlanketError {
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `${id} is held and nothing can be decided about it: ${reason}; ${wayOut(action, id.slice(0, 8))}.`,
+    `${id} is HELD and cannot be changed now: ${reason}; ${heldHint(action, id.slice(0, 8))}.`,
     { id },
   );
 }
 
-/** What can be done all the same with a task that nothing can be decided about. */
-function wayOut(action: Action, id: string): string {
+/** The next step to suggest when an action fails because the task is HELD. */
+function heldHint(action: Action, id: string): string {
   switch (action) {
     case "cancelled":
-      return `\`blanket cancel --force ${id}\` gives it up now, and ends what runs of it on this node`;
+      return `\`blanket cancel --force ${id}\` gives it up now and stops its processes on this node`;
     case "removed":
-      return `\`blanket rm --force ${id}\` drops it all the same`;
+      return `\`blanket rm --force ${id}\` removes it anyway`;
     case "edited":
     case "paused":
     case "resumed":
     case "expired":
-      return "try again when that is over";
+      return "try again when it is no longer HELD";
   }
 }
 
 function undecided(id: TaskId): BlanketError {
   return new BlanketError(
     "TASK_UNDECIDED",
-    `the voters of ${id} did not agree in time, and it may have changed or not; look at it, and try again.`,
+    `the voters of ${id} did not agree in time, so the change may or may not have been applied; check the task and try again.`,
     { id },
   );
 }

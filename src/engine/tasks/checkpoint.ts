@@ -24,9 +24,13 @@ interface CheckpointDeps {
 }
 
 export interface Checkpoints {
-  /** Saves the checkpoint from any node. `attempt` defaults to the current one. */
+  /**
+   * Saves a checkpoint from any node. The request is forwarded to the attempt's owner, so that a
+   * single node orders the attempt's checkpoints. `attempt` defaults to the current one.
+   * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED, NODE_AWAY, STORE_UNAVAILABLE
+   */
   save(record: TaskRecord, text: string, attempt?: number): Promise<TaskRecord>;
-  /** Handles the request on the node that runs the attempt. */
+  /** Stores a checkpoint on the attempt's owner, and on the voters in case the owner is lost. */
   store(request: Extract<NodeRequest, { kind: "checkpoint" }>): Promise<TaskRecord>;
 }
 
@@ -37,10 +41,6 @@ export function createCheckpoints(deps: CheckpointDeps): Checkpoints {
   };
 }
 
-/**
- * Has the node that runs the task store the text, so that one node puts all of an attempt in order.
- * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED, NODE_AWAY, STORE_UNAVAILABLE
- */
 async function saveCheckpoint(
   deps: CheckpointDeps,
   record: TaskRecord,
@@ -49,14 +49,13 @@ async function saveCheckpoint(
 ): Promise<TaskRecord> {
   const { value } = record.decided;
   if (value.phase !== "CLAIMED") throw illegal(record, "given a checkpoint");
-  const question = { kind: "checkpoint", id: record.id, attempt, text } as const;
-  if (value.owner === deps.options.nodeId) return storeCheckpoint(deps, question);
-  const { records } = await callNode(deps, value.owner, question, "records");
+  const request = { kind: "checkpoint", id: record.id, attempt, text } as const;
+  if (value.owner === deps.options.nodeId) return storeCheckpoint(deps, request);
+  const { records } = await callNode(deps, value.owner, request, "records");
   await deps.merger.merge(records);
   return recordOf(deps, record.id);
 }
 
-/** As the owner of the attempt. Its voters keep it, too: it is for when this node is lost. */
 async function storeCheckpoint(
   deps: CheckpointDeps,
   { id, attempt, text }: Extract<NodeRequest, { kind: "checkpoint" }>,
@@ -74,7 +73,7 @@ async function storeCheckpoint(
   if (await storeOnVoters(deps, record, votersOf(record))) return record;
   throw new BlanketError(
     "TASK_UNDECIDED",
-    `too few voters of ${id} have confirmed its checkpoint, and it may be lost with ${options.name}; send it again.`,
+    `too few voters of ${id} confirmed the checkpoint, so it could be lost if ${options.name} fails; send it again.`,
     { id },
   );
 }

@@ -31,60 +31,59 @@ interface EditorDeps {
 }
 
 /**
- * What users change of a task until it is claimed. Its voters decide about each edit, and a claim
- * names the revision that it is for: what runs is what the last accepted edit said.
+ * Edits tasks that have not been claimed. The voters decide each edit, and a claim names the
+ * revision that it applies to, so the task always runs with the last accepted edit.
  */
 export interface Editor {
   /**
-   * With `revisions` only where the task's is one of these.
-   * @throws TRANSITION_ILLEGAL once it is claimed, saying by whom and when
-   * @throws TASK_CHANGED where it has another revision
+   * If `revisions` is given, the edit applies only if the task is at one of those revisions.
+   * @throws TRANSITION_ILLEGAL if the task was claimed; the error says by which node and when
+   * @throws TASK_CHANGED if the task is at another revision
    */
   edit(id: TaskId, edit: TaskEdit, revisions?: readonly number[]): Promise<TaskRecord>;
   /** @throws TRANSITION_ILLEGAL */
   setPaused(id: TaskId, paused: boolean): Promise<TaskRecord>;
 }
 
-/** What a task is to become, and the value that this was made from. */
+/** The proposed content and pause flag, and the register value that they are based on. */
 interface Draft {
   readonly value: OpenValue;
   readonly content: Content;
   readonly paused: boolean;
 }
 
-/** A change of an open task, to be made on whatever revision stands. */
+/** A change to an open task that can be reapplied to any revision. */
 interface Change {
-  /** What is done to it: "edited". */
   readonly action: Action;
-  /** Why it can't be done any more. */
+  /** The error for a task that can no longer be changed this way. */
   tooLate(record: TaskRecord): BlanketError;
-  /** Throws why it can't be done to the task as it is known here. */
+  /** Throws if the change does not apply to the local copy of the record. */
   draft(record: TaskRecord): Draft;
-  /** What must hold before voters are asked. */
+  /** Checks and preparations that must succeed before the vote. */
   prepare?(draft: Draft, record: TaskRecord): Promise<void>;
 }
 
-/** Others may edit at the same time: each try starts from what they have made of the task. */
+/** Limits retries under concurrent edits. Each retry starts from the latest revision. */
 const triesMax = 8;
 
 export function createEditor(deps: EditorDeps): Editor {
   return {
-    edit: async (id, edit, revisions) => make(deps, id, editing(deps, edit, revisions)),
-    setPaused: async (id, paused) => make(deps, id, pausing(paused)),
+    edit: async (id, edit, revisions) => applyChange(deps, id, editChange(deps, edit, revisions)),
+    setPaused: async (id, paused) => applyChange(deps, id, pauseChange(paused)),
   };
 }
 
-async function make(deps: EditorDeps, id: TaskId, change: Change): Promise<TaskRecord> {
+async function applyChange(deps: EditorDeps, id: TaskId, change: Change): Promise<TaskRecord> {
   const { picker } = deps;
   const task = await liveTask(deps, id, change.action, change.tooLate);
   for (let tries = 0; tries < triesMax; tries += 1) {
-    const draft = await draftSurely(deps, task, change);
+    const draft = await draftWithRefresh(deps, task, change);
     await change.prepare?.(draft, task.working);
     const { value, content, paused } = draft;
     const op = hexOf(deps.ports.random.bytes(8));
     const command = { kind: "edit", op, rev: value.rev, specHash: content.hash, paused } as const;
     const decided = decide(deps, task, { command, content }, change.action);
-    // It stands in line by what it needed before.
+    // The task is still queued under its old requirements.
     picker.withdraw(id);
     try {
       const { applied, record } = await decided;
@@ -94,22 +93,22 @@ async function make(deps: EditorDeps, id: TaskId, change: Change): Promise<TaskR
       picker.reconsider(id);
     }
   }
-  throw changedMeanwhile(task.working, "is being changed by others all the time");
+  throw editConflict(task.working, "keeps being changed by other requests");
 }
 
-/** What this node knows may be behind what was decided elsewhere a moment ago. */
-async function draftSurely(deps: EditorDeps, task: LiveTask, change: Change): Promise<Draft> {
+/** The local record may be stale, so a rejected draft is retried after a quorum read. */
+async function draftWithRefresh(deps: EditorDeps, task: LiveTask, change: Change): Promise<Draft> {
   try {
     return change.draft(task.working);
   } catch (error) {
-    const isRefusal = error instanceof BlanketError;
-    if (!isRefusal || isOnlyVoter(deps.options.nodeId, task.working)) throw error;
+    const isRejection = error instanceof BlanketError;
+    if (!isRejection || isOnlyVoter(deps.options.nodeId, task.working)) throw error;
     await deps.decisions.decide(task, { command: { kind: "read" } });
     return change.draft(task.working);
   }
 }
 
-function pausing(paused: boolean): Change {
+function pauseChange(paused: boolean): Change {
   const action = paused ? "paused" : "resumed";
   const tooLate = (record: TaskRecord): BlanketError => illegal(record, action);
   return {
@@ -123,12 +122,12 @@ function pausing(paused: boolean): Change {
   };
 }
 
-function editing(
+function editChange(
   deps: EditorDeps,
   edit: TaskEdit,
   revisions: readonly number[] | undefined,
 ): Change {
-  const tooLate = (record: TaskRecord): BlanketError => locked(deps, record);
+  const tooLate = (record: TaskRecord): BlanketError => alreadyClaimed(deps, record);
   return {
     action: "edited",
     tooLate,
@@ -136,7 +135,7 @@ function editing(
       const { value } = record.decided;
       if (value.phase !== "OPEN") throw tooLate(record);
       if (revisions?.includes(value.rev) === false) {
-        throw changedMeanwhile(record, "was changed since you looked");
+        throw editConflict(record, "has changed since you read it");
       }
       const before = record.decided.spec;
       assertNodeSupports(deps, before);
@@ -149,7 +148,7 @@ function editing(
   };
 }
 
-/** It could run as it is to be, and a majority of its voters has its uploads. */
+/** Validates the edited spec and copies new uploads to a quorum of the voters. */
 async function prepare(
   deps: EditorDeps,
   record: TaskRecord,
@@ -166,33 +165,33 @@ async function prepare(
   const { id } = record;
   throw new BlanketError(
     "TASK_UNDECIDED",
-    `too few of the nodes that decide about ${id} could take its files, and it stays as it was; try again.`,
+    `the files of ${id} could not be copied to a quorum of its voters, so the edit was not applied; try again.`,
     { id },
   );
 }
 
-/** A task is locked when it is executed, not when it is added. */
-function locked({ members }: EditorDeps, record: TaskRecord): BlanketError {
+/** The error for an edit that comes after the claim. It names the owner and the start time. */
+function alreadyClaimed({ members }: EditorDeps, record: TaskRecord): BlanketError {
   const { value } = record.decided;
   const owner = value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined;
   const started = record.started[value.n];
-  const isUntold = started === undefined && value.phase === "CLOSED";
-  if (owner === undefined || isUntold) return illegal(record, "edited");
+  const isStartUnknown = started === undefined && value.phase === "CLOSED";
+  if (owner === undefined || isStartUnknown) return illegal(record, "edited");
   const [node, state] = [members.nameOf(owner), ownState(record)];
   const startedAt = started === undefined ? null : rfc3339(started.at);
   const when = startedAt === null ? "just now" : `and started it at ${startedAt}`;
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `${record.id} is ${state} and can't be edited any more: ${node} claimed it ${when}; submit another one instead.`,
+    `${record.id} is ${state} and can no longer be edited: ${node} claimed it ${when}; submit a new task instead.`,
     { id: record.id, state, node, startedAt },
   );
 }
 
-function changedMeanwhile({ id, decided }: TaskRecord, how: string): BlanketError {
+function editConflict({ id, decided }: TaskRecord, problem: string): BlanketError {
   const revision = decided.value.rev;
   return new BlanketError(
     "TASK_CHANGED",
-    `${id} ${how}, and this edit was not made; look at it (revision ${revision}) and edit it again.`,
+    `${id} ${problem}, so this edit was not applied; review revision ${revision} and edit it again.`,
     { id, revision },
   );
 }

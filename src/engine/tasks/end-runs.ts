@@ -12,24 +12,29 @@ interface EndRunsDeps {
   readonly taskActions: TaskActions;
 }
 
-/** How long past their grace tasks are waited for: a keeper that hangs must not hang the node. */
+/**
+ * Extra wait after the kill grace period. It is bounded so that a hung keeper cannot hang the node.
+ */
 const afterGraceMs = 5_000;
 
-/** Those that are being claimed just now included: they would start a moment later. */
+/** Cancels all tasks that this node has claimed, including those that are about to start. */
 export async function endRuns(deps: EndRunsDeps): Promise<void> {
   const { runs, taskActions } = deps;
   const { clock, log } = deps.ports;
   const claimed = [...deps.replica.liveTasks()].filter((task) => isClaimedHere(deps, task));
   const graceMs = Math.max(0, ...runs.all().map(({ journal }) => journal.killGraceMs));
-  const timeIsUp = Promise.withResolvers<void>();
-  const cancel = clock.after(graceMs + afterGraceMs, timeIsUp.resolve);
+  const timeout = Promise.withResolvers<void>();
+  const cancel = clock.after(graceMs + afterGraceMs, timeout.resolve);
   await Promise.race([
     Promise.allSettled(claimed.map(({ id }) => taskActions.cancel(id))),
-    timeIsUp.promise,
+    timeout.promise,
   ]);
   cancel();
   const tasks = runs.all().map(({ id }) => id);
-  if (tasks.length > 0) log.warn("tasks did not end in time; the next start ends them", { tasks });
+  if (tasks.length > 0)
+    log.warn("tasks did not stop in time; they will be stopped when the node next starts", {
+      tasks,
+    });
 }
 
 function isClaimedHere({ options }: EndRunsDeps, { working }: LiveTask): boolean {

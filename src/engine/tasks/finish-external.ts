@@ -26,21 +26,20 @@ interface FinishExternalDeps {
   readonly lookup: Lookup;
 }
 
-/** How long the end of an attempt may wait for its voters before its worker is to say it again. */
-const settleMsMax = 10_000;
+/** How long to wait for the voters to decide an outcome before the worker is asked to resend it. */
+const storeWaitMsMax = 10_000;
 
 /**
- * Takes the word of an external worker that an attempt is over, and answers once it is on disk.
- * Where the worker was silent for too long, and its task counts as lost, it is taken all the same.
- *
- * @throws TRANSITION_ILLEGAL for an attempt that was not begun, or that others have followed
+ * Records the outcome that an external worker reports, and resolves once it is on disk. If the task
+ * was given up as lost because the worker was silent for too long, it is stored as a late outcome.
+ * @throws TRANSITION_ILLEGAL if the attempt was never started or a later one has replaced it
  * @throws TASK_UNDECIDED, STORE_UNAVAILABLE
  */
 export async function finishTask(
   deps: FinishExternalDeps,
   idOrPrefix: string,
   attempt: number,
-  told: ToldEnd,
+  report: ToldEnd,
 ): Promise<TaskRecord> {
   const { external } = deps;
   const record = await deps.lookup.record(idOrPrefix);
@@ -48,22 +47,22 @@ export async function finishTask(
   const run = external.find(id, attempt);
   if (run !== undefined) external.heard(run);
   assertReady(deps);
-  const end = endOf(deps, told);
+  const end = endOf(deps, report);
   if (run !== undefined) {
-    if (run.stand().kind === "offered") throw notBegun(run);
+    if (run.stand().kind === "offered") throw notStarted(run);
     run.end(end);
   } else if (isLostHere(deps, record, attempt)) {
     await storeLateOutcome(deps, id, attempt, outcomeOf(end));
   } else if (!external.has(id, attempt) && !hasFinished(record, attempt)) {
     throw notYours(deps, record, attempt);
   }
-  return settled(deps, record, attempt);
+  return waitUntilStored(deps, record, attempt);
 }
 
-function notBegun({ id, attempt }: ExternalRun): BlanketError {
+function notStarted({ id, attempt }: ExternalRun): BlanketError {
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `${id} was not begun; say PUT /task/${id}/run before working on it.`,
+    `${id} has not been started; send PUT /task/${id}/run before working on it.`,
     { id, attempt },
   );
 }
@@ -77,7 +76,7 @@ function endOf({ ports }: FinishExternalDeps, { exitCode, note }: ToldEnd): RunE
   };
 }
 
-/** Whether a worker outside of this node has begun the attempt and nobody knows how it ended. */
+/** Whether one of this node's external workers started the attempt, which was then given up. */
 function isLostHere({ options }: FinishExternalDeps, record: TaskRecord, attempt: number): boolean {
   const { value } = record.decided;
   const { node, pid } = record.started[attempt] ?? {};
@@ -86,28 +85,28 @@ function isLostHere({ options }: FinishExternalDeps, record: TaskRecord, attempt
   return isLost && node === options.nodeId && pid === noPid;
 }
 
-/** Whether the word of its worker was taken before: the answer may have been lost. */
+/** Whether the worker's report is already stored. It may resend one if the response was lost. */
 function hasFinished({ decided: { value }, ended, late }: TaskRecord, attempt: number): boolean {
   const last = value.phase === "CLOSED" && value.n === attempt ? value.outcome : undefined;
   const kind = (late[attempt] ?? ended[attempt] ?? last)?.kind;
   return kind === "success" || kind === "error";
 }
 
-/** The record once it is on disk that the attempt is over. @throws TASK_UNDECIDED */
-function settled(
+/** Resolves with the record once the attempt's end is on disk. @throws TASK_UNDECIDED */
+function waitUntilStored(
   { replica, ports }: FinishExternalDeps,
   { id }: TaskRecord,
   attempt: number,
 ): Promise<TaskRecord> {
   return new Promise((resolve, reject) => {
-    const look = (record: TaskRecord): void => {
+    const check = (record: TaskRecord): void => {
       const { value } = record.decided;
       if (value.phase === "CLAIMED" && value.n === attempt && !record.removed) return;
       stop();
       resolve(record);
     };
-    const stopWatching = replica.watch(id, look);
-    const cancel = ports.clock.after(settleMsMax, () => {
+    const stopWatching = replica.watch(id, check);
+    const cancel = ports.clock.after(storeWaitMsMax, () => {
       stop();
       reject(undecided(id));
     });
@@ -115,14 +114,14 @@ function settled(
       stopWatching();
       cancel();
     };
-    replica.fetch(id).then((record) => record !== undefined && look(record), reject);
+    replica.fetch(id).then((record) => record !== undefined && check(record), reject);
   });
 }
 
 function undecided(id: string): BlanketError {
   return new BlanketError(
     "TASK_UNDECIDED",
-    `the end of ${id} is not stored yet; say it again in a moment.`,
+    `the outcome of ${id} is not stored yet; send it again in a moment.`,
     { id },
   );
 }

@@ -19,16 +19,16 @@ interface ImportTaskDeps {
   readonly keyedSubmitter: KeyedSubmitter;
 }
 
-/** A task that was taken in, or that was there. */
+/** The imported task, or the existing one if `created` is false. */
 export interface TakenTask {
   readonly record: TaskRecord;
   readonly created: boolean;
 }
 
 /**
- * Takes in an ended task with its results, which stay on this node. It is closed, so that nobody
- * has to vote on it, here or where it comes from. The record is stored last: what breaks off can be
- * repeated, and what is known changes nothing.
+ * Imports a finished task and its results, which stay on this node. The task is closed, so no vote
+ * is needed in either cluster. The record is stored last, so an interrupted import can be repeated.
+ * Importing a known task changes nothing.
  * @throws TASK_GONE, UPLOAD_INVALID, NODE_SYNCING, STORE_UNAVAILABLE
  */
 export function importTask(
@@ -43,15 +43,15 @@ export function importTask(
       (await knownRecord(deps, record)) ?? (await unpackResults(deps, record, archives));
     if (known !== undefined) return { record: known, created: false };
     const imported = { at: ports.clock.now(), node: options.nodeId, names: nodes };
-    const taken = { ...record, imported };
+    const stored = { ...record, imported };
     try {
-      await replica.commit(replica.begin(taken), taken);
+      await replica.commit(replica.begin(stored), stored);
     } catch (error) {
-      // It may have come to disk all the same: then its files must be there.
+      // Keep the files, because the record may have reached the disk despite the error.
       replica.forget(id);
       throw error;
     }
-    return { record: taken, created: true };
+    return { record: stored, created: true };
   });
 }
 
@@ -63,7 +63,7 @@ async function knownRecord(
   if (isGone || deps.replica.removed.has(id)) {
     throw new BlanketError(
       "TASK_GONE",
-      `${id} was removed from this cluster, and what was removed does not come back; import it into another one.`,
+      `${id} was removed from this cluster and cannot be restored here; import it into another cluster.`,
       { id },
     );
   }
@@ -76,8 +76,9 @@ async function knownRecord(
 }
 
 /**
- * Attempts come in order: each moves the one before aside. That takes a while: what its key has
- * made elsewhere meanwhile is returned, and keeps the place.
+ * Unpacks the attempts in order; each one moves the previous one aside. This is slow, and the
+ * task's key may create a task on another node in the meantime. That task then wins and is
+ * returned.
  */
 async function unpackResults(
   deps: ImportTaskDeps,
@@ -86,24 +87,27 @@ async function unpackResults(
 ): Promise<TaskRecord | undefined> {
   const { files } = deps.ports;
   const { id } = record;
-  // An import that was not stored has left some.
+  // An interrupted import may have left files behind.
   await files.remove(id);
   try {
     for await (const { attempt, bytes } of archives) {
       await files.prepare({ id, attempt, files: [], include: [], includeFrom: "/" });
       await files.unpack(id, bytes);
     }
-    const made = await knownRecord(deps, record);
-    if (made !== undefined) await clearPlace(deps, id);
-    return made;
+    const existing = await knownRecord(deps, record);
+    if (existing !== undefined) await removeUnpacked(deps, id);
+    return existing;
   } catch (error) {
-    await clearPlace(deps, id);
+    await removeUnpacked(deps, id);
     throw error;
   }
 }
 
-/** What the key has made meanwhile may have its files there. */
-async function clearPlace({ ports, replica, options }: ImportTaskDeps, id: TaskId): Promise<void> {
-  const made = replica.live(id)?.working ?? (await replica.fetch(id));
-  if (made === undefined || holderOf(made) !== options.nodeId) await ports.files.remove(id);
+/** Removes the unpacked files, unless a task that the key has since created uses the directory. */
+async function removeUnpacked(
+  { ports, replica, options }: ImportTaskDeps,
+  id: TaskId,
+): Promise<void> {
+  const existing = replica.live(id)?.working ?? (await replica.fetch(id));
+  if (existing === undefined || holderOf(existing) !== options.nodeId) await ports.files.remove(id);
 }

@@ -26,37 +26,41 @@ interface TaskActionsDeps {
   readonly keyedSubmitter: KeyedSubmitter;
 }
 
-/** What users do to a task that is there already. Each resolves once it is decided and stored. */
+/** User actions on existing tasks. Each promise resolves once the change is decided and stored. */
 export interface TaskActions {
   /**
-   * For a running task: after its processes are gone; where its node is away it stays as it is, or
-   * is given up with `isForced`. @throws TRANSITION_ILLEGAL, TASK_UNDECIDED
+   * Cancels a task. For a running task, resolves after its processes have exited, or with the
+   * unfinished record if its owner is unreachable. `isForced` gives up a HELD task instead.
+   * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED
    */
   cancel(id: TaskId, isForced?: boolean): Promise<TaskRecord>;
   /**
-   * Takes a task that is held for lost, whatever its node may still run, and has `make` put another
-   * one in its place: the one way in which it may run twice. An ended one stays as it is.
-   * @throws TRANSITION_ILLEGAL unless it is held
+   * Gives up a HELD task as lost, although its owner may still be running it, and calls `create` to
+   * submit a replacement. This is the only way that it can run twice. A finished task is not
+   * changed.
+   * @throws TRANSITION_ILLEGAL if the task is unfinished and not HELD
    */
-  replace<T extends object>(id: TaskId, make: (given: TaskRecord) => Promise<T>): Promise<T>;
+  replace<T extends object>(id: TaskId, create: (original: TaskRecord) => Promise<T>): Promise<T>;
   /**
-   * With `isForced` also one that nothing can be decided about: its record goes all the same.
-   * @throws TRANSITION_ILLEGAL for such a one otherwise
+   * Cancels the task if necessary and removes it. `isForced` also removes a HELD task.
+   * @throws TRANSITION_ILLEGAL if the task is HELD and `isForced` is not set
    */
   remove(id: TaskId, isForced?: boolean): Promise<TaskRecord>;
   expire(task: LiveTask): void;
-  /** Resolves with the record once the task is closed or dropped, or as it is at an abort. */
+  /**
+   * Resolves with the record once the task is closed or given up, or at once when `signal` aborts.
+   */
   closed(id: TaskId, signal?: AbortSignal): Promise<TaskRecord>;
 }
 
-/** Between TERM and KILL for what is dropped: its type may be gone, or not be here. */
+/** Delay from SIGTERM to SIGKILL for a given-up task, whose type may not be available here. */
 const givenUpGraceMs = 10_000;
 
 export function createTaskActions(deps: TaskActionsDeps): TaskActions {
   return {
     cancel: async (id, isForced = false) =>
       isForced && isHeld(deps, id) ? giveUp(deps, id) : cancel(deps, id),
-    replace: (id, make) => replace(deps, id, make),
+    replace: (id, create) => replace(deps, id, create),
     remove: (id, isForced = false) => remove(deps, id, isForced),
     expire: (task) => expire(deps, task),
     closed: (id, signal) => closed(deps, id, signal),
@@ -70,7 +74,7 @@ async function cancel(
 ): Promise<TaskRecord> {
   const task = await liveTask(deps, id, action);
   const before = task.working.decided.value;
-  // Where nothing can be decided, that is said once more.
+  // A repeated cancel needs no decision, but for a HELD task it should report the error again.
   const isHeldHere = isHeld(deps, id);
   if (before.phase !== "CLAIMED" || !before.stop || isHeldHere) {
     const at = deps.ports.clock.now();
@@ -79,32 +83,32 @@ async function cancel(
   const { value } = task.working.decided;
   if (value.phase !== "CLAIMED") return closed(deps, id);
   if (value.owner === deps.options.nodeId) deps.runs.stop(id, value.n);
-  return closedUnlessAway(deps, task, value.owner);
+  return closedUnlessBlocked(deps, task, value.owner);
 }
 
 /**
- * An owner that is away ends the task once it is back, and one that can't store the end, or have it
- * decided, tells it later: whoever asked is not kept waiting.
+ * Waits for the task to close, but returns early if its owner is unreachable, cannot write to its
+ * disk or has no quorum. The owner finishes the cancellation once it can; the caller need not wait.
  */
-async function closedUnlessAway(
+async function closedUnlessBlocked(
   deps: TaskActionsDeps,
   task: LiveTask,
   owner: NodeId,
 ): Promise<TaskRecord> {
   const { members, replica } = deps;
   const { id } = task;
-  const away = new AbortController();
-  const look = (): void => {
+  const blocked = new AbortController();
+  const check = (): void => {
     const { working } = replica.live(id) ?? task;
     const isUndecided = members.whyUndecided(votersOf(working)) !== undefined;
-    if (isUndecided || !members.isAlive(owner) || members.isStoreless(owner)) away.abort();
+    if (isUndecided || !members.isAlive(owner) || members.isStoreless(owner)) blocked.abort();
   };
-  const stops = [members.onChange(look), replica.watch(id, look)];
-  look();
+  const unsubscribes = [members.onChange(check), replica.watch(id, check)];
+  check();
   try {
-    return await closed(deps, id, away.signal);
+    return await closed(deps, id, blocked.signal);
   } finally {
-    for (const stop of stops) stop();
+    for (const unsubscribe of unsubscribes) unsubscribe();
   }
 }
 
@@ -117,18 +121,21 @@ function isHeld(deps: TaskActionsDeps, id: TaskId): boolean {
 async function replace<T extends object>(
   deps: TaskActionsDeps,
   id: TaskId,
-  make: (given: TaskRecord) => Promise<T>,
+  create: (original: TaskRecord) => Promise<T>,
 ): Promise<T> {
-  const inPlace = await withPending(deps, id, async (draft) => {
-    // It is on this node alone, and must not be lost where the other one can't be made.
-    const made = await make(draft);
+  const replacement = await withPending(deps, id, async (draft) => {
+    // Only this node has the submission, so keep it until the replacement exists.
+    const created = await create(draft);
     await dropPending(deps, draft);
-    return made;
+    return created;
   });
-  return inPlace ?? make(await giveUp(deps, id));
+  return replacement ?? create(await giveUp(deps, id));
 }
 
-/** By its voters where these can decide; else by this node's word, which all others take over. */
+/**
+ * Gives up a HELD task through its voters if they can decide. Otherwise this node sets `forced` on
+ * the record, and all other nodes adopt that flag when they merge it.
+ */
 async function giveUp(deps: TaskActionsDeps, id: TaskId): Promise<TaskRecord> {
   const { replica, decisions, ports } = deps;
   const pending = await withPending(deps, id, (draft) => dropPending(deps, draft));
@@ -136,7 +143,7 @@ async function giveUp(deps: TaskActionsDeps, id: TaskId): Promise<TaskRecord> {
   const task = replica.live(id);
   if (task === undefined) return recordOf(deps, id);
   if (!isHeld(deps, id)) throw illegal(task.working, "given up");
-  endWhatRuns(deps, task);
+  stopLocalProcesses(deps, task);
   const { value } = task.working.decided;
   const outcome = { kind: "lost", at: ports.clock.now(), reason: givenUpReason } as const;
   const result =
@@ -160,7 +167,7 @@ async function remove(deps: TaskActionsDeps, id: TaskId, isForced: boolean): Pro
   if (pending !== undefined) return pending;
   const task = replica.live(id);
   const reason = task === undefined ? undefined : deps.startGate.heldReason(task.working);
-  if (task !== undefined && isForced && reason !== undefined) endWhatRuns(deps, task);
+  if (task !== undefined && isForced && reason !== undefined) stopLocalProcesses(deps, task);
   else if (task !== undefined) await cancelUnlessClosed(deps, id);
   const found = await replica.revive(id);
   if (found === undefined) throw gone(id);
@@ -169,8 +176,8 @@ async function remove(deps: TaskActionsDeps, id: TaskId, isForced: boolean): Pro
     replica.rest(found);
     const undecided = members.whyUndecided(votersOf(found.working));
     throw undecided === undefined
-      ? ownerAway(members, id, value.owner)
-      : endUndecided(id, undecided);
+      ? ownerUnavailable(members, id, value.owner)
+      : outcomeUndecided(id, undecided);
   }
   const isGivenUp = value.phase !== "CLOSED";
   const record = { ...found.working, removed: true, forced: found.working.forced || isGivenUp };
@@ -180,8 +187,9 @@ async function remove(deps: TaskActionsDeps, id: TaskId, isForced: boolean): Pro
 }
 
 /**
- * Works on a submission that waits for its key. Undefined where that has just been decided: it may
- * have another task elsewhere, which nobody asked to give up.
+ * Runs `work` on a pending submission under its key lock. Returns undefined if it is not pending.
+ * If it was decided just now, the key may belong to a different task, which `work` must not give
+ * up.
  */
 async function withPending<T>(
   deps: TaskActionsDeps,
@@ -203,8 +211,8 @@ async function dropPending(
   return { ...draft, forced: true };
 }
 
-/** Also what an earlier identity of this node started. */
-function endWhatRuns({ ports }: TaskActionsDeps, { id, working }: LiveTask): void {
+/** Stops the attempt's processes on this node, even if a previous identity started them. */
+function stopLocalProcesses({ ports }: TaskActionsDeps, { id, working }: LiveTask): void {
   const { value } = working.decided;
   if (value.phase === "CLAIMED") ports.runner.stop(id, value.n, givenUpGraceMs);
 }
@@ -214,7 +222,7 @@ function expire(deps: TaskActionsDeps, task: LiveTask): void {
   const { rev } = task.working.decided.value;
   const command = { kind: "expire", at: clock.now(), rev } as const;
   decideChange(deps, task, command, "expired").catch((error: unknown) => {
-    log.warn("a task could not be expired", { task: task.id, error });
+    log.warn("could not expire a task", { task: task.id, error });
     deps.picker.postpone(task.id);
   });
 }
@@ -229,16 +237,16 @@ function closed(deps: TaskActionsDeps, id: TaskId, signal?: AbortSignal): Promis
     };
     const stopWaiting = (): void => end(recordOf(deps, id));
     const stopWatching = replica.watch(id, (record) => {
-      if (isOver(record)) end(Promise.resolve(record));
+      if (isFinished(record)) end(Promise.resolve(record));
     });
-    // One that has ended may still be in memory, where another node tells of it just now.
+    // A finished task can still be live while an update from another node is being merged.
     const published = replica.live(id)?.published;
-    if (published === undefined || isOver(published) || signal?.aborted === true) stopWaiting();
+    if (published === undefined || isFinished(published) || signal?.aborted === true) stopWaiting();
     else signal?.addEventListener("abort", stopWaiting);
   });
 }
 
-function isOver({ decided, forced }: TaskRecord): boolean {
+function isFinished({ decided, forced }: TaskRecord): boolean {
   return decided.value.phase === "CLOSED" || forced;
 }
 
@@ -253,20 +261,20 @@ async function cancelUnlessClosed(deps: TaskActionsDeps, id: TaskId): Promise<vo
   }
 }
 
-function ownerAway(members: Members, id: TaskId, owner: NodeId): BlanketError {
+function ownerUnavailable(members: Members, id: TaskId, owner: NodeId): BlanketError {
   const node = members.nameOf(owner);
-  const problem = members.isAlive(owner) ? "can't store anything now" : "is away";
+  const problem = members.isAlive(owner) ? "cannot write to its disk" : "is unreachable";
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `${id} runs on ${node}, which ${problem}: it is stopped once that is over; \`blanket rm --force ${id.slice(0, 8)}\` removes its record now.`,
+    `${id} is running on ${node}, which ${problem}, and will be stopped when that node recovers; \`blanket rm --force ${id.slice(0, 8)}\` removes its record now.`,
     { id, node },
   );
 }
 
-function endUndecided(id: TaskId, reason: string): BlanketError {
+function outcomeUndecided(id: TaskId, reason: string): BlanketError {
   return new BlanketError(
     "TRANSITION_ILLEGAL",
-    `${id} is cancelled, and its end can't be decided now: ${reason}; \`blanket rm --force ${id.slice(0, 8)}\` removes its record now.`,
+    `${id} is cancelled, but its outcome cannot be decided now: ${reason}; \`blanket rm --force ${id.slice(0, 8)}\` removes its record now.`,
     { id },
   );
 }

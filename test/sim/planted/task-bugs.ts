@@ -7,9 +7,9 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/submission/submit-keyed.ts",
-        text: "const now = deps.keySpace.voters();\n  if (now === undefined) throw",
-        fault: `const now = { epoch: 0, voters: deps.members.votersFor(id, {}, new Set()) };
-  if (now === undefined) throw`,
+        text: "const keyVoters = deps.keySpace.voters();\n  if (keyVoters === undefined) throw",
+        fault: `const keyVoters = { epoch: 0, voters: deps.members.votersFor(id, {}, new Set()) };
+  if (keyVoters === undefined) throw`,
       },
       {
         file: "src/engine/consensus/key-space.ts",
@@ -23,7 +23,7 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/submission/submit-keyed.ts",
-        text: 'const claim = await deps.claimKey(now, draft);\n  if (claim.kind === "settled") {',
+        text: 'const claim = await deps.claimKey(keyVoters, draft);\n  if (claim.kind === "settled") {',
         fault: `await deps.votes.withOwed(draft, (more) =>
     deps.replica.commit(deps.replica.begin(draft), draft, { more }),
   );
@@ -38,7 +38,7 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/submission/move-key-space.ts",
-        text: "await gather(to, to, async (voter) => voter === self || syncWith(voter));",
+        text: "await countPassing(to, to, async (voter) => voter === self || syncWith(voter));",
         fault: "to.length;",
       },
     ],
@@ -180,9 +180,9 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/submission/create.ts",
-        text: "const both = Promise.all([spreading, own]);",
-        fault: `const both = Promise.all([spreading, own]);
-  void own.then(() => members.others().forEach((node) =>
+        text: "const both = Promise.all([replication, localWrite]);",
+        fault: `const both = Promise.all([replication, localWrite]);
+  void localWrite.then(() => members.others().forEach((node) =>
     void members.rpc.call(node, { kind: "store", records: [record] }, 1_000)));`,
       },
     ],

@@ -45,7 +45,7 @@ it("gives up what is not gone some time after its grace, for the next start to e
   await stopped;
   expect(log.entries).toContainEqual({
     level: "warn",
-    message: "tasks did not end in time; the next start ends them",
+    message: "tasks did not stop in time; they will be stopped when the node next starts",
     fields: { tasks: [id] },
   });
   runner.deafen(false);

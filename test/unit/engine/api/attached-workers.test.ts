@@ -136,7 +136,7 @@ describe("a worker of another node", () => {
     expect(await refused).toMatchObject({
       code: "QUEUE_FULL",
       message:
-        "16 commands hold workers of otter by way of rabbit, and no more may; ask otter itself, or for more workers with one command.",
+        "otter has reached its limit of 16 worker commands attached through rabbit; connect to otter directly, or start more workers per command.",
     });
     hold = new AbortController();
     expect(await attach("rabbit")).toHaveLength(1);
@@ -145,7 +145,7 @@ describe("a worker of another node", () => {
   it("can't be had from a node of an earlier version, which is said", async () => {
     bulk = async () => ({ head: "absent", body: Readable.from([]) });
     await expect(attach("otter")).rejects.toThrow(
-      "otter runs an earlier version of Blanket, which gives its workers to no other node; update it, or ask otter itself.",
+      "otter runs an older version of Blanket that cannot attach workers through another node; upgrade it, or connect to otter directly.",
     );
   });
 

@@ -33,9 +33,9 @@ it("names the node that has a task and is away, and that the others leave it alo
     summary: expect.stringMatching(
       /^badger has been unreachable for 4m\S*; a second start is not safe$/,
     ),
-    rabbit: "leaves it to badger",
-    otter: "leaves it to badger",
-    badger: "has it, and may still run it",
+    rabbit: "cannot run it while badger has the claim",
+    otter: "cannot run it while badger has the claim",
+    badger: "has claimed it and may still be running it",
   });
 });
 
@@ -47,12 +47,12 @@ it("says when a task runs again that may", async () => {
     ),
     rabbit: "lacks gpu",
     otter: "lacks gpu",
-    badger: "has it, and may still run it",
+    badger: "has claimed it and may still be running it",
   });
   await cluster.reaches("rabbit", id, "WAITING");
   expect(await explainTask(id)).toMatchObject({
     summary: "no live node has tag gpu",
-    badger: "could run it: it does when it is back",
+    badger: "can run it once it is reachable again",
   });
 });
 

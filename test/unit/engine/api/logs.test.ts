@@ -89,7 +89,7 @@ describe("a reader of a log", () => {
       () => control.archive(id, 2, signal),
     ];
     for (const ask of [log, ...others]) {
-      await expect(ask()).rejects.toThrow(`${id} has no attempt 2: its last one was 1.`);
+      await expect(ask()).rejects.toThrow(`${id} has no attempt 2: its last attempt was 1.`);
     }
   });
 

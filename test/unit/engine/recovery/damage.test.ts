@@ -49,7 +49,7 @@ describe("a damaged register", () => {
     expect(await control.count({ states: ["HELD"] })).toBe(1);
     expect(control.status()).toMatchObject({
       ready: true,
-      problems: ["1 record on disk is damaged and was left out"],
+      problems: ["1 record on disk is damaged and was skipped"],
       store: { damaged: 1 },
       tasks: { HELD: 1 },
     });
@@ -114,7 +114,7 @@ describe("a damaged task record", () => {
     }
     await expect(control.cancel(lost.id)).rejects.toMatchObject({ code: "RECORD_DAMAGED" });
     expect(control.status()).toMatchObject({
-      problems: ["1 record on disk is damaged and was left out"],
+      problems: ["1 record on disk is damaged and was skipped"],
     });
   });
 

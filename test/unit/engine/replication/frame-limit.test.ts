@@ -44,7 +44,7 @@ it("a long listing is cut, and workers come in as many answers as it takes", asy
 
   files.write(id as TaskId, `odd/${"x".repeat(200_000)}`, "");
   const odd = cluster.ask("rabbit", (control) => control.result(id, "odd"));
-  await expect(odd).rejects.toThrow("is too large to come here");
+  await expect(odd).rejects.toThrow("is too large to forward");
 
   const add = () => cluster.ask("rabbit", (control) => control.addWorkers([], 1_000, "otter"));
   const added = await add();

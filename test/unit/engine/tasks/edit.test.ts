@@ -171,7 +171,7 @@ describe("an edit that comes too late", () => {
   it("is told that the task was cancelled before anybody claimed it", async () => {
     const { id } = await world.submit({});
     await control.cancel(id);
-    await expect(control.edit(id, {})).rejects.toThrow(/is STOPPED and can't be edited/);
+    await expect(control.edit(id, {})).rejects.toThrow(/is STOPPED and cannot be edited/);
   });
 
   it("or beside a claim: exactly one of them wins", async () => {

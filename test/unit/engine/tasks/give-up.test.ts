@@ -37,7 +37,7 @@ it("a node that is cut off says how its own task is cancelled all the same, and 
   for (const machine of [rabbit, otter]) machine.killDaemon();
   await cluster.reaches("badger", id, "HELD");
   await expect(cluster.ask("badger", (control) => control.cancel(id))).rejects.toThrow(
-    /blanket cancel --force \w{8}` gives it up now, and ends what runs of it on this node\.$/,
+    /blanket cancel --force \w{8}` gives it up now and stops its processes on this node\.$/,
   );
   const given = await cluster.ask("badger", (control) => control.cancel(id, true));
   expect(given).toMatchObject({ state: "LOST", reason: "given up by an operator" });
