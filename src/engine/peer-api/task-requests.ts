@@ -96,8 +96,7 @@ async function handleTaskRequest(
   switch (request.kind) {
     case "register": {
       // `busy` makes the proposer try other voters.
-      if (!supports(request.draft?.decided.spec ?? {}, deps.options.features))
-        return { kind: "busy" };
+      if (!supportsDraft(deps, request.draft)) return { kind: "busy" };
       const known = await keyedTask(deps, request.draft);
       if (known !== undefined) return { kind: "records", records: [known] };
       const reply = await votes.answer(request.request, request.draft);
@@ -118,10 +117,8 @@ async function handleTaskRequest(
       const ids = request.ids.filter((id) => !deps.collector.isArchiveRetryPending(id));
       return { kind: "records", records: await readFrame(deps, ids) };
     }
-    case "draft": {
-      const draft = votes.drafts.get(request.id);
-      return { kind: "records", records: draft === undefined ? [] : [draft] };
-    }
+    case "draft":
+      return draftResponse(deps, request.id);
     case "find": {
       const ids = replica.rows.byPrefix(request.prefix, prefixMatchesMax);
       return { kind: "records", records: await readFrame(deps, ids) };
@@ -138,6 +135,15 @@ async function handleTaskRequest(
     case "tokens":
       return { kind: "tokens", tokens: tokensAfter(deps, request.after) };
   }
+}
+
+function supportsDraft({ options }: TaskRequestsDeps, draft: TaskRecord | undefined): boolean {
+  return supports(draft?.decided.spec ?? {}, options.features);
+}
+
+function draftResponse({ votes }: TaskRequestsDeps, id: TaskId): RpcResponse {
+  const draft = votes.drafts.get(id);
+  return { kind: "records", records: draft === undefined ? [] : [draft] };
 }
 
 /** Enough matches to show that an id prefix is ambiguous. */
