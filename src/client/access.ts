@@ -1,5 +1,5 @@
 import type { Scope } from "../core/access/scope.ts";
-import type { TokenView, ToldNodes } from "../core/access/token-view.ts";
+import type { TokenView, UnconfirmedNodes } from "../core/access/token-view.ts";
 import type { Http } from "./http.ts";
 
 export interface TokenOptions {
@@ -14,9 +14,9 @@ export interface AccessRequests {
   /** `token` is the secret, which is returned only once. */
   createAccessToken(
     options: TokenOptions,
-  ): Promise<TokenView & ToldNodes & { readonly token: string }>;
+  ): Promise<TokenView & UnconfirmedNodes & { readonly token: string }>;
   /** By name, id or unique prefix of an id. */
-  removeAccessToken(nameOrId: string): Promise<TokenView & ToldNodes>;
+  removeAccessToken(nameOrId: string): Promise<TokenView & UnconfirmedNodes>;
 }
 
 export function accessRequests(http: Http): AccessRequests {

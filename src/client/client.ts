@@ -35,7 +35,7 @@ export interface ClientOptions {
 }
 
 /** `progress` is a percentage from 0 to 100. */
-export interface ToldProgress {
+export interface ProgressReport {
   readonly progress: number;
   readonly note?: string;
   readonly attempt?: number;
@@ -81,7 +81,7 @@ export interface Client extends NodeRequests, AccessRequests {
   /** Returns the new task. `isForced` also retries a HELD task, which may then run twice. */
   retryTask(id: string, isForced?: boolean): Promise<TaskView>;
   /** Reports progress. If `attempt` is set, the node rejects it after that attempt ends. */
-  tellProgress(id: string, progress: ToldProgress): Promise<TaskView>;
+  tellProgress(id: string, progress: ProgressReport): Promise<TaskView>;
   followLog(id: string, options: LogOptions): AsyncGenerator<LogItem>;
   logLines(id: string, options: LogOptions): AsyncGenerator<LogItem>;
   logOrder(id: string, attempt?: number): Promise<LogOrder>;
@@ -165,7 +165,7 @@ function taskRequests(http: Http) {
       change<TaskView>("PUT", `${taskPath(id)}/retry${force(isForced)}`).catch((error) => {
         throw perhapsTaken(http.url, error);
       }),
-    tellProgress: (id: string, progress: ToldProgress) =>
+    tellProgress: (id: string, progress: ProgressReport) =>
       http.json<TaskView>({
         method: "PUT",
         path: `${taskPath(id)}/progress`,

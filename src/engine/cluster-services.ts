@@ -19,13 +19,13 @@ export function createClusterServices(tasks: TaskServices) {
   const localStatus = createLocalStatus(tasks);
   const antiEntropy = createAntiEntropy(tasks, localStatus.markSynced);
   const broadcast = createBroadcast(tasks, {
-    missed: antiEntropy.soon,
-    unstored: () => endCancelled(tasks),
+    missed: antiEntropy.scheduleSync,
+    storeFailed: () => endCancelled(tasks),
     progress({ id, percent, note }) {
       // Ignore progress for a closed or unknown task: nothing would ever free the entry.
       const phase = replica.live(id)?.working.decided.value.phase;
       if (phase === undefined || phase === "CLOSED") return;
-      runs.progress.hear(id, { percent, note });
+      runs.progress.setRemote(id, { percent, note });
       feed.progressed(id, { percent, note });
     },
   });

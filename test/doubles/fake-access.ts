@@ -1,15 +1,15 @@
 import type { Bearer } from "../../src/core/access/caller.ts";
 import type { TokenView } from "../../src/core/access/token-view.ts";
 import { BlanketError } from "../../src/core/errors.ts";
-import type { Access } from "../../src/ports/access.ts";
+import type { AccessControl } from "../../src/ports/control/access.ts";
 
 /** Who may ask a {@link createFakeControl}. */
-export interface FakeAccess extends Access {
+export interface FakeAccess extends AccessControl {
   /** Words that are good, and whom they stand for. */
   readonly bearers: Map<string, Bearer>;
 }
 
-/** Access tokens in memory, whose secrets are their names. */
+/** AccessControl tokens in memory, whose secrets are their names. */
 export function createFakeAccess(): FakeAccess {
   const bearers = new Map<string, Bearer>();
   const tokens = new Map<string, TokenView>();

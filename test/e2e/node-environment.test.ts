@@ -1,5 +1,5 @@
 /**
- * Goal: a command sees what CONTRACT section 5 says, and nothing else: its environment, directory,
+ * Goal: a command sees what docs/task-types.md says, and nothing else: its environment, directory,
  * input and files.
  * Method: a node whose own environment holds secrets, an allow-list entry and odd values runs
  * commands that write down what they see, NUL-separated, so that no value can hide another.

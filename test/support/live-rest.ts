@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 
 import type { NodeId, TaskId } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
-import { strangerOf } from "../../src/core/membership/member.ts";
+import { placeholderMember } from "../../src/core/membership/member.ts";
 import { createEngineWorld, type EngineWorld } from "./engine-world.ts";
 import { readAnswer, serveRest, type Answer, type Asked } from "./rest.ts";
 
@@ -81,7 +81,7 @@ export async function startLiveRest(options: LiveRestOptions = {}): Promise<Live
 
 /** Only a node that is gone can be removed. */
 async function afterBadgerLeft(world: EngineWorld): Promise<EngineWorld> {
-  const member = { ...strangerOf("gone-1" as NodeId), name: "badger" };
+  const member = { ...placeholderMember("gone-1" as NodeId), name: "badger" };
   const value = { member, status: "left" } as const;
   await world.store.write([{ kind: "put", table: "member", key: member.id, value }]);
   return world.restart();

@@ -34,7 +34,10 @@ export async function startSerf(size: number): Promise<Serf> {
     const others = agents.filter((other) => other !== agent);
     await eventually(
       `all know ${agent.name}`,
-      () => others.every(({ told }) => heardOf(told, "EventMemberJoin", agent.name) !== undefined),
+      () =>
+        others.every(
+          ({ told }) => recordHeartbeat(told, "EventMemberJoin", agent.name) !== undefined,
+        ),
       toldWithinMs,
     );
   }
@@ -51,7 +54,9 @@ export async function startSerf(size: number): Promise<Serf> {
       const last = await eventually(
         `all agents report ${victim.name} as failed`,
         () => {
-          const times = agents.map(({ told }) => heardOf(told, "EventMemberFailed", victim.name));
+          const times = agents.map(({ told }) =>
+            recordHeartbeat(told, "EventMemberFailed", victim.name),
+          );
           return times.every((at) => at !== undefined) && Math.max(...times);
         },
         toldWithinMs,
@@ -79,7 +84,7 @@ function startAgent(name: string, port: number, rpcPort: number, seed: number): 
   return { name, child, told };
 }
 
-function heardOf(told: Agent["told"], event: string, name: string): number | undefined {
+function recordHeartbeat(told: Agent["told"], event: string, name: string): number | undefined {
   return told.find(({ line }) => line.includes(`${event}: ${name} `))?.at;
 }
 

@@ -10,7 +10,7 @@ import { print, say } from "../terminal/terminal.ts";
 import { followTask, reportEnd, waitForTask } from "./wait-for-task.ts";
 
 /** Output flags shared by `run` and `submit`. */
-export const tellFlags = {
+export const reportFlags = {
   wait: {
     kind: "switch",
     summary: "Wait for the task to end. Exit with code 1 unless it succeeds.",
@@ -27,7 +27,7 @@ export const tellFlags = {
   quiet: { kind: "switch", char: "q", summary: "Print only the task id." },
 } as const satisfies FlagTable;
 
-type Tell = GivenFlags<typeof tellFlags> & { readonly json?: boolean | undefined };
+type Tell = GivenFlags<typeof reportFlags> & { readonly json?: boolean | undefined };
 
 export async function submitAndReport(
   client: Client,

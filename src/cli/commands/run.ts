@@ -1,7 +1,7 @@
 import { string } from "@oclif/core/args";
 import { Command } from "@oclif/core/command";
 
-import { submitAndReport, tellFlags } from "../actions/submit.ts";
+import { submitAndReport, reportFlags } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -15,7 +15,7 @@ const runFlags = {
     value: "TAGS",
     summary: "Comma-separated tags that a worker must have.",
   },
-  ...tellFlags,
+  ...reportFlags,
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;

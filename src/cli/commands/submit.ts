@@ -2,7 +2,7 @@ import { Command } from "@oclif/core/command";
 
 import { BlanketError } from "../../core/errors.ts";
 import { submitLines } from "../actions/submit-lines.ts";
-import { submitAndReport, tellFlags } from "../actions/submit.ts";
+import { submitAndReport, reportFlags } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -48,7 +48,7 @@ const submitFlags = {
     value: "FILE",
     summary: "Submit many tasks from a file with one JSON object per line; - reads stdin.",
   },
-  ...tellFlags,
+  ...reportFlags,
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;

@@ -101,7 +101,9 @@ export class Worker extends Command {
       const workers = await client.addWorkers(wanted);
       await tell(workers, `Remove them with \`blanket rm worker ${idsOf(workers)}\`.`);
     } else {
-      await holdWorkers(client, wanted, (workers) => tell(workers, "Press Ctrl-C to remove them."));
+      await attachRemoteWorkers(client, wanted, (workers) =>
+        tell(workers, "Press Ctrl-C to remove them."),
+      );
     }
   }
 }
@@ -118,7 +120,7 @@ function idsOf(workers: readonly WorkerView[]): string {
 }
 
 /** Keeps the workers attached until Ctrl-C, and adds them again after a node restart. */
-async function holdWorkers(
+async function attachRemoteWorkers(
   client: Client,
   wanted: NewWorkers,
   tell: (workers: readonly WorkerView[]) => Promise<void>,

@@ -1,4 +1,4 @@
-import type { TokenView, ToldNodes } from "../../core/access/token-view.ts";
+import type { TokenView, UnconfirmedNodes } from "../../core/access/token-view.ts";
 import { renderTable, type Screen } from "./table.ts";
 import { age, shortDuration } from "./times.ts";
 
@@ -21,7 +21,7 @@ function expiryText(leftMs: number): string {
 }
 
 /** Names the nodes that have not received a token change yet. */
-export function untoldSentence({ untold }: ToldNodes): string {
+export function untoldSentence({ untold }: UnconfirmedNodes): string {
   const nodes = untold.join(", ");
   return untold.length === 1
     ? `${nodes} has not received this change yet, and will apply it when it reconnects.`

@@ -34,7 +34,7 @@ export function joinTokens(a: AccessToken, b: AccessToken): AccessToken {
 }
 
 /** Whether the token is valid at `now`. */
-export function isGood({ revoked, expiresAt }: AccessToken, now: number): boolean {
+export function isValid({ revoked, expiresAt }: AccessToken, now: number): boolean {
   return !revoked && (expiresAt === undefined || now < expiresAt);
 }
 

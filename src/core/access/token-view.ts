@@ -12,7 +12,7 @@ export interface TokenView {
 }
 
 /** The result of replicating a token change. */
-export interface ToldNodes {
+export interface UnconfirmedNodes {
   /** Names of the nodes that have not confirmed it. They catch up once they are reachable. */
   readonly untold: readonly string[];
 }

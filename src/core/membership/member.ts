@@ -68,7 +68,7 @@ export function shortNodeId(id: NodeId): string {
 }
 
 /** A placeholder for a node that task records refer to but no current member knows. */
-export function strangerOf(id: NodeId): Member {
+export function placeholderMember(id: NodeId): Member {
   return {
     id,
     boot: 0,
@@ -83,7 +83,7 @@ export function strangerOf(id: NodeId): Member {
   };
 }
 
-/** Whether the member is a placeholder from `strangerOf`, whose fields carry no information. */
-export function isStranger({ boot }: Member): boolean {
+/** Whether the member is a placeholder from `placeholderMember`, whose fields carry no information. */
+export function isPlaceholder({ boot }: Member): boolean {
   return boot === 0;
 }

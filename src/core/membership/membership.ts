@@ -4,9 +4,16 @@ import { withContact } from "./contact.ts";
 import { deriveEffects } from "./effects.ts";
 import { updatesOf, sendUpdates } from "./gossip.ts";
 import { nextIndirectProbeEnd, reportUnheard } from "./indirect-probe.ts";
-import { strangerOf, type Member } from "./member.ts";
+import { placeholderMember, type Member } from "./member.ts";
 import { adopt, renewSelf, ownMember } from "./merge-update.ts";
-import { answerMs, askForHelp, nextAsk, periodMs, pingNext, renewStale } from "./ping.ts";
+import {
+  answerMs,
+  requestIndirectProbes,
+  nextAsk,
+  periodMs,
+  pingNext,
+  renewStale,
+} from "./ping.ts";
 import { isAlive } from "./precedence.ts";
 import { pingSoon } from "./probe-order.ts";
 import { endSearch, restore } from "./restore.ts";
@@ -36,7 +43,7 @@ export function startMembership({ member, nonce, seed }: MembershipStart, now: n
     period: { number: 0, endsAt: now + periodMs },
     indirectProbes: new Map(),
     searchEndsAt: Number.POSITIVE_INFINITY,
-    strain: 0,
+    localHealth: 0,
   };
   return adopt(empty, { member, status: "alive" }, now);
 }
@@ -119,7 +126,8 @@ function setStatus(
   status: "dead" | "left" | "retired",
   now: number,
 ): Membership {
-  const member = state.known.get(id)?.member ?? (status === "retired" ? strangerOf(id) : undefined);
+  const member =
+    state.known.get(id)?.member ?? (status === "retired" ? placeholderMember(id) : undefined);
   if (member === undefined) return state;
   const next = adopt(state, { member, status }, now);
   return id === state.self && status !== "dead" ? { ...next, end: status } : next;
@@ -130,7 +138,14 @@ function tick(state: Membership, now: number): MembershipStep {
   // If this process was stalled (stopped or swapped out), do not count that time against peers.
   let next = lateMs > answerMs ? compensateForStall(state, lateMs) : state;
   const effects: MembershipEffect[] = [];
-  for (const act of [pingNext, askForHelp, reportUnheard, endSuspicions, renewStale, endSearch]) {
+  for (const act of [
+    pingNext,
+    requestIndirectProbes,
+    reportUnheard,
+    endSuspicions,
+    renewStale,
+    endSearch,
+  ]) {
     const [after, wanted] = act(next, now);
     next = after;
     effects.push(...wanted);

@@ -73,8 +73,8 @@ export function renewSelf(state: Membership, facts: Partial<Member>, now: number
 
 /** Adjusts Lifeguard's local health multiplier: 1 is less healthy, -1 is healthier. */
 export function adjustLocalHealth(state: Membership, by: 1 | -1): Membership {
-  const strain = Math.min(strainMax, Math.max(0, state.strain + by));
-  return strain === state.strain ? state : { ...state, strain };
+  const localHealth = Math.min(strainMax, Math.max(0, state.localHealth + by));
+  return localHealth === state.localHealth ? state : { ...state, localHealth };
 }
 
 /**

@@ -27,10 +27,10 @@ export function pingNext(state: Membership, now: number): MembershipStep {
   const evaluated = evaluateProbe(state, now);
   const number = state.period.number + 1;
   const [target, ...probeOrder] = shuffleProbeOrder(evaluated);
-  const endsAt = now + periodMs * (1 + evaluated.strain);
+  const endsAt = now + periodMs * (1 + evaluated.localHealth);
   if (target === undefined) return [{ ...evaluated, probeOrder, period: { number, endsAt } }, []];
   const hasStream = isConnected(evaluated, target);
-  const askAt = hasStream ? now + answerMs * (1 + evaluated.strain) : now;
+  const askAt = hasStream ? now + answerMs * (1 + evaluated.localHealth) : now;
   const ping = { target, sentAt: now, askAt, isHelped: false, isHeard: false, told: [] };
   if (!hasStream) return [{ ...evaluated, probeOrder, period: { number, endsAt, ping } }, []];
   const [next, rumours] = gossip(evaluated, target, roundRobinUpdate(evaluated, target, number));
@@ -42,7 +42,7 @@ export function pingNext(state: Membership, now: number): MembershipStep {
 }
 
 /** Requests indirect probes (SWIM's ping-req) once the direct probe has timed out. */
-export function askForHelp(state: Membership, now: number): MembershipStep {
+export function requestIndirectProbes(state: Membership, now: number): MembershipStep {
   const { number, ping } = state.period;
   if (ping === undefined || now < nextAsk(state)) return [state, []];
   const { target } = ping;
@@ -106,9 +106,9 @@ function evaluateProbe(state: Membership, now: number): Membership {
 }
 
 /** Whether this node looks partitioned: poor local health, and no message since the ping. */
-function isPartitioned({ contacts, strain }: Membership, { sentAt }: Ping): boolean {
+function isPartitioned({ contacts, localHealth }: Membership, { sentAt }: Ping): boolean {
   const isSilent = [...contacts.values()].every((contact) => !isHeardSince(contact, sentAt));
-  return strain >= partitionedStrain && isSilent;
+  return localHealth >= partitionedStrain && isSilent;
 }
 
 /** A partitioned node suspects all members and marks all streams stale, without probing each. */

@@ -119,7 +119,7 @@ export interface Membership {
    * The local health multiplier; 0 is healthy. Probe timeouts are scaled by `1 + strain`.
    * @see Dadgar, Phillips, Currey, "Lifeguard", 2018: Local Health Multiplier
    */
-  readonly strain: number;
+  readonly localHealth: number;
 }
 
 export type MembershipStep = readonly [state: Membership, effects: readonly MembershipEffect[]];

@@ -24,7 +24,7 @@ export interface AcceptorContext {
   /** Whether this voter has a tombstone for the task, from any epoch. */
   goneHas(origin: NodeId, boot: number, seq: number): boolean;
   /** Whether the lease that this voter granted for attempt `n` may still be valid. */
-  leaseMayStand(id: TaskId, n: number): boolean;
+  leaseMayBeActive(id: TaskId, n: number): boolean;
   /** The spec with this hash, if this voter has it. */
   contentOf(hash: string): TaskSpec | undefined;
 }
@@ -143,7 +143,7 @@ function answerPrepare(
     return refuse(request, "early");
   }
   // Check only the lease, regardless of what this voter has accepted since it granted it.
-  if (lostAttempt !== undefined && context.leaseMayStand(state.id, lostAttempt)) {
+  if (lostAttempt !== undefined && context.leaseMayBeActive(state.id, lostAttempt)) {
     return refuse(request, "leased");
   }
   return {

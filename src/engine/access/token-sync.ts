@@ -32,7 +32,7 @@ export async function broadcastToken(
 }
 
 /** Fetches and merges a peer's access tokens if its token digest differs from this node's. */
-export async function learnTokens(
+export async function syncTokens(
   deps: TokenSyncDeps,
   peer: NodeId,
   timeoutMs: number,

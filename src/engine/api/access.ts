@@ -1,4 +1,4 @@
-import { isGood, type AccessToken } from "../../core/access/access-token.ts";
+import { isValid, type AccessToken } from "../../core/access/access-token.ts";
 import { reservedNames, type Bearer } from "../../core/access/caller.ts";
 import { credentialText, isSameSecret, readCredential } from "../../core/access/credential.ts";
 import type { NewToken } from "../../core/access/new-token.ts";
@@ -68,7 +68,7 @@ function bearerOf(deps: AccessApiDeps, text: string): Bearer | undefined {
     return undefined;
   }
   const secretMatches = isSameSecret(hashOf(deps, credential.secret), token.hash);
-  if (!secretMatches || !isGood(token, ports.clock.now())) return undefined;
+  if (!secretMatches || !isValid(token, ports.clock.now())) return undefined;
   return { kind: "token", name: token.name, scope: token.scope };
 }
 
@@ -120,7 +120,7 @@ function assertNameAvailable({ tokens, ports }: AccessApiDeps, name: string): vo
     );
   }
   const now = ports.clock.now();
-  if (!tokens.all().some((token) => token.name === name && isGood(token, now))) return;
+  if (!tokens.all().some((token) => token.name === name && isValid(token, now))) return;
   throw new BlanketError(
     "TOKEN_EXISTS",
     `an access token named ${name} already exists; remove it with \`blanket token rm ${name}\`, or choose another name.`,
@@ -132,7 +132,7 @@ function findToken({ tokens, ports }: AccessApiDeps, nameOrId: string): AccessTo
   const known = tokens.all().filter(({ revoked }) => !revoked);
   const named = known.filter(({ id, name }) => id === nameOrId || name === nameOrId);
   // An expired token is still listed, and a valid token may have reused its name.
-  const valid = named.filter((token) => isGood(token, ports.clock.now()));
+  const valid = named.filter((token) => isValid(token, ports.clock.now()));
   const byPrefix = known.filter(({ id }) => id.startsWith(nameOrId));
   const found = [valid, named, byPrefix].find(({ length }) => length > 0) ?? [];
   const [only, second] = nameOrId === "" ? [] : found;

@@ -92,7 +92,7 @@ function peerPositions({ members, session, antiEntropy }: EventApiDeps): EventPo
   const known = members.all().flatMap(({ member: { id }, status }) => {
     // A node that left restarts its event numbers when it returns.
     const covered =
-      status === "left" || status === "retired" ? undefined : antiEntropy.heldUpTo(id);
+      status === "left" || status === "retired" ? undefined : antiEntropy.syncedUpTo(id);
     return covered === undefined ? [] : [{ node: shortNodeId(id), ...covered }];
   });
   return known.slice(0, limits.heardFromMax);

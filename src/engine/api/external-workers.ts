@@ -5,7 +5,7 @@ import type { WorkerControl } from "../../ports/control/workers.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import type { ExternalPoll } from "../dispatch/external-poll.ts";
-import { heardOf, notYours, refuseEnding } from "../execution/external-attempt.ts";
+import { recordHeartbeat, attemptNotOwned, refuseEnding } from "../execution/external-attempt.ts";
 import type { ExternalRun } from "../execution/external-run.ts";
 import type { ExternalRuns } from "../execution/external-runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
@@ -37,7 +37,7 @@ export function createExternalWorkerApi(deps: ExternalWorkerApiDeps): ExternalCo
    * Records the heartbeat first: the call shows that the worker is alive even if the store is down.
    */
   async function activeRun(idOrPrefix: string, attempt: number): Promise<ExternalRun> {
-    const run = heardOf(deps, await deps.lookup.record(idOrPrefix), attempt);
+    const run = recordHeartbeat(deps, await deps.lookup.record(idOrPrefix), attempt);
     assertReady(deps);
     return run;
   }
@@ -59,7 +59,7 @@ export function createExternalWorkerApi(deps: ExternalWorkerApiDeps): ExternalCo
       await deps.replica.live(run.id)?.committed;
       const record = await deps.lookup.record(run.id);
       // A start that is not on disk does not count. The attempt is released when the store reloads.
-      if (record.started[attempt] === undefined) throw notYours(deps, record, attempt);
+      if (record.started[attempt] === undefined) throw attemptNotOwned(deps, record, attempt);
       return presenter.show(record);
     },
     finishTask: async (idOrPrefix, attempt, end) =>
@@ -114,7 +114,7 @@ async function* withHeartbeats(
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
-    external.heard(run);
+    external.heartbeat(run);
     yield chunk;
   }
 }

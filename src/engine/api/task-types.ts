@@ -71,7 +71,7 @@ export function createTypeApi(deps: TypeApiDeps): TypeControl {
       if (found !== undefined) return found;
       throw new BlanketError(
         "TYPE_NOT_FOUND",
-        `there is no task type ${name}; \`blanket ls types\` lists all ${ports.types.names().length} types.`,
+        `there is no task type ${name}; \`blanket ls types\` lists the types.`,
         { type: name },
       );
     },

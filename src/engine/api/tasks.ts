@@ -5,7 +5,7 @@ import type { NodeControl } from "../../ports/control/nodes.ts";
 import type { TaskControl } from "../../ports/control/tasks.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, assertLoaded, type Session } from "../base/session.ts";
-import { heardOf, notYours, refuseEnding } from "../execution/external-attempt.ts";
+import { recordHeartbeat, attemptNotOwned, refuseEnding } from "../execution/external-attempt.ts";
 import type { ExternalRuns } from "../execution/external-runs.ts";
 import { isWithKeeper, type Runs } from "../execution/runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
@@ -108,9 +108,9 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
 
 /** Rejects requests from a finished attempt, so that they do not affect the attempt after it. */
 function fence(deps: TaskApiDeps, record: TaskRecord, attempt: number): void {
-  if (record.decided.value.n !== attempt) throw notYours(deps, record, attempt);
+  if (record.decided.value.n !== attempt) throw attemptNotOwned(deps, record, attempt);
   if (deps.external.has(record.id, attempt)) {
-    refuseEnding(heardOf(deps, record, attempt));
+    refuseEnding(recordHeartbeat(deps, record, attempt));
   }
 }
 

@@ -11,7 +11,7 @@ import type { Workers } from "../execution/workers.ts";
 import { callNode } from "../membership/call-node.ts";
 import { findNode } from "../membership/find-node.ts";
 import type { Members } from "../membership/members.ts";
-import { holdWorkers } from "../peer-api/worker-streams.ts";
+import { attachRemoteWorkers } from "../peer-api/worker-streams.ts";
 import { addWorkersAt, workersAt } from "./remote-workers.ts";
 
 interface WorkerApiDeps {
@@ -79,7 +79,7 @@ export function createWorkerApi(deps: WorkerApiDeps): WorkerControl {
       const requested = { tags, count };
       return id === options.nodeId
         ? attachWorkers(deps, requested, hold.signal)
-        : holdWorkers(deps, id, requested, hold);
+        : attachRemoteWorkers(deps, id, requested, hold);
     },
     stopWorker: (idOrPrefix) => change(idOrPrefix, "stop"),
     pauseWorker: (idOrPrefix) => change(idOrPrefix, "pause"),

@@ -21,7 +21,7 @@ import type { LiveTask, Replica } from "../replica/replica.ts";
 import { runBallot } from "./ballot.ts";
 import { isOnlyVoter } from "./only-voter.ts";
 import { otherVoters } from "./other-voters.ts";
-import { decideAlone } from "./single-voter.ts";
+import { decideAsSingleVoter } from "./single-voter.ts";
 import type { Votes } from "./votes.ts";
 
 /** A proposed change to a task, and the other writes that go to disk with it if it is applied. */
@@ -126,7 +126,7 @@ function decideLocally(state: State, task: LiveTask, change: ChangeRequest): Pro
   if (register === undefined) {
     return Promise.resolve({ kind: "held", reason: damagedVote });
   }
-  const result = decideAlone({
+  const result = decideAsSingleVoter({
     self,
     boot: boot(),
     register,
@@ -335,7 +335,7 @@ async function followMove(
   });
   if (holders.length < needed && members.whyUndecided(to) === undefined) return false;
   state.rounds.delete(task);
-  await votes.withOwed(next, (more) =>
+  await votes.withMissingVote(next, (more) =>
     // Merge, because other nodes may have followed the same move and made later decisions.
     replica.commit(task, joinRecords(task.working, next).record, { more }),
   );

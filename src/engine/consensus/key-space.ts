@@ -111,7 +111,7 @@ async function take(deps: KeySpaceDeps): Promise<void> {
   // A takeover starts a new epoch, which gets a fresh register.
   const record = isNew ? before : takenOver(before, options.nodeId);
   const task = existing ?? replica.begin(record);
-  await votes.withOwed(record, (more) => replica.commit(task, record, { more }));
+  await votes.withMissingVote(record, (more) => replica.commit(task, record, { more }));
 }
 
 function takenOver(record: TaskRecord, self: NodeId): TaskRecord {

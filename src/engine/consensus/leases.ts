@@ -33,7 +33,7 @@ export interface Leases {
   /** As a voter: grants the leases that `from` requests, and returns those that it refuses. */
   grant(from: NodeId, runs: readonly LeasedRun[]): readonly LeasedRun[];
   /** As a voter: whether a lease for this attempt may still be valid. */
-  mayStand(id: TaskId, attempt: number): boolean;
+  mayBeActive(id: TaskId, attempt: number): boolean;
   /** As a new voter of a moved task: assumes that the old voters have just granted a lease. */
   tookOver(id: TaskId): void;
   reset(): void;
@@ -101,7 +101,7 @@ export function createLeases(deps: LeasesDeps): Leases {
     },
     end: (id, attempt) => void state.held.delete(keyOf(id, attempt)),
     grant: (from, runs) => runs.filter((run) => !grants(state, from, run)),
-    mayStand(id, attempt) {
+    mayBeActive(id, attempt) {
       const grantedAt = state.grantedAt.get(keyOf(id, attempt)) ?? 0;
       const last = Math.max(state.startedAt, grantedAt, state.grantedAt.get(id) ?? 0);
       return clock.monotonic() < last + voterWaitMs;

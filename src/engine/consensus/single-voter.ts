@@ -8,7 +8,7 @@ import type { Content, Value } from "../../core/register/value.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 
 /** A change to a register whose only voter is this node. */
-export interface LoneChange {
+export interface SingleVoterChange {
   readonly self: NodeId;
   readonly boot: number;
   readonly register: RegisterState;
@@ -21,7 +21,7 @@ export interface LoneChange {
 }
 
 /** The register needs to be written only if the change was applied. */
-export type LoneResult =
+export type SingleVoterResult =
   | { readonly kind: "refused"; readonly why: "early" | "leased" }
   | {
       readonly kind: "decided";
@@ -38,7 +38,7 @@ export type LoneResult =
  * because another node could act on a promise that is not on disk yet.
  * @see docs/protocol.md#a-single-voter
  */
-export function decideAlone(change: LoneChange): LoneResult {
+export function decideAsSingleVoter(change: SingleVoterChange): SingleVoterResult {
   const { self, boot, command, contents, notBefore, context } = change;
   let { register } = change;
   const { id, epoch, voters, fast, init, promised, acceptedBallot } = register;

@@ -44,7 +44,7 @@ export interface Votes {
    * as a voter but it missed the Create. Otherwise the list is empty. `write` must pass the
    * operations to the store before it awaits anything, or they could overwrite a later vote.
    */
-  withOwed<T>(
+  withMissingVote<T>(
     record: TaskRecord,
     write: (owed: readonly StoreOperation[]) => Promise<T>,
   ): Promise<T>;
@@ -77,7 +77,7 @@ export interface VotesDeps {
   dropExpiredKey(next: TaskRecord): Promise<void>;
   /** Whether this node may accept a task for a new key as one of these voters. */
   isKeyVoter(voters: readonly NodeId[]): boolean;
-  readonly leases: Pick<Leases, "mayStand" | "tookOver">;
+  readonly leases: Pick<Leases, "mayBeActive" | "tookOver">;
 }
 
 /** Undefined means that the store was read and has no such vote. */
@@ -112,7 +112,7 @@ export function createVotes(deps: VotesDeps): Votes {
     cast: (vote) => cast(state, vote),
     answer: (request, draft) => handleRequest(state, request, draft),
     contextFor: (id) => contextFor(state, id),
-    async withOwed(record, write) {
+    async withMissingVote(record, write) {
       const request = createRequestOf(record);
       if (request?.voters.includes(deps.self) !== true) return write([]);
       const { id, epoch } = request;
@@ -264,8 +264,8 @@ function contextFor(state: State, id: TaskId): AcceptorContext {
   return {
     now: deps.clock.now(),
     goneHas: (origin, boot, seq) => deps.gone.has({ origin, boot, seq }),
-    leaseMayStand: (_id, attempt) =>
-      !isOwnerAndOnlyVoter(state, id) && deps.leases.mayStand(id, attempt),
+    leaseMayBeActive: (_id, attempt) =>
+      !isOwnerAndOnlyVoter(state, id) && deps.leases.mayBeActive(id, attempt),
     contentOf: (hash) => contentIn(deps.replica.live(id)?.working ?? drafts.get(id), hash),
   };
 }

@@ -42,7 +42,7 @@ export function createExternalPoll(deps: ExternalPollDeps): ExternalPoll {
   const state: State = { deps, timers: new Map(), polls: new Map() };
   deps.external.listenToWorkers({
     offered: (run) => state.polls.get(run.worker)?.(run),
-    heard: (workerId) => heartbeat(state, workerId),
+    heartbeat: (workerId) => heartbeat(state, workerId),
   });
   return {
     async add(tags, count, leaseMs) {
@@ -78,7 +78,7 @@ async function claim(
   const worker = deps.workers.find(idOrPrefix);
   if (worker.external === undefined) throw notExternal(worker);
   const last = deps.external.ofWorker(worker.id);
-  if (last !== undefined && last.stand().kind !== "offered") throw busy(worker, last);
+  if (last !== undefined && last.status().kind !== "offered") throw busy(worker, last);
   const { promise, resolve } = Promise.withResolvers<ExternalRun | undefined>();
   polls.get(worker.id)?.(undefined);
   polls.set(worker.id, resolve);
@@ -87,7 +87,7 @@ async function claim(
     setAsking(deps, worker, true);
     deps.picker.pick();
   } else {
-    last.heard();
+    last.heartbeat();
     resolve(last);
   }
   const cancel = afterAbort(deps, signal, worker, () => resolve(undefined));
@@ -101,8 +101,8 @@ async function claim(
   return run;
 }
 
-function setAsking({ workers }: ExternalPollDeps, worker: Worker, isAsking: boolean): void {
-  worker.isAsking = isAsking;
+function setAsking({ workers }: ExternalPollDeps, worker: Worker, isPolling: boolean): void {
+  worker.isPolling = isPolling;
   workers.refresh(worker);
 }
 

@@ -16,21 +16,21 @@ interface ExternalAttemptDeps {
  * Returns the attempt that an external worker is calling about, and counts the call as a heartbeat.
  * @throws TRANSITION_ILLEGAL
  */
-export function heardOf(
+export function recordHeartbeat(
   deps: ExternalAttemptDeps,
   record: TaskRecord,
   attempt: number,
 ): ExternalRun {
   const run = deps.external.find(record.id, attempt);
-  if (run === undefined) throw notYours(deps, record, attempt);
-  deps.external.heard(run);
+  if (run === undefined) throw attemptNotOwned(deps, record, attempt);
+  deps.external.heartbeat(run);
   return run;
 }
 
 /** @throws TRANSITION_ILLEGAL if the attempt was cancelled or has timed out */
 export function refuseEnding(run: ExternalRun): void {
   const { id, attempt } = run;
-  const status = run.stand();
+  const status = run.status();
   if (status.kind !== "ending") return;
   const why = status.cause === "stopped" ? "was cancelled" : "timed out";
   throw new BlanketError(
@@ -41,7 +41,7 @@ export function refuseEnding(run: ExternalRun): void {
 }
 
 /** The error for a worker that does not own the attempt. It names the current owner, if known. */
-export function notYours(
+export function attemptNotOwned(
   { members, unrecorded }: Pick<ExternalAttemptDeps, "members" | "unrecorded">,
   record: TaskRecord,
   attempt: number,

@@ -6,7 +6,7 @@ import type { RunnerListener, RunRequest } from "../../ports/runner.ts";
 import { createTimer, type Timer } from "../base/timer.ts";
 
 /** An attempt that was assigned to an external worker. */
-export interface GivenAttempt {
+export interface OfferedAttempt {
   readonly id: TaskId;
   readonly attempt: number;
   /** The worker's id. The worker may no longer exist. */
@@ -20,7 +20,7 @@ export interface GivenAttempt {
 }
 
 /** The attempt's status. The worker may be executing it while it is `running` or `ending`. */
-export type Stand =
+export type ExternalRunStatus =
   | { readonly kind: "offered" | "running" }
   | { readonly kind: "ending"; readonly cause: "stopped" | "timedout" }
   /** Kept until acknowledged, because the outcome cannot be recorded while the store is down. */
@@ -30,11 +30,11 @@ export type Stand =
  * One external attempt, from its offer to its end. The node cannot kill it. Instead, it asks the
  * worker to stop when the worker next calls, and considers a worker that does not call to be gone.
  */
-export interface ExternalRun extends GivenAttempt {
-  stand(): Stand;
+export interface ExternalRun extends OfferedAttempt {
+  status(): ExternalRunStatus;
   begin(): void;
   /** Records a heartbeat. This does not extend the deadline of an attempt that is `ending`. */
-  heard(): void;
+  heartbeat(): void;
   /** The worker reports that the attempt has ended. */
   end(end: RunEnd): void;
   /** Asks the worker to stop. The worker has its heartbeat timeout plus `graceMs` to confirm. */
@@ -50,18 +50,18 @@ export interface ExternalRun extends GivenAttempt {
 interface State {
   readonly clock: Clock;
   readonly listener: RunnerListener;
-  readonly assignment: GivenAttempt;
+  readonly assignment: OfferedAttempt;
   readonly heartbeatTimer: Timer;
   readonly timeout: Timer;
   readonly lease: Timer;
-  status: Stand;
+  status: ExternalRunStatus;
 }
 
 /** `startedAt` (Unix milliseconds) is set if the attempt started under an earlier daemon. */
 export function createExternalRun(
   clock: Clock,
   listener: RunnerListener,
-  assignment: GivenAttempt,
+  assignment: OfferedAttempt,
   startedAt?: number,
 ): ExternalRun {
   const state: State = {
@@ -77,9 +77,9 @@ export function createExternalRun(
   if (startedAt !== undefined) startTimeout(state, clock.now() - startedAt);
   return {
     ...assignment,
-    stand: () => state.status,
+    status: () => state.status,
     begin: () => begin(state),
-    heard: () => heartbeat(state),
+    heartbeat: () => heartbeat(state),
     end(end) {
       const { status } = state;
       close(state, status.kind === "ending" ? { ...end, cause: status.cause } : end);

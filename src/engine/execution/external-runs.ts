@@ -2,14 +2,14 @@ import type { TaskId } from "../../core/ids.ts";
 import type { JournalStarting, RunFacts } from "../../core/journal.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Runner, RunnerListener } from "../../ports/runner.ts";
-import { createExternalRun, noPid, type ExternalRun, type GivenAttempt } from "./external-run.ts";
+import { createExternalRun, noPid, type ExternalRun, type OfferedAttempt } from "./external-run.ts";
 
 /** Callbacks for the service that manages external workers. */
 export interface WorkerListener {
   /** An attempt is ready for the worker that it names. */
   offered(run: ExternalRun): void;
   /** The worker sent a heartbeat. */
-  heard(workerId: string): void;
+  heartbeat(workerId: string): void;
 }
 
 /**
@@ -19,7 +19,7 @@ export interface WorkerListener {
 export interface ExternalRuns extends Pick<Runner, "listen" | "stop" | "extend" | "acknowledge"> {
   listenToWorkers(workerListener: WorkerListener): void;
   /** Reserves the attempt for its worker. It starts only when the worker confirms the start. */
-  offer(assignment: GivenAttempt): void;
+  offer(assignment: OfferedAttempt): void;
   /**
    * Returns the status of an attempt during recovery. `startedAt` comes from the task record. If
    * the start is not on disk, the attempt never began and never will.
@@ -36,7 +36,7 @@ export interface ExternalRuns extends Pick<Runner, "listen" | "stop" | "extend" 
   /** The worker's current attempt. */
   ofWorker(workerId: string): ExternalRun | undefined;
   /** Records a heartbeat for the attempt and its worker. */
-  heard(run: ExternalRun): void;
+  heartbeat(run: ExternalRun): void;
 }
 
 interface State {
@@ -76,9 +76,9 @@ export function createExternalRuns(clock: Clock): ExternalRuns {
     find: (id, attempt) => unlessEnded(get(id, attempt)),
     ofWorker: (workerId) =>
       [...runs.values()].find((run) => run.worker === workerId && unlessEnded(run) !== undefined),
-    heard(run) {
-      workerListener?.heard(run.worker);
-      run.heard();
+    heartbeat(run) {
+      workerListener?.heartbeat(run.worker);
+      run.heartbeat();
     },
     stop: (id, attempt, graceMs) => get(id, attempt)?.stop("stopped", graceMs),
     extend: (id, attempt, leaseMs) => get(id, attempt)?.extend(leaseMs),
@@ -91,12 +91,12 @@ function keyOf(id: TaskId, attempt: number): string {
 }
 
 function unlessEnded(run: ExternalRun | undefined): ExternalRun | undefined {
-  return run?.stand().kind === "over" ? undefined : run;
+  return run?.status().kind === "over" ? undefined : run;
 }
 
 function register(
   { clock, runs, forwarder }: State,
-  assignment: GivenAttempt,
+  assignment: OfferedAttempt,
   startedAt?: number,
 ): ExternalRun {
   const run = createExternalRun(clock, forwarder, assignment, startedAt);
@@ -120,7 +120,7 @@ function inquire(
   }
   const seen = { pid: noPid, startedAt };
   const assignment = { id, attempt, worker, terms: external, timeoutMs, killGraceMs };
-  const status = (known ?? register(state, assignment, startedAt)).stand();
+  const status = (known ?? register(state, assignment, startedAt)).status();
   return status.kind === "over"
     ? { kind: "ended", ...seen, end: status.end }
     : { kind: "running", ...seen };

@@ -20,7 +20,7 @@ export async function storeLateOutcome(
   outcome: Outcome | undefined,
 ): Promise<void> {
   const journal = { kind: "delete", table: "journal", key: `${id}/${attempt}` } as const;
-  const task = await replica.revive(id);
+  const task = await replica.load(id);
   const { working } = task ?? {};
   const next =
     working === undefined || outcome === undefined
@@ -28,7 +28,7 @@ export async function storeLateOutcome(
       : withLateOutcome(working, attempt, outcome);
   if (task === undefined || next === undefined || next === working) {
     await task?.committed;
-    if (task !== undefined) replica.rest(task);
+    if (task !== undefined) replica.release(task);
     await ports.store.write([journal]);
   } else await replica.commit(task, next, { more: [journal] });
 }

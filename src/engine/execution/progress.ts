@@ -11,7 +11,7 @@ export interface ProgressBoard {
   /** Records a local task's progress and, if it changed, reports it to other nodes. */
   set(id: TaskId, progress: Progress): void;
   /** Records progress that another node reported. */
-  hear(id: TaskId, progress: Progress): void;
+  setRemote(id: TaskId, progress: Progress): void;
   forget(id: TaskId): void;
   /** Starts polling the progress files. Polling stops when no task is running. */
   wake(): void;
@@ -74,7 +74,7 @@ export function createProgressBoard(
   return {
     get: (id) => latest.get(id),
     set,
-    hear: (id, progress) => void latest.set(id, progress),
+    setRemote: (id, progress) => void latest.set(id, progress),
     forget(id) {
       latest.delete(id);
       marks.delete(id);

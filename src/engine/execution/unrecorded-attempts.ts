@@ -5,7 +5,7 @@ export interface UnrecordedTask {
   /** Journal entries by attempt number. */
   readonly entries: ReadonlyMap<number, JournalEntry>;
   /** A quorum read of the task is in progress. */
-  isAsked: boolean;
+  isReading: boolean;
 }
 
 /**
@@ -26,7 +26,7 @@ export function createUnrecordedAttempts(): UnrecordedAttempts {
   return {
     add(id, attempt, entry) {
       const others = tasks.get(id)?.entries ?? [];
-      tasks.set(id, { entries: new Map([...others, [attempt, entry]]), isAsked: false });
+      tasks.set(id, { entries: new Map([...others, [attempt, entry]]), isReading: false });
     },
     get: (id) => tasks.get(id),
     has: (id) => tasks.has(id),

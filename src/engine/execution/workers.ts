@@ -18,7 +18,7 @@ export interface Worker {
   paused: boolean;
   stopping: boolean;
   /** False only while an external worker is not polling for a task. */
-  isAsking: boolean;
+  isPolling: boolean;
   task: TaskId | undefined;
 }
 
@@ -52,7 +52,7 @@ export interface Workers {
    * or is gone, which can happen after the store was reloaded.
    */
   release(worker: Worker, task: TaskId): void;
-  /** Call this after changing `paused`, `stopping` or `isAsking`. */
+  /** Call this after changing `paused`, `stopping` or `isPolling`. */
   refresh(worker: Worker): void;
   /** Forgets all task assignments and user-added workers, before both are reloaded. */
   reset(): void;
@@ -154,8 +154,8 @@ function put(
     free: new Set(),
   };
   groups.set(key, group);
-  const isAsking = facts.external === undefined;
-  const worker: Worker = { ...facts, id, group, stopping: false, isAsking, task: undefined };
+  const isPolling = facts.external === undefined;
+  const worker: Worker = { ...facts, id, group, stopping: false, isPolling, task: undefined };
   workers.set(id, worker);
   group.members.add(worker);
   refresh(worker);
@@ -163,8 +163,8 @@ function put(
 }
 
 function refresh(worker: Worker): void {
-  const { task, paused, stopping, isAsking } = worker;
-  const isFree = task === undefined && !paused && !stopping && isAsking;
+  const { task, paused, stopping, isPolling } = worker;
+  const isFree = task === undefined && !paused && !stopping && isPolling;
   if (isFree) worker.group.free.add(worker);
   else worker.group.free.delete(worker);
 }

@@ -27,13 +27,13 @@ export async function openUpload(
   const upload = uploads.find((file) => file.path === path);
   if (upload === undefined) throw fileUnknown(path, uploads);
   const { sha256, sizeBytes } = upload;
-  await bringUploads(deps, record, [upload]);
+  await fetchUploads(deps, record, [upload]);
   const read = (start = 0) => skipBytes(files.readBlob(sha256), start);
   return { kind: "file", sizeBytes, modifiedAt: record.createdAt, read };
 }
 
 /** Ensures that these uploads are on this node. @throws NODE_AWAY */
-export async function bringUploads(
+export async function fetchUploads(
   deps: OpenUploadDeps,
   record: TaskRecord,
   uploads: readonly FileReference[],

@@ -18,7 +18,7 @@ interface ReplicateBlobsDeps {
 const uploadMsMax = 60_000;
 
 /** Asks nodes to store uploads. Resolves with those that did, as soon as `needed` have. */
-export function holdFiles(
+export function storeBlobsOn(
   { members }: ReplicateBlobsDeps,
   nodes: readonly NodeId[],
   needed: number,
@@ -38,7 +38,7 @@ export async function replicateBlobs(
 ): Promise<boolean> {
   if (files.length === 0) return true;
   const { others, needed } = otherVoters(deps.options.nodeId, voters);
-  return (await holdFiles(deps, others, needed, files)).length >= needed;
+  return (await storeBlobsOn(deps, others, needed, files)).length >= needed;
 }
 
 /**

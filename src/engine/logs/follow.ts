@@ -22,7 +22,7 @@ export interface Tail {
 }
 
 /** A new line and its file. The consumer must add `line.bytes` to `tail.delivered`. */
-export interface GrownLine {
+export interface NewLine {
   readonly tail: Tail;
   readonly line: LogLine;
 }
@@ -42,11 +42,11 @@ interface Attempt {
  * Yields the unread lines of the files, interleaved in the order in which they were written. A file
  * that was truncated is read again from the start.
  */
-export async function* grownLines(
+export async function* newLines(
   files: ResultFiles,
   log: Attempt,
   tails: readonly Tail[],
-): AsyncGenerator<GrownLine> {
+): AsyncGenerator<NewLine> {
   const { id, attempt } = log;
   const isFirstRound = tails.every(({ until }) => until === 0);
   for (const tail of tails) {
@@ -75,7 +75,7 @@ async function* linesUpTo(
   { id, attempt }: Attempt,
   tail: Tail,
   end: number,
-): AsyncGenerator<GrownLine> {
+): AsyncGenerator<NewLine> {
   for (let offset = offsetOf(tail); offset < end; offset = offsetOf(tail)) {
     const bytesMax = Math.min(limits.logChunkBytes, tail.until - offset);
     const chunk =
@@ -93,7 +93,7 @@ async function* linesUpTo(
   }
 }
 
-function* restart(tail: Tail): Generator<GrownLine> {
+function* restart(tail: Tail): Generator<NewLine> {
   const line = lastLine(tail.pending);
   if (line !== undefined) yield { tail, line };
   tail.delivered = 0;
@@ -101,7 +101,7 @@ function* restart(tail: Tail): Generator<GrownLine> {
 }
 
 /** Yields the partial line before the hole, if any, and then a line that marks the hole. */
-function* skipHole(tail: Tail, hole: LogHole, offset: number): Generator<GrownLine> {
+function* skipHole(tail: Tail, hole: LogHole, offset: number): Generator<NewLine> {
   const cut = lastLine(tail.pending);
   tail.pending = empty;
   if (cut !== undefined) yield { tail, line: cut };
@@ -109,7 +109,7 @@ function* skipHole(tail: Tail, hole: LogHole, offset: number): Generator<GrownLi
   yield { tail, line: { text: holeText(rest), bytes: hole.to - offset } };
 }
 
-function* splitLines(tail: Tail, chunk: Uint8Array): Generator<GrownLine> {
+function* splitLines(tail: Tail, chunk: Uint8Array): Generator<NewLine> {
   const bytes = concat(tail.pending, chunk);
   let start = 0;
   for (let line = nextLine(bytes, start); line !== undefined; line = nextLine(bytes, start)) {

@@ -5,7 +5,7 @@ import type { TaskState } from "../../core/task/state.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { LogEvent, LogPosition, LogRequest } from "../../ports/control/logs.ts";
 import type { ResultFiles } from "../files/result-files.ts";
-import { grownLines, tailAt, type GrownLine, type Tail } from "./follow.ts";
+import { newLines, tailAt, type NewLine, type Tail } from "./follow.ts";
 import { lastLine, type LogLine } from "./lines.ts";
 
 /** A log request, with the task state that the reader needs. */
@@ -47,7 +47,7 @@ export async function* readLogEvents(
     // Get the state before reading, or output written just before the end could be missed.
     const state = isEnded();
     const last = reading.attempt ?? newestAttempt();
-    const grown = grownLines(files, log, log.tails);
+    const grown = newLines(files, log, log.tails);
     for await (const { tail, line } of ignoreUnreachable(grown, follow, state)) {
       tail.delivered += line.bytes;
       yield lineEvent(log, tail, line);
@@ -72,10 +72,10 @@ export async function* readLogEvents(
 
 /** Treats an unreachable node as having no new output while an unfinished task is followed. */
 async function* ignoreUnreachable(
-  grown: AsyncIterable<GrownLine>,
+  grown: AsyncIterable<NewLine>,
   follow: boolean,
   state: TaskState | undefined,
-): AsyncGenerator<GrownLine> {
+): AsyncGenerator<NewLine> {
   try {
     yield* grown;
   } catch (error) {

@@ -37,7 +37,7 @@ export interface Members {
    */
   isStoreless(id: NodeId): boolean;
   /** Whether every member is alive, ignoring those that have left or were permanently removed. */
-  areAllThere(): boolean;
+  areAllAlive(): boolean;
   /**
    * Whether all members are alive and this node has the lowest id. Selects a single node to do work
    * for the whole cluster.
@@ -65,7 +65,7 @@ export interface Members {
   /** Sorts nodes by expected response time, shortest first. */
   quickestFirst(nodes: readonly NodeId[]): readonly NodeId[];
   /** Another fit node that can replace this one as a voter of the task. */
-  heirOf(id: TaskId, required: Requirements): NodeId | undefined;
+  handoffTarget(id: TaskId, required: Requirements): NodeId | undefined;
   /** A phrase that says why these voters have no quorum; undefined if a quorum is alive. */
   whyUndecided(voters: readonly NodeId[]): string | undefined;
   /**
@@ -118,7 +118,7 @@ export function createMembers(deps: MembersDeps): Members {
     awayMs: (id) => awayMs(state, id),
     isRetired: (id) => known(state).get(id)?.status === "retired",
     isStoreless: (id) => id !== self && known(state).get(id)?.member.storeless === true,
-    areAllThere: () => areAllAlive(state),
+    areAllAlive: () => areAllAlive(state),
     isFirstOfAll: () => areAllAlive(state) && currentMembers(state).toSorted()[0] === self,
     others: () => others(state),
     time: () => clusterTime(clock, all(state)),
@@ -136,7 +136,7 @@ export function createMembers(deps: MembersDeps): Members {
     runnerFor: (id, needs) => runnerFor(state, id, needs),
     votersFor: (id, required, without) => votersFor(state, id, required, without),
     quickestFirst: (nodes) => quickestFirst(state, nodes),
-    heirOf: (id, required) => fitFor(state, id, required, new Set())[0],
+    handoffTarget: (id, required) => fitFor(state, id, required, new Set())[0],
     whyUndecided: (voters) => whyUndecided(state, voters),
     copy: (record) => copy(state, record),
   };

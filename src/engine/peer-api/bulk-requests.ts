@@ -4,7 +4,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
-import { createWorkerGiver } from "./worker-streams.ts";
+import { createWorkerStreamHandler } from "./worker-streams.ts";
 
 interface BulkRequestsDeps {
   readonly ports: EnginePorts;
@@ -17,7 +17,7 @@ interface BulkRequestsDeps {
 /** Serves bulk streams to other nodes: result files, uploads and worker attachments. */
 export function createBulkHandler(deps: BulkRequestsDeps): BulkHandler {
   const { files } = deps.ports;
-  const serveWorkers = createWorkerGiver(deps);
+  const serveWorkers = createWorkerStreamHandler(deps);
   return async (from, head, signal) => {
     const request = readBulkRequest(head);
     if (request === undefined) return absent;

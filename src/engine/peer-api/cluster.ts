@@ -121,7 +121,7 @@ function createListener(deps: ClusterDeps): NetworkListener {
       connections.set(peer, (connections.get(peer) ?? 0) + 1);
       broadcast.forget(peer);
       membership.step({ kind: "connected", peer });
-      antiEntropy.soon(peer);
+      antiEntropy.scheduleSync(peer);
     },
     disconnected(peer, isRefused) {
       members.rpc.onDisconnect(peer);
@@ -131,7 +131,7 @@ function createListener(deps: ClusterDeps): NetworkListener {
       switch (message.kind) {
         case "member":
           membership.step({ ...message, kind: "message", from });
-          return antiEntropy.seen(from, message.vitals);
+          return antiEntropy.onDigest(from, message.vitals);
         case "news":
           return broadcast.receive(from, message.number, message.deltas);
         case "answer":

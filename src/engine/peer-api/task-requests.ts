@@ -21,7 +21,7 @@ import { dropDraft } from "../replication/drafts.ts";
 import type { Merger } from "../replication/merge-records.ts";
 import type { Collector } from "../retention/collect.ts";
 import type { ExpiredKeys } from "../retention/expired-keys.ts";
-import { answerSeal } from "../submission/seal-keys.ts";
+import { handleSeal } from "../submission/seal-keys.ts";
 import type { NodeRequestHandler } from "./node-requests.ts";
 
 interface TaskRequestsDeps {
@@ -126,7 +126,7 @@ async function handleTaskRequest(
     case "compare":
       return { kind: "branches", branches: answerComparison(trie, request.prefixes) };
     case "seal":
-      return answerSeal(deps, request);
+      return handleSeal(deps, request);
     case "lease":
       return { kind: "lapsed", runs: leases.grant(from, request.runs) };
     case "learn-tokens":

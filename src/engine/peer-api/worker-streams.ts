@@ -35,7 +35,7 @@ const encoder = new TextEncoder();
  * and removes the workers. If the stream ends for any other reason, `hold` is aborted.
  * @throws NODE_AWAY, PEER_UNREACHABLE, or the error that the other node returns
  */
-export async function holdWorkers(
+export async function attachRemoteWorkers(
   deps: WorkerStreamsDeps,
   node: NodeId,
   requested: WantedWorkers,
@@ -62,14 +62,14 @@ export async function holdWorkers(
   }
 }
 
-/** The serving side of `holdWorkers`: attaches local workers for a peer until `signal` aborts. */
-export type GiveWorkers = (
+/** The serving side of `attachRemoteWorkers`: attaches local workers for a peer until `signal` aborts. */
+export type WorkerStreamHandler = (
   to: NodeId,
   requested: WantedWorkers,
   signal: AbortSignal,
 ) => AsyncIterable<Uint8Array>;
 
-export function createWorkerGiver(deps: WorkerStreamsDeps): GiveWorkers {
+export function createWorkerStreamHandler(deps: WorkerStreamsDeps): WorkerStreamHandler {
   const peerByStream = new Map<AbortSignal, NodeId>();
 
   async function attach(

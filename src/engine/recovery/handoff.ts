@@ -68,7 +68,7 @@ async function handOffTask(
   isTimeLeft: () => boolean,
 ): Promise<void> {
   const { members, decisions, ports } = deps;
-  const successor = members.heirOf(task.id, task.working.decided.spec);
+  const successor = members.handoffTarget(task.id, task.working.decided.spec);
   if (successor === undefined) return;
   try {
     if (!(await seedVoters(deps, task, [successor])) || !isTimeLeft()) return;

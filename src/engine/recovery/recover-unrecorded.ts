@@ -56,8 +56,8 @@ export function noteUnrecorded(
 export async function recoverUnrecorded(deps: RecoverUnrecordedDeps, id: TaskId): Promise<void> {
   const { unrecorded, ports } = deps;
   const starts = unrecorded.get(id);
-  if (starts === undefined || starts.isAsked) return;
-  starts.isAsked = true;
+  if (starts === undefined || starts.isReading) return;
+  starts.isReading = true;
   let delayMs = retryDelayMs.first;
   while (!(await tryRecover(deps, id, starts))) {
     await sleep(ports.clock, delayMs);

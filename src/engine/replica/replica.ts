@@ -63,9 +63,9 @@ export interface Replica {
    * if no change follows.
    * @throws RECORD_DAMAGED
    */
-  revive(id: TaskId): Promise<LiveTask | undefined>;
+  load(id: TaskId): Promise<LiveTask | undefined>;
   /** Evicts a closed or removed task from the live set, unless a write or a hold needs it. */
-  rest(task: LiveTask): void;
+  release(task: LiveTask): void;
   /** Prevents the task's eviction until `work` settles, even if it closes. Does not load it. */
   hold<T>(id: TaskId, work: () => Promise<T>): Promise<T>;
   /** Discards a live task, for example because its first write failed. */
@@ -142,8 +142,8 @@ export function createReplica(store: Store): Replica {
     liveTasks: () => tasks.values(),
     liveCount: () => tasks.size,
     begin: (record) => begin(state, record),
-    revive: (id) => revive(state, id),
-    rest: (task) => rest(state, task),
+    load: (id) => revive(state, id),
+    release: (task) => rest(state, task),
     hold: (id, work) => hold(state, id, work),
     forget: (id) => tasks.delete(id),
     commit(task, record, { more = [], source = "local" } = {}) {

@@ -1,6 +1,6 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { isStranger, type Vitals } from "../../core/membership/member.ts";
+import { isPlaceholder, type Vitals } from "../../core/membership/member.ts";
 import {
   startComparison,
   stepComparison,
@@ -8,7 +8,7 @@ import {
 } from "../../core/reconcile/comparison.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { learnTokens } from "../access/token-sync.ts";
+import { syncTokens } from "../access/token-sync.ts";
 import type { Tokens } from "../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
@@ -19,7 +19,7 @@ import { fetchRecords, storeRecords } from "../membership/record-rpc.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
 import { readRecords } from "../replica/read-records.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { IsMeant, Collector } from "../retention/collect.ts";
+import type { IsStillSelected, Collector } from "../retention/collect.ts";
 import { numberOf } from "../retention/expired-keys.ts";
 import type { MergeResult, Merger } from "./merge-records.ts";
 
@@ -45,9 +45,9 @@ interface AntiEntropyDeps {
 export interface AntiEntropy {
   start(): void;
   /** Schedules a sync with a peer whose records may differ. */
-  soon(peer: NodeId): void;
+  scheduleSync(peer: NodeId): void;
   /** Handles a peer's probe: its record and token digests, and the last event that they cover. */
-  seen(peer: NodeId, vitals: Pick<Vitals, "root" | "tokens" | "told">): void;
+  onDigest(peer: NodeId, vitals: Pick<Vitals, "root" | "tokens" | "told">): void;
   /**
    * Syncs now, and returns whether each node has all that the other had at the start. Quarantined
    * records are ignored unless they have a key.
@@ -58,7 +58,7 @@ export interface AntiEntropy {
   /** When the digests last matched, in monotonic milliseconds. Undefined if they never have. */
   equalAt(peer: NodeId): number | undefined;
   /** The peer's latest event as of which this node has all of its records, if any. */
-  heldUpTo(peer: NodeId): Vitals["told"];
+  syncedUpTo(peer: NodeId): Vitals["told"];
   stop(): void;
 }
 
@@ -104,8 +104,8 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
   const { clock } = deps.ports;
   return {
     start: () => scheduleRound(state),
-    soon: (peer) => soon(state, peer),
-    seen(peer, { root, tokens, told }) {
+    scheduleSync: (peer) => soon(state, peer),
+    onDigest(peer, { root, tokens, told }) {
       if (tokens !== undefined && tokens !== deps.tokens.digest()) soon(state, peer);
       // A difference that survives a complete sync cannot be fixed by another: the record is too
       // large to send in full, or only one of the nodes could delete it.
@@ -122,7 +122,7 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
     syncWith: async (peer) => (await syncWith(state, peer)) && !deps.quarantine.hasKeyed(),
     differsSince: (peer) => state.differingSince.get(peer),
     equalAt: (peer) => state.lastEqualAt.get(peer),
-    heldUpTo: (peer) => state.syncedEvent.get(peer),
+    syncedUpTo: (peer) => state.syncedEvent.get(peer),
     stop() {
       state.isStopped = true;
       state.cancelRound?.();
@@ -163,7 +163,7 @@ async function run(state: State, peer: NodeId): Promise<void> {
   const { told, root } = state.deps.members.find(peer)?.vitals ?? {};
   const roots = rootsWith(state.deps, root);
   try {
-    if (!state.isStopped) await learnTokens(state.deps, peer, timeoutMs(state));
+    if (!state.isStopped) await syncTokens(state.deps, peer, timeoutMs(state));
     const isComplete = !state.isStopped && (await syncWith(state, peer));
     if (isComplete) recordSync(state, peer, startedAt, told);
     if (isComplete) state.syncedRoots.set(peer, roots);
@@ -228,7 +228,7 @@ function isNoMemberAhead(deps: AntiEntropyDeps): boolean {
   // may have been a joining node itself.
   const caughtUp = members
     .all()
-    .filter(({ member }) => (isStranger(member) ? deps.keySpace.isKnown() : !member.syncing));
+    .filter(({ member }) => (isPlaceholder(member) ? deps.keySpace.isKnown() : !member.syncing));
   if (caughtUp.length > 0) return caughtUp.every(({ status }) => status === "retired");
   // A handshake is not enough: only a seed's hello says whether it has caught up.
   const isKnown = (seed: NodeId | null): boolean =>
@@ -288,7 +288,7 @@ function deleteGone({ deps }: State, sent: readonly TaskRecord[], gone: readonly
   const { collector, ports, runs } = deps;
   const deletable = gone.filter((id) => runs.ofTask(id).length === 0 && !collector.isDeleting(id));
   const numbers = new Set(sent.map(numberOf));
-  const shouldDelete: IsMeant = (_, stored) =>
+  const shouldDelete: IsStillSelected = (_, stored) =>
     stored !== undefined && numbers.has(numberOf(stored));
   collector
     .collect(deletable, shouldDelete)

@@ -41,7 +41,7 @@ export interface BroadcastCallbacks {
   /** A change sent by `from` was missed. */
   missed(from: NodeId): void;
   /** A received change is in memory, but could not be stored. */
-  unstored(): void;
+  storeFailed(): void;
   progress(delta: ProgressDelta): void;
 }
 
@@ -156,7 +156,7 @@ function receive(state: State, from: NodeId, number: number, deltas: readonly De
       from,
       reason: errorMessage(error),
     });
-    state.callbacks.unstored();
+    state.callbacks.storeFailed();
     state.callbacks.missed(from);
   });
 }

@@ -79,7 +79,7 @@ async function mergeWithoutWaiting(
   records: readonly TaskRecord[],
 ): Promise<MergeResult> {
   const ready: TaskRecord[] = [];
-  for (const record of records) if (await deps.expiredKeys.hasPlace(record)) ready.push(record);
+  for (const record of records) if (await deps.expiredKeys.canMergeNow(record)) ready.push(record);
   return mergeRecords(deps, ready);
 }
 
@@ -88,7 +88,7 @@ async function reviveIfStored({ replica, trie, session }: MergerDeps, id: TaskId
   // The trie is incomplete until the store has been loaded.
   if (canSettle(session) && trie.digestOf(id) === undefined) return;
   try {
-    await replica.revive(id);
+    await replica.load(id);
   } catch (error) {
     if (error instanceof BlanketError && error.code === "RECORD_DAMAGED") return;
     throw error;
@@ -142,7 +142,7 @@ async function merge(deps: MergerDeps, received: TaskRecord, source: ChangeSourc
     // A pending submission is indexed under this id, but is not the key's task.
     if (!pendingSubmissions.has(received.id)) await reviveIfStored(deps, received.id);
     if (received.decided.value.phase === "CLOSED") return join(deps, received, source, []);
-    return votes.withOwed(received, (registerWrites) =>
+    return votes.withMissingVote(received, (registerWrites) =>
       join(deps, received, source, registerWrites),
     );
   });
@@ -174,7 +174,7 @@ async function join(
     return replica.commit(task, record, { more, source });
   }
   await task.committed;
-  replica.rest(task);
+  replica.release(task);
 }
 
 function draftDeletion({ votes }: MergerDeps, id: TaskId): readonly StoreOperation[] {

@@ -31,14 +31,14 @@ const archiveRetryMs = 10 * 60_000;
  * key may have created a new task with the same id. `record` is the stored record, or undefined if
  * it cannot be read.
  */
-export type IsMeant = (id: TaskId, record: TaskRecord | undefined) => boolean;
+export type IsStillSelected = (id: TaskId, record: TaskRecord | undefined) => boolean;
 
 /** Deletes ended tasks from this node, after archiving those whose type asks for that. */
 export interface Collector {
   /** A task that cannot be archived is kept, unless `isBlocking` returns true for it. */
   collect(
     ids: readonly TaskId[],
-    shouldDelete: IsMeant,
+    shouldDelete: IsStillSelected,
     isBlocking?: (record: TaskRecord) => boolean,
   ): Promise<void>;
   /** Whether archiving failed recently. An immediate retry would be slow and would fail again. */
@@ -69,7 +69,7 @@ export function createCollector(deps: CollectorDeps): Collector {
 async function collect(
   state: State,
   ids: readonly TaskId[],
-  shouldDelete: IsMeant,
+  shouldDelete: IsStillSelected,
   isBlocking: (record: TaskRecord) => boolean = () => false,
 ): Promise<void> {
   const { deps, deletionLocks } = state;
@@ -94,7 +94,7 @@ async function collect(
 async function tryArchive(
   { deps, archiveRetryAt }: State,
   id: TaskId,
-  shouldDelete: IsMeant,
+  shouldDelete: IsStillSelected,
 ): Promise<boolean> {
   const { ports } = deps;
   const [record] = await ports.store.getMany("task", [id]);
@@ -117,7 +117,7 @@ async function tryArchive(
 async function removeAll(
   { deps, archiveRetryAt }: State,
   chosen: readonly TaskId[],
-  shouldDelete: IsMeant,
+  shouldDelete: IsStillSelected,
 ): Promise<void> {
   const { ports, replica, trie, votes } = deps;
   const found = await ports.store.getMany("task", chosen);

@@ -31,7 +31,7 @@ export interface ExpiredKeys {
    * Whether the record can be merged without waiting. Its key's previous task may have to be
    * archived first, which can take hours. Anti-entropy then delivers the record later.
    */
-  hasPlace(received: TaskRecord): Promise<boolean>;
+  canMergeNow(received: TaskRecord): Promise<boolean>;
   /** Whether a peer sent an expired task whose key has already created another task here. */
   isSuperseded(received: TaskRecord): Promise<boolean>;
 }
@@ -40,7 +40,7 @@ export function createExpiredKeys(deps: ExpiredKeysDeps): ExpiredKeys {
   return {
     dropPredecessor: (next) => dropPredecessor(deps, next),
     dropIfExpired: (id, isBlocking) => dropIfExpired(deps, id, isBlocking),
-    hasPlace: (received) => hasPlace(deps, received),
+    canMergeNow: (received) => canMergeNow(deps, received),
     isSuperseded: (received) => isSuperseded(deps, received),
   };
 }
@@ -62,7 +62,7 @@ async function dropIfExpired(
   await collector.collect([id], isExpired, isBlocking);
 }
 
-async function hasPlace(deps: ExpiredKeysDeps, received: TaskRecord): Promise<boolean> {
+async function canMergeNow(deps: ExpiredKeysDeps, received: TaskRecord): Promise<boolean> {
   const { replica, members, collector, ports } = deps;
   const { id, decided } = received;
   if (decided.spec.key === undefined) return true;

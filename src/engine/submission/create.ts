@@ -16,7 +16,7 @@ import type { Picker } from "../dispatch/picker.ts";
 import { makeDirectory, planAttempt, type AttemptPlan } from "../execution/attempt-plan.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Workers } from "../execution/workers.ts";
-import { holdFiles } from "../files/replicate-blobs.ts";
+import { storeBlobsOn } from "../files/replicate-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
@@ -100,7 +100,7 @@ async function votersWithFiles(
     const voters = members.votersFor(id, spec, unresponsive);
     const { others, needed } = otherVoters(options.nodeId, voters);
     if (needed === 0) return voters;
-    const holders = await holdFiles(deps, others, needed, spec.files);
+    const holders = await storeBlobsOn(deps, others, needed, spec.files);
     if (holders.length >= needed) return voters;
     for (const voter of others) if (!holders.includes(voter)) unresponsive.add(voter);
   }

@@ -152,7 +152,7 @@ function shouldTakeOver(deps: KeySpaceRepairDeps): boolean {
   const { members, session } = deps;
   if (session.isSyncing) return false;
   const current = deps.keySpace.voters();
-  if (current !== undefined && isOnlyVoteLost(deps, current)) return members.areAllThere();
+  if (current !== undefined && isOnlyVoteLost(deps, current)) return members.areAllAlive();
   const remaining = current?.voters.filter((id) => !members.isRetired(id)) ?? [];
   if (current !== undefined && remaining.length >= quorum(current.voters.length)) return false;
   return members.isFirstOfAll();

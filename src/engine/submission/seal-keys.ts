@@ -12,7 +12,7 @@ interface SealKeysDeps {
  * Handles a `seal` request. Returns as many drafts with ids above `after` as fit in one frame, or
  * all drafts if `after` is missing, as it is in requests from older nodes.
  */
-export async function answerSeal(
+export async function handleSeal(
   deps: SealKeysDeps,
   { epoch, after }: Extract<TaskRequest, { kind: "seal" }>,
 ): Promise<RpcResponse> {

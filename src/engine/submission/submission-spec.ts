@@ -32,7 +32,7 @@ export function specOf(
     { ...specFrom(ports, submission, type, submittedBy), ...retention },
     requiredBy(submission),
   );
-  refuseTooLarge(spec);
+  assertSpecSize(spec);
   return spec;
 }
 
@@ -41,7 +41,7 @@ export function requiredBy(submission: Submission): readonly string[] {
 }
 
 /** @throws SPEC_TOO_LARGE */
-export function refuseTooLarge(spec: TaskSpec): void {
+export function assertSpecSize(spec: TaskSpec): void {
   const bytes = specSizeBytes(spec);
   if (bytes > limits.specBytesMax) throw tooLarge(bytes);
 }
@@ -109,7 +109,7 @@ function specFrom(
  * Whether a submission matches the one that created a key's task. The order of the files is
  * ignored, because multipart fields may arrive in any order.
  */
-export function asksForSame(
+export function isSameSubmission(
   hash: EnginePorts["hash"],
   submission: Submission,
   spec: TaskSpec,

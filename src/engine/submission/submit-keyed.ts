@@ -13,7 +13,7 @@ import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { ExpiredKeys } from "../retention/expired-keys.ts";
 import type { ClaimKey } from "./claim-key.ts";
-import { asksForSame } from "./submission-spec.ts";
+import { isSameSubmission } from "./submission-spec.ts";
 
 interface KeyedSubmitterDeps {
   readonly ports: EnginePorts;
@@ -124,7 +124,7 @@ function requireMatch(
   existing: TaskRecord,
   { submission }: KeyedSubmission,
 ): TaskRecord {
-  if (asksForSame(ports.hash, submission, existing.decided.spec)) return existing;
+  if (isSameSubmission(ports.hash, submission, existing.decided.spec)) return existing;
   const { id } = existing;
   const { key } = submission;
   throw new BlanketError(
@@ -144,7 +144,8 @@ function repeatPending(
   { submission, spec }: KeyedSubmission,
   reason: string,
 ): KeyedTask {
-  if (!asksForSame(ports.hash, submission, draft.decided.spec)) throw keyUndecided(spec, reason);
+  if (!isSameSubmission(ports.hash, submission, draft.decided.spec))
+    throw keyUndecided(spec, reason);
   return { record: draft, created: true };
 }
 

@@ -11,7 +11,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
-import { bringUploads } from "../files/open-upload.ts";
+import { fetchUploads } from "../files/open-upload.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -87,7 +87,7 @@ async function retry(
 ): Promise<Accepted> {
   assertQueueNotFull(deps);
   assertClusterSupports(deps, original.decided.spec);
-  await bringUploads(deps, original, original.decided.spec.files);
+  await fetchUploads(deps, original, original.decided.spec.files);
   const { key: _key, givenHash: _givenHash, ...rest } = withoutTimes(original.decided.spec);
   return accept(deps, { ...rest, submittedBy }, original.id);
 }

@@ -32,7 +32,7 @@ export async function liveTask(
 ): Promise<LiveTask> {
   const { replica } = deps;
   await replica.live(id)?.committed;
-  refusePending(deps, id, action);
+  assertNotPending(deps, id, action);
   const task = replica.live(id);
   if (task === undefined) throw tooLate(await recordOf(deps, id));
   return task;
@@ -43,7 +43,7 @@ export async function liveTask(
  * it and their responses may have been lost.
  * @throws TRANSITION_ILLEGAL
  */
-export function refusePending(
+export function assertNotPending(
   { pendingSubmissions }: ChangeTaskDeps,
   id: TaskId,
   action: Action,

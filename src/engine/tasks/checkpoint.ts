@@ -4,7 +4,7 @@ import { isClaimedBy } from "../../core/register/value.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
-import { notYours } from "../execution/external-attempt.ts";
+import { attemptNotOwned } from "../execution/external-attempt.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import { callNode } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
@@ -65,7 +65,7 @@ async function storeCheckpoint(
   const task = replica.live(id);
   const value = task?.working.decided.value;
   if (task === undefined || !isClaimedBy(value, options.nodeId) || value.n !== attempt) {
-    throw notYours(deps, await recordOf(deps, id), attempt);
+    throw attemptNotOwned(deps, await recordOf(deps, id), attempt);
   }
   const number = (task.working.checkpoint?.number ?? 0) + 1;
   const record = { ...task.working, checkpoint: { attempt, number, text } };

@@ -17,7 +17,7 @@ import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
-import { refuseTooLarge } from "../submission/submission-spec.ts";
+import { assertSpecSize } from "../submission/submission-spec.ts";
 import { decide, illegal, liveTask, type Action } from "./change-task.ts";
 
 interface EditorDeps {
@@ -159,7 +159,7 @@ async function prepare(
     const { type, environment, tags, files, submittedBy } = spec;
     await checkedSpec(deps, { type, environment, tags, files }, submittedBy);
   }
-  refuseTooLarge(spec);
+  assertSpecSize(spec);
   const { files = [] } = edit;
   if (await replicateBlobs(deps, votersOf(record), files)) return;
   const { id } = record;

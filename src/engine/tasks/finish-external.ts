@@ -3,10 +3,10 @@ import type { RunEnd } from "../../core/journal.ts";
 import { outcomeOf } from "../../core/retry.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
-import type { ToldEnd } from "../../ports/control/external-workers.ts";
+import type { ReportedOutcome } from "../../ports/control/external-workers.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
-import { notYours } from "../execution/external-attempt.ts";
+import { attemptNotOwned } from "../execution/external-attempt.ts";
 import { noPid, type ExternalRun } from "../execution/external-run.ts";
 import type { ExternalRuns } from "../execution/external-runs.ts";
 import { storeLateOutcome } from "../execution/late-outcome.ts";
@@ -39,22 +39,22 @@ export async function finishTask(
   deps: FinishExternalDeps,
   idOrPrefix: string,
   attempt: number,
-  report: ToldEnd,
+  report: ReportedOutcome,
 ): Promise<TaskRecord> {
   const { external } = deps;
   const record = await deps.lookup.record(idOrPrefix);
   const { id } = record;
   const run = external.find(id, attempt);
-  if (run !== undefined) external.heard(run);
+  if (run !== undefined) external.heartbeat(run);
   assertReady(deps);
   const end = endOf(deps, report);
   if (run !== undefined) {
-    if (run.stand().kind === "offered") throw notStarted(run);
+    if (run.status().kind === "offered") throw notStarted(run);
     run.end(end);
   } else if (isLostHere(deps, record, attempt)) {
     await storeLateOutcome(deps, id, attempt, outcomeOf(end));
   } else if (!external.has(id, attempt) && !hasFinished(record, attempt)) {
-    throw notYours(deps, record, attempt);
+    throw attemptNotOwned(deps, record, attempt);
   }
   return waitUntilStored(deps, record, attempt);
 }
@@ -67,7 +67,7 @@ function notStarted({ id, attempt }: ExternalRun): BlanketError {
   );
 }
 
-function endOf({ ports }: FinishExternalDeps, { exitCode, note }: ToldEnd): RunEnd {
+function endOf({ ports }: FinishExternalDeps, { exitCode, note }: ReportedOutcome): RunEnd {
   return {
     cause: "exited",
     at: ports.clock.now(),

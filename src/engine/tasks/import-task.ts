@@ -20,7 +20,7 @@ interface ImportTaskDeps {
 }
 
 /** The imported task, or the existing one if `created` is false. */
-export interface TakenTask {
+export interface ImportResult {
   readonly record: TaskRecord;
   readonly created: boolean;
 }
@@ -35,7 +35,7 @@ export function importTask(
   deps: ImportTaskDeps,
   { record, nodes }: ImportedTaskBody,
   archives: AsyncIterable<PackedAttempt>,
-): Promise<TakenTask> {
+): Promise<ImportResult> {
   const { ports, replica, options, keyedSubmitter } = deps;
   const { id } = record;
   return keyedSubmitter.withKeyLock(id, async () => {

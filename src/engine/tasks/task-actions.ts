@@ -11,7 +11,14 @@ import type { StartGate } from "../query/start-gate.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
-import { decideChange, gone, illegal, liveTask, recordOf, refusePending } from "./change-task.ts";
+import {
+  decideChange,
+  gone,
+  illegal,
+  liveTask,
+  recordOf,
+  assertNotPending,
+} from "./change-task.ts";
 
 interface TaskActionsDeps {
   readonly ports: EnginePorts;
@@ -162,18 +169,18 @@ async function giveUp(deps: TaskActionsDeps, id: TaskId): Promise<TaskRecord> {
 
 async function remove(deps: TaskActionsDeps, id: TaskId, isForced: boolean): Promise<TaskRecord> {
   const { replica, ports, members } = deps;
-  if (!isForced) refusePending(deps, id, "removed");
+  if (!isForced) assertNotPending(deps, id, "removed");
   const pending = await withPending(deps, id, (draft) => dropPending(deps, draft));
   if (pending !== undefined) return pending;
   const task = replica.live(id);
   const reason = task === undefined ? undefined : deps.startGate.heldReason(task.working);
   if (task !== undefined && isForced && reason !== undefined) stopLocalProcesses(deps, task);
   else if (task !== undefined) await cancelUnlessClosed(deps, id);
-  const found = await replica.revive(id);
+  const found = await replica.load(id);
   if (found === undefined) throw gone(id);
   const { value } = found.working.decided;
   if (value.phase === "CLAIMED" && !isForced) {
-    replica.rest(found);
+    replica.release(found);
     const undecided = members.whyUndecided(votersOf(found.working));
     throw undecided === undefined
       ? ownerUnavailable(members, id, value.owner)

@@ -1,6 +1,6 @@
 import type { Bearer } from "../../core/access/caller.ts";
 import type { NewToken } from "../../core/access/new-token.ts";
-import type { TokenView, ToldNodes } from "../../core/access/token-view.ts";
+import type { TokenView, UnconfirmedNodes } from "../../core/access/token-view.ts";
 
 /** Authenticates requests and manages access tokens. */
 export interface AccessControl {
@@ -19,10 +19,10 @@ export interface AccessControl {
   createAccessToken(
     request: NewToken,
     createdBy: string,
-  ): Promise<TokenView & ToldNodes & { readonly token: string }>;
+  ): Promise<TokenView & UnconfirmedNodes & { readonly token: string }>;
   /**
    * Permanently revokes a token on all nodes, by name, id or unique id prefix.
    * @throws TOKEN_UNKNOWN, ID_AMBIGUOUS
    */
-  removeAccessToken(nameOrId: string): Promise<TokenView & ToldNodes>;
+  removeAccessToken(nameOrId: string): Promise<TokenView & UnconfirmedNodes>;
 }

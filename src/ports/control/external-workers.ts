@@ -14,7 +14,7 @@ export interface Assignment {
 }
 
 /** The outcome of an attempt, as reported by an external worker. */
-export interface ToldEnd {
+export interface ReportedOutcome {
   /** Absent if the attempt failed without an exit code. */
   readonly exitCode?: number;
   readonly note?: string;
@@ -50,7 +50,7 @@ export interface ExternalControl {
    */
   runTask(idOrPrefix: string, attempt: number): Promise<TaskView>;
   /** Resolves once the outcome is stored. Idempotent. @throws TASK_UNDECIDED */
-  finishTask(idOrPrefix: string, attempt: number, end: ToldEnd): Promise<TaskView>;
+  finishTask(idOrPrefix: string, attempt: number, end: ReportedOutcome): Promise<TaskView>;
   /** Appends to one of the attempt's logs. */
   addToLog(
     idOrPrefix: string,

@@ -1,5 +1,5 @@
 /**
- * What is typed, and the exit code that CONTRACT has for it. `$RUNNING` and its like stand for the
+ * What is typed, and the exit code that docs/cli.md gives it. `$RUNNING` and its like stand for the
  * id of a new task in that state, `$OTHER` for a node named otter that has no slots, `$BACKUP` for
  * an export, `$WORKER` for a new worker, `$RESTING` for a paused one, `$TOKEN` for the name of a
  * new access token, `$GONE` for a node that has left otter.

@@ -22,7 +22,7 @@ interface AcceptedEdit {
 }
 
 /** A final state as a node said it. */
-export interface ToldEnd {
+export interface ReportedOutcome {
   readonly state: TaskState;
   /** Virtual time. */
   readonly at: number;
@@ -39,7 +39,7 @@ export interface TaskFacts {
   /** Nodes that have shown it. */
   readonly knownBy: Set<NodeId>;
   /** Ends that were told, by the id of the node that told them. */
-  readonly ends: Map<string, ToldEnd>;
+  readonly ends: Map<string, ReportedOutcome>;
   /** Who voted on it when it was accepted. */
   voters: readonly NodeId[] | undefined;
   isStopAsked: boolean;

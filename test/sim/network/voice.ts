@@ -24,7 +24,7 @@ export function createVoices(chance: Chance, trace: Trace): Voices {
   return (machine) => {
     if (chance.holds(0.5)) return plainVoices(machine);
     trace.count(machine, "newer version");
-    return (message) => heardOf(spoken(message, chance), machine, trace);
+    return (message) => recordHeartbeat(spoken(message, chance), machine, trace);
   };
 }
 
@@ -56,7 +56,7 @@ function withMore<T>(part: T): T {
 }
 
 /** As the real network reads it. */
-function heardOf(frame: object, machine: string, trace: Trace): PeerMessage | undefined {
+function recordHeartbeat(frame: object, machine: string, trace: Trace): PeerMessage | undefined {
   const heard = decodeFrame(pack(frame));
   switch (heard.kind) {
     case "message":

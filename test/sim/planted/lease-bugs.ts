@@ -63,9 +63,9 @@ export const leaseBugs: Bugs = {
     changes: [
       {
         file: "src/core/register/acceptor.ts",
-        text: "lostAttempt !== undefined && context.leaseMayStand(",
+        text: "lostAttempt !== undefined && context.leaseMayBeActive(",
         fault: `state.accepted?.phase === "CLAIMED" && state.accepted.n === lostAttempt &&
-    context.leaseMayStand(`,
+    context.leaseMayBeActive(`,
       },
     ],
   },

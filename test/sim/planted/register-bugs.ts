@@ -49,7 +49,7 @@ export const registerBugs: Bugs = {
   const { value, spec } = working.decided;
   const chain = [...working.chain, { voters: command.to, init: value }];
   const moved = { ...working, chain, decided: { epoch: chain.length - 1, value, spec } };
-  await deps.votes.withOwed(moved, (more) => deps.replica.commit(task, moved, { more }));`,
+  await deps.votes.withMissingVote(moved, (more) => deps.replica.commit(task, moved, { more }));`,
       },
     ],
   },

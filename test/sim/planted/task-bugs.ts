@@ -24,7 +24,7 @@ export const taskBugs: Bugs = {
       {
         file: "src/engine/submission/submit-keyed.ts",
         text: 'const claim = await deps.claimKey(keyVoters, draft);\n  if (claim.kind === "settled") {',
-        fault: `await deps.votes.withOwed(draft, (more) =>
+        fault: `await deps.votes.withMissingVote(draft, (more) =>
     deps.replica.commit(deps.replica.begin(draft), draft, { more }),
   );
   const claim = { kind: "settled", record: draft };

@@ -98,7 +98,9 @@ export async function checkAtRest(chaos: ChaosWorld): Promise<void> {
     throw new Violation(`the journal keeps ${key}`);
   checkCounts(all, control.status());
   const { entries } = chaos.world().log;
-  const undecided = entries.find(({ message }) => message.includes("could not be decided"));
+  const undecided = entries.find(({ message }) =>
+    message.includes("could not decide a pending submission"),
+  );
   if (undecided !== undefined) throw new Violation(JSON.stringify(undecided));
 }
 

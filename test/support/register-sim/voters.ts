@@ -82,7 +82,7 @@ function contextOf(world: World, node: SimNode): AcceptorContext {
   return {
     now: noon + world.timeline.now(),
     goneHas: (origin, boot, seq) => isGone(world, node, origin, boot, seq),
-    leaseMayStand: () => false,
+    leaseMayBeActive: () => false,
     contentOf: (hash) => (contents.has(hash) ? world.contents.get(hash) : undefined),
   };
 }

@@ -62,7 +62,7 @@ describe("status and exit code", () => {
     expect(statuses.filter((status) => status < 400 || status > 499)).toEqual([]);
   });
 
-  test("every failure exits with one of the codes of CONTRACT, never 0", () => {
+  test("every failure exits with a documented code, never 0", () => {
     expect(codes.filter((code) => ![1, 2, 3, 4, 5].includes(exitCode(code)))).toEqual([]);
   });
 });

@@ -11,7 +11,7 @@ import {
   runTask,
 } from "../../../contract/routes/external.ts";
 import { BlanketError } from "../../../core/errors.ts";
-import type { ToldEnd, ExternalControl } from "../../../ports/control/external-workers.ts";
+import type { ReportedOutcome, ExternalControl } from "../../../ports/control/external-workers.ts";
 import { readJsonBody } from "../body.ts";
 import { checkNote } from "../note.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
@@ -48,7 +48,7 @@ export async function serveExternalWorkers(
   serve(app, finishTask, (request) => {
     const example = '{"attempt": 1, "exitCode": 0}';
     const { attempt, ...end } = checkFinish(readJsonBody(request, example) ?? {});
-    return control.finishTask(request.params.id, attempt, toldEnd(end));
+    return control.finishTask(request.params.id, attempt, reportedOutcome(end));
   });
 
   serve(app, addToLog, async ({ params, query, body }, reply) => {
@@ -68,7 +68,7 @@ export async function serveExternalWorkers(
   });
 }
 
-function toldEnd({
+function reportedOutcome({
   exitCode,
   state,
   note,
@@ -76,7 +76,7 @@ function toldEnd({
   readonly exitCode?: number;
   readonly state?: "SUCCESS" | "ERROR";
   readonly note?: string;
-}): ToldEnd {
+}): ReportedOutcome {
   if ((exitCode === undefined) === (state === undefined)) {
     throw new BlanketError(
       "FIELD_INVALID",

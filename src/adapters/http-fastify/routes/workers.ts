@@ -55,7 +55,7 @@ export function serveWorkers(app: FastifyInstance, deps: Deps): void {
     if (given.attached !== true) {
       return reply.code(201).send(await control.addWorkers(tags, count, given.node));
     }
-    return holdWorkers(deps, { tags, count, node: given.node }, reply);
+    return attachRemoteWorkers(deps, { tags, count, node: given.node }, reply);
   });
 }
 
@@ -87,7 +87,7 @@ interface WantedWorkers {
 }
 
 /** Adds workers that exist for as long as the response's connection stays open. */
-async function holdWorkers(
+async function attachRemoteWorkers(
   { control, clock, holds }: Deps,
   { tags, count, node }: WantedWorkers,
   reply: FastifyReply,

@@ -1,5 +1,5 @@
 /**
- * Goal: `blanket ps` looks as CONTRACT section 8 shows it, in a terminal and in a pipe.
+ * Goal: `blanket ps` prints its table in a terminal and in a pipe.
  * Method: made-up tasks at a fixed time; whole outputs are compared.
  */
 import { describe, expect, test } from "vitest";

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 
 import {
   isForgettable,
-  isGood,
+  isValid,
   joinTokens,
   type AccessToken,
 } from "../../../../src/core/access/access-token.ts";
@@ -39,8 +39,11 @@ test("joining is the same in any order, any grouping and any number", () => {
 
 test("a token is good until it expires or is revoked, and forgotten when no clock is so late", () => {
   const expiring = { ...lasting, expiresAt: noon };
-  expect([isGood(lasting, noon), isGood({ ...lasting, revoked: true }, 0)]).toEqual([true, false]);
-  expect([isGood(expiring, noon - 1), isGood(expiring, noon)]).toEqual([true, false]);
+  expect([isValid(lasting, noon), isValid({ ...lasting, revoked: true }, 0)]).toEqual([
+    true,
+    false,
+  ]);
+  expect([isValid(expiring, noon - 1), isValid(expiring, noon)]).toEqual([true, false]);
   const dayMs = 24 * 3_600_000;
   expect(isForgettable(expiring, noon + dayMs)).toBe(false);
   expect(isForgettable(expiring, noon + dayMs + 1)).toBe(true);

@@ -38,7 +38,7 @@ const voters = [ada, ben, cyd];
 const context: AcceptorContext = {
   now: noon,
   goneHas: () => false,
-  leaseMayStand: () => false,
+  leaseMayBeActive: () => false,
   contentOf: (hash) => contentOf(hash).spec,
 };
 
@@ -221,7 +221,7 @@ describe("Prepare", () => {
   });
 
   it("refuses retry(n, lost) while the lease of n may stand, whatever it accepted (F41)", () => {
-    const leased = { ...context, leaseMayStand: (_: string, n: number) => n === 2 };
+    const leased = { ...context, leaseMayBeActive: (_: string, n: number) => n === 2 };
     const retry = prepare(ballot(4), { lostAttempt: 2 });
     for (const accepted of [fresh, claimed(), open(), claimed({ n: 3 })]) {
       expect(answer({ ...register, accepted }, retry, leased)).toEqual({
@@ -280,7 +280,7 @@ describe("Accept", () => {
   });
 
   it("has no gate on time: what has passed its gate stays repairable (F34)", () => {
-    const early = { ...context, now: 0, leaseMayStand: () => true };
+    const early = { ...context, now: 0, leaseMayBeActive: () => true };
     expect(answer(register, accept(ballot(1), firstClaim), early).reply.kind).toBe("accepted");
   });
 
