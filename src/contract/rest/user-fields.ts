@@ -11,7 +11,10 @@ import type {
 import { Rfc3339 } from "../routes/shared.ts";
 import { invalid } from "../schema/text-checks.ts";
 
-/** One of a task's options in the REST API. Request schemas, parsers and client types derive from it. */
+/**
+ * One of a task's options in the REST API. Request schemas, parsers and client types derive from
+ * it.
+ */
 interface RestField<Name extends UserFieldName, Body extends TSchema, View extends TSchema> {
   /** Its name in the spec. */
   readonly field: Name;

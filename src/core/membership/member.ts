@@ -83,7 +83,9 @@ export function placeholderMember(id: NodeId): Member {
   };
 }
 
-/** Whether the member is a placeholder from `placeholderMember`, whose fields carry no information. */
+/**
+ * Whether the member is a placeholder from `placeholderMember`, whose fields carry no information.
+ */
 export function isPlaceholder({ boot }: Member): boolean {
   return boot === 0;
 }

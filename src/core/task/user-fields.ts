@@ -30,8 +30,8 @@ export type UserFieldChanges = {
 
 interface FieldRule {
   /**
-   * An absolute time. A manual retry drops it. It does not tell two submissions under one key apart,
-   * because clients compute it anew from a delay each time.
+   * An absolute time. A manual retry drops it. It does not tell two submissions under one key
+   * apart, because clients compute it anew from a delay each time.
    */
   readonly isTime?: true;
   /** The feature that a task with this option requires. Set it if ignoring the option is wrong. */

@@ -62,7 +62,10 @@ export async function attachRemoteWorkers(
   }
 }
 
-/** The serving side of `attachRemoteWorkers`: attaches local workers for a peer until `signal` aborts. */
+/**
+ * The serving side of `attachRemoteWorkers`: attaches local workers for a peer until `signal`
+ * aborts.
+ */
 export type WorkerStreamHandler = (
   to: NodeId,
   requested: WantedWorkers,
