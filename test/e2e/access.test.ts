@@ -30,7 +30,7 @@ afterAll(() => node.dispose());
 
 async function tokenFor(scope: string, ...more: readonly string[]): Promise<string> {
   const made = await here.blanket("token", "create", "--scope", scope, ...more);
-  expect(made).toMatchObject({ code: 0, err: expect.stringContaining("shown only now") });
+  expect(made).toMatchObject({ code: 0, err: expect.stringContaining("not be shown again") });
   return made.out.trim();
 }
 

@@ -173,7 +173,7 @@ test("a dead node that is removed is gone for good, and comes back as a new one"
   const [before] = (await shownBy(badger)).filter(({ name }) => name === "badger");
   await badger.kill("SIGKILL");
   await sees(rabbit, "badger dead");
-  expect(await cli.output("rm", "node", "badger")).toContain("badger is removed for good");
+  expect(await cli.output("rm", "node", "badger")).toContain("badger was permanently removed");
   for (const node of [rabbit, otter]) {
     await eventually("it is in no list", async () => (await seen(node)).length === 2);
   }

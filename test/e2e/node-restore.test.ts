@@ -39,7 +39,7 @@ test("a copy without its key is another node, with all that the first one had", 
     const cli = createCli(copy.url);
     expect(await cli.output("logs", ended)).toBe("said\n");
     expect(await (await copy.request("GET", `/results/${ended}/made`)).text()).toBe("frogs\n");
-    expect(await cli.output("get", ended, `${place}/out`)).toContain(`${short(ended)} is in `);
+    expect(await cli.output("get", ended, `${place}/out`)).toContain(`saved ${short(ended)} to `);
     await copy.reaches(waiting, "HELD");
     const [again = ""] = (await cli.output("retry", "--force", "all", "-y", "-q")).split("\n");
     expect((await copy.task(again)).retryOf).toBe(waiting);

@@ -63,7 +63,7 @@ describe("submit", () => {
     expect(await cli.submitted(...keyed)).toBe(first);
     const other = await cli.blanket("submit", "bash_task", "--key", "once", "--priority", "3");
     expect(other).toMatchObject({ code: 5, out: "" });
-    expect(other.err).toContain("the key once belongs to task");
+    expect(other.err).toContain("the key once was already used");
   });
 
   test("--json prints the task", async () => {
