@@ -4,6 +4,8 @@
  * Method: the real command against one running node, addresses and data directories that are taken,
  * in the way, damaged, foreign or newer; the command line that is printed for a second node is run
  * as it stands.
+ *
+ * @module-tag smoke
  */
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";

@@ -3,6 +3,8 @@
  * on, their end is told as LOST with the reason, or they run again where that is safe; others run.
  * Method: keepers are killed with -9 under running tasks, with the daemon alive, before it is
  * started again, and together with it. Each start of a task appends a line to a witness file.
+ *
+ * @module-tag smoke
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

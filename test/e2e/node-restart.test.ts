@@ -4,6 +4,8 @@
  * of them end while there is none, and another daemon takes over: the same build, or the same code
  * run from its source, which is to the keeper what an upgrade is. Each task appends its id to a
  * witness file, and one of them writes lines that a client follows over REST all the while.
+ *
+ * @module-tag smoke
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

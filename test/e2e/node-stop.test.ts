@@ -3,6 +3,8 @@
  * at once when it is told so twice.
  * Method: real nodes with tasks that run, ended by signals as a terminal, a service manager or npm
  * send them; tasks and their processes are looked for afterwards.
+ *
+ * @module-tag smoke
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -3,6 +3,8 @@
  * have what they need.
  * Method: a node without slots of its own, to which workers are added over REST and by the command,
  * also through a kill of the daemon and through the loss of a connection.
+ *
+ * @module-tag smoke
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -3,6 +3,8 @@
  * may be run again elsewhere.
  * Method: real keepers and processes, that tick into a file while they live. Daemon and keeper are
  * stopped with SIGSTOP, which is as near to a machine that sleeps as a test can come.
+ *
+ * @module-tag smoke
  */
 
 import { spawn } from "node:child_process";

@@ -4,6 +4,8 @@
  * Method: daemons' sides come and go on real keepers, which are killed with -9. Commands wait for a
  * file and append to a witness file, so that starts are counted by what happened, not by what is
  * told.
+ *
+ * @module-tag smoke
  */
 
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
