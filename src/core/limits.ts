@@ -41,6 +41,8 @@ export const limits = {
   /** Length of an idempotency key and of a type name. */
   keyBytesMax: 512,
   typeNameBytesMax: 128,
+  /** A task's name. The index keeps it in memory for every task. */
+  nameBytesMax: 128,
   /** Slots per node. */
   slotsMax: 1_024,
   /**

@@ -8,6 +8,7 @@ import { invalidFlag, readWholeNumber } from "./read-flag.ts";
 
 /** The flags for a task's options, shared by the commands that create or change a task. */
 export const userFieldFlags = {
+  name: { kind: "text", value: "NAME", summary: "Name the task." },
   priority: { kind: "text", value: "N", summary: "Tasks with a higher priority start first." },
   in: { kind: "text", value: "TIME", summary: "Delay the start by this duration, such as 10m." },
   at: {
@@ -22,9 +23,10 @@ export function readUserFields(
   flags: GivenFlags<typeof userFieldFlags>,
   now: number,
 ): UserFieldsBody {
-  const { priority } = flags;
+  const { name, priority } = flags;
   const notBefore = readStart(flags.in, flags.at, now);
   return {
+    ...(name === undefined ? {} : { name }),
     ...(priority === undefined
       ? {}
       : { priority: readWholeNumber("--priority", priority, -1_000_000_000, 1_000_000_000) }),

@@ -74,8 +74,10 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
 }
 
 function optionRows(task: TaskView): readonly Row[] {
-  const { tags, priority, key, timeout, onLost, retryOf } = task;
+  const { name, tags, priority, key, timeout, onLost, retryOf } = task;
   return [
+    // A 0.1.0 node sends no name.
+    ...(name ? [["name", harmless(name)] as const] : []),
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),
     ...(priority === 0 ? [] : [["priority", String(priority)] as const]),
     ...(key === null ? [] : [["key", key] as const]),

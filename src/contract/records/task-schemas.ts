@@ -106,6 +106,7 @@ export const ballot = Type.Object({
 export const fileReference = Type.Object({ path: text, sha256: text, sizeBytes: count });
 
 export const userFields = Type.Object({
+  name: Type.Optional(text),
   priority: Type.Integer(),
   notBefore: Type.Optional(milliseconds),
   expires: Type.Optional(milliseconds),

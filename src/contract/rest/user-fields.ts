@@ -1,6 +1,7 @@
 import { Type, type Static, type TOptional, type TSchema } from "typebox";
 
 import { parseDuration, durationAdvice } from "../../core/duration.ts";
+import { limits } from "../../core/limits.ts";
 import { parseTime, timeAdvice } from "../../core/parse-time.ts";
 import type {
   UserFieldName,
@@ -9,7 +10,7 @@ import type {
   UserFieldChanges,
 } from "../../core/task/user-fields.ts";
 import { Rfc3339 } from "../routes/shared.ts";
-import { invalid } from "../schema/text-checks.ts";
+import { invalid, exceedsBytes, hasControlCharacter } from "../schema/text-checks.ts";
 
 /**
  * One of a task's options in the REST API. Request schemas, parsers and client types derive from
@@ -48,6 +49,16 @@ const onLostChoice = Type.Enum(["hold", "rerun", "skip"]);
 
 /** Keyed by the name in requests and responses. */
 const restFields = {
+  name: restField({
+    field: "name",
+    body: Type.String({ examples: ["nightly-build"] }),
+    description: "A name for people. It need not be unique.",
+    onNull: "clears it",
+    view: Type.Union([Type.String(), Type.Null()], {
+      description: "The name that the user gave it.",
+    }),
+    parse: (given) => parseLine("name", given, limits.nameBytesMax),
+  }),
   priority: restField({
     field: "priority",
     body: Type.Integer({ minimum: -1_000_000_000, maximum: 1_000_000_000 }),
@@ -131,6 +142,12 @@ export function parseUserFieldChanges(body: UserFieldsEditBody): UserFieldChange
     return given === undefined ? [] : [[field, given === null ? null : parse(given)]];
   });
   return Object.fromEntries(parsed) as UserFieldChanges;
+}
+
+function parseLine(name: string, given: string, bytesMax: number): string {
+  const isValid =
+    given.trim() !== "" && !exceedsBytes(given, bytesMax) && !hasControlCharacter(given);
+  return isValid ? given : refuse(name, given, `1 to ${bytesMax} bytes without control characters`);
 }
 
 function refuse(name: string, given: unknown, expected: string): never {

@@ -8,6 +8,8 @@ export type OnLost = "hold" | "rerun" | "skip";
 
 /** The options as they are stored in a task's spec. Use only whole numbers. */
 export interface UserFields {
+  /** For people. It need not be unique. */
+  readonly name?: string;
   /** Higher runs first. */
   readonly priority: number;
   /** The task is not claimed before this time, in unix milliseconds. */
@@ -39,6 +41,7 @@ interface FieldRule {
 }
 
 const rules: Readonly<Record<UserFieldName, FieldRule>> = {
+  name: {},
   priority: {},
   notBefore: { isTime: true },
   expires: { isTime: true },
@@ -51,6 +54,7 @@ const names = Object.keys(rules) as readonly UserFieldName[];
 /** The options as the REST API returns them. `timeoutMs` is the one in effect. */
 export function userFieldsView(fields: UserFields, timeoutMs: number) {
   return {
+    name: fields.name ?? null,
     priority: fields.priority,
     notBefore: fields.notBefore === undefined ? null : rfc3339(fields.notBefore),
     expires: fields.expires === undefined ? null : rfc3339(fields.expires),
