@@ -43,6 +43,11 @@ export const limits = {
   typeNameBytesMax: 128,
   /** A task's name. The index keeps it in memory for every task. */
   nameBytesMax: 128,
+  /** Labels per task, and the length of a label's key and of its value. Also kept in memory. */
+  labelsMax: 32,
+  labelBytesMax: 128,
+  /** A working directory: PATH_MAX on Linux. */
+  cwdBytesMax: 4_095,
   /** Slots per node. */
   slotsMax: 1_024,
   /**

@@ -18,6 +18,8 @@ export interface DirectoryPlan {
   readonly include: readonly (readonly [glob: string, destination: string])[];
   /** The directory of the type file, which `include` is relative to. */
   readonly includeFrom: string;
+  /** Another directory in which the command will run. It must exist. */
+  readonly cwd?: string;
   /** Earlier attempts that are not known to have started. */
   readonly unstarted?: readonly number[];
 }

@@ -14,6 +14,7 @@ import { createOrderNotes } from "./order-notes.ts";
 import { createPacking } from "./packing.ts";
 import { placeFiles, placeResult } from "./place-files.ts";
 import { createTaskDirectories } from "./task-directories.ts";
+import { checkWorkingDirectory } from "./working-directory.ts";
 
 /**
  * Files on the local disk. `blobs/` holds uploads, `results/` the tasks' working directories,
@@ -50,6 +51,7 @@ export function createDiskFiles(
     directoryOf: directories.pathOf,
     async prepare(plan) {
       const isNew = await directories.make(plan);
+      if (plan.cwd !== undefined) await checkWorkingDirectory(plan.cwd);
       if (isNew && plan.files.length === 0 && plan.include.length === 0) return;
       await fill(plan, isNew);
     },

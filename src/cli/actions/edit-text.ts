@@ -30,9 +30,12 @@ export function changesIn(text: string, task: TaskView): TaskChanges | undefined
   const after = readText(text);
   const changed = Object.entries(after).filter(([name, value]) => !sameData(value, before[name]));
   if (changed.length === 0) return undefined;
-  const { environment, ...others } = Object.fromEntries(changed);
-  if (environment === undefined) return others;
-  return { ...others, environment: changedVariables(task.defaultEnv, environment) };
+  // The text shows whole maps, but an edit names only the entries that change.
+  const patches = changed.map(([name, value]) => {
+    const isMap = name === "environment" || name === "labels";
+    return [name, isMap ? changedEntries((before[name] ?? {}) as Fields, value) : value] as const;
+  });
+  return Object.fromEntries(patches);
 }
 
 function readText(text: string): Fields {
@@ -55,8 +58,8 @@ function readText(text: string): Fields {
   throw new BlanketError("COMMAND_INVALID", "the edited file must contain one JSON object.");
 }
 
-/** Deleted variables become null. A non-object is passed on for the node to reject. */
-function changedVariables(before: Fields, given: unknown): Fields {
+/** Deleted entries become null. A non-object is passed on for the node to reject. */
+function changedEntries(before: Fields, given: unknown): Fields {
   if (typeof given !== "object" || given === null || Array.isArray(given)) return given as Fields;
   const after = given as Fields;
   const gone = Object.keys(before).filter((name) => !Object.hasOwn(after, name));

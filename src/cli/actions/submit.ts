@@ -1,5 +1,4 @@
 import type { Client } from "../../client/client.ts";
-import type { UploadFile } from "../../client/multipart.ts";
 import type { NewTask, SubmittedTask } from "../../client/submit.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
@@ -8,6 +7,7 @@ import { submittedSentence, taskSentence } from "../present/sentence.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { print, say } from "../terminal/terminal.ts";
 import { followTask, reportEnd, waitForTask } from "./wait-for-task.ts";
+import { type UploadFlags, withUploads } from "./with-uploads.ts";
 
 /** Output flags shared by `run` and `submit`. */
 export const reportFlags = {
@@ -32,13 +32,12 @@ type Tell = GivenFlags<typeof reportFlags> & { readonly json?: boolean | undefin
 export async function submitAndReport(
   client: Client,
   task: NewTask,
-  files: readonly UploadFile[],
-  tell: Tell,
+  tell: Tell & UploadFlags,
 ): Promise<void> {
   if (tell.wait !== true && tell.follow !== true) {
     refuseFlags(tell, ["exit-code"], "requires --wait or --follow");
   }
-  const submitted = await client.submit(task, files);
+  const submitted = await withUploads(tell, (files) => client.submit(task, files));
   tellWarnings(submitted);
   if (tell.follow === true) await follow(client, submitted, tell);
   else if (tell.wait === true) await wait(client, submitted, tell);

@@ -7,12 +7,13 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { changesIn, editableText } from "../actions/edit-text.ts";
 import { asJson } from "../actions/submit.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
+import { withUploads } from "../actions/with-uploads.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readList } from "../flags/read-flag.ts";
-import { readUpload, readVariables } from "../flags/task-flags.ts";
-import { userFieldFlags, readUserFields } from "../flags/user-fields.ts";
+import { readVariables } from "../flags/task-flags.ts";
+import { userFieldFlags, readUserFields, stdinFile } from "../flags/user-fields.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { print } from "../terminal/terminal.ts";
@@ -33,6 +34,7 @@ const editFlags = {
       "Replace all required tags, including those from the task type. Pass '' to remove them.",
   },
   ...userFieldFlags,
+  unlabel: { kind: "texts", value: "KEY", summary: "Remove a label; repeatable." },
   file: {
     kind: "texts",
     char: "f",
@@ -48,7 +50,7 @@ export class Edit extends Command {
   static override summary = "Change a task that has not started.";
   static override description = [
     "You can edit a task until a worker claims it, and again between attempts. If the task is already claimed, the command reports the claim and exits with code 5.",
-    "An edit is atomic: either all changes apply or none do. Without flags, the task opens in $VISUAL, $EDITOR or vi, where you can also change its timeout, expires and onLost fields. If someone else edits the task in the meantime, your edit is rejected and saved to a temporary file.",
+    "An edit is atomic: either all changes apply or none do. To clear --name or --cwd, pass an empty value. Without flags, the task opens in $VISUAL, $EDITOR or vi. If someone else edits the task in the meantime, your edit is rejected and saved to a temporary file.",
   ].join("\n\n");
   static override examples = [
     "blanket edit 9ab0 --tags linux",
@@ -64,24 +66,30 @@ export class Edit extends Command {
     const { args, flags } = await this.parse(Edit);
     const client = connect(flags);
     const changes = readChanges(flags);
-    const files = (flags.file ?? []).map(readUpload);
+
     const id = await resolveId(client, args.id);
-    const isByHand = Object.keys(changes).length === 0 && files.length === 0;
+    const isByHand = Object.keys(changes).length === 0 && flags.file === undefined;
     const task = isByHand
       ? await editByHand(client, id)
-      : await client.editTask(id, changes, { files });
+      : await withUploads(flags, (files) => client.editTask(id, changes, { files }));
     await print(flags.json ? asJson(task) : `${taskSentence(task, Date.now())}\n`);
   }
 }
 
 function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
-  const { env = [], unset = [], tags, "rm-file": gone = [] } = flags;
+  const { env = [], unset = [], tags, unlabel = [], "rm-file": gone = [] } = flags;
+  const options = readUserFields(flags, Date.now());
+  const labels = { ...withNull(unlabel), ...options.labels };
 
   const environment = { ...withNull(unset), ...readVariables(env, process.env) };
   return {
     ...(Object.keys(environment).length === 0 ? {} : { environment }),
     ...(tags === undefined ? {} : { tags: readList(tags) }),
-    ...readUserFields(flags, Date.now()),
+    ...options,
+    ...(Object.keys(labels).length === 0 ? {} : { labels }),
+    ...(options.name === "" ? { name: null } : {}),
+    ...(options.cwd === "" ? { cwd: null } : {}),
+    ...(gone.includes(stdinFile) && options.stdin === undefined ? { stdin: null } : {}),
     ...(gone.length === 0 ? {} : { files: withNull(gone) }),
   };
 }

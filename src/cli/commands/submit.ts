@@ -6,9 +6,8 @@ import { submitAndReport, reportFlags } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { readList, refuseFlags } from "../flags/read-flag.ts";
-import { readUpload, readVariables } from "../flags/task-flags.ts";
-import { userFieldFlags, readUserFields } from "../flags/user-fields.ts";
+import { refuseFlags } from "../flags/read-flag.ts";
+import { newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 
 const submitFlags = {
@@ -18,31 +17,12 @@ const submitFlags = {
     value: "TYPE",
     summary: "Task type, as an alternative to the TYPE argument.",
   },
-  env: {
-    kind: "texts",
-    char: "e",
-    value: "NAME=VALUE",
-    summary:
-      "Set an environment variable; repeatable. A bare NAME copies the value from your environment. A JSON object sets several variables.",
-  },
-  file: {
-    kind: "texts",
-    char: "f",
-    value: "PATH[:DEST]",
-    summary: "Upload a file to the task's directory; repeatable. DEST defaults to the file's name.",
-  },
-  key: {
-    kind: "text",
-    value: "KEY",
-    summary:
-      "Idempotency key. Submitting the same key again returns the first task, so the command can safely retry after a network error.",
-  },
   tags: {
     kind: "text",
     value: "TAGS",
     summary: "Comma-separated tags that a worker must have, in addition to the type's tags.",
   },
-  ...userFieldFlags,
+  ...newTaskFlags,
   from: {
     kind: "text",
     value: "FILE",
@@ -56,7 +36,7 @@ const submitFlags = {
 export class Submit extends Command {
   static override summary = "Submit a task of a given type.";
   static override description = [
-    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its position and does not stop the others. You cannot combine --from with --key, --file, --wait or --follow.",
+    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its position and does not stop the others. You cannot combine --from with --key, --file, --stdin, --wait or --follow.",
     '    seq 1000 | sed \'s/.*/{"environment": {"FRAME": &}}/\' | blanket submit render --from - -q | blanket wait -',
   ].join("\n\n");
   static override examples = [
@@ -74,14 +54,9 @@ export class Submit extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Submit);
 
-    const { key, tags, from } = flags;
+    const { from } = flags;
     const type = typeOf(args.type, flags.type);
-    const fields = {
-      environment: readVariables(flags.env ?? [], process.env),
-      ...(key === undefined ? {} : { key }),
-      ...(tags === undefined ? {} : { tags: readList(tags) }),
-      ...readUserFields(flags, Date.now()),
-    };
+    const fields = readNewTask(flags);
     if (from !== undefined) {
       refuseForMany(flags);
       const defaults = { ...fields, ...(type === undefined ? {} : { type }) };
@@ -89,8 +64,8 @@ export class Submit extends Command {
       return submitLines(connect(flags), { from, defaults, quiet, json });
     }
     if (type === undefined) throw noType();
-    const files = (flags.file ?? []).map(readUpload);
-    await submitAndReport(connect(flags), { type, ...fields }, files, flags);
+
+    await submitAndReport(connect(flags), { type, ...fields }, flags);
   }
 }
 
@@ -112,7 +87,11 @@ function noType(): BlanketError {
 }
 
 function refuseForMany(flags: GivenFlags<typeof submitFlags>): void {
-  refuseFlags(flags, ["key", "file"], "applies to a single task and cannot be used with --from");
+  refuseFlags(
+    flags,
+    ["key", "file", "stdin"],
+    "applies to a single task and cannot be used with --from",
+  );
   refuseFlags(
     flags,
     ["wait", "follow", "exit-code"],

@@ -1,8 +1,48 @@
 import { existsSync } from "node:fs";
 
 import type { UploadFile } from "../../client/multipart.ts";
+import type { NewTask } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { invalidFlag } from "./read-flag.ts";
+import type { FlagTable, GivenFlags } from "./flag-table.ts";
+import { invalidFlag, readList } from "./read-flag.ts";
+import { userFieldFlags, readUserFields } from "./user-fields.ts";
+
+/** The flags that `run` and `submit` share. */
+export const newTaskFlags = {
+  env: {
+    kind: "texts",
+    char: "e",
+    value: "NAME=VALUE",
+    summary:
+      "Set an environment variable; repeatable. A bare NAME copies the value from your environment. A JSON object sets several variables.",
+  },
+  file: {
+    kind: "texts",
+    char: "f",
+    value: "PATH[:DEST]",
+    summary: "Upload a file to the task's directory; repeatable. DEST defaults to the file's name.",
+  },
+  key: {
+    kind: "text",
+    value: "KEY",
+    summary:
+      "Idempotency key. Submitting the same key again returns the first task, so the command can safely retry after a network error.",
+  },
+  ...userFieldFlags,
+} as const satisfies FlagTable;
+
+/** Returns the fields of a submission, except for its type. @throws COMMAND_INVALID */
+export function readNewTask(
+  flags: GivenFlags<typeof newTaskFlags> & { readonly tags?: string | undefined },
+): Omit<NewTask, "type"> {
+  const { env = [], key, tags } = flags;
+  return {
+    environment: readVariables(env, process.env),
+    ...(key === undefined ? {} : { key }),
+    ...(tags === undefined ? {} : { tags: readList(tags) }),
+    ...readUserFields(flags, Date.now()),
+  };
+}
 
 /**
  * Parses `-e` values: `NAME=VALUE`, a bare `NAME` (copied from `environment`), or a JSON object,

@@ -1,14 +1,23 @@
+import { resolve } from "node:path";
+
 import type { UserFieldsBody } from "../../contract/rest/user-fields.ts";
 import { parseDuration, durationAdvice } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
 import { parseTime, timeAdvice } from "../../core/parse-time.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
+import type { OnLost } from "../../core/task/user-fields.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
 import { invalidFlag, readWholeNumber } from "./read-flag.ts";
 
 /** The flags for a task's options, shared by the commands that create or change a task. */
 export const userFieldFlags = {
   name: { kind: "text", value: "NAME", summary: "Name the task." },
+  label: {
+    kind: "texts",
+    value: "KEY=VALUE",
+    summary: "Set a label to find the task by; repeatable.",
+  },
   priority: { kind: "text", value: "N", summary: "Tasks with a higher priority start first." },
   in: { kind: "text", value: "TIME", summary: "Delay the start by this duration, such as 10m." },
   at: {
@@ -16,22 +25,96 @@ export const userFieldFlags = {
     value: "TIME",
     summary: "Delay the start until this time (RFC 3339 or Unix seconds).",
   },
+  expires: {
+    kind: "text",
+    value: "TIME",
+    summary: "Give up if the task has not started by this time, or within this duration.",
+  },
+  timeout: {
+    kind: "text",
+    value: "DURATION",
+    summary:
+      "Stop the task after this long, such as 90m; 0 means never. Overrides the type's timeout.",
+  },
+  retries: { kind: "text", value: "N", summary: "Retry a failed attempt up to N times." },
+  "on-lost": {
+    kind: "text",
+    value: "hold|rerun|skip",
+    summary:
+      "What to do if the task's node is lost. Use rerun only if the command is safe to run twice.",
+  },
+  cwd: {
+    kind: "text",
+    value: "DIR",
+    summary: "Run in this directory, which must exist on the node, instead of in the task's own.",
+  },
+  stdin: {
+    kind: "switch",
+    summary:
+      "Read stdin to its end, and send it as the task's input. Without this flag, stdin is not read.",
+  },
 } as const satisfies FlagTable;
 
+/** The upload that `--stdin` makes. */
+export const stdinFile = "blanket.stdin";
+
+type Flags = GivenFlags<typeof userFieldFlags>;
+
+/** Every option needs a reader, so none can be left without a flag. Undefined means not given. */
+const readers: {
+  readonly [Name in keyof Required<UserFieldsBody>]: (
+    flags: Flags,
+    now: number,
+  ) => UserFieldsBody[Name] | undefined;
+} = {
+  name: ({ name }) => name,
+  labels: ({ label }) => label && Object.fromEntries(label.map(readLabel)),
+  priority: ({ priority }) =>
+    ifGiven(priority, (text) => readWholeNumber("--priority", text, -1_000_000_000, 1_000_000_000)),
+  notBefore: (flags, now) => readStart(flags.in, flags.at, now),
+  expires: ({ expires }, now) => ifGiven(expires, (text) => readExpiry(text, now)),
+  timeout: ({ timeout }) => ifGiven(timeout, (text) => readDuration("--timeout", text) / 1_000),
+  onLost: (flags) => ifGiven(flags["on-lost"], readOnLost),
+  retries: ({ retries }) =>
+    ifGiven(retries, (text) => readWholeNumber("--retries", text, 0, limits.attemptsMax - 1)),
+  cwd: ({ cwd }) => ifGiven(cwd, (text) => (text === "" ? text : resolve(text))),
+  stdin: ({ stdin }) => (stdin === true ? stdinFile : undefined),
+};
+
 /** Returns the request fields for the flags that were given. @throws COMMAND_INVALID */
-export function readUserFields(
-  flags: GivenFlags<typeof userFieldFlags>,
-  now: number,
-): UserFieldsBody {
-  const { name, priority } = flags;
-  const notBefore = readStart(flags.in, flags.at, now);
-  return {
-    ...(name === undefined ? {} : { name }),
-    ...(priority === undefined
-      ? {}
-      : { priority: readWholeNumber("--priority", priority, -1_000_000_000, 1_000_000_000) }),
-    ...(notBefore === undefined ? {} : { notBefore }),
-  };
+export function readUserFields(flags: Flags, now: number): UserFieldsBody {
+  const fields = Object.entries(readers).map(([name, read]) => [name, read(flags, now)] as const);
+  return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
+}
+
+function ifGiven<T>(text: string | undefined, read: (text: string) => T): T | undefined {
+  return text === undefined ? undefined : read(text);
+}
+
+function readLabel(text: string): [string, string] {
+  const equals = text.indexOf("=");
+  if (equals <= 0) throw invalidFlag("--label", text, "use KEY=VALUE");
+  return [text.slice(0, equals), text.slice(equals + 1)];
+}
+
+function readOnLost(text: string): OnLost {
+  const choice = (["hold", "rerun", "skip"] as const).find((word) => word === text.toLowerCase());
+  if (choice === undefined) throw invalidFlag("--on-lost", text, "use hold, rerun or skip");
+  return choice;
+}
+
+/** Returns milliseconds. */
+function readDuration(flag: string, text: string): number {
+  const ms = parseDuration(text);
+  if (ms === undefined) throw invalidFlag(flag, text, durationAdvice);
+  return ms;
+}
+
+function readExpiry(text: string, now: number): string {
+  const afterMs = parseDuration(text);
+  const time = afterMs === undefined ? parseTime(text) : now + afterMs;
+  if (time === undefined) throw invalidFlag("--expires", text, timeAdvice);
+  return rfc3339(time);
 }
 
 /**
@@ -47,11 +130,7 @@ export function readStart(
   if (delay !== undefined && at !== undefined) {
     throw new BlanketError("COMMAND_INVALID", "--in and --at cannot be used together.");
   }
-  if (delay !== undefined) {
-    const ms = parseDuration(delay);
-    if (ms === undefined) throw invalidFlag("--in", delay, durationAdvice);
-    return rfc3339(now + ms);
-  }
+  if (delay !== undefined) return rfc3339(now + readDuration("--in", delay));
   if (at === undefined) return undefined;
   const time = parseTime(at);
   if (time === undefined) throw invalidFlag("--at", at, timeAdvice);

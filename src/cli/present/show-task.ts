@@ -74,14 +74,20 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
 }
 
 function optionRows(task: TaskView): readonly Row[] {
-  const { name, tags, priority, key, timeout, onLost, retryOf } = task;
+  const { tags, priority, key, timeout, onLost, retryOf } = task;
+  // A 0.1.0 node sends none of these.
+  const { name, labels = {}, retries, cwd, stdin }: Partial<TaskView> = task;
+  const pairs = Object.entries(labels).map(([label, value]) => `${label}=${value}`);
   return [
-    // A 0.1.0 node sends no name.
     ...(name ? [["name", harmless(name)] as const] : []),
+    ...(pairs.length === 0 ? [] : [["labels", harmless(pairs.join(", "))] as const]),
+    ...(cwd ? [["runs in", harmless(cwd)] as const] : []),
+    ...(stdin ? [["stdin", harmless(stdin)] as const] : []),
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),
     ...(priority === 0 ? [] : [["priority", String(priority)] as const]),
     ...(key === null ? [] : [["key", key] as const]),
     ["timeout", timeout === 0 ? "none" : formatDuration(timeout * 1_000)],
+    ...(retries ? [["retries", String(retries)] as const] : []),
     ["if lost", onLost],
     ...(retryOf === null ? [] : [["retry of", retryOf] as const]),
   ];

@@ -107,11 +107,15 @@ export const fileReference = Type.Object({ path: text, sha256: text, sizeBytes: 
 
 export const userFields = Type.Object({
   name: Type.Optional(text),
+  labels: Type.Optional(namedTexts),
   priority: Type.Integer(),
   notBefore: Type.Optional(milliseconds),
   expires: Type.Optional(milliseconds),
   timeoutMs: Type.Optional(milliseconds),
   onLost: Type.Union([Type.Literal("hold"), Type.Literal("rerun"), Type.Literal("skip")]),
+  retries: Type.Optional(count),
+  cwd: Type.Optional(text),
+  stdin: Type.Optional(text),
 });
 
 export const spec = compiledOnce(

@@ -3,11 +3,12 @@ import { Type, type Static, type TOptional, type TSchema } from "typebox";
 import { parseDuration, durationAdvice } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import { parseTime, timeAdvice } from "../../core/parse-time.ts";
-import type {
-  UserFieldName,
-  UserFields,
-  UserFieldsView,
-  UserFieldChanges,
+import {
+  type UserFieldName,
+  type UserFields,
+  type UserFieldsView,
+  type UserFieldChanges,
+  changeUserFields,
 } from "../../core/task/user-fields.ts";
 import { Rfc3339 } from "../routes/shared.ts";
 import { invalid, exceedsBytes, hasControlCharacter } from "../schema/text-checks.ts";
@@ -25,7 +26,7 @@ interface RestField<Name extends UserFieldName, Body extends TSchema, View exten
   readonly onNull?: string;
   readonly view: View;
   /** @throws FIELD_INVALID */
-  parse(given: Static<Body>): Required<UserFields>[Name];
+  parse(given: Static<Body>): NonNullable<UserFieldChanges[Name]>;
 }
 
 function restField<Name extends UserFieldName, Body extends TSchema, View extends TSchema>(
@@ -59,6 +60,22 @@ const restFields = {
     }),
     parse: (given) => parseLine("name", given, limits.nameBytesMax),
   }),
+  labels: restField({
+    field: "labels",
+    body: Type.Record(
+      Type.String(),
+      Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Null()]),
+      { examples: [{ team: "data" }] },
+    ),
+    description:
+      "Key-value pairs for finding the task. Values are stored as strings. A null value removes the label.",
+    onNull: "removes all labels",
+    view: Type.Record(Type.String(), Type.String(), {
+      description: "Key-value pairs for finding the task.",
+      examples: [{}],
+    }),
+    parse: (given) => Object.fromEntries(Object.entries(given).map(parseLabel)),
+  }),
   priority: restField({
     field: "priority",
     body: Type.Integer({ minimum: -1_000_000_000, maximum: 1_000_000_000 }),
@@ -84,6 +101,38 @@ const restFields = {
     description: "What to do if the task's node is lost: hold the task, rerun it, or skip it.",
     view: onLostChoice,
     parse: (given) => given,
+  }),
+  retries: restField({
+    field: "retries",
+    body: Type.Integer({ minimum: 0, maximum: limits.attemptsMax - 1 }),
+    description:
+      "How often a failed attempt is retried. Overrides the number of attempts of the task's type.",
+    view: Type.Integer({ description: "How often a failed attempt is retried." }),
+    parse: (given) => given,
+  }),
+  cwd: restField({
+    field: "cwd",
+    body: Type.String({ examples: ["/srv/shared"] }),
+    description:
+      "Run the command in this directory, which must exist on the node. An absolute path.",
+    onNull: "restores the task's own directory",
+    view: Type.Union([Type.String(), Type.Null()], {
+      description: "Where the command runs, if not in the task's own directory.",
+    }),
+    parse: (given) =>
+      given.startsWith("/")
+        ? parseLine("cwd", given, limits.cwdBytesMax)
+        : refuse("cwd", given, "an absolute path"),
+  }),
+  stdin: restField({
+    field: "stdin",
+    body: Type.String({ examples: ["in/data.csv"] }),
+    description: "The path of an uploaded file that the command reads as its standard input.",
+    onNull: "leaves the input empty",
+    view: Type.Union([Type.String(), Type.Null()], {
+      description: "The uploaded file that the command reads as its standard input.",
+    }),
+    parse: (given) => parseLine("stdin", given, limits.uploadPathBytesMax),
   }),
 } satisfies Record<keyof UserFieldsView, unknown>;
 
@@ -132,7 +181,7 @@ export const viewProperties = mapFields(({ view }) => view) as {
 
 /** Converts the options of a validated submission to their stored form. @throws FIELD_INVALID */
 export function parseUserFields(body: UserFieldsBody): Partial<UserFields> {
-  return parseUserFieldChanges(body) as Partial<UserFields>;
+  return changeUserFields({}, parseUserFieldChanges(body));
 }
 
 /** The same for an edit, in which null stays null. @throws FIELD_INVALID */
@@ -142,6 +191,28 @@ export function parseUserFieldChanges(body: UserFieldsEditBody): UserFieldChange
     return given === undefined ? [] : [[field, given === null ? null : parse(given)]];
   });
   return Object.fromEntries(parsed) as UserFieldChanges;
+}
+
+/** Keys contain no `=` or `,`, so that filters can be written as `KEY=VALUE`. */
+function parseLabel([key, given]: [string, string | number | boolean | null]): [
+  string,
+  string | null,
+] {
+  const { labelBytesMax } = limits;
+  if (!/^[\p{L}\p{N}][\p{L}\p{N}_./-]*$/u.test(key) || exceedsBytes(key, labelBytesMax)) {
+    throw invalid(
+      "labels",
+      `the label key ${JSON.stringify(key.slice(0, 80))} is not valid; use up to ${labelBytesMax} bytes of letters, digits and _ . / -, starting with a letter or digit.`,
+    );
+  }
+  const value = given === null ? null : String(given);
+  if (value !== null && (exceedsBytes(value, labelBytesMax) || hasControlCharacter(value))) {
+    throw invalid(
+      "labels",
+      `the value of the label ${key} must be at most ${labelBytesMax} bytes long and contain no control characters.`,
+    );
+  }
+  return [key, value];
 }
 
 function parseLine(name: string, given: string, bytesMax: number): string {

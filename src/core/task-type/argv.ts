@@ -1,3 +1,4 @@
+import type { UserFields } from "../task/user-fields.ts";
 import { posixShellOf, programName } from "./executor.ts";
 
 /**
@@ -13,4 +14,19 @@ export function argvOf(executor: string, command: string): readonly string[] {
   if (program === "powershell") return [executor, "-Command", command];
   const optionLike = posixShellOf(executor) !== undefined && /^[-+]/.test(command);
   return [executor, "-c", optionLike ? ` ${command}` : command];
+}
+
+/**
+ * Wraps `argv` so that it reads the file `stdin` and runs in `cwd`. The shell replaces itself with
+ * the command, so the pid and exit status are the command's own. Doing this in the argv makes it
+ * work with every keeper version and with external workers. `stdin` is relative to the directory in
+ * which the wrapper starts.
+ */
+export function withStdinAndCwd(
+  argv: readonly string[],
+  { stdin, cwd }: Pick<UserFields, "stdin" | "cwd">,
+): readonly string[] {
+  if (stdin === undefined && cwd === undefined) return argv;
+  const script = 'exec <"$1" && cd -- "$2" && shift 2 && exec "$@"';
+  return ["/bin/sh", "-c", script, "blanket", stdin ?? "/dev/null", cwd ?? ".", ...argv];
 }

@@ -1,7 +1,7 @@
 import { BlanketError } from "../errors.ts";
 import { missingFeatures } from "../features.ts";
 import { limits } from "../limits.ts";
-import { withRequirements, type FileReference, type TaskSpec } from "./spec.ts";
+import { withRequirements, type FileReference, type TaskSpec, withOptionsApplied } from "./spec.ts";
 import {
   type UserFieldChanges,
   changeUserFields,
@@ -46,7 +46,7 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
   };
   // Clearing an option also drops the requirement that came with it.
   const others = missingFeatures(spec, featuresOfFields(spec));
-  return withRequirements(edited, [...others, ...featuresOfFields(edited)]);
+  return withRequirements(withOptionsApplied(edited), [...others, ...featuresOfFields(edited)]);
 }
 
 function changedEnvironment(

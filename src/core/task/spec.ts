@@ -1,6 +1,8 @@
 import { type Canonical, canonicalBytes } from "../canonical.ts";
+import { BlanketError } from "../errors.ts";
 import { type Requirements, userTags, featureTag } from "../features.ts";
 import { hexOf, type Hash } from "../ids.ts";
+import { limits } from "../limits.ts";
 import type { Retention } from "./retention.ts";
 import type { UserFields } from "./user-fields.ts";
 
@@ -59,6 +61,23 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly retention?: Retention;
   /** The name of the submitter's access token, or `local`. */
   readonly submittedBy: string;
+}
+
+/**
+ * Checks the options against the rest of the spec, and applies `retries` to its retry policy.
+ * @throws FIELD_INVALID
+ */
+export function withOptionsApplied(spec: TaskSpec): TaskSpec {
+  const { retries, retry, stdin, files, labels = {} } = spec;
+  if (stdin !== undefined && !files.some(({ path }) => path === stdin)) {
+    const message = `stdin is ${JSON.stringify(stdin)}, but the task has no uploaded file with that path; upload the file or leave stdin unset.`;
+    throw new BlanketError("FIELD_INVALID", message, { field: "stdin" });
+  }
+  if (Object.keys(labels).length > limits.labelsMax) {
+    const message = `a task can have at most ${limits.labelsMax} labels; remove some.`;
+    throw new BlanketError("FIELD_INVALID", message, { field: "labels" });
+  }
+  return retries === undefined ? spec : { ...spec, retry: { ...retry, attempts: retries + 1 } };
 }
 
 /** Returns `spec` with exactly these requirements, and with their tags. */

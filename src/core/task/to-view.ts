@@ -80,7 +80,7 @@ function runFields(record: TaskRecord, started: Started | undefined, context: Vi
     pid: started?.pid ?? 0,
     workerId: started?.worker ?? "",
     typeDigest: started?.typeDigest ?? context.type.digest,
-    ...userFieldsView(spec, timeoutMs),
+    ...userFieldsView(spec, { timeoutMs, retries: spec.retry.attempts - 1 }),
   };
 }
 

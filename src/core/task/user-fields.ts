@@ -10,6 +10,8 @@ export type OnLost = "hold" | "rerun" | "skip";
 export interface UserFields {
   /** For people. It need not be unique. */
   readonly name?: string;
+  /** For finding tasks. Absent if there are none. */
+  readonly labels?: Readonly<Record<string, string>>;
   /** Higher runs first. */
   readonly priority: number;
   /** The task is not claimed before this time, in unix milliseconds. */
@@ -19,6 +21,12 @@ export interface UserFields {
   /** Overrides the type's timeout; 0 means none. */
   readonly timeoutMs?: number;
   readonly onLost: OnLost;
+  /** Overrides the number of attempts in the type's retry policy. 0 is a single attempt. */
+  readonly retries?: number;
+  /** An absolute path on the node. The command runs there instead of in the task's directory. */
+  readonly cwd?: string;
+  /** The path of the uploaded file that the command reads as its standard input. */
+  readonly stdin?: string;
 }
 
 export type UserFieldName = keyof UserFields;
@@ -26,9 +34,12 @@ export type UserFieldName = keyof UserFields;
 /** An edit of the options: an absent field is unchanged, and null clears an optional one. */
 export type UserFieldChanges = {
   readonly [Name in UserFieldName]?:
-    | Required<UserFields>[Name]
+    | Patch<Required<UserFields>[Name]>
     | (undefined extends UserFields[Name] ? null : never);
 };
+
+/** A map is edited entry by entry, as in JSON Merge Patch (RFC 7396). */
+type Patch<T> = T extends object ? { readonly [Key in keyof T]: T[Key] | null } : T;
 
 interface FieldRule {
   /**
@@ -42,31 +53,42 @@ interface FieldRule {
 
 const rules: Readonly<Record<UserFieldName, FieldRule>> = {
   name: {},
+  labels: {},
   priority: {},
   notBefore: { isTime: true },
   expires: { isTime: true },
   timeoutMs: {},
   onLost: {},
+  retries: {},
+  cwd: { feature: "cwd" },
+  stdin: { feature: "stdin" },
 };
 
 const names = Object.keys(rules) as readonly UserFieldName[];
 
-/** The options as the REST API returns them. `timeoutMs` is the one in effect. */
-export function userFieldsView(fields: UserFields, timeoutMs: number) {
+/** The options as the REST API returns them. `inEffect` includes what the task's type says. */
+export function userFieldsView(
+  fields: UserFields,
+  inEffect: { readonly timeoutMs: number; readonly retries: number },
+) {
   return {
     name: fields.name ?? null,
+    labels: fields.labels ?? {},
     priority: fields.priority,
     notBefore: fields.notBefore === undefined ? null : rfc3339(fields.notBefore),
     expires: fields.expires === undefined ? null : rfc3339(fields.expires),
-    timeout: timeoutMs / 1_000,
+    timeout: inEffect.timeoutMs / 1_000,
     onLost: fields.onLost,
+    retries: inEffect.retries,
+    cwd: fields.cwd ?? null,
+    stdin: fields.stdin ?? null,
   };
 }
 
 export type UserFieldsView = Readonly<ReturnType<typeof userFieldsView>>;
 
 export const userFieldViewNames = Object.keys(
-  userFieldsView({ priority: 0, onLost: "hold" }, 0),
+  userFieldsView({ priority: 0, onLost: "hold" }, { timeoutMs: 0, retries: 0 }),
 ) as readonly (keyof UserFieldsView)[];
 
 /** The options that are set in `source`, without its other properties. */
@@ -81,10 +103,20 @@ export function changeUserFields<T extends Partial<UserFields>>(
 ): T {
   const after: Record<string, unknown> = { ...before };
   for (const name of names) {
-    if (changes[name] === null) delete after[name];
-    else if (changes[name] !== undefined) after[name] = changes[name];
+    if (changes[name] === undefined) continue;
+    after[name] = patched(before[name], changes[name]);
+    if (after[name] === undefined) delete after[name];
   }
   return after as T;
+}
+
+/** Returns undefined for a cleared field and for a map that is left empty. */
+function patched(before: unknown, change: unknown): unknown {
+  if (typeof change !== "object") return change;
+  if (change === null) return undefined;
+  const entries = Object.entries({ ...(before as object | undefined), ...change });
+  const kept = entries.filter(([, value]) => value !== null);
+  return kept.length === 0 ? undefined : Object.fromEntries(kept);
 }
 
 /** The features that the options set in `source` require. */

@@ -56,7 +56,13 @@ export function planAttempt(
   const entry = ports.types.lookup(working.decided.spec.type);
   const served = startsFrom(session);
   if (served === undefined || entry?.type === undefined) return undefined;
-  const plan = planRun(deps, served, { record: working, attempt, entry, type: entry.type });
+  const plan = planRun(deps, served, {
+    record: working,
+    attempt,
+    entry,
+    type: entry.type,
+    isExternal: worker.external !== undefined,
+  });
   const journal = startingEntry(deps, worker, entry, plan);
   const key = `${task.id}/${attempt}`;
   const operations = [{ kind: "put", table: "journal", key, value: journal }] as const;

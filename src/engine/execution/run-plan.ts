@@ -1,4 +1,4 @@
-import { argvOf } from "../../core/task-type/argv.ts";
+import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
 import { checkSubmission, typeEnvironment } from "../../core/task-type/environment.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import { renderTemplate } from "../../core/task-type/template.ts";
@@ -39,6 +39,8 @@ export function planRun(
     readonly attempt: number;
     readonly entry: TypeEntry;
     readonly type: TaskType;
+    /** An external worker runs the command, possibly on another machine. */
+    readonly isExternal: boolean;
   },
 ): RunPlan {
   const { ports, options } = deps;
@@ -59,6 +61,7 @@ export function planRun(
       id: record.id,
       attempt,
       files: spec.files,
+      ...(spec.cwd === undefined || run.isExternal ? {} : { cwd: spec.cwd }),
       include: type.filesToInclude,
       includeFrom: run.entry.configFile.slice(0, run.entry.configFile.lastIndexOf("/")),
       unstarted: unstartedBefore(record, attempt),
@@ -66,7 +69,7 @@ export function planRun(
     request: {
       id: record.id,
       attempt,
-      argv: argvOf(type.executor, renderTemplate(type.command, merged)),
+      argv: withStdinAndCwd(argvOf(type.executor, renderTemplate(type.command, merged)), spec),
       environment: {
         ...options.baseEnvironment,
         ...merged,

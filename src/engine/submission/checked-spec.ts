@@ -1,5 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
+import { type TaskSpec, withOptionsApplied } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
 import { pickUserFields } from "../../core/task/user-fields.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -28,7 +28,7 @@ export async function checkedSpec(
   const request = { kind: "check", submission, submittedBy } as const;
   const { spec } = await callNode(deps, validator, request, "spec");
   // An older node drops the fields that it does not know, so restore them.
-  return { ...spec, ...pickUserFields(submission) };
+  return withOptionsApplied({ ...spec, ...pickUserFields(submission) });
 }
 
 /** A live node that has the task type, if this node does not. */

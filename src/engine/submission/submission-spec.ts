@@ -7,7 +7,12 @@ import { checkSubmission, environmentError } from "../../core/task-type/environm
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { RetentionRule } from "../../core/task/retention.ts";
-import { withRequirements, specSizeBytes, type TaskSpec } from "../../core/task/spec.ts";
+import {
+  withRequirements,
+  specSizeBytes,
+  type TaskSpec,
+  withOptionsApplied,
+} from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
 import { pickUserFields, withoutTimes, featuresOfFields } from "../../core/task/user-fields.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -29,7 +34,7 @@ export function specOf(
   const type = checkedType(ports, submission);
   const retention = retentionOf(options.retention, type.retention);
   const spec = withRequirements(
-    { ...specFrom(ports, submission, type, submittedBy), ...retention },
+    withOptionsApplied({ ...specFrom(ports, submission, type, submittedBy), ...retention }),
     requiredBy(submission),
   );
   assertSpecSize(spec);

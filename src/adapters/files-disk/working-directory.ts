@@ -1,0 +1,26 @@
+import { access, constants } from "node:fs/promises";
+
+import { BlanketError } from "../../core/errors.ts";
+import { errnoOf } from "./fault.ts";
+
+const problems: Readonly<Record<string, string>> = {
+  ENOENT: "does not exist",
+  ENOTDIR: "is not a directory",
+  EACCES: "is not accessible to the node's user",
+};
+
+/** @throws FILE_UNKNOWN if a command could not enter `path` */
+export async function checkWorkingDirectory(path: string): Promise<void> {
+  try {
+    await access(`${path}/.`, constants.X_OK);
+  } catch (error) {
+    const errno = errnoOf(error) ?? "EIO";
+    const problem = problems[errno] ?? `cannot be entered (${errno})`;
+    throw new BlanketError(
+      "FILE_UNKNOWN",
+      `the working directory ${path} ${problem} on this node; fix it, or use tags to choose a node that has it.`,
+      { path },
+      error,
+    );
+  }
+}

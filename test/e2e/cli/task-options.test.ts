@@ -1,0 +1,150 @@
+/**
+ * Goal: every option of a task can be set with `run`, `submit` and `edit`, and takes effect.
+ * Method: the real CLI against one real node.
+ */
+import { mkdirSync, realpathSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import { EditBody } from "../../../src/contract/routes/edit.ts";
+import { SubmitBody } from "../../../src/contract/routes/submit.ts";
+import { createCli, launcher } from "../../support/cli.ts";
+import { startTestNode } from "../../support/node.ts";
+import { shell } from "../../support/shell.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
+
+let node;
+let cli;
+
+beforeAll(async () => {
+  node = await startTestNode();
+  cli = createCli(node.url);
+});
+
+afterAll(() => node.dispose());
+
+async function withInput(input, ...args) {
+  const { child, ended } = cli.start(args);
+  child.stdin.end(input);
+  return ended;
+}
+
+async function taskOf(...args) {
+  const { code, out, err } = await withInput("input", ...args);
+  expect(code, err).toBe(0);
+  return JSON.parse(out);
+}
+
+describe("every field that REST takes has a flag", () => {
+  /** By request field: the flags that set it, and what the task then shows. */
+  const fields = {
+    environment: [["-e", "DAY=monday"], { defaultEnv: { DAY: "monday" } }],
+    tags: [["--tags", "gpu"], { tags: expect.arrayContaining(["gpu"]) }],
+    name: [["--name", "nightly build"], { name: "nightly build" }],
+    labels: [["--label", "team=data", "--label", "q=a=b"], { labels: { team: "data", q: "a=b" } }],
+    priority: [["--priority", "7"], { priority: 7 }],
+    notBefore: [["--at", "2090-01-01T00:00:00Z"], { notBefore: "2090-01-01T00:00:00.000Z" }],
+    expires: [["--expires", "2091-01-01T00:00:00Z"], { expires: "2091-01-01T00:00:00.000Z" }],
+    timeout: [["--timeout", "90m"], { timeout: 5_400 }],
+    onLost: [["--on-lost", "Rerun"], { onLost: "rerun" }],
+    retries: [["--retries", "2"], { retries: 2 }],
+    cwd: [["--cwd", "/srv"], { cwd: "/srv" }],
+    stdin: [["--stdin"], { stdin: "blanket.stdin", requires: ["cwd", "stdin"] }],
+  };
+  const flags = Object.values(fields).flatMap(([words]) => words);
+  const expected = Object.assign({}, ...Object.values(fields).map(([, shown]) => shown));
+
+  it("and this test knows all of them", () => {
+    // The type is an argument. Keys and files have their own tests below.
+    const others = ["type", "key", "files"];
+    for (const { properties } of [SubmitBody, EditBody]) {
+      const names = Object.keys(properties).filter((name) => !others.includes(name));
+      expect(names.toSorted()).toEqual(Object.keys(fields).toSorted());
+    }
+  });
+
+  it("in run", async () => {
+    const task = await taskOf("run", "--json", "--key", "run", ...flags, "--", "true");
+    expect(task).toMatchObject({ ...expected, key: "run" });
+  });
+
+  it("in submit", async () => {
+    const task = await taskOf("submit", "bash_task", "--json", "--key", "submit", ...flags);
+    expect(task).toMatchObject({ ...expected, key: "submit" });
+  });
+
+  it("in edit, which also clears them", async () => {
+    const id = await cli.submitted("bash_task", "--in", "1h", "--label", "old=1");
+    const labels = { old: "1", team: "data", q: "a=b" };
+    expect(await taskOf("edit", id, "--json", ...flags)).toMatchObject({ ...expected, labels });
+
+    const clear = ["--name", "", "--cwd", "", "--unlabel", "old", "--rm-file", "blanket.stdin"];
+    const cleared = await taskOf("edit", id, "--json", ...clear);
+    expect(cleared).toMatchObject({ name: null, cwd: null, stdin: null, requires: [], files: [] });
+    expect(cleared.labels).toEqual({ team: "data", q: "a=b" });
+  });
+});
+
+describe("stdin", () => {
+  it("reaches the task with --stdin", async () => {
+    const ended = await withInput("echo hi\n", "run", "--stdin", "--follow", "--", "bash");
+    expect(ended).toMatchObject({ code: 0, out: "hi\n" });
+  });
+
+  it("is not read without it, so that run works in a `while read` loop", async () => {
+    const loop = `printf 'a\\nb\\n' | while read x; do "${launcher}" run -u ${node.url} --follow -- echo $x; done`;
+    expect((await shell(loop)).out).toBe("a\nb\n");
+  });
+
+  it("must name an uploaded file", async () => {
+    const body = JSON.stringify({ type: "bash_task", stdin: "../../cluster.json" });
+    const response = await fetch(`${node.url}/task/`, { method: "POST", body });
+    expect(response.status).toBe(400);
+    expect(await response.text()).toContain("FIELD_INVALID");
+  });
+});
+
+describe("--cwd", () => {
+  it("runs there, with stdin, the true exit code and the uploads in the task's directory", async () => {
+    const directory = join(realpathSync(await tempDirectory()), "a $dir");
+    mkdirSync(directory);
+    writeFileSync(join(directory, "x.txt"), "uploaded\n");
+    const command = 'pwd; cat; cat "$BLANKET_APP_TASK_RESULTS_DIRECTORY/y.txt"; exit 7';
+    const flags = ["--cwd", directory, "--stdin", "-f", `${directory}/x.txt:y.txt`];
+    const ended = await withInput(
+      "in\n",
+      "run",
+      ...flags,
+      "--follow",
+      "--exit-code",
+      "--",
+      command,
+    );
+    expect(ended).toMatchObject({ code: 7, out: `${directory}\nin\nuploaded\n` });
+  });
+
+  it("fails with the name of a directory that does not exist", async () => {
+    const ended = await cli.blanket("run", "--cwd", "/no/such/place", "--wait", "--", "true");
+    expect(ended).toMatchObject({ code: 1, err: expect.stringContaining("/no/such/place") });
+  });
+});
+
+it("--retries runs a failed task again, and --timeout stops it", async () => {
+  const flags = ["--retries", "1", "--timeout", "0.2s", "--wait", "--json"];
+  const command = 'test "$BLANKET_ATTEMPT" = 2 && sleep 600';
+  const { out } = await cli.blanket("run", ...flags, "--", command);
+  expect(JSON.parse(out)).toMatchObject({ state: "TIMEDOUT", attempt: 2 });
+});
+
+it.each([
+  ["--label", "team"],
+  ["--label", "a b=1"],
+  ["--name", "two\nlines"],
+  ["--on-lost", "retry"],
+  ["--retries", "1000"],
+  ["--timeout", "soon"],
+  ["-e", "DEFAULT_COMMAND=false"],
+])("run refuses %s %j", async (flag, value) => {
+  expect(await cli.blanket("run", flag, value, "--", "true")).toMatchObject({ code: 2, out: "" });
+});
