@@ -17,8 +17,9 @@ import { createKeeperServer } from "./server.ts";
 import { setLongTimeout } from "./timer.ts";
 
 /**
- * The keeper's entry point: `main.ts [--connected] [--fork] DATA-DIRECTORY`. With `--connected`,
- * file descriptor 3 is a socket to the daemon that started it. `--fork` disables koffi.
+ * The keeper's entry point: `main.ts [--connected] [--fork] [--directory NAME] DATA-DIRECTORY`.
+ * With `--connected`, file descriptor 3 is a socket to the daemon that started it. `--fork` disables
+ * koffi. `--directory` names the keeper's own directory in the data directory (default `keeper`).
  */
 
 /** Exit code when another keeper is running for this data directory. */
@@ -27,10 +28,14 @@ const anotherLives = 75;
 const lingerMs = 3_000;
 
 const { values: flags, positionals } = parseArgs({
-  options: { connected: { type: "boolean" }, fork: { type: "boolean" } },
+  options: {
+    connected: { type: "boolean" },
+    fork: { type: "boolean" },
+    directory: { type: "string", default: "keeper" },
+  },
   allowPositionals: true,
 });
-await main(join(resolve(positionals[0] ?? "."), "keeper"));
+await main(join(resolve(positionals[0] ?? "."), flags.directory));
 
 async function main(directory: string): Promise<void> {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
