@@ -4,6 +4,7 @@
  *     npm run bench -- [--quick] [--only throughput,latency] [--markdown] [--from FILE]
  */
 import { accepted } from "./accepted.ts";
+import { followLatency } from "./follow-latency.ts";
 import { keeperStarts } from "./keeper-starts.ts";
 import { latency } from "./latency.ts";
 import { manyTasks } from "./many-tasks.ts";
@@ -12,4 +13,13 @@ import { psStart } from "./ps-start.ts";
 import { runBench } from "./run-bench.ts";
 import { throughput } from "./throughput.ts";
 
-await runBench([throughput, latency, accepted, keeperStarts, psStart, memory, manyTasks]);
+await runBench([
+  throughput,
+  latency,
+  followLatency,
+  accepted,
+  keeperStarts,
+  psStart,
+  memory,
+  manyTasks,
+]);

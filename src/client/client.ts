@@ -16,7 +16,15 @@ import {
 } from "./export-import.ts";
 import { perhapsTaken } from "./failures.ts";
 import { createHttp, type Http } from "./http.ts";
-import { followLog, logLines, logOrder, type LogItem, type LogOptions } from "./log.ts";
+import {
+  followLog,
+  logLines,
+  logOrder,
+  type LogItem,
+  type LogOptions,
+  type OutputItem,
+  readOutput,
+} from "./log.ts";
 import type { UploadFile } from "./multipart.ts";
 import { nodeRequests, type NodeRequests } from "./nodes.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
@@ -84,6 +92,11 @@ export interface Client extends NodeRequests, AccessRequests {
   tellProgress(id: string, progress: ProgressReport): Promise<TaskView>;
   followLog(id: string, options: LogOptions): AsyncGenerator<LogItem>;
   logLines(id: string, options: LogOptions): AsyncGenerator<LogItem>;
+  /** The task's output byte for byte. */
+  readOutput(
+    id: string,
+    options: LogOptions & { readonly follow: boolean },
+  ): AsyncGenerator<OutputItem>;
   logOrder(id: string, attempt?: number): Promise<LogOrder>;
   /** Returns the current raw contents of one log file. */
   readLog(
@@ -182,6 +195,8 @@ function logRequests(http: Http) {
   return {
     followLog: (id: string, options: LogOptions) => followLog(http, id, options),
     logLines: (id: string, options: LogOptions) => logLines(http, id, options),
+    readOutput: (id: string, options: LogOptions & { readonly follow: boolean }) =>
+      readOutput(http, id, options),
     logOrder: (id: string, attempt?: number) => logOrder(http, id, attempt),
     readLog(id: string, stream: "stdout" | "stderr", attempt?: number) {
       const query = attempt === undefined ? "" : `&attempt=${attempt}`;

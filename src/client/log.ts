@@ -1,6 +1,7 @@
 import type { LogChoice } from "../contract/rest/log-position.ts";
 import { BlanketError } from "../core/errors.ts";
 import type { LogOrder } from "../core/log/order.ts";
+import type { LogStream } from "../core/task/results.ts";
 import type { TaskState } from "../core/task/state.ts";
 import { readEvents, type ServerEvent } from "./event-reader.ts";
 import { followStream } from "./event-stream.ts";
@@ -11,8 +12,16 @@ export type LogItem =
   | { readonly kind: "line"; readonly stream: "stdout" | "stderr"; readonly text: string }
   | { readonly kind: "end"; readonly state: TaskState };
 
+export type OutputItem =
+  | { readonly kind: "bytes"; readonly stream: LogStream; readonly bytes: Uint8Array }
+  /** This many bytes are missing here, because the log exceeded its size limit. */
+  | { readonly kind: "cut"; readonly stream: LogStream; readonly sizeBytes: number }
+  | { readonly kind: "end"; readonly state: TaskState };
+
 export interface LogOptions {
   readonly stream: LogChoice;
+  /** Start at this many lines before the end. */
+  readonly tail?: number | undefined;
   readonly attempt?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -46,6 +55,51 @@ export async function* logLines(
     yield logItem(event, options.stream);
 }
 
+/**
+ * A task's exact output: with `follow` until the task ends, and otherwise what is there now. A
+ * 0.1.0 node can only send lines, so its line ends and invalid bytes are not exact.
+ */
+export async function* readOutput(
+  http: Http,
+  id: string,
+  options: LogOptions & { readonly follow: boolean },
+): AsyncGenerator<OutputItem> {
+  const { follow, signal, tail } = options;
+  const path = logPath(id, options, follow, "log/bytes");
+  try {
+    const events = follow
+      ? followStream(http, { path, signal })
+      : readEvents((await http.open({ method: "GET", path, signal })).setEncoding("utf8"));
+    for await (const event of events) {
+      const item = outputItem(event);
+      if (item !== undefined) yield item;
+      if (item?.kind === "end") return;
+    }
+  } catch (error) {
+    if (!(error instanceof BlanketError && error.code === "ROUTE_UNKNOWN")) throw error;
+    if (tail !== undefined) {
+      throw new BlanketError(
+        "COMMAND_INVALID",
+        `the node at ${http.url} is too old to start at the last lines of a log; upgrade it.`,
+      );
+    }
+    for await (const item of (follow ? followLog : logLines)(http, id, options)) {
+      yield item.kind === "end"
+        ? item
+        : { kind: "bytes", stream: item.stream, bytes: Buffer.from(`${item.text}\n`) };
+    }
+  }
+}
+
+/** Ignores events that a later version may add. */
+function outputItem({ name, data }: ServerEvent): OutputItem | undefined {
+  if (name === "stdout" || name === "stderr")
+    return { kind: "bytes", stream: name, bytes: Buffer.from(data, "base64") };
+  return name === "cut" || name === "end"
+    ? ({ ...JSON.parse(data), kind: name } as OutputItem)
+    : undefined;
+}
+
 /** Returns how stdout and stderr interleave, or [] if the node is too old to report it. */
 export async function logOrder(http: Http, id: string, attempt?: number): Promise<LogOrder> {
   const query = attempt === undefined ? "" : `?attempt=${attempt}`;
@@ -58,10 +112,16 @@ export async function logOrder(http: Http, id: string, attempt?: number): Promis
   }
 }
 
-function logPath(id: string, { stream, attempt }: LogOptions, follow: boolean): string {
+function logPath(
+  id: string,
+  { stream, attempt, tail }: LogOptions,
+  follow: boolean,
+  route = "log",
+): string {
   const query = new URLSearchParams({ stream, follow: String(follow) });
   if (attempt !== undefined) query.set("attempt", String(attempt));
-  return `/task/${encodeURIComponent(id)}/log?${query.toString()}`;
+  if (tail !== undefined) query.set("tail", String(tail));
+  return `/task/${encodeURIComponent(id)}/${route}?${query.toString()}`;
 }
 
 function logItem({ name, data }: ServerEvent, choice: LogChoice): LogItem {

@@ -92,6 +92,8 @@ export const limits = {
   logLineBytesMax: 64 * 1024,
   /** The tail of one log file that is returned as a string. */
   logTailBytesMax: 1024 * 1024,
+  /** The last lines at which a log stream can start. Their offsets are held in memory. */
+  logTailLinesMax: 100_000,
   /** An attempt's log order file: a few thousand entries. Beyond that, older ones are thinned. */
   logOrderBytesMax: 64 * 1024,
   /**

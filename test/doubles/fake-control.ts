@@ -254,6 +254,16 @@ export function createFakeControl(): FakeControl {
       fake.logs.push({ id, request });
       return logEvents(id, request, signal);
     },
+    async logBytes(idOrPrefix, request, signal) {
+      const lines = logEvents(found(idOrPrefix).id, request, signal);
+      return (async function* () {
+        for await (const event of lines) {
+          yield event.kind === "line"
+            ? { ...event, kind: "bytes", bytes: Buffer.from(`${event.text}\n`) }
+            : event;
+        }
+      })();
+    },
     async logTail(idOrPrefix, streams, lines) {
       const events = told.get(found(idOrPrefix).id) ?? [];
       const texts = events.flatMap((event) =>

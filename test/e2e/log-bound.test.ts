@@ -36,9 +36,10 @@ test("the middle of a long log is freed while its task runs", async () => {
     expect(log).toMatch(/\n\[cut: \d+ bytes, because the log exceeded its size limit\]\n/);
     expect(log).toMatch(/x\nlast\n$/);
     expect(log).not.toContain("\0");
-    const followed = await cli.output("logs", "-f", id);
-    expect(followed.length).toBeLessThan(bytesMax);
-    expect(followed.match(/\[cut: /g)).toHaveLength(1);
+    const followed = await cli.blanket("logs", "-f", id);
+    expect(followed.out.length).toBeLessThan(bytesMax);
+    expect(followed.out).toMatch(/^first\n[x\n]+\nlast\n$/);
+    expect(followed.err).toMatch(/^\nblanket: \d+ bytes of stdout are missing here/);
   } finally {
     await node.dispose();
   }

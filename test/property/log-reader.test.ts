@@ -10,7 +10,7 @@ import { expect, it } from "vitest";
 
 import type { TaskId } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
-import { readLogEvents } from "../../src/engine/logs/reader.ts";
+import { readLogEvents } from "../../src/engine/logs/line-reader.ts";
 import type { LogEvent } from "../../src/ports/control/logs.ts";
 import { createManualClock } from "../doubles/manual-clock.ts";
 import { createMemoryFiles, type MemoryFiles } from "../doubles/memory-files.ts";

@@ -3,7 +3,7 @@ import { Readable } from "node:stream";
 import type { FastifyReply } from "fastify";
 
 import { formatLogPosition, type LogChoice } from "../../contract/rest/log-position.ts";
-import type { LogEvent } from "../../ports/control/logs.ts";
+import type { LogEvent, LogByteEvent } from "../../ports/control/logs.ts";
 import type { Hold } from "./hold.ts";
 
 /** The bytes buffered for a slow reader before backpressure pauses the source. */
@@ -26,12 +26,25 @@ export function formatEvent(event: {
 }
 
 /** If both streams are read, the event name identifies each line's stream. */
-export function formatLogEvent(event: LogEvent, choice: LogChoice): string {
+export function formatLogEvent(event: LogEvent | LogByteEvent, choice: LogChoice): string {
   switch (event.kind) {
     case "line": {
       const id = formatLogPosition(event.position, choice);
       const line = { id, data: event.text };
       return formatEvent(choice === "both" ? { ...line, name: event.stream } : line);
+    }
+    case "bytes": {
+      const { buffer, byteOffset, length } = event.bytes;
+      const data = Buffer.from(buffer, byteOffset, length).toString("base64");
+      return formatEvent({
+        name: event.stream,
+        id: formatLogPosition(event.position, choice),
+        data,
+      });
+    }
+    case "cut": {
+      const data = JSON.stringify({ stream: event.stream, sizeBytes: event.sizeBytes });
+      return formatEvent({ name: "cut", id: formatLogPosition(event.position, choice), data });
     }
     case "idle":
       return heartbeat;

@@ -11,7 +11,8 @@ import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress, type Progress } from "../terminal/progress.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
-import { interruption, print, say } from "../terminal/terminal.ts";
+import { interruption, say } from "../terminal/terminal.ts";
+import { printOutput } from "./print-output.ts";
 import { tellTaskProgress, watchTaskProgress } from "./task-progress.ts";
 
 /** The poll interval starts short and backs off, because most awaited tasks are short. */
@@ -93,19 +94,16 @@ function waitTimeout(id: string): BlanketError {
 export async function followTask(
   client: Client,
   id: string,
-  options: Pick<LogOptions, "stream" | "attempt"> = { stream: "both" },
+  options: Pick<LogOptions, "stream" | "attempt" | "tail"> = { stream: "both" },
 ): Promise<TaskView | undefined> {
   const signal = interruption();
   const progress = createProgress();
   const ended = new AbortController();
   void watchTaskProgress(client, id, progress, AbortSignal.any([signal, ended.signal]));
   try {
-    for await (const item of client.followLog(id, { ...options, signal })) {
+    for await (const item of client.readOutput(id, { ...options, follow: true, signal })) {
       progress.end();
-      if (item.kind === "end") break;
-      // If only stderr was requested, it is the command's data and goes to stdout.
-      if (item.stream === "stdout" || options.stream === "stderr") await print(`${item.text}\n`);
-      else process.stderr.write(`${item.text}\n`);
+      await printOutput(item, options.stream);
     }
   } catch (error) {
     progress.end();

@@ -3,20 +3,23 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import type { LogItem } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
+import { limits } from "../../core/limits.ts";
 import { mergedLogs } from "../actions/merged-logs.ts";
+import { printOutput } from "../actions/print-output.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
 import { followTask } from "../actions/wait-for-task.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { invalidFlag, readAttempt } from "../flags/read-flag.ts";
+import { invalidFlag, readAttempt, readWholeNumber } from "../flags/read-flag.ts";
 import { print } from "../terminal/terminal.ts";
 
 const logsFlags = {
   follow: {
     kind: "switch",
     char: "f",
-    summary: "Stream the log until the task ends. Reconnects if the connection drops.",
+    summary:
+      "Stream the output byte for byte until the task ends. Reconnects if the connection drops.",
   },
   stream: {
     kind: "text",
@@ -25,6 +28,7 @@ const logsFlags = {
       "Stream to print. A single stream always goes to stdout; with both, the task's stderr goes to stderr.",
     fallback: "both",
   },
+  tail: { kind: "text", char: "n", value: "N", summary: "Start at the last N lines." },
   attempt: { kind: "text", value: "N", summary: "Attempt number.", fallback: "the latest" },
   ...connectionFlags,
   json: { kind: "switch", summary: "Print each line as a JSON object with `stream` and `text`." },
@@ -32,7 +36,11 @@ const logsFlags = {
 
 export class Logs extends Command {
   static override summary = "Print a task's output.";
-  static override examples = ["blanket logs 0e4f", "blanket logs -f last --stream stderr"];
+  static override examples = [
+    "blanket logs 0e4f",
+    "blanket logs --tail 20 0e4f",
+    "blanket logs -f last --stream stderr",
+  ];
   static override args = { id: idArgument };
   static override flags = oclifFlags(logsFlags);
 
@@ -40,13 +48,21 @@ export class Logs extends Command {
     const { args, flags } = await this.parse(Logs);
     const stream = readStream(flags.stream);
     const attempt = readAttempt(flags.attempt);
+    const tail =
+      flags.tail === undefined
+        ? undefined
+        : readWholeNumber("--tail", flags.tail, 0, limits.logTailLinesMax);
     const client = connect(flags);
     const id = await resolveId(client, args.id);
-    const options = { stream, attempt };
+    const options = { stream, attempt, tail };
     if (flags.json)
       await printJson(flags.follow ? client.followLog(id, options) : client.logLines(id, options));
     else if (flags.follow) await followTask(client, id, options);
-    else await printLog(client, id, stream, attempt);
+    else if (tail === undefined) await printLog(client, id, stream, attempt);
+    else {
+      const items = client.readOutput(id, { ...options, follow: false });
+      for await (const item of items) await printOutput(item, stream);
+    }
   }
 }
 

@@ -76,8 +76,8 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
 function optionRows(task: TaskView): readonly Row[] {
   const { tags, priority, key, timeout, onLost, retryOf } = task;
   // A 0.1.0 node sends none of these.
-  const { name, labels = {}, retries, cwd, stdin }: Partial<TaskView> = task;
-  const pairs = Object.entries(labels).map(([label, value]) => `${label}=${value}`);
+  const { name, labels, retries, cwd, stdin }: Partial<TaskView> = task;
+  const pairs = Object.entries(labels ?? {}).map(([label, value]) => `${label}=${value}`);
   return [
     ...(name ? [["name", harmless(name)] as const] : []),
     ...(pairs.length === 0 ? [] : [["labels", harmless(pairs.join(", "))] as const]),

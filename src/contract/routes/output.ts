@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 
+import { limits } from "../../core/limits.ts";
 import type { Route } from "./route.ts";
 import { IdParams, partAnswer, plainBody, RangeHeader, Rfc3339 } from "./shared.ts";
 
@@ -27,6 +28,13 @@ export const followLog = {
     {
       stream: Type.Optional(StreamChoice),
       follow: Type.Optional(Type.Boolean({ description: "Keep streaming until the task ends." })),
+      tail: Type.Optional(
+        Type.Integer({
+          minimum: 0,
+          maximum: limits.logTailLinesMax,
+          description: "Start at the last lines of the log, instead of at its start.",
+        }),
+      ),
       attempt,
     },
     { additionalProperties: false },
@@ -47,6 +55,19 @@ export const followLog = {
     ),
   },
   errors: ["STREAMS_TOO_MANY", ...outputErrors],
+} as const satisfies Route;
+
+export const followLogBytes = {
+  ...followLog,
+  path: "/task/:id/log/bytes",
+  summary: "Stream a task's exact output as server-sent events, in base64.",
+  answers: {
+    200: plainBody(
+      "text/event-stream",
+      "An event stream of `stdout`, `stderr` and `cut` events. The last event is `end`.",
+      'event: stdout\nid: 10-0\ndata: ZnJvZ3MgPSA1Cg==\n\nevent: end\ndata: {"state":"SUCCESS"}\n\n',
+    ),
+  },
 } as const satisfies Route;
 
 export const tailLog = {

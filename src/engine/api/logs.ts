@@ -3,13 +3,14 @@ import type { TaskId } from "../../core/ids.ts";
 import { logRest, offsetInRest } from "../../core/log/rest.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
-import type { LogEvent, LogRequest, LogControl } from "../../ports/control/logs.ts";
+import type { LogRequest, LogControl, LogPosition } from "../../ports/control/logs.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { StreamSlots } from "../base/stream-slots.ts";
 import { createResultFiles, type ResultFiles } from "../files/result-files.ts";
+import { readLogEvents } from "../logs/line-reader.ts";
 import { readLogOrder } from "../logs/order.ts";
-import { readLogEvents } from "../logs/reader.ts";
-import { logTail } from "../logs/tail.ts";
+import { readLogBytes, type ReaderDeps, type LogReading } from "../logs/reader.ts";
+import { logTail, tailPosition } from "../logs/tail.ts";
 import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -34,13 +35,10 @@ export function createLogApi(deps: LogApiDeps): LogControl {
   const files = createResultFiles(deps);
   const state: State = { deps, files };
   return {
-    async log(idOrPrefix, request, signal) {
-      const id = await findAttempt(state, idOrPrefix, request.attempt);
-      // Fail now if the node with the log is unreachable. Once streaming starts, it is too late to
-      // return an error status.
-      await files.logSize(id, "stdout", request.attempt ?? request.from.attempt);
-      return events(state, id, request, signal, deps.streamSlots.take(signal));
-    },
+    log: (idOrPrefix, request, signal) =>
+      openStream(state, idOrPrefix, request, signal, readLogEvents),
+    logBytes: (idOrPrefix, request, signal) =>
+      openStream(state, idOrPrefix, request, signal, readLogBytes),
     async rawLog(idOrPrefix, stream, offset, attempt) {
       const id = await findAttempt(state, idOrPrefix, attempt);
       const file = await files.open(id, `blanket.${stream}.log`, attempt);
@@ -76,6 +74,37 @@ export function createLogApi(deps: LogApiDeps): LogControl {
       return { id, tarBytes, bytes: withSlot(bytes, deps.streamSlots.take(signal)) };
     },
   };
+}
+
+type Read<Event> = (deps: ReaderDeps, reading: LogReading) => AsyncGenerator<Event>;
+
+async function openStream<Event>(
+  state: State,
+  idOrPrefix: string,
+  request: LogRequest,
+  signal: AbortSignal,
+  read: Read<Event>,
+): Promise<AsyncIterable<Event>> {
+  const { deps, files } = state;
+  const id = await findAttempt(state, idOrPrefix, request.attempt);
+  // Fail now if the node with the log is unreachable. Once streaming starts, it is too late to
+  // return an error status.
+  await files.logSize(id, "stdout", request.attempt ?? request.from.attempt);
+  const from = await startOf(state, id, request);
+  const releaseSlot = deps.streamSlots.take(signal);
+  return events(state, { ...request, id, from, signal }, read, releaseSlot);
+}
+
+async function startOf(
+  { deps, files }: State,
+  id: TaskId,
+  request: LogRequest,
+): Promise<LogPosition> {
+  const { streams, from, tailLines: lines } = request;
+  if (lines === undefined) return from;
+  // The offsets must stay with their attempt if another one starts now.
+  const attempt = request.attempt ?? Math.max(1, (await deps.lookup.record(id)).decided.value.n);
+  return tailPosition(files, { id, streams, lines, attempt });
 }
 
 /**
@@ -119,13 +148,13 @@ async function* withSlot(
 /**
  * Streams log events until the task is closed. A watcher wakes the reader as soon as that happens.
  */
-async function* events(
+async function* events<Event>(
   state: State,
-  id: TaskId,
-  request: LogRequest,
-  signal: AbortSignal,
+  request: Omit<LogReading, "isEnded" | "newestAttempt">,
+  read: Read<Event>,
   releaseSlot: () => void,
-): AsyncGenerator<LogEvent> {
+): AsyncGenerator<Event> {
+  const { id } = request;
   const { replica, ports } = state.deps;
   let updated: TaskRecord | undefined;
   let found: TaskRecord | undefined;
@@ -149,7 +178,7 @@ async function* events(
     // accepted.
     found = await replica.fetch(id);
     const reader = { files: state.files, clock: ports.clock };
-    yield* readLogEvents(reader, { id, ...request, isEnded, newestAttempt, onEnd, signal });
+    yield* read(reader, { ...request, isEnded, newestAttempt, onEnd });
   } finally {
     releaseSlot();
     stop();

@@ -3,10 +3,9 @@ import type { TaskId } from "../../core/ids.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { Clock } from "../../ports/clock.ts";
-import type { LogEvent, LogPosition, LogRequest } from "../../ports/control/logs.ts";
+import type { LogPosition, LogRequest, LogByteEvent } from "../../ports/control/logs.ts";
 import type { ResultFiles } from "../files/result-files.ts";
-import { newLines, tailAt, type NewLine, type Tail } from "./follow.ts";
-import { lastLine, type LogLine } from "./lines.ts";
+import { logChanges, type LogChange, type Cursor, cursorAt } from "./follow.ts";
 
 /** A log request, with the task state that the reader needs. */
 export interface LogReading extends LogRequest {
@@ -21,24 +20,48 @@ export interface LogReading extends LogRequest {
   readonly signal: AbortSignal;
 }
 
-const pollIntervalMs = 100;
+export interface ReaderDeps {
+  readonly files: ResultFiles;
+  readonly clock: Clock;
+}
+
+/** No more bytes follow at this position of these streams: the file was truncated, or has ended. */
+export interface Flush {
+  readonly kind: "flush";
+  readonly streams: readonly LogStream[];
+  readonly position: LogPosition;
+}
+
 /** Keep-alive interval, because proxies and browsers drop silent connections. */
-const keepAliveMs = 15_000;
+export const keepAliveMs = 15_000;
+
+/** New output waits for half of this on average. */
+const bytePollIntervalMs = 30;
 
 /**
- * Yields the lines of a task's stdout and stderr, in the order in which they were written. With
- * `follow` it continues across attempts until the task ends; otherwise it stops at the current end
- * of the log. An unterminated last line is yielded only when its attempt or the stream ends. A
- * truncated file is read again from the start, as in `tail -F`.
+ * Yields the bytes of a task's stdout and stderr unchanged, in the order in which they were
+ * written. With `follow` it continues across attempts until the task ends; otherwise it stops at
+ * the current end of the log. A truncated file is read again from the start, as in `tail -F`.
  *
  * If the node that has the files is unreachable, a follower waits for it until the task ends.
  * @throws NODE_AWAY
  */
-export async function* readLogEvents(
-  { files, clock }: { readonly files: ResultFiles; readonly clock: Clock },
+export async function* readLogBytes(
+  deps: ReaderDeps,
   reading: LogReading,
-): AsyncGenerator<LogEvent> {
-  const { follow, from, isEnded, signal, newestAttempt } = reading;
+): AsyncGenerator<LogByteEvent> {
+  for await (const event of pollLog(deps, reading, bytePollIntervalMs)) {
+    if (event.kind !== "flush") yield event;
+  }
+}
+
+/** As `readLogBytes`, and also says where an unterminated line is complete. */
+export async function* pollLog(
+  { files, clock }: ReaderDeps,
+  reading: LogReading,
+  intervalMs: number,
+): AsyncGenerator<LogByteEvent | Flush> {
+  const { follow, from, streams, isEnded, signal, newestAttempt } = reading;
   const waker = createWaker(clock, reading);
   let log = openLog(reading, reading.attempt ?? from.attempt ?? newestAttempt(), from);
   let lastEventAt = clock.monotonic();
@@ -47,37 +70,37 @@ export async function* readLogEvents(
     // Get the state before reading, or output written just before the end could be missed.
     const state = isEnded();
     const last = reading.attempt ?? newestAttempt();
-    const grown = newLines(files, log, log.tails);
-    for await (const { tail, line } of ignoreUnreachable(grown, follow, state)) {
-      tail.delivered += line.bytes;
-      yield lineEvent(log, tail, line);
+    const changes = logChanges(files, log, log.cursors);
+    for await (const change of ignoreUnreachable(changes, follow, state)) {
+      yield eventOf(log, change);
       lastEventAt = clock.monotonic();
       if (signal.aborted) return;
     }
     const hasNextAttempt = log.attempt < last;
-    if (hasNextAttempt || state !== undefined || !follow) yield* lastLines(log);
+    const isLastRound = state !== undefined || !follow;
+    if (hasNextAttempt || isLastRound) yield { kind: "flush", streams, position: positionOf(log) };
     if (hasNextAttempt) {
-      log = openLog(reading, log.attempt + 1, startPosition);
+      log = openLog(reading, log.attempt + 1, { stdout: 0, stderr: 0 });
       continue;
     }
     if (state !== undefined) yield { kind: "end", state };
-    if (state !== undefined || !follow) return;
+    if (isLastRound) return;
     if (clock.monotonic() - lastEventAt >= keepAliveMs) {
       yield { kind: "idle" };
       lastEventAt = clock.monotonic();
     }
-    await waker.wait(pollIntervalMs);
+    await waker.wait(intervalMs);
   }
 }
 
 /** Treats an unreachable node as having no new output while an unfinished task is followed. */
 async function* ignoreUnreachable(
-  grown: AsyncIterable<NewLine>,
+  changes: AsyncIterable<LogChange>,
   follow: boolean,
   state: TaskState | undefined,
-): AsyncGenerator<NewLine> {
+): AsyncGenerator<LogChange> {
   try {
-    yield* grown;
+    yield* changes;
   } catch (error) {
     const isUnreachable = error instanceof BlanketError && error.code === "NODE_AWAY";
     if (!isUnreachable || !follow || state !== undefined) throw error;
@@ -88,36 +111,25 @@ async function* ignoreUnreachable(
 interface OpenLog {
   readonly id: TaskId;
   readonly attempt: number;
-  readonly tails: readonly Tail[];
-  /** Advanced as lines are delivered. Events carry a copy. */
-  readonly position: Position;
+  readonly from: LogPosition;
+  readonly cursors: readonly Cursor[];
 }
-
-type Position = { -readonly [Stream in LogStream]: number };
-
-const startPosition: Position = { stdout: 0, stderr: 0 };
 
 function openLog({ id, streams }: LogReading, attempt: number, from: LogPosition): OpenLog {
-  const tails = streams.map((stream) => tailAt(stream, from));
-  return { id, attempt, tails, position: { stdout: from.stdout, stderr: from.stderr } };
+  return { id, attempt, from, cursors: streams.map((stream) => cursorAt(stream, from)) };
 }
 
-function lineEvent(
-  { attempt, position }: OpenLog,
-  { stream, delivered }: Tail,
-  { text }: LogLine,
-): LogEvent {
-  position[stream] = delivered;
-  return { kind: "line", stream, text, position: { ...position, attempt } };
+function positionOf({ attempt, from, cursors }: OpenLog): LogPosition {
+  const position = { stdout: from.stdout, stderr: from.stderr, attempt };
+  for (const { stream, offset } of cursors) position[stream] = offset;
+  return position;
 }
 
-function* lastLines(log: OpenLog): Generator<LogEvent> {
-  for (const tail of log.tails) {
-    const line = lastLine(tail.pending);
-    if (line === undefined) continue;
-    tail.delivered += line.bytes;
-    yield lineEvent(log, tail, line);
-  }
+function eventOf(log: OpenLog, change: LogChange): LogByteEvent | Flush {
+  const position = positionOf(log);
+  return change.kind === "truncated"
+    ? { kind: "flush", streams: [change.stream], position }
+    : { ...change, position };
 }
 
 interface Waker {

@@ -2,6 +2,7 @@ import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { LogOrder } from "../../core/log/order.ts";
 import type { LogStream } from "../../core/task/results.ts";
+import type { LogPosition } from "../../ports/control/logs.ts";
 import type { ResultFiles } from "../files/result-files.ts";
 import { decodeText } from "./lines.ts";
 import { readLogOrder } from "./order.ts";
@@ -48,6 +49,52 @@ export async function logTail(
     .join("");
 }
 
+/** The position at which the last `lines` lines of the streams start, however long they are. */
+export async function tailPosition(files: ResultFiles, request: TailRequest): Promise<LogPosition> {
+  const { id, streams, lines, attempt } = request;
+  const order = streams.length > 1 ? await readLogOrder(files, id, attempt) : [];
+  const position = { stdout: 0, stderr: 0, ...(attempt === undefined ? {} : { attempt }) };
+  const ranges = [];
+  for (const stream of streams) {
+    position[stream] = await files.logSize(id, stream, attempt);
+    const found = await lastLineRanges(files, request, stream, position[stream]);
+    ranges.push(...withOrderIndex(found, stream, order));
+  }
+  const last = ranges.toSorted((a, b) => a.orderIndex - b.orderIndex).slice(-lines);
+  for (const { stream, start } of last) position[stream] = Math.min(position[stream], start);
+  return position;
+}
+
+/** Searches backwards from the end. A line that spans a cut includes it. */
+async function lastLineRanges(
+  files: ResultFiles,
+  { id, lines, attempt }: TailRequest,
+  stream: LogStream,
+  sizeBytes: number,
+): Promise<readonly { readonly start: number; readonly end: number }[]> {
+  const hole = await files.logHole(id, stream, attempt);
+  const ranges = [];
+  let end = sizeBytes;
+  // A line feed at the end of the file does not start a new line.
+  for (let to = sizeBytes - 1; to > 0 && ranges.length < lines;) {
+    if (hole !== undefined && to > hole.from && to <= hole.to) to = hole.from;
+    const floor = hole !== undefined && to > hole.to ? hole.to : 0;
+    const from = Math.max(floor, to - limits.logChunkBytes);
+    const length = to - from;
+    const part = await readFully(length, (done) =>
+      files.readLog(id, stream, from + done, length - done, attempt),
+    );
+    for (let index = length - 1; index >= 0 && ranges.length < lines; index -= 1) {
+      if (part[index] !== newline) continue;
+      ranges.push({ start: from + index + 1, end });
+      end = from + index + 1;
+    }
+    to = from;
+  }
+  if (ranges.length < lines && end > 0) ranges.push({ start: 0, end });
+  return ranges.toReversed();
+}
+
 async function tailOf(files: ResultFiles, request: TailRequest, stream: LogStream) {
   const { id, lines, attempt } = request;
   const size = await files.logSize(id, stream, attempt);
@@ -90,11 +137,15 @@ function linesOf(bytes: Uint8Array, sizeBytes: number): readonly TailLine[] {
 }
 
 /** Gives each line the index of the first `order` entry at which the line was complete. */
-function withOrderIndex(lines: readonly TailLine[], stream: LogStream, order: LogOrder) {
+function withOrderIndex<Line extends { readonly end: number }>(
+  lines: readonly Line[],
+  stream: LogStream,
+  order: LogOrder,
+) {
   let orderIndex = 0;
-  return lines.map(({ text, end }) => {
-    while ((order[orderIndex]?.[stream] ?? Infinity) < end) orderIndex += 1;
-    return { text, orderIndex };
+  return lines.map((line) => {
+    while ((order[orderIndex]?.[stream] ?? Infinity) < line.end) orderIndex += 1;
+    return { ...line, stream, orderIndex };
   });
 }
 

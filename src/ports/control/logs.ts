@@ -25,9 +25,28 @@ export type LogEvent =
   | { readonly kind: "idle" }
   | { readonly kind: "end"; readonly state: TaskState };
 
+/** An item of a byte stream. Resume from `position` to get what follows it. */
+export type LogByteEvent =
+  | {
+      readonly kind: "bytes";
+      readonly stream: LogStream;
+      readonly bytes: Uint8Array;
+      readonly position: LogPosition;
+    }
+  /** This many bytes were dropped from the middle of an over-long log. */
+  | {
+      readonly kind: "cut";
+      readonly stream: LogStream;
+      readonly sizeBytes: number;
+      readonly position: LogPosition;
+    }
+  | Extract<LogEvent, { kind: "idle" | "end" }>;
+
 export interface LogRequest {
   readonly streams: readonly LogStream[];
   readonly from: LogPosition;
+  /** Start at the last lines instead of at `from`. */
+  readonly tailLines?: number;
   readonly follow: boolean;
   readonly attempt?: number;
 }
@@ -48,6 +67,12 @@ export interface LogControl {
     request: LogRequest,
     signal: AbortSignal,
   ): Promise<AsyncIterable<LogEvent>>;
+  /** As `log`, but passes the bytes on unchanged as soon as they are written. */
+  logBytes(
+    idOrPrefix: string,
+    request: LogRequest,
+    signal: AbortSignal,
+  ): Promise<AsyncIterable<LogByteEvent>>;
   /**
    * The bytes of a log file from `offset`, with a marker line in place of any part that was cut
    * out. Undefined if the task has written nothing yet.

@@ -142,6 +142,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/task/SUCCESS/log/raw?stream=both", "QUERY_INVALID"],
     boundary: [`/task/SUCCESS/log/raw?offset=${Number.MAX_SAFE_INTEGER}`, 200],
   },
+  "GET /task/{id}/log/bytes": {
+    right: ["/task/SUCCESS/log/bytes?tail=1", 200],
+    wrong: ["/task/SUCCESS/log/bytes?tail=-1", "QUERY_INVALID"],
+    boundary: ["/task/WAITING/log/bytes?tail=0", 200],
+  },
   "GET /task/{id}/log/order": {
     right: ["/task/SUCCESS/log/order", 200],
     wrong: ["/task/SUCCESS/log/order?attempt=9", "FILE_UNKNOWN"],

@@ -9,11 +9,17 @@ import {
   rawLog,
   showResult,
   tailLog,
+  followLogBytes,
 } from "../../../contract/routes/output.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { rfc3339 } from "../../../core/rfc3339.ts";
 import type { LogStream } from "../../../core/task/results.ts";
-import type { LogEvent, LogPosition, LogControl } from "../../../ports/control/logs.ts";
+import type {
+  LogEvent,
+  LogPosition,
+  LogControl,
+  LogByteEvent,
+} from "../../../ports/control/logs.ts";
 import type { ResultNode } from "../../../ports/files.ts";
 import { formatLogEvent, heartbeat, sendEvents } from "../event-stream.ts";
 import { plainText, sendArchive, sendFile } from "../file-answer.ts";
@@ -23,7 +29,8 @@ const tailDefault = 100;
 
 export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): void {
   const { control } = deps;
-  serveFollow(app, deps);
+  serveFollow(app, deps, followLog, "log");
+  serveFollow(app, deps, followLogBytes, "logBytes");
 
   serve(app, tailLog, async ({ params, query }, reply) => {
     const { stream = "both", n = tailDefault, attempt } = query;
@@ -68,18 +75,26 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
   serve(app, listResults, showPath);
 }
 
-function serveFollow(app: FastifyInstance, { control, holds }: RouteDeps<LogControl>): void {
-  serve(app, followLog, async ({ params, query, headers }, reply) => {
+function serveFollow(
+  app: FastifyInstance,
+  { control, holds }: RouteDeps<LogControl>,
+  route: typeof followLog | typeof followLogBytes,
+  method: "log" | "logBytes",
+): void {
+  serve(app, route, async ({ params, query, headers }, reply) => {
     const choice = query.stream ?? "both";
     const from = startOf(headers["last-event-id"], choice);
     const hold = holds.hold(reply);
-    const { attempt } = query;
+    const { attempt, tail } = query;
+    // A client that reconnects continues where it was.
+    const isResumed = Boolean(headers["last-event-id"]);
     try {
-      const events = await control.log(
+      const events = await control[method](
         params.id,
         {
           streams: streamsOf(choice),
           from,
+          ...(tail === undefined || isResumed ? {} : { tailLines: tail }),
           follow: query.follow ?? false,
           ...(attempt === undefined ? {} : { attempt }),
         },
@@ -98,7 +113,7 @@ function serveFollow(app: FastifyInstance, { control, holds }: RouteDeps<LogCont
  * The initial heartbeat flushes the headers before the first log line.
  */
 async function* formatted(
-  events: AsyncIterable<LogEvent>,
+  events: AsyncIterable<LogEvent | LogByteEvent>,
   choice: LogChoice,
 ): AsyncGenerator<string> {
   const iterator = events[Symbol.asyncIterator]();

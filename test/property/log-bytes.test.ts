@@ -1,0 +1,76 @@
+/**
+ * Goal: the byte stream returns a log exactly, resumes from any of its positions, and can start at
+ * the last lines. Method: random logs in memory, compared with their own bytes.
+ */
+import fc from "fast-check";
+import { expect, it } from "vitest";
+
+import { readLogBytes } from "../../src/engine/logs/reader.ts";
+import { tailPosition } from "../../src/engine/logs/tail.ts";
+import { createManualClock } from "../doubles/manual-clock.ts";
+import { id } from "../support/values.ts";
+
+const settings = {
+  numRuns: Number(process.env["BLANKET_RUNS"] ?? 60),
+  seed: Number(process.env["BLANKET_SEED"] ?? 7),
+};
+
+/** Short and very long lines, so that line feeds fall on and around the borders of chunks. */
+const logs = fc
+  .array(fc.constantFrom("\n", "\r\n", "a", "\xff", "x".repeat(65_535), "y".repeat(65_536)), {
+    maxLength: 10,
+  })
+  .map((parts) => Buffer.from(parts.join(""), "latin1"));
+
+function filesWith(log, hole) {
+  return {
+    open: () => Promise.resolve(undefined),
+    logSize: () => Promise.resolve(log.length),
+    logHole: () => Promise.resolve(hole),
+    readLog(_id, _stream, offset, bytesMax) {
+      const end = hole !== undefined && offset < hole.to ? hole.from : log.length;
+      return Promise.resolve(log.subarray(offset, Math.min(end, offset + bytesMax)));
+    },
+  };
+}
+
+function read(files, from) {
+  const task = { id, isEnded: () => "SUCCESS", newestAttempt: () => 1 };
+  const request = { streams: ["stdout"], from, follow: true, signal: new AbortController().signal };
+  return Array.fromAsync(
+    readLogBytes({ files, clock: createManualClock() }, { ...task, ...request }),
+  );
+}
+
+const textOf = (events) =>
+  Buffer.concat(events.flatMap(({ bytes }) => bytes ?? [])).toString("latin1");
+const tail = (files, lines) => tailPosition(files, { id, streams: ["stdout"], lines });
+
+it("returns the log exactly, and the rest of it from any event's position", async () => {
+  const property = fc.asyncProperty(logs, async (log) => {
+    const events = await read(filesWith(log), { stdout: 0, stderr: 0 });
+    expect(textOf(events)).toBe(log.toString("latin1"));
+    for (const [index, { position }] of events.slice(0, -1).entries()) {
+      expect(textOf(await read(filesWith(log), position))).toBe(textOf(events.slice(index + 1)));
+    }
+  });
+  await fc.assert(property, settings);
+});
+
+it("starts at the last lines as `tail -n` does", async () => {
+  const property = fc.asyncProperty(logs, fc.nat(6), async (log, count) => {
+    const lines = log.toString("latin1").match(/[^\n]*\n|[^\n]+/g) ?? [];
+    const expected = count === 0 ? "" : lines.slice(-count).join("");
+    const files = filesWith(log);
+    expect(textOf(await read(files, await tail(files, count)))).toBe(expected);
+  });
+  await fc.assert(property, settings);
+});
+
+it("reports a cut with its size, also within the last lines", async () => {
+  const files = filesWith(Buffer.from("one\ntw#####ree\nfour\n"), { from: 6, to: 11 });
+  const events = await read(files, await tail(files, 2));
+  expect(events.map(({ kind }) => kind)).toEqual(["bytes", "cut", "bytes", "end"]);
+  expect(events[1]).toMatchObject({ stream: "stdout", sizeBytes: 5 });
+  expect(textOf(events)).toBe("twree\nfour\n");
+});
