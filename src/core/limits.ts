@@ -113,6 +113,12 @@ export const limits = {
   commandBytesMax: 128 * 1024 - 1,
   /** Any duration that users enter. A longer one probably has the wrong unit. */
   durationMsMax: 3_650 * 24 * 3_600_000,
+  /** A time, duration or size as text. Longer than any real one; bounds the work of matching it. */
+  valueCharactersMax: 100,
+  /** Smaller unix times (before March 1973) are mistaken durations, clock times or dates. */
+  unixSecondsMin: 100_000_000,
+  /** The year 5138. A larger unix time is probably in milliseconds. */
+  unixSecondsMax: 100_000_000_000,
   /** Progress files checked per poll. If more tasks are running, they take turns. */
   progressLooksMax: 64,
   /** One progress note. */

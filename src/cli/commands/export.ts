@@ -1,9 +1,7 @@
 import { Command } from "@oclif/core/command";
 
 import type { StatusView } from "../../contract/routes/operations.ts";
-import { parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { parseTime, timeAdvice } from "../../core/parse-time.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { exportDirectory } from "../actions/export-directory.ts";
 import { asJson } from "../actions/submit.ts";
@@ -11,7 +9,8 @@ import { taskCount } from "../actions/task-ids.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { invalidFlag, readNames } from "../flags/read-flag.ts";
+import { readNames } from "../flags/read-flag.ts";
+import { resolveTimeFlag } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { countText } from "../present/count.ts";
 import { print } from "../terminal/terminal.ts";
@@ -75,12 +74,9 @@ export class Export extends Command {
   }
 }
 
-/** A bare number is a Unix time, not a duration. */
 function readSince(text: string | undefined): string | undefined {
-  if (text === undefined || parseTime(text) !== undefined) return text;
-  const agoMs = parseDuration(text);
-  if (agoMs !== undefined) return rfc3339(Date.now() - agoMs);
-  throw invalidFlag("--since", text, `${timeAdvice}, or a duration such as 1h`);
+  if (text === undefined) return undefined;
+  return rfc3339(resolveTimeFlag("--since", text, { now: Date.now(), direction: "past" }));
 }
 
 /** Damaged records appear in no listing, so the export would omit them silently. */

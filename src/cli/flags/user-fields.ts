@@ -1,14 +1,13 @@
 import { resolve } from "node:path";
 
 import type { UserFieldsBody } from "../../contract/rest/user-fields.ts";
-import { parseDuration, durationAdvice } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { parseTime, timeAdvice } from "../../core/parse-time.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { OnLost } from "../../core/task/user-fields.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
 import { invalidFlag, readWholeNumber } from "./read-flag.ts";
+import { readDurationFlag, resolveTimeFlag } from "./read-time.ts";
 
 /** The flags for a task's options, shared by the commands that create or change a task. */
 export const userFieldFlags = {
@@ -23,7 +22,7 @@ export const userFieldFlags = {
   at: {
     kind: "text",
     value: "TIME",
-    summary: "Delay the start until this time (RFC 3339 or Unix seconds).",
+    summary: "Delay the start until this time, such as 17:00, 'tomorrow 9:00' or 2027-01-05.",
   },
   expires: {
     kind: "text",
@@ -73,7 +72,7 @@ const readers: {
     ifGiven(priority, (text) => readWholeNumber("--priority", text, -1_000_000_000, 1_000_000_000)),
   notBefore: (flags, now) => readStart(flags.in, flags.at, now),
   expires: ({ expires }, now) => ifGiven(expires, (text) => readExpiry(text, now)),
-  timeout: ({ timeout }) => ifGiven(timeout, (text) => readDuration("--timeout", text) / 1_000),
+  timeout: ({ timeout }) => ifGiven(timeout, (text) => readDurationFlag("--timeout", text) / 1_000),
   onLost: (flags) => ifGiven(flags["on-lost"], readOnLost),
   retries: ({ retries }) =>
     ifGiven(retries, (text) => readWholeNumber("--retries", text, 0, limits.attemptsMax - 1)),
@@ -103,17 +102,9 @@ function readOnLost(text: string): OnLost {
   return choice;
 }
 
-/** Returns milliseconds. */
-function readDuration(flag: string, text: string): number {
-  const ms = parseDuration(text);
-  if (ms === undefined) throw invalidFlag(flag, text, durationAdvice);
-  return ms;
-}
-
 function readExpiry(text: string, now: number): string {
-  const afterMs = parseDuration(text);
-  const time = afterMs === undefined ? parseTime(text) : now + afterMs;
-  if (time === undefined) throw invalidFlag("--expires", text, timeAdvice);
+  const time = resolveTimeFlag("--expires", text, { now, direction: "future" });
+  if (time === 0) throw invalidFlag("--expires", text, "omit the flag if the task never expires");
   return rfc3339(time);
 }
 
@@ -130,9 +121,7 @@ export function readStart(
   if (delay !== undefined && at !== undefined) {
     throw new BlanketError("COMMAND_INVALID", "--in and --at cannot be used together.");
   }
-  if (delay !== undefined) return rfc3339(now + readDuration("--in", delay));
+  if (delay !== undefined) return rfc3339(now + readDurationFlag("--in", delay));
   if (at === undefined) return undefined;
-  const time = parseTime(at);
-  if (time === undefined) throw invalidFlag("--at", at, timeAdvice);
-  return rfc3339(time);
+  return rfc3339(resolveTimeFlag("--at", at, { now, direction: "future" }));
 }

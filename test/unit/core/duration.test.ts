@@ -5,12 +5,38 @@
 import { assert, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { formatDuration, parseDuration } from "../../../src/core/duration.ts";
+import { adviseOnDuration, formatDuration, parseDuration } from "../../../src/core/duration.ts";
 import { limits } from "../../../src/core/limits.ts";
 
 describe("parseDuration", () => {
   it.each([
+    ["1:30", '"1h30m" or "1m30s"'],
+    ["3M", "minutes or months"],
+    ["1 year", "use days"],
+    ["1,5h", "without a comma"],
+    ["99999d", "the maximum is"],
+  ])("explains why it rejects %j", (given, cause) => {
+    expect(adviseOnDuration(given)).toContain(cause);
+  });
+
+  it.each([
     ["1h", 3_600_000],
+    ["1 hour", 3_600_000],
+    ["10 minutes", 600_000],
+    ["10min", 600_000],
+    ["2H", 7_200_000],
+    ["1H30M", 5_400_000],
+    ["01:30:00", 5_400_000],
+    ["1-12:00:00", 129_600_000],
+    ["1w", 604_800_000],
+    ["30 days", 2_592_000_000],
+    ["1 hour, 30 minutes", 5_400_000],
+    ["1 Hour and 30 Seconds", 3_630_000],
+    ["1\u00a0h", 3_600_000],
+    [".5h", 1_800_000],
+    ["PT1H30M", 5_400_000],
+    ["PT5M", 300_000],
+    ["P2D", 172_800_000],
     ["10m", 600_000],
     ["90s", 90_000],
     ["1h30m", 5_400_000],
@@ -34,8 +60,13 @@ describe("parseDuration", () => {
     "",
     "h",
     "1x",
-    "1w",
-    "1H",
+    "1M",
+    "1:30",
+    "1 month",
+    "P1M",
+    "PT",
+    "01:60:00",
+    "1h,",
     "-1s",
     "+1s",
     "1h1h",

@@ -6,12 +6,34 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { parseTime } from "../../../src/core/parse-time.ts";
+import { adviseOnTime, parseTime } from "../../../src/core/parse-time.ts";
 import { rfc3339 } from "../../../src/core/rfc3339.ts";
 
 describe("parseTime", () => {
+  it.each([
+    [3_600, "3600 seconds from now"],
+    [20_270_105, "did you mean 2027-01-05?"],
+    [1_764_000_000_000, "too large"],
+    ["01/02/2027 09:00", "day and month"],
+    ["2027-02-30", "does not exist"],
+    ["2027-01-05T09:00:00", "no time zone"],
+    ["2027-01-05 09:00 CST", "abbreviations"],
+  ])("explains why it rejects %j", (given, cause) => {
+    expect(adviseOnTime(given)).toContain(cause);
+  });
+
   it.each<[string | number, number]>([
     [0, 0],
+    ["2027-01-05", Date.UTC(2027, 0, 5)],
+    ["2027-01-05T09:00:00+0000", Date.UTC(2027, 0, 5, 9)],
+    ["2027-01-05 09:00:00 -0130", Date.UTC(2027, 0, 5, 10, 30)],
+    ["2027-01-05 09:00:00+01", Date.UTC(2027, 0, 5, 8)],
+    ["2027-01-05T09:00:00,25Z", Date.UTC(2027, 0, 5, 9, 0, 0, 250)],
+    ["2027/1/5 9:00 PM UTC", Date.UTC(2027, 0, 5, 21)],
+    ["20270105T090000Z", Date.UTC(2027, 0, 5, 9)],
+    ["Tue, 05 Jan 2027 09:00:00 GMT", Date.UTC(2027, 0, 5, 9)],
+    ["Tue Jan  5 09:00:00 UTC 2027", Date.UTC(2027, 0, 5, 9)],
+    ["January 5, 2027", Date.UTC(2027, 0, 5)],
     [1_764_000_000, 1_764_000_000_000],
     [1_764_000_000.5, 1_764_000_000_500],
     ["1764000000", 1_764_000_000_000],
@@ -34,7 +56,13 @@ describe("parseTime", () => {
     [""],
     ["now"],
     ["10m"],
-    ["2026-11-24"],
+    [600],
+    ["1700"],
+    [20_270_105],
+    ["01/02/2027"],
+    ["2027-01-05 09:00 CST"],
+    ["2027-01-05 13:00pm UTC"],
+    ["Mon, 05 Jan 2027 09:00:00 GMT"],
     ["2026-11-24T10:00:00"],
     ["2026-13-01T00:00:00Z"],
     ["2026-00-01T00:00:00Z"],

@@ -175,7 +175,7 @@ describe("the start of a task", () => {
   test.each([
     ["1h", "2026-11-24T12:00Z", "--in and --at cannot be used together."],
     ["soon", undefined, '--in is "soon"; use seconds'],
-    [undefined, "tomorrow", '--at is "tomorrow"; use RFC 3339'],
+    [undefined, "someday", '--at is "someday"; use a time such as'],
   ])("%s %s is refused", (delay, at, sentence) => {
     expect(() => readStart(delay, at, now)).toThrow(sentence);
   });
