@@ -20,7 +20,8 @@ export interface Multipart {
 
 /**
  * Builds a streaming body with a `data` part and the files. File sizes are read first to set
- * Content-Length. The boundary is long and random so that no file contains it.
+ * Content-Length. The boundary is long and random so that no file contains it. Its prefix shows
+ * the node that the names are not percent-encoded.
  *
  * @throws UPLOAD_INVALID for an unreadable file
  */
@@ -29,7 +30,7 @@ export function createMultipart(data: string, files: readonly UploadFile[]): Mul
   const parts = files.map((file) => ({
     file,
     head: Buffer.from(
-      `--${boundary}\r\ncontent-disposition: form-data; name="${quoted(file.destination)}"; filename="${quoted(baseName(file.path))}"\r\ncontent-type: application/octet-stream\r\n\r\n`,
+      `--${boundary}\r\ncontent-disposition: form-data; name="${partName(file)}"; filename="${quoted(baseName(file.path))}"\r\ncontent-type: application/octet-stream\r\n\r\n`,
     ),
     sizeBytes: sizeOf(file.path),
   }));
@@ -62,7 +63,17 @@ export function createMultipart(data: string, files: readonly UploadFile[]): Mul
   };
 }
 
-/** Escapes a name for a quoted header parameter, as curl does. */
+/** @throws UPLOAD_INVALID for a line break, which a header cannot carry */
+function partName({ path, destination }: UploadFile): string {
+  if (!/[\r\n]/.test(destination)) return quoted(destination);
+  throw new BlanketError(
+    "UPLOAD_INVALID",
+    `cannot upload ${JSON.stringify(destination)} because its name contains a line break; rename it.`,
+    { path },
+  );
+}
+
+/** Escapes a name for a quoted header parameter. */
 function quoted(name: string): string {
   return name.replaceAll(/[\\"]/g, "\\$&").replaceAll(/[\r\n]/g, " ");
 }

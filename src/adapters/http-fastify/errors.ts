@@ -88,12 +88,8 @@ function toBlanketError(error: unknown): BlanketError {
 }
 
 const kib = limits.bodyBytesMax / 1_024;
-const uploadCount: readonly [ErrorCode, string] = [
-  "UPLOAD_TOO_LARGE",
-  `an upload is limited to ${limits.uploadFilesMax} files; pack them into one archive.`,
-];
 
-/** Our codes and messages for the errors of fastify and its multipart parser. */
+/** Our codes and messages for the errors of fastify. */
 const frameworkErrors: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   FST_ERR_CTP_BODY_TOO_LARGE: [
     "BODY_TOO_LARGE",
@@ -105,20 +101,4 @@ const frameworkErrors: Readonly<Record<string, readonly [ErrorCode, string]>> = 
   ],
   FST_ERR_BAD_URL: ["QUERY_INVALID", "the path has invalid percent-encoding; write % as %25."],
   FST_ERR_MAX_PARAM_LENGTH: ["ROUTE_UNKNOWN", "the path is too long."],
-  FST_REQ_FILE_TOO_LARGE: [
-    "UPLOAD_TOO_LARGE",
-    `an uploaded file is limited to ${limits.uploadBytesMax / 1_048_576} MiB.`,
-  ],
-  FST_PARTS_LIMIT: uploadCount,
-  FST_FILES_LIMIT: uploadCount,
-  FST_FIELDS_LIMIT: [
-    "UPLOAD_INVALID",
-    "the upload has too many form fields; send only the field data and file parts.",
-  ],
-  FST_MP_PREMATURE_CLOSE: ["UPLOAD_INVALID", "the upload was interrupted; send it again."],
-  FST_PROTO_VIOLATION: ["UPLOAD_INVALID", "a part has a reserved name; rename it."],
-  FST_INVALID_JSON_FIELD_ERROR: [
-    "BODY_MALFORMED",
-    'the form field data is not JSON; send -F data=\'{"type": "bash_task"}\'.',
-  ],
 };

@@ -148,7 +148,7 @@ async function build(
   const paths = collectPaths(app);
   const routes = collectRoutes(app);
   answerUnknownRoutes(app, paths);
-  await acceptUploads(app);
+  acceptUploads(app);
   const holds = createHolds(stopping);
   deps.metrics.gauge("streams_open", holds.open);
   const routeDeps = { ...deps, holds, stopping, uploadBytesMax };

@@ -1,4 +1,3 @@
-import multipart, { type MultipartFile, type MultipartValue } from "@fastify/multipart";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { parseJson } from "../../contract/rest/json-text.ts";
@@ -8,6 +7,7 @@ import { limits } from "../../core/limits.ts";
 import type { FileReference } from "../../core/task/spec.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import { decodeUtf8 } from "./body.ts";
+import { acceptForms, type MultipartFile, type MultipartValue } from "./incoming/form-parts.ts";
 
 /** A multipart submission whose files have been stored. */
 export interface Upload {
@@ -24,18 +24,13 @@ interface UploadDeps {
 const dataPart = "data";
 const dataExample = `-F data='{"type": "bash_task"}'`;
 
-export async function acceptUploads(app: FastifyInstance): Promise<void> {
-  await app.register(multipart, {
-    throwFileSizeLimit: false,
-    limits: {
-      fieldNameSize: limits.uploadPathBytesMax + 1,
-      fieldSize: limits.bodyBytesMax,
-      // Only a backstop for the parser: `storeFile` enforces the limits with better messages.
-      fileSize: Number.MAX_SAFE_INTEGER,
-      files: limits.uploadFilesMax + 2,
-      fields: limits.uploadFilesMax,
-      parts: 2 * limits.uploadFilesMax,
-    },
+export function acceptUploads(app: FastifyInstance): void {
+  acceptForms(app, {
+    fieldSize: limits.bodyBytesMax,
+    // Only a backstop for the parser: `storeFile` enforces the limits with better messages.
+    files: limits.uploadFilesMax + 2,
+    fields: limits.uploadFilesMax,
+    parts: 2 * limits.uploadFilesMax,
   });
 }
 
@@ -104,8 +99,7 @@ async function readData(part: MultipartFile | MultipartValue): Promise<unknown> 
     return parseJson(decodeUtf8(Buffer.concat(chunks)), dataExample);
   }
   if (part.valueTruncated) throw dataTooLarge();
-  // The parser has already decoded a part whose Content-Type is JSON.
-  return typeof part.value === "string" ? parseJson(part.value, dataExample) : part.value;
+  return parseJson(part.value, dataExample);
 }
 
 async function storeFile(
@@ -114,7 +108,7 @@ async function storeFile(
   count: number,
   deps: UploadDeps,
 ): Promise<FileReference> {
-  const path = paths.add(part.fieldname ?? "");
+  const path = paths.add(part.fieldname);
   if (part.type !== "file") {
     throw invalid(
       `the form field ${JSON.stringify(path)} is not a file; use -F ${path}=@FILE for a file, and put the task's fields in data.`,

@@ -3,8 +3,9 @@
  * is too large, too many or broken is refused without leaving a task. Method: multipart bodies over
  * real sockets, byte by byte as curl writes them, against a fake product that keeps the blobs.
  */
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
+import { createClient } from "../../../src/client/client.ts";
 import { limits } from "../../../src/core/limits.ts";
 import { eventually } from "../../support/eventually.ts";
 import { multipartBody, startRest, type Rest } from "../../support/rest.ts";
@@ -44,6 +45,35 @@ describe("an upload", () => {
     const { answer, submitted } = await upload(parts);
     expect(answer.status).toBe(201);
     expect(submitted).toMatchObject([{ type: "bash_task", files: [{ path: "blanket.json" }] }]);
+  });
+
+  it.each([
+    ["constructor", "constructor"],
+    ["__proto__", "__proto__"],
+    ["toString", "toString"],
+    ["say %22hi%22.txt", 'say "hi".txt'],
+    ['say \\"hi\\".txt', 'say "hi".txt'],
+    ["100%25 %20.txt", "100%25 %20.txt"],
+  ])("stores the part %s as %s", async (name, path) => {
+    const { submitted } = await upload([data, file(name)]);
+    expect(submitted).toMatchObject([{ files: [{ path }] }]);
+  });
+
+  it("rejects a line break that curl has encoded", async () => {
+    const { answer } = await upload([data, file("a%0Ab")]);
+    expect(answer.json()).toMatchObject({ code: "UPLOAD_INVALID", details: { name: "a\nb" } });
+  });
+
+  it("keeps every name that Blanket's client sends", async () => {
+    const client = createClient({ url: rest.url });
+    onTestFinished(client.close);
+    const send = (destination: string) =>
+      client.submit({ type: "bash_task" }, [{ path: import.meta.filename, destination }]);
+    for (const path of ['a"b', "a%22b", "a%0Ab", "__proto__", 'a"; filename="b']) {
+      await send(path);
+      expect(rest.control.submissions.at(-1)).toMatchObject({ files: [{ path }] });
+    }
+    await expect(send("a\nb")).rejects.toMatchObject({ code: "UPLOAD_INVALID" });
   });
 
   it("stores bytes as they are, in relative sub-directories, beside empty files", async () => {
