@@ -1,4 +1,7 @@
-/** One thing in an archive. Paths are relative, with `/` between parts and without `.` or `..`. */
+/**
+ * An entry to pack. Paths are relative, separated by `/`, and contain no `.` or `..`. See
+ * `core/file-name.ts` for names that are not UTF-8.
+ */
 export type ArchiveEntry =
   | { readonly kind: "directory"; readonly path: string }
   | {
@@ -6,7 +9,7 @@ export type ArchiveEntry =
       readonly path: string;
       readonly isExecutable: boolean;
       readonly sizeBytes: number;
-      /** Exactly that many bytes, or an error. */
+      /** Yields exactly `sizeBytes` bytes, or throws. */
       read(): AsyncIterable<Uint8Array>;
     }
   /** A symbolic link; `target` is relative to the directory that it is in. */

@@ -2,23 +2,30 @@ import { pipeline, Readable } from "node:stream";
 import { createGzip } from "node:zlib";
 
 import type { ArchiveEntry } from "./entry.ts";
+import { omissionsFile, type Omissions } from "./omissions.ts";
 import { blockBytes, padding, tarHeader } from "./tar-header.ts";
 
 /**
- * A tar.gz of the entries, in their order. Its bytes depend on nothing but them: times are fixed,
- * owners are 0, and of the rights only "executable" is kept. Packed as it is read, so that it takes
- * no more memory than a few chunks, and nothing before; whoever leaves the iteration ends it.
+ * Streams the entries as a tar.gz, in their order. The bytes are reproducible: times are fixed,
+ * owners are 0, and only the executable permission is kept. Packing starts at the first read, holds
+ * only a few chunks in memory, and stops when the reader does. `omissions` is called after the last
+ * entry, and its result is appended after the end-of-archive marker.
  */
 export async function* packArchive(
   entries: AsyncIterable<ArchiveEntry>,
+  omissions?: () => Omissions | undefined,
 ): AsyncGenerator<Uint8Array> {
   const zipped = createGzip();
-  // What fails is told to whoever reads.
-  pipeline(Readable.from(tarOf(entries), { objectMode: false }), zipped, () => undefined);
+  const tar = Readable.from(tarOf(entries, omissions), { objectMode: false });
+  // Errors reach the reader through `zipped`.
+  pipeline(tar, zipped, () => undefined);
   yield* zipped as AsyncIterable<Uint8Array>;
 }
 
-async function* tarOf(entries: AsyncIterable<ArchiveEntry>): AsyncGenerator<Uint8Array> {
+async function* tarOf(
+  entries: AsyncIterable<ArchiveEntry> | Iterable<ArchiveEntry>,
+  omissions?: () => Omissions | undefined,
+): AsyncGenerator<Uint8Array> {
   for await (const entry of entries) {
     yield tarHeader(entry);
     if (entry.kind !== "file" || entry.sizeBytes === 0) continue;
@@ -26,4 +33,17 @@ async function* tarOf(entries: AsyncIterable<ArchiveEntry>): AsyncGenerator<Uint
     yield padding(entry.sizeBytes);
   }
   yield new Uint8Array(2 * blockBytes);
+  const omitted = omissions?.();
+  if (omitted !== undefined) yield* tarOf([listOf(omitted)]);
+}
+
+function listOf(omissions: Omissions): ArchiveEntry {
+  const content = Buffer.from(`${JSON.stringify(omissions)}\n`);
+  return {
+    kind: "file",
+    path: omissionsFile,
+    isExecutable: false,
+    sizeBytes: content.length,
+    read: () => Readable.from([content]),
+  };
 }

@@ -1,140 +1,244 @@
+import { pipeline, Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
+
+import { BlanketError } from "../core/errors.ts";
+import { shownName } from "../core/file-name.ts";
+import { limits } from "../core/limits.ts";
+import { omissionsFile, parseOmissions, type Omissions } from "./omissions.ts";
+import { oldGnuLayout, paxLayout, type Layout } from "./sparse-map.ts";
 import { createTaker, type Taker } from "./taker.ts";
+import {
+  decimal,
+  invalidArchive,
+  numberIn,
+  paxRecords,
+  textIn,
+  type PaxRecord,
+} from "./tar-fields.ts";
 import { blockBytes, padding } from "./tar-header.ts";
 
 /** A raw tar entry. Its name and link target have not been validated. */
-export interface TarEntry {
-  readonly kind: "file" | "directory" | "link" | "other";
+export type TarEntry =
+  | TarFile
+  | { readonly kind: "directory"; readonly name: string }
+  | { readonly kind: "link" | "hard-link"; readonly name: string; readonly target: string }
+  /** `what` is a noun phrase, such as "a named pipe". */
+  | { readonly kind: "special" | "unknown"; readonly name: string; readonly what: string }
+  /** The packer's own list of what it left out. */
+  | { readonly kind: "omissions"; readonly omissions: Omissions };
+
+export interface TarFile {
+  readonly kind: "file";
   readonly name: string;
-  /** Link target. */
-  readonly target: string;
   readonly isExecutable: boolean;
-  /** Read this before requesting the next entry. Unread content is skipped. */
-  readonly content: AsyncIterable<Uint8Array>;
+  readonly sizeBytes: number;
+  /** Gaps between pieces are holes. Pieces that are unread at the next entry are skipped. */
+  readonly pieces: AsyncIterable<{ readonly offset: number; readonly bytes: Uint8Array }>;
 }
-
-/** Overrides from an extended header, which apply to the next entry. */
-type Extension = Readonly<Partial<Record<"path" | "linkpath" | "size", string>>>;
-
-/** An extended header holds a few paths. The limit prevents memory exhaustion. */
-const extensionBytesMax = 256 * 1024;
 
 /** Type flags of entries that have no content, regardless of their size field. */
 const emptyTypes = "123456";
 
-/** @throws if the input is truncated or is not a tar file */
-export async function* readTar(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry> {
-  const taker = createTaker(bytes);
+/**
+ * Reads a tar.gz in the v7, ustar, pax or GNU format.
+ * @throws UPLOAD_INVALID if the input is truncated or invalid
+ */
+export async function* readTarball(archive: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry> {
+  const taker = createTaker(unzipped(archive));
   try {
-    let extension: Extension = {};
+    const extensions = createExtensions(taker);
     for (;;) {
       const header = Buffer.from(await taker.exactly(blockBytes));
-      if (header.every((byte) => byte === 0)) return await taker.rest();
-      const typeFlag = readHeader(header);
-      const size = extension.size === undefined ? sizeIn(header) : Number(extension.size);
-      const sizeBytes = emptyTypes.includes(typeFlag) ? 0 : size;
-      if (!Number.isSafeInteger(sizeBytes) || sizeBytes < 0) throw new Error("invalid entry size");
-      if ("xLK".includes(typeFlag)) {
-        extension = { ...extension, ...(await readExtension(taker, typeFlag, sizeBytes)) };
-        continue;
-      }
-      const content = contentOf(taker, sizeBytes);
-      yield { ...describe(header, typeFlag, extension), content: content.chunks };
-      await content.skip();
-      await taker.exactly(padding(sizeBytes).length);
-      extension = {};
+      if (isZero(header)) break;
+      const typeFlag = typeOf(header);
+      if ("xgLK".includes(typeFlag)) await extensions.read(header, typeFlag);
+      else yield* readEntry(taker, header, typeFlag, extensions.take());
     }
+    yield* readTrailer(taker);
   } finally {
     await taker.close();
   }
 }
 
+async function* unzipped(archive: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const gunzip = createGunzip();
+  // Errors reach the reader through `gunzip`.
+  pipeline(Readable.from(archive, { objectMode: false }), gunzip, () => undefined);
+  try {
+    yield* gunzip as AsyncIterable<Uint8Array>;
+  } catch (error) {
+    const isZlib = error instanceof Error && "code" in error && String(error.code).startsWith("Z_");
+    throw isZlib ? invalidArchive(error.message, error) : error;
+  }
+}
+
+function isZero(block: Uint8Array): boolean {
+  return block.every((byte) => byte === 0);
+}
+
 /** Verifies the checksum and returns the type flag. */
-function readHeader(header: Buffer): string {
+function typeOf(header: Buffer): string {
   const sum = header.reduce((all, byte, at) => all + (at >= 148 && at < 156 ? 32 : byte), 0);
-  if (sum !== octalIn(header, 148, 8)) throw new Error("invalid header checksum");
+  const stored = Number.parseInt(header.toString("latin1", 148, 156), 8);
+  if (sum !== stored) throw invalidArchive("invalid header checksum");
   return String.fromCharCode(header[156] || 48);
 }
 
-function describe(
-  header: Buffer,
-  typeFlag: string,
-  { path, linkpath }: Extension,
-): Omit<TarEntry, "content"> {
-  const isUstar = textIn(header, 257, 6) === "ustar";
-  const prefix = isUstar ? textIn(header, 345, 155) : "";
-  const name = textIn(header, 0, 100);
+/**
+ * Collects overrides of header fields. `x` is a pax header for the next entry, and `g` one for all
+ * later entries. `L` and `K` are GNU's long name and long link target.
+ */
+function createExtensions(taker: Taker) {
+  let global: readonly PaxRecord[] = [];
+  let local: readonly PaxRecord[] = [];
+  let heldBytes = 0;
   return {
-    kind: kinds[typeFlag] ?? "other",
-    name: path ?? (prefix === "" ? name : `${prefix}/${name}`),
-    target: linkpath ?? textIn(header, 157, 100),
-    isExecutable: (octalIn(header, 100, 8) & 0o100) !== 0,
-  };
-}
-
-const kinds: Readonly<Record<string, TarEntry["kind"]>> = {
-  "0": "file",
-  "7": "file",
-  "2": "link",
-  "5": "directory",
-};
-
-/** `x` is a pax header. `L` and `K` are GNU's long name and long link target. */
-async function readExtension(
-  taker: Taker,
-  typeFlag: string,
-  sizeBytes: number,
-): Promise<Extension> {
-  if (sizeBytes > extensionBytesMax) throw new Error("extended header is too large");
-  const content = Buffer.from(await taker.exactly(sizeBytes));
-  await taker.exactly(padding(sizeBytes).length);
-  if (typeFlag !== "x") {
-    return { [typeFlag === "L" ? "path" : "linkpath"]: textIn(content, 0, sizeBytes) };
-  }
-  const found: Record<string, string> = {};
-  for (let at = 0; at < content.length;) {
-    const length = Number.parseInt(content.toString("latin1", at, at + 20), 10);
-    if (!(length > 0)) throw new Error("invalid extended header");
-    const [key = "", ...value] = content.toString("utf8", at, at + length - 1).split("=");
-    found[key.slice(key.indexOf(" ") + 1)] = value.join("=");
-    at += length;
-  }
-  const { path, linkpath, size } = found;
-  return {
-    ...(path === undefined ? {} : { path }),
-    ...(linkpath === undefined ? {} : { linkpath }),
-    ...(size === undefined ? {} : { size }),
-  };
-}
-
-function contentOf(taker: Taker, sizeBytes: number) {
-  let left = sizeBytes;
-  async function* chunks(): AsyncGenerator<Uint8Array> {
-    while (left > 0) {
-      const chunk = await taker.upTo(left);
-      left -= chunk.length;
-      yield chunk;
-    }
-  }
-  return {
-    chunks: { [Symbol.asyncIterator]: chunks },
-    async skip() {
-      while (left > 0) left -= (await taker.upTo(left)).length;
+    async read(header: Buffer, typeFlag: string): Promise<void> {
+      const content = await readSmall(taker, header, limits.tarMetadataBytesMax - heldBytes);
+      heldBytes += content.length;
+      const records: readonly PaxRecord[] = "LK".includes(typeFlag)
+        ? [[typeFlag === "L" ? "path" : "linkpath", textIn(content, 0, content.length)]]
+        : paxRecords(content);
+      if (typeFlag === "g") global = [...new Map([...global, ...records])];
+      else local = local.concat(records);
+      if (global.length > limits.tarGlobalFieldsMax) throw invalidArchive("too many global fields");
+    },
+    take(): readonly PaxRecord[] {
+      const records = global.concat(local);
+      local = [];
+      heldBytes = 0;
+      return records;
     },
   };
 }
 
-function textIn(bytes: Buffer, start: number, length: number): string {
-  const field = bytes.subarray(start, start + length);
-  const end = field.indexOf(0);
-  return field.toString("utf8", 0, end === -1 ? length : end);
+async function readSmall(taker: Taker, header: Buffer, bytesMax: number): Promise<Buffer> {
+  const sizeBytes = numberIn(header, 124, 12);
+  if (sizeBytes > bytesMax) throw invalidArchive("extended header is too large");
+  const content = Buffer.from(await taker.exactly(sizeBytes));
+  await taker.exactly(padding(sizeBytes).length);
+  return content;
 }
 
-function octalIn(header: Buffer, start: number, length: number): number {
-  const text = textIn(header, start, length).trim();
-  return text === "" ? 0 : Number.parseInt(text, 8);
+async function* readEntry(
+  taker: Taker,
+  header: Buffer,
+  typeFlag: string,
+  records: readonly PaxRecord[],
+): AsyncGenerator<TarEntry> {
+  // In pax, an empty value cancels an earlier one.
+  const fields = new Map([...new Map(records)].filter(([, value]) => value !== ""));
+  const name = fields.get("GNU.sparse.name") ?? fields.get("path") ?? nameIn(header);
+  const { storedBytes, layout } = await readLayout(taker, header, typeFlag, records).catch(
+    (error: unknown) => {
+      throw inEntry(name, error);
+    },
+  );
+  const content = contentOf(taker, layout ?? plainLayout(storedBytes));
+  const target = fields.get("linkpath") ?? textIn(header, 157, 100);
+  if (!"07S".includes(typeFlag)) yield otherEntry(typeFlag, name, target);
+  else if (layout === undefined) {
+    yield { kind: "unknown", name, what: "a sparse or multi-volume file in an unsupported format" };
+  } else if (name.endsWith("/") && storedBytes === 0) yield { kind: "directory", name };
+  else {
+    const isExecutable = (numberIn(header, 100, 8) & 0o100) !== 0;
+    yield { kind: "file", name, isExecutable, sizeBytes: layout.sizeBytes, pieces: content.pieces };
+  }
+  await content.skip();
+  await taker.exactly(padding(storedBytes).length);
 }
 
-/** GNU tar stores sizes above 8 GiB in binary, with the highest bit set. */
-function sizeIn(header: Buffer): number {
-  return (header[124] ?? 0) < 0x80 ? octalIn(header, 124, 12) : header.readUIntBE(130, 6);
+function inEntry(name: string, error: unknown): unknown {
+  if (!(error instanceof BlanketError) || error.code !== "UPLOAD_INVALID") return error;
+  const path = shownName(name).slice(0, limits.omissionCharsMax);
+  return new BlanketError(error.code, `cannot read ${path}: ${error.message}`, { path }, error);
+}
+
+/** The layout is undefined if the stored bytes are not the file and cannot be turned into it. */
+async function readLayout(
+  taker: Taker,
+  header: Buffer,
+  typeFlag: string,
+  records: readonly PaxRecord[],
+): Promise<{ readonly storedBytes: number; readonly layout: Layout | undefined }> {
+  if (emptyTypes.includes(typeFlag)) return { storedBytes: 0, layout: plainLayout(0) };
+  const size = new Map(records).get("size") ?? "";
+  const storedBytes = size === "" ? numberIn(header, 124, 12) : decimal(size);
+  const has = (keys: RegExp) => records.some(([key]) => keys.test(key));
+  let layout: Layout | undefined = plainLayout(storedBytes);
+  if (typeFlag === "S") layout = await oldGnuLayout(taker, header, storedBytes);
+  else if (has(/^(?:GNU\.volume|SCHILY|SUN)\./)) layout = undefined;
+  else if (has(/^GNU\.sparse\./)) layout = await paxLayout(taker, records, storedBytes);
+  return { storedBytes, layout };
+}
+
+function plainLayout(sizeBytes: number): Layout {
+  return { sizeBytes, map: [0, sizeBytes], dataBytes: sizeBytes };
+}
+
+function nameIn(header: Buffer): string {
+  const isUstar = textIn(header, 257, 6) === "ustar";
+  const prefix = isUstar ? textIn(header, 345, 155) : "";
+  const name = textIn(header, 0, 100);
+  return prefix === "" ? name : `${prefix}/${name}`;
+}
+
+function otherEntry(typeFlag: string, name: string, target: string): TarEntry {
+  switch (typeFlag) {
+    case "1":
+      return { kind: "hard-link", name, target };
+    case "2":
+      return { kind: "link", name, target };
+    case "3":
+    case "4":
+      return { kind: "special", name, what: "a device" };
+    case "6":
+      return { kind: "special", name, what: "a named pipe" };
+    // `D` is a directory in a GNU incremental archive. Its content only lists its names.
+    case "5":
+    case "D":
+      return { kind: "directory", name };
+    default:
+      return { kind: "unknown", name, what: `an entry of type ${JSON.stringify(typeFlag)}` };
+  }
+}
+
+function contentOf(taker: Taker, { map, dataBytes }: Layout) {
+  let unread = dataBytes;
+  async function* pieces() {
+    for (let at = 0; at < map.length; at += 2) {
+      const start = map[at] ?? 0;
+      const end = start + (map[at + 1] ?? 0);
+      for (let offset = start; offset < end;) {
+        const bytes = await taker.upTo(end - offset);
+        unread -= bytes.length;
+        yield { offset, bytes };
+        offset += bytes.length;
+      }
+    }
+  }
+  return {
+    pieces: pieces(),
+    async skip() {
+      while (unread > 0) unread -= (await taker.upTo(unread)).length;
+    },
+  };
+}
+
+/**
+ * Reads to the end of the stream, which verifies the gzip checksum. Only zeros and the list of
+ * omissions may follow the end-of-archive marker; anything else would be dropped unnoticed.
+ */
+async function* readTrailer(taker: Taker): AsyncGenerator<TarEntry> {
+  while (await taker.skipZeros()) {
+    const header = Buffer.from(await taker.exactly(blockBytes));
+    const name = nameIn(header);
+    const content =
+      name === omissionsFile ? await readSmall(taker, header, limits.tarMetadataBytesMax) : "";
+    const omissions = parseOmissions(content.toString());
+    if (omissions === undefined) {
+      throw inEntry(name, invalidArchive("data follows the end-of-archive marker"));
+    }
+    yield { kind: "omissions", omissions };
+  }
 }

@@ -1,10 +1,12 @@
+import { invalidArchive } from "./tar-fields.ts";
+
 /** Reads a byte stream in pieces. `exactly` and `upTo` throw if the stream ends early. */
 export interface Taker {
   exactly(bytes: number): Promise<Uint8Array>;
   /** Returns between 1 and `bytesMax` bytes. */
   upTo(bytesMax: number): Promise<Uint8Array>;
-  /** Drains the stream, so that a checksum over all of it is verified. */
-  rest(): Promise<void>;
+  /** Skips to the next byte that is not zero. Returns false if the stream ends first. */
+  skipZeros(): Promise<boolean>;
   close(): Promise<void>;
 }
 
@@ -15,7 +17,7 @@ export function createTaker(source: AsyncIterable<Uint8Array>): Taker {
   async function upTo(bytesMax: number): Promise<Uint8Array> {
     while (there.length === 0) {
       const next = await iterator.next();
-      if (next.done === true) throw new Error("unexpected end of file");
+      if (next.done === true) throw invalidArchive("unexpected end of file");
       there = next.value;
     }
     const taken = there.subarray(0, bytesMax);
@@ -34,8 +36,15 @@ export function createTaker(source: AsyncIterable<Uint8Array>): Taker {
       }
       return parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
     },
-    async rest() {
-      for (let next = await iterator.next(); next.done !== true;) next = await iterator.next();
+    async skipZeros() {
+      for (;;) {
+        const at = there.findIndex((byte) => byte !== 0);
+        there = there.subarray(at === -1 ? there.length : at);
+        if (at !== -1) return true;
+        const next = await iterator.next();
+        if (next.done === true) return false;
+        there = next.value;
+      }
     },
     async close() {
       await iterator.return?.();

@@ -1,13 +1,16 @@
+import { isUtf8 } from "node:buffer";
+
 import type { ArchiveEntry } from "./entry.ts";
+import { bytesOf } from "./name-bytes.ts";
 
 /** Everything in a tar is a multiple of this. */
 export const blockBytes = 512;
 
-/** What the first form of the format has room for; more goes into an extended header. */
+/** The limits of a ustar header. Larger values go into an extended header. */
 const nameBytesMax = 100;
 const sizeBytesMax = 0o77777777777;
 
-/** The same for everything, so that equal files make equal archives; 1980 is no tool's "never". */
+/** Fixed, so that equal files make equal archives. Some tools treat 0 as missing, so it is 1980. */
 const modifiedAtSeconds = 315_532_800;
 
 const typeFlags = { file: "0", link: "2", directory: "5" } as const;
@@ -21,34 +24,49 @@ interface Fields {
 }
 
 /**
- * What comes before an entry's content.
+ * The header blocks that precede an entry's content.
  * @see https://pubs.opengroup.org/onlinepubs/9799919799/utilities/pax.html "ustar" and "pax"
  */
 export function tarHeader(entry: ArchiveEntry): Uint8Array {
-  const name = Buffer.from(entry.kind === "directory" ? `${entry.path}/` : entry.path);
-  const linkName = Buffer.from(entry.kind === "link" ? entry.target : "");
+  const name = bytesOf(entry.kind === "directory" ? `${entry.path}/` : entry.path);
+  const linkName = bytesOf(entry.kind === "link" ? entry.target : "");
   const sizeBytes = entry.kind === "file" ? entry.sizeBytes : 0;
   const isPlainFile = entry.kind === "file" && !entry.isExecutable;
   const fields = { name, linkName, sizeBytes, typeFlag: typeFlags[entry.kind] };
   const header = block({ ...fields, mode: isPlainFile ? 0o644 : 0o755 });
   const extended = Buffer.concat([
-    ...(name.length > nameBytesMax ? [extendedRecord("path", name)] : []),
-    ...(linkName.length > nameBytesMax ? [extendedRecord("linkpath", linkName)] : []),
+    ...(isLong(name) && isUtf8(name) ? [extendedRecord("path", name)] : []),
+    ...(isLong(linkName) && isUtf8(linkName) ? [extendedRecord("linkpath", linkName)] : []),
     ...(sizeBytes > sizeBytesMax ? [extendedRecord("size", Buffer.from(String(sizeBytes)))] : []),
   ]);
-  return extended.length === 0 ? header : Buffer.concat([extendedHeader(extended), header]);
+  return Buffer.concat([
+    ...gnuLongName("L", name),
+    ...gnuLongName("K", linkName),
+    ...(extended.length === 0 ? [] : [extendedHeader("x", extended)]),
+    header,
+  ]);
 }
 
-/** Zeros after a content of this size. */
+function isLong(name: Uint8Array): boolean {
+  return name.length > nameBytesMax;
+}
+
+/** Pax names must be UTF-8. Other long names use GNU's header, which bsdtar reads as well. */
+function gnuLongName(typeFlag: "L" | "K", name: Uint8Array): readonly Uint8Array[] {
+  if (!isLong(name) || isUtf8(name)) return [];
+  return [extendedHeader(typeFlag, Buffer.concat([name, Buffer.alloc(1)]))];
+}
+
+/** The zeros that fill the last block of an entry. */
 export function padding(sizeBytes: number): Uint8Array {
   return new Uint8Array((blockBytes - (sizeBytes % blockBytes)) % blockBytes);
 }
 
-function extendedHeader(content: Uint8Array): Uint8Array {
-  const name = Buffer.from("PaxHeader");
+function extendedHeader(typeFlag: string, content: Uint8Array): Uint8Array {
+  const name = Buffer.from(typeFlag === "x" ? "PaxHeader" : "././@LongLink");
   const linkName = Buffer.alloc(0);
   const sizeBytes = content.length;
-  const header = block({ name, linkName, sizeBytes, typeFlag: "x", mode: 0o644 });
+  const header = block({ name, linkName, sizeBytes, typeFlag, mode: 0o644 });
   return Buffer.concat([header, content, padding(content.length)]);
 }
 
@@ -70,7 +88,7 @@ function block({ name, mode, sizeBytes, typeFlag, linkName }: Fields): Uint8Arra
   header.write(octal(0, 7), 116);
   header.write(octal(Math.min(sizeBytes, sizeBytesMax), 11), 124);
   header.write(octal(modifiedAtSeconds, 11), 136);
-  // The checksum is taken with spaces in its own place.
+  // The checksum is computed with its own field set to spaces.
   header.write(" ".repeat(8), 148);
   header.write(typeFlag, 156);
   header.set(linkName.subarray(0, nameBytesMax), 157);

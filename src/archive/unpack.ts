@@ -1,127 +1,145 @@
-import { mkdir, open, symlink, type FileHandle } from "node:fs/promises";
-import { dirname, join, posix, resolve } from "node:path";
-import { pipeline, Readable } from "node:stream";
-import { createGunzip } from "node:zlib";
+import { link, lstat, mkdir, open, symlink, type FileHandle } from "node:fs/promises";
+import { join, posix, resolve } from "node:path";
 
 import { BlanketError } from "../core/errors.ts";
+import { shownName } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
-import { innerLinkTarget } from "./inner-link.ts";
-import { readTar, type TarEntry } from "./read-tar.ts";
+import { innerLinkTarget, outerLink } from "./inner-link.ts";
+import { bytesOf } from "./name-bytes.ts";
+import { createOmissionList, type Omission, type Omissions } from "./omissions.ts";
+import { readTarball, type TarEntry, type TarFile } from "./read-tar.ts";
 
 export interface Unpacked {
   readonly files: number;
   readonly bytes: number;
-  /** Skipped entries: paths that escape the directory, special files and duplicates. */
+  /** The number of omissions. */
   readonly leftOut: number;
+  /** Entries that could not be unpacked, and those that the packer says it left out. */
+  readonly omissions?: Omissions;
 }
 
 interface State {
   /** Absolute. */
   readonly directory: string;
-  /** Links are created last, so that nothing is ever written through one. */
+  /** Links and their targets. They are created last, so that nothing is written through one. */
   readonly links: Map<string, string>;
   files: number;
   bytes: number;
-  leftOut: number;
 }
+
+/** Why an entry was not unpacked, or undefined if it was. */
+type Problem = Omit<Omission, "path"> | undefined;
 
 /**
  * Unpacks a tar.gz into a new or empty directory that has no other writer. For any input, nothing
  * is created outside the directory, no link points outside it, and no file gets special permission
  * bits. An error leaves the files unpacked so far.
- * @throws UPLOAD_INVALID if the archive is truncated or invalid
+ * @throws UPLOAD_INVALID if the archive is truncated or invalid, or with `isStrict` if any entry
+ * cannot be unpacked
  */
 export async function unpackArchive(
   archive: AsyncIterable<Uint8Array>,
   directory: string,
+  { isStrict = false }: { readonly isStrict?: boolean } = {},
 ): Promise<Unpacked> {
-  const state: State = {
-    directory: resolve(directory),
-    links: new Map(),
-    files: 0,
-    bytes: 0,
-    leftOut: 0,
-  };
+  const state: State = { directory: resolve(directory), links: new Map(), files: 0, bytes: 0 };
+  const omitted = createOmissionList();
+
+  async function attempt(path: string, placed: Promise<Problem>): Promise<void> {
+    const problem = await placed.catch(problemOf);
+    if (problem === undefined) return;
+    if (isStrict) throw refused(path, problem.reason);
+    omitted.add({ path, ...problem });
+  }
+
   await mkdir(directory, { recursive: true });
-  for await (const entry of entriesOf(archive)) {
-    if (!(await unlessInTheWay(place(state, entry)))) state.leftOut += 1;
+  for await (const entry of readTarball(archive)) {
+    if (entry.kind === "omissions") omitted.addAll(entry.omissions);
+    else await attempt(entry.name, place(state, entry));
   }
-  for (const [path, target] of state.links) {
-    if (!(await unlessInTheWay(makeLink(state, path, target)))) state.leftOut += 1;
-  }
-  const { files, bytes, leftOut } = state;
-  return { files, bytes, leftOut };
+  for (const [path, target] of state.links) await attempt(path, makeLink(state, path, target));
+  const { files, bytes } = state;
+  const omissions = omitted.result();
+  return { files, bytes, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
 }
 
-async function* entriesOf(archive: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry> {
-  const unzipped = createGunzip();
-  // Errors reach the reader through `unzipped`.
-  pipeline(Readable.from(archive, { objectMode: false }), unzipped, () => undefined);
-  try {
-    yield* readTar(unzipped as AsyncIterable<Uint8Array>);
-  } catch (error) {
-    throw damageOf(error) ?? error;
-  }
+function refused(name: string, reason: string): BlanketError {
+  const path = shownName(name).slice(0, limits.omissionCharsMax);
+  return new BlanketError(
+    "UPLOAD_INVALID",
+    `cannot unpack ${path}: ${shownName(reason)}; pack the archive again without it.`,
+    { path },
+  );
 }
 
-/** Recognizes tar and zlib errors. An error with any other code comes from the source stream. */
-function damageOf(error: unknown): BlanketError | undefined {
-  if (!(error instanceof Error)) return undefined;
-  if ("code" in error && !String(error.code).startsWith("Z_")) return undefined;
-  const sentence = `the archive is truncated or is not a valid tar.gz file (${error.message}); send it again.`;
-  return new BlanketError("UPLOAD_INVALID", sentence, {}, error);
+function loss(reason: string): Problem {
+  return { reason, isLoss: true };
 }
 
-/** Returns false if the entry is skipped. */
-async function place(state: State, entry: TarEntry): Promise<boolean> {
+const conflict = loss("another entry has the same name, or the name of one of its directories");
+
+/** If two entries conflict, such as a file and a directory with one name, the first one wins. */
+function problemOf(error: unknown): Problem {
+  const code = error instanceof Error && "code" in error ? error.code : undefined;
+  if (code === "EEXIST" || code === "ENOTDIR" || code === "EISDIR") return conflict;
+  if (code === "ENAMETOOLONG") return loss("the name is too long for this file system");
+  throw error;
+}
+
+async function place(
+  state: State,
+  entry: Exclude<TarEntry, { kind: "omissions" }>,
+): Promise<Problem> {
   const path = innerPath(entry.name);
-  if (path === undefined) return false;
+  if (path === undefined) return loss("the path leads outside the directory");
   switch (entry.kind) {
     case "directory":
-      await mkdir(join(state.directory, path), { recursive: true });
-      return true;
+      await mkdir(placeOf(state, path), { recursive: true });
+      return undefined;
     case "file":
-      await writeFile(state, path, entry);
-      return true;
-    case "link": {
-      const target = innerLinkTarget(state.directory, path, entry.target);
-      if (target === undefined || state.links.size >= limits.archiveLinksMax) return false;
-      state.links.set(path, target);
-      return true;
-    }
-    case "other":
-      return false;
+      return writeFile(state, path, entry);
+    case "link":
+      return deferLink(state, path, entry.target);
+    case "hard-link":
+      return makeHardLink(state, path, entry.target);
+    case "special":
+      return { reason: `it is ${entry.what}`, isLoss: false };
+    case "unknown":
+      return loss(`it is ${entry.what}, which Blanket cannot read`);
   }
 }
 
-/** Normalizes an entry name. Returns undefined if it is invalid or escapes the directory. */
+/** Normalizes an entry name. Returns undefined if it escapes the directory. */
 function innerPath(name: string): string | undefined {
-  if (name.startsWith("/") || name.includes("\0")) return undefined;
+  if (name.startsWith("/")) return undefined;
   const parts = name.split("/").filter((part) => part !== "" && part !== ".");
   return parts.includes("..") ? undefined : parts.join("/");
 }
 
-async function writeFile(
-  state: State,
-  path: string,
-  { content, isExecutable }: TarEntry,
-): Promise<void> {
-  const target = join(state.directory, path);
-  await mkdir(dirname(target), { recursive: true });
-  const handle = await open(target, "wx", isExecutable ? 0o777 : 0o666);
+function placeOf({ directory }: State, path: string): Buffer {
+  return bytesOf(join(directory, path));
+}
+
+/** Creates the directories above `path`, and returns its place on disk. */
+async function prepare(state: State, path: string): Promise<Buffer> {
+  await mkdir(placeOf(state, posix.dirname(path)), { recursive: true });
+  return placeOf(state, path);
+}
+
+async function writeFile(state: State, path: string, file: TarFile): Promise<Problem> {
+  const handle = await open(await prepare(state, path), "wx", file.isExecutable ? 0o777 : 0o666);
   try {
-    let sizeBytes = 0;
-    for await (const chunk of content) {
+    for await (const { offset, bytes } of file.pieces) {
       // Skip all-zero chunks, so that sparse files stay sparse.
-      if (!isZero(chunk)) await writeAt(handle, chunk, sizeBytes);
-      sizeBytes += chunk.length;
+      if (!isZero(bytes)) await writeAt(handle, bytes, offset);
     }
-    await handle.truncate(sizeBytes);
-    state.bytes += sizeBytes;
-    state.files += 1;
+    await handle.truncate(file.sizeBytes);
   } finally {
     await handle.close();
   }
+  state.bytes += file.sizeBytes;
+  state.files += 1;
+  return undefined;
 }
 
 const zeros = Buffer.alloc(64 * 1024);
@@ -137,24 +155,42 @@ async function writeAt(handle: FileHandle, chunk: Uint8Array, position: number):
   }
 }
 
-/** Refuses a link below another link, because its target could then resolve outside. */
-async function makeLink(state: State, path: string, target: string): Promise<boolean> {
-  const { directory, links } = state;
-  for (let above = posix.dirname(path); above !== "."; above = posix.dirname(above)) {
-    if (links.has(above)) return false;
-  }
-  await mkdir(dirname(join(directory, path)), { recursive: true });
-  await symlink(target, join(directory, path));
-  return true;
+/** No symbolic link exists on disk yet, so the source cannot resolve to a file outside. */
+async function makeHardLink(state: State, path: string, target: string): Promise<Problem> {
+  const missing = loss(`it is a hard link to ${target}, which is not a file in the archive`);
+  const source = innerPath(target);
+  if (source === undefined) return missing;
+  const linkTarget = state.links.get(source);
+  const found = await lstat(placeOf(state, source)).catch(() => undefined);
+  if (linkTarget === undefined && found?.isFile() !== true) return missing;
+  // GNU tar stores a file that was named twice as a link to itself.
+  if (source === path) return undefined;
+  if (linkTarget !== undefined) return deferLink(state, path, linkTarget);
+  await link(placeOf(state, source), await prepare(state, path));
+  state.bytes += found?.size ?? 0;
+  state.files += 1;
+  return undefined;
 }
 
-/** If two entries conflict, such as a file and a directory with one name, the first one wins. */
-async function unlessInTheWay(made: Promise<boolean>): Promise<boolean> {
-  try {
-    return await made;
-  } catch (error) {
-    const code = error instanceof Error && "code" in error ? error.code : undefined;
-    if (code === "EEXIST" || code === "ENOTDIR" || code === "EISDIR") return false;
-    throw error;
+function deferLink({ links }: State, path: string, target: string): Problem {
+  if (links.has(path)) return conflict;
+  if (Math.max(path.length, target.length) > limits.archiveLinkCharsMax) {
+    return loss("the link's name or target is too long");
   }
+  if (links.size >= limits.archiveLinksMax) {
+    return loss(`the archive has more than ${limits.archiveLinksMax} symbolic links`);
+  }
+  links.set(path, target);
+  return undefined;
+}
+
+/** Refuses a link below another link, because its target could then resolve outside. */
+async function makeLink(state: State, path: string, given: string): Promise<Problem> {
+  const target = innerLinkTarget(state.directory, path, given);
+  if (target === undefined) return outerLink(given);
+  for (let above = posix.dirname(path); above !== "."; above = posix.dirname(above)) {
+    if (state.links.has(above)) return conflict;
+  }
+  await symlink(bytesOf(target), await prepare(state, path));
+  return undefined;
 }

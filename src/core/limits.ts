@@ -26,6 +26,18 @@ export const limits = {
   archiveNamesMax: 1_000_000,
   /** Symbolic links in one tarball. They stay in memory until its files are extracted. */
   archiveLinksMax: 100_000,
+  /** The name or target of such a link. Linux's PATH_MAX allows no more. */
+  archiveLinkCharsMax: 4096,
+  /** Extended headers of one tar entry, or a tarball's list of omissions. Both are read whole. */
+  tarMetadataBytesMax: 32 * 1024 * 1024,
+  /** Fields of a tarball's global headers that affect unpacking. Real ones have none. */
+  tarGlobalFieldsMax: 16,
+  /** Runs of data in one sparse file of a tarball. The map is in memory while it is unpacked. */
+  sparseRunsMax: 1_000_000,
+  /** Omitted files that one tarball names; the rest are only counted. */
+  omissionsNamedMax: 1000,
+  /** The path or reason of one omission, so that the whole list fits in `tarMetadataBytesMax`. */
+  omissionCharsMax: 1024,
   /** How long a tarball download may be delayed to measure its size. */
   archiveMeasureMsMax: 1_000,
   /** Unfinished tasks on this node. Further submissions get 429. */

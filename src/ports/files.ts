@@ -91,8 +91,9 @@ export interface Files {
   /** Deletes each blob for which `isNeeded` returns false. */
   pruneBlobs(isNeeded: (sha256: string) => boolean): Promise<void>;
   /**
-   * Opens `path` in the task's directory; undefined if it is missing or unreadable. Never follows a
-   * symbolic link out of the directory.
+   * Opens `path` in the task's directory; undefined if it is missing. Never follows a symbolic link
+   * out of the directory. See `core/file-name.ts` for names that are not UTF-8.
+   * @throws FILE_UNKNOWN if it is unreadable
    */
   open(id: TaskId, path: string, attempt?: number): Promise<ResultNode | undefined>;
   /**
@@ -104,7 +105,7 @@ export interface Files {
   tarBytes(id: TaskId, attempt?: number): Promise<number | undefined>;
   /**
    * Extracts a tarball from any source into the directory that `prepare` has just created.
-   * @throws UPLOAD_INVALID if the data is not a valid tarball, STORE_UNAVAILABLE
+   * @throws UPLOAD_INVALID if the tarball is invalid or cannot be unpacked whole, STORE_UNAVAILABLE
    */
   unpack(id: TaskId, archive: AsyncIterable<Uint8Array>): Promise<void>;
   /** Size of a log file in bytes; 0 if it does not exist. */

@@ -41,7 +41,7 @@ export function createDiskFiles(
   }
 
   const noteOrder = createOrderNotes(clock, log);
-  const packing = createPacking(clock, directories);
+  const packing = createPacking({ clock, log }, directories);
 
   return {
     storeBlob: blobs.store,

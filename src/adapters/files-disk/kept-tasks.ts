@@ -20,9 +20,9 @@ export type KeptTasks = Pick<Files, "keep" | "kept" | "boundKept">;
 const zip = promisify(gzip);
 
 /**
- * Keeps tasks in `directory` much as an export has them: archives of their files, and one line each
- * in `<month>-<token>.jsonl.gz`. Whoever writes there has a token of its own, and takes a new one
- * after a failure, so that nothing ever stands behind a torn end.
+ * Stores tasks in `directory` like an export: tarballs of their files, and one line each in
+ * `<month>-<token>.jsonl.gz`. Each process has its own token and takes a new one after a failure,
+ * so that no line ever follows a torn write.
  */
 export function createKeptTasks(clock: Clock, directory: string, pack: Files["pack"]): KeptTasks {
   let token = newToken();
@@ -32,7 +32,7 @@ export function createKeptTasks(clock: Clock, directory: string, pack: Files["pa
     const { record, attempts } = task;
     for (const { attempt } of attempts) {
       const path = join(directory, keptArchiveOf(task, attempt));
-      // Of an earlier try to keep it: a part of its files may be deleted since.
+      // Keep the tarball of an earlier try, because some files may have been deleted since.
       if ((await changedMs(path)) > finishedAt(record)) continue;
       const packed = await pack(record.id, attempt);
       if (packed === undefined) continue;
@@ -56,7 +56,7 @@ export function createKeptTasks(clock: Clock, directory: string, pack: Files["pa
         await mkdir(directory, { recursive: true });
         await keepFiles(task);
         const line = await zip(`${JSON.stringify(task)}\n`);
-        // One at a time: the next one must not stand behind the torn end of this one.
+        // One at a time, so that no line follows a torn write.
         const listed = lastListed.then(() => list(line));
         lastListed = listed.catch(() => undefined);
         await listed;
@@ -71,7 +71,7 @@ export function createKeptTasks(clock: Clock, directory: string, pack: Files["pa
   };
 }
 
-/** The one that was written to last comes first. */
+/** Most recently modified first. */
 async function listsIn(directory: string): Promise<readonly string[]> {
   try {
     const names = (await readdir(directory)).filter((name) => name.endsWith(".jsonl.gz"));
@@ -85,7 +85,7 @@ async function listsIn(directory: string): Promise<readonly string[]> {
   }
 }
 
-/** None where the list had to make room meanwhile. */
+/** Yields nothing if the list has been deleted to free space. */
 async function* tasksIn(list: string): AsyncGenerator<ExportedTask> {
   try {
     for await (const line of readLinesOf(list)) yield JSON.parse(line) as ExportedTask;
@@ -94,7 +94,7 @@ async function* tasksIn(list: string): AsyncGenerator<ExportedTask> {
   }
 }
 
-/** 0 where there is nothing, or nothing any more. */
+/** 0 if the file does not exist. */
 async function changedMs(path: string): Promise<number> {
   try {
     return (await lstat(path)).mtimeMs;
@@ -108,7 +108,7 @@ function newToken(): string {
   return randomUUID().slice(0, 8);
 }
 
-/** Of what fails no part stays: the disk may be full. One that a crash left is written over. */
+/** Writes atomically. Removes the partial file on failure, because the disk may be full. */
 async function writeWhole(path: string, packed: AsyncIterable<Uint8Array>): Promise<void> {
   const part = `${path}.part`;
   try {

@@ -1,12 +1,15 @@
 import { constants, type BigIntStats, type Stats } from "node:fs";
-import { lstat, open, opendir, readlink, realpath, stat, type FileHandle } from "node:fs/promises";
+import { open, realpath, type FileHandle } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 
+import { nameOf } from "../../archive/name-bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { hasNul, shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
 import type { DirectoryEntry } from "../../core/task/results.ts";
 import type { ResultNode } from "../../ports/files.ts";
-import { diskFault, isAbsence } from "./fault.ts";
+import { diskFault, errnoOf, isAbsence } from "./fault.ts";
+import { asOwner, isWithin, linkTarget, lstatBelow, namesBelow, procPath } from "./owner-access.ts";
 
 const chunkBytes = 256 * 1024;
 /** Number of directory entries that are stat-ed concurrently. */
@@ -18,33 +21,48 @@ const openFlags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLO
  * Opens `path` under `directory`, following only links that stay inside it. The path is resolved
  * first and the opened file is checked again, because a task can replace any directory, including
  * its own, with a link at any time.
+ * @throws FILE_UNKNOWN if it exists but cannot be read
  */
 export async function openResult(directory: string, path: string): Promise<ResultNode | undefined> {
-  if (path.includes("\0") || path.startsWith("/") || path.split("/").includes(".."))
-    return undefined;
+  if (hasNul(path) || path.startsWith("/") || path.split("/").includes("..")) return undefined;
   try {
     const root = join(await realpath(dirname(directory)), basename(directory));
-    const target = await realpath(join(root, path));
+    const target = await resolved(root, join(root, path));
     if (!isWithin(root, target)) return undefined;
-    const handle = await open(target, openFlags);
+    const handle = await openBelow(root, target);
     try {
       return (await isStillWithin(root, handle)) ? await describe(root, target, handle) : undefined;
     } finally {
       await handle.close();
     }
   } catch (error) {
+    if (errnoOf(error) === "EACCES") throw denied(path, error);
     if (isAbsence(error)) return undefined;
     throw diskFault(error, directory);
   }
 }
 
-function isWithin(root: string, target: string): boolean {
-  return target === root || target.startsWith(`${root}/`);
+function denied(path: string, cause: unknown): BlanketError {
+  const shown = shownName(path) || ".";
+  return new BlanketError(
+    "FILE_UNKNOWN",
+    `the node's user has no permission to read ${shown}; change its owner or mode on the node.`,
+    { path: shown },
+    cause,
+  );
+}
+
+async function resolved(root: string, path: string): Promise<string> {
+  return nameOf(await asOwner(root, path, (bytes) => realpath(bytes, "buffer")));
+}
+
+function openBelow(root: string, path: string): Promise<FileHandle> {
+  return asOwner(root, path, (bytes) => open(bytes, openFlags));
 }
 
 /** Without /proc, the check made before opening has to suffice. */
 async function isStillWithin(root: string, handle: FileHandle): Promise<boolean> {
-  const target = await readlink(`/proc/self/fd/${handle.fd}`).catch(() => undefined);
+  const target = await linkTarget(procPath(handle)).catch(() => undefined);
   return target === undefined || isWithin(root, target);
 }
 
@@ -77,7 +95,7 @@ async function* readFrom(
   start: number,
   end: number,
 ): AsyncGenerator<Uint8Array> {
-  const handle = await open(target, openFlags).catch((error: unknown) => {
+  const handle = await openBelow(root, target).catch((error: unknown) => {
     throw changed(target, error);
   });
   try {
@@ -101,8 +119,8 @@ async function* readFrom(
 function changed(path: string, cause?: unknown): BlanketError {
   return new BlanketError(
     "FILE_UNKNOWN",
-    `${path} changed while it was being read; request it again.`,
-    { path },
+    `${shownName(path)} changed while it was being read; request it again.`,
+    { path: shownName(path) },
     cause,
   );
 }
@@ -110,7 +128,7 @@ function changed(path: string, cause?: unknown): BlanketError {
 async function listing(root: string, directory: string): Promise<ResultNode> {
   const names: string[] = [];
   let isCut = false;
-  for await (const { name } of await opendir(directory)) {
+  for await (const name of namesBelow(root, directory)) {
     isCut = names.length >= limits.resultEntriesMax;
     if (isCut) break;
     names.push(name);
@@ -133,7 +151,7 @@ async function entryAt(
 ): Promise<DirectoryEntry | undefined> {
   const path = join(directory, name);
   try {
-    const own = await lstat(path);
+    const own = await lstatBelow(root, path);
     const found = own.isSymbolicLink() ? await behindLink(root, path) : own;
     const kind = kindOf(found);
     if (found === undefined || kind === undefined) return undefined;
@@ -146,8 +164,8 @@ async function entryAt(
 }
 
 async function behindLink(root: string, path: string): Promise<Stats | undefined> {
-  const target = await realpath(path);
-  return isWithin(root, target) ? await stat(target) : undefined;
+  const target = await resolved(root, path);
+  return isWithin(root, target) ? await lstatBelow(root, target) : undefined;
 }
 
 function kindOf(found: Stats | undefined): DirectoryEntry["kind"] | undefined {

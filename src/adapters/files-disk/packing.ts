@@ -1,16 +1,18 @@
 import { lstat } from "node:fs/promises";
 
+import { createOmissionList, type Omissions } from "../../archive/omissions.ts";
 import { limits } from "../../core/limits.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Files } from "../../ports/files.ts";
+import type { Log } from "../../ports/log.ts";
 import { archiveEntries } from "./archive-entries.ts";
 import { diskFault, isAbsence } from "./fault.ts";
 import { tarBytesOf } from "./tar-bytes.ts";
 import type { TaskDirectories } from "./task-directories.ts";
 
-/** Makes archives of tasks' directories, and directories of archives; both are seldom needed. */
+/** Packs and unpacks task directories. Both are rare, so their code is loaded on first use. */
 export function createPacking(
-  clock: Clock,
+  { clock, log }: { readonly clock: Clock; readonly log: Log },
   directories: TaskDirectories,
 ): Pick<Files, "pack" | "tarBytes" | "unpack"> {
   return {
@@ -18,25 +20,39 @@ export function createPacking(
       const path = directories.pathOf(id, attempt);
       if (!(await isDirectory(path))) return undefined;
       const { packArchive } = await import("../../archive/pack.ts");
-      return packArchive(archiveEntries(path));
+      const omitted = createOmissionList();
+      return packArchive(archiveEntries(path, omitted.add), () =>
+        logged(log, id, omitted.result()),
+      );
     },
     async tarBytes(id, attempt) {
       const until = clock.monotonic() + limits.archiveMeasureMsMax;
       const isLate = () => clock.monotonic() >= until;
-      // Why something can't be read is told where it is packed.
+      // Packing reports read errors.
       return tarBytesOf(directories.pathOf(id, attempt), isLate).catch(() => undefined);
     },
     async unpack(id, archive) {
       const { unpackArchive } = await import("../../archive/unpack.ts");
       const path = directories.pathOf(id);
       try {
-        await unpackArchive(archive, path);
+        await unpackArchive(archive, path, { isStrict: true });
       } catch (error) {
         throw diskFault(error, path);
       }
     },
   };
 }
+
+/** A tarball for the node's own archive has no client that could report its omissions. */
+function logged(log: Log, task: string, omissions: Omissions | undefined): Omissions | undefined {
+  if (omissions === undefined) return undefined;
+  const { count, lost, named } = omissions;
+  const paths = named.slice(0, pathsLoggedMax).map(({ path }) => path);
+  log[lost > 0 ? "warn" : "info"]("left files out of a tarball", { task, count, lost, paths });
+  return omissions;
+}
+
+const pathsLoggedMax = 20;
 
 async function isDirectory(path: string): Promise<boolean> {
   try {

@@ -1,20 +1,19 @@
 import { randomUUID } from "node:crypto";
 import { chmod, lstat, readdir, rename, rm } from "node:fs/promises";
-import { join } from "node:path";
 
 import { BlanketError } from "../../core/errors.ts";
 import { diskFault, errnoOf } from "./fault.ts";
 
 /**
- * Deletes a directory with all that is below it, or a file, or nothing. Directories that a task
- * left read-only (as Go's module cache is) are made writable first where they are in the way.
+ * Deletes a file or a directory tree, if it exists. If permission is denied, it first makes the
+ * directories writable, because tasks leave read-only ones, such as Go's module cache.
  */
 export async function removeTree(path: string): Promise<void> {
   try {
     await removeOnce(path);
   } catch (error) {
     if (errnoOf(error) !== "EACCES") throw diskFault(error, path);
-    await unlock(path);
+    await unlock(Buffer.from(path));
     await removeOnce(path).catch((second: unknown) => {
       throw diskFault(second, path);
     });
@@ -22,8 +21,8 @@ export async function removeTree(path: string): Promise<void> {
 }
 
 /**
- * Deletes a task's directory, or moves it aside where files of another user are in it, as those of
- * a container: another task may need the place. Returns where it is then.
+ * Deletes a task's directory, or moves it aside if it contains another user's files, such as a
+ * container's, because another task may need the path. Returns the new path if it was moved.
  */
 export async function removeOrMove(path: string): Promise<string | undefined> {
   try {
@@ -40,18 +39,20 @@ export async function removeOrMove(path: string): Promise<string | undefined> {
   }
 }
 
-/** A task's last process may still write there: such a directory is tried a few times. */
+/** Retries, because a task's last process may still be writing there. */
 function removeOnce(path: string): Promise<void> {
   return rm(path, { recursive: true, force: true, maxRetries: 3, retryDelay: 50 });
 }
 
-async function unlock(path: string): Promise<void> {
+async function unlock(path: Buffer): Promise<void> {
   const found = await lstat(path).catch(() => undefined);
   if (found === undefined || !found.isDirectory()) return;
   try {
     await chmod(path, 0o700);
-    for (const name of await readdir(path)) await unlock(join(path, name));
+    for (const name of await readdir(path, "buffer")) {
+      await unlock(Buffer.concat([path, Buffer.from("/"), name]));
+    }
   } catch {
-    // What stays locked is told by the second removal, with its own error.
+    // The second removal reports anything that is still locked.
   }
 }

@@ -1,21 +1,25 @@
-import { lstat, readdir } from "node:fs/promises";
 import { join } from "node:path";
 
+import { shownName } from "../../core/file-name.ts";
 import { diskFault, isAbsence } from "./fault.ts";
+import { lstatBelow, namesBelow } from "./owner-access.ts";
 
-/** The unit of `blocks`, whatever the file system's own is. */
+/** The unit of `Stats.blocks` on every file system. */
 export const blockBytes = 512;
 
-/** Bytes that a path takes on the disk with all that is below it; 0 for what can't be seen. */
-export async function usedBelow(path: string): Promise<number> {
+/** Disk usage of a path and everything below it. Unreadable parts count as 0. */
+export async function usedBelow(root: string, path = root): Promise<number> {
+  let bytes = 0;
   try {
-    const found = await lstat(path);
-    let bytes = found.blocks * blockBytes;
+    const found = await lstatBelow(root, path);
+    bytes += found.blocks * blockBytes;
     if (!found.isDirectory()) return bytes;
-    for (const name of await readdir(path)) bytes += await usedBelow(join(path, name));
-    return bytes;
+    // Read all names first, so that a deep tree does not hold one descriptor per level.
+    const names: string[] = [];
+    for await (const name of namesBelow(root, path)) names.push(name);
+    for (const name of names) bytes += await usedBelow(root, join(path, name));
   } catch (error) {
-    if (isAbsence(error)) return 0;
-    throw diskFault(error, path);
+    if (!isAbsence(error)) throw diskFault(error, shownName(path));
   }
+  return bytes;
 }

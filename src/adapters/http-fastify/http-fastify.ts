@@ -22,7 +22,7 @@ import { serveExportImport } from "./routes/export-import.ts";
 import { serveExternalWorkers } from "./routes/external.ts";
 import { serveNodes } from "./routes/nodes.ts";
 import { serveOperations } from "./routes/operations.ts";
-import { serveOutput } from "./routes/output.ts";
+import { serveOutput, withRawBytes } from "./routes/output.ts";
 import { serveSubmit } from "./routes/submit.ts";
 import { serveTaskTypes } from "./routes/task-types.ts";
 import { serveTasks } from "./routes/tasks.ts";
@@ -132,6 +132,7 @@ async function build(
     return503OnClosing: false,
     routerOptions: { ignoreTrailingSlash: true, maxParamLength: paramLengthMax },
     ...(tls === undefined ? { http: serverOptions } : { serverFactory: tls.serve }),
+    rewriteUrl: ({ url = "/" }) => withRawBytes(url),
     clientErrorHandler: answerClientError,
     frameworkErrors: handleError,
   });

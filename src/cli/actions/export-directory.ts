@@ -8,7 +8,9 @@ import { archiveNameOf } from "../../contract/rest/exported-task.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { ExportedTask } from "../../core/task/exported-task.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
+import { shortId } from "../present/short-id.ts";
 import { createProgress } from "../terminal/progress.ts";
+import { lossText, sayOmissions, watchOmissions } from "./omissions.ts";
 import { makeEmptyDirectory, saveFile } from "./save-archive.ts";
 import { reportTransferProgress } from "./transfer-progress.ts";
 
@@ -77,8 +79,13 @@ async function saveAttempts(
   for (const { attempt } of attempts) {
     const name = archiveNameOf(id, attempt === newest ? undefined : attempt);
     try {
-      await saveFile(async () => (await client.archive(id, attempt)).bytes, join(directory, name));
+      const watch = watchOmissions();
+      const ask = async () => watch.through((await client.archive(id, attempt)).bytes);
+      await saveFile(ask, join(directory, name));
       archives += 1;
+      const omissions = watch.result();
+      sayOmissions(attempt === newest ? shortId(id) : `${shortId(id)}@${attempt}`, omissions);
+      if (omissions !== undefined && omissions.lost > 0) reason ??= lossText(omissions);
     } catch (error) {
       if (!(error instanceof BlanketError)) throw error;
       // The task or its files were deleted after the listing. That is not an export failure.

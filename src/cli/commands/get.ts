@@ -2,6 +2,7 @@ import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
 import { withProgress } from "../actions/archive-progress.ts";
+import { reportOmissions, watchOmissions } from "../actions/omissions.ts";
 import { isArchiveName, saveDirectory, saveFile } from "../actions/save-archive.ts";
 import { asJson } from "../actions/submit.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
@@ -24,7 +25,7 @@ const getFlags = {
 export class Get extends Command {
   static override summary = "Download a task's files.";
   static override description =
-    "Downloads the task's directory, including its logs, from the node that has it. If the download fails, the partial files are removed.";
+    "Downloads the task's directory, including its logs, from the node that has it. If the download fails, the partial files are removed. Anything that is left out is named on stderr, and the exit code is 1 if that includes a file that the node cannot read.";
   static override examples = [
     "blanket get 0e4f",
     "blanket get last results/frogs",
@@ -47,17 +48,21 @@ export class Get extends Command {
     const { id } = await client.task(await resolveId(client, args.id));
     const place = args.dir ?? shortId(id);
     const ask = async () => withProgress(await client.archive(id, attempt), shortId(id));
+    const watch = watchOmissions();
     if (place === "-") {
-      for await (const chunk of await ask()) await print(chunk);
+      for await (const chunk of watch.through(await ask())) await print(chunk);
+      reportOmissions(shortId(id), watch.result());
     } else if (isArchiveName(place)) {
-      await untilStopped(client, () => saveFile(ask, place));
+      await untilStopped(client, () => saveFile(async () => watch.through(await ask()), place));
       await print(flags.json ? asJson({ id, place }) : `saved ${shortId(id)} to ${place}\n`);
+      reportOmissions(shortId(id), watch.result());
     } else {
       const saved = await untilStopped(client, () => saveDirectory(ask, place));
       const { files, bytes: size, leftOut } = saved;
       const rest = leftOut === 0 ? "" : `; ${countText(leftOut)} skipped`;
       const sentence = `saved ${shortId(id)} to ${place}: ${countText(files)} ${files === 1 ? "file" : "files"}, ${bytesText(size)}${rest}\n`;
       await print(flags.json ? asJson({ id, place, files, bytes: size, leftOut }) : sentence);
+      reportOmissions(shortId(id), saved.omissions);
     }
   }
 }

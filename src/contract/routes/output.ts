@@ -158,6 +158,12 @@ export const packResults = {
 const DirectoryListing = Type.Array(
   Type.Object({
     name: Type.String({ examples: ["report.pdf"] }),
+    encodedName: Type.Optional(
+      Type.String({
+        description: "The name as a URL path segment. Present only if the name is not UTF-8.",
+        examples: ["caf%E9.txt"],
+      }),
+    ),
     kind: Type.Enum(["file", "directory"]),
     sizeBytes: Type.Integer({ examples: [48_211] }),
     modifiedAt: Rfc3339,

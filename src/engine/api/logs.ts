@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { shownName } from "../../core/file-name.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { logRest, offsetInRest } from "../../core/log/rest.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -130,8 +131,8 @@ function noResult(id: TaskId, path: string): BlanketError {
   const message =
     path === ""
       ? `${id} has no results: it has not started yet, or its directory was removed.`
-      : `${id} has no file ${path}; \`/results/${id}/\` lists its files.`;
-  return new BlanketError("FILE_UNKNOWN", message, { id, path });
+      : `${id} has no file ${shownName(path)}; \`/results/${id}/\` lists its files.`;
+  return new BlanketError("FILE_UNKNOWN", message, { id, path: shownName(path) });
 }
 
 async function* withSlot(

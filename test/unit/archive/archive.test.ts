@@ -170,7 +170,7 @@ describe("a hostile archive", () => {
   ])("with %s has that left out", async (_what, entry) => {
     const directory = join(await tempDirectory(), "sub", "out");
     const unpacked = await unpackArchive(hostile(entry, evil("good")), directory);
-    expect(unpacked).toEqual({ files: 1, bytes: 4, leftOut: 1 });
+    expect(unpacked).toMatchObject({ files: 1, bytes: 4, leftOut: 1 });
     expect(readdirSync(directory)).toEqual(["good"]);
     expect(readdirSync(join(directory, ".."))).toEqual(["out"]);
     expect(existsSync("/tmp/blanket-evil")).toBe(false);
@@ -188,6 +188,10 @@ describe("a hostile archive", () => {
   it("with a name twice leaves the first", async () => {
     const directory = join(await tempDirectory(), "out");
     const archive = hostile(evil("a"), evil("a"), evil("a/b"));
-    expect(await unpackArchive(archive, directory)).toEqual({ files: 1, bytes: 4, leftOut: 2 });
+    expect(await unpackArchive(archive, directory)).toMatchObject({
+      files: 1,
+      bytes: 4,
+      leftOut: 2,
+    });
   });
 });

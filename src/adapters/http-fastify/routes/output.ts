@@ -1,5 +1,6 @@
 import type { FastifyInstance, FastifyReply } from "fastify";
 
+import { nameOf } from "../../../archive/name-bytes.ts";
 import { type LogChoice, parseLogPosition } from "../../../contract/rest/log-position.ts";
 import {
   followLog,
@@ -12,6 +13,7 @@ import {
   followLogBytes,
 } from "../../../contract/routes/output.ts";
 import { BlanketError } from "../../../core/errors.ts";
+import { encodedName, hasNul, hasRawBytes, shownName } from "../../../core/file-name.ts";
 import { rfc3339 } from "../../../core/rfc3339.ts";
 import type { LogStream } from "../../../core/task/results.ts";
 import type {
@@ -66,7 +68,7 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
     const { id, "*": rest = "" } = request.params;
     const path = resultPath(rest);
     const node = await control.result(id, path, request.query.attempt);
-    if (node.kind === "file") return sendFile(reply, { node, path });
+    if (node.kind === "file") return sendFile(reply, { node, path: shownName(path) });
     // The body is a bare array, so truncation is reported in a header.
     if (node.isCut === true) reply.header("x-blanket-cut", node.entries.length);
     return listing(node);
@@ -146,11 +148,24 @@ function startOf(header: string | string[] | undefined, choice: LogChoice): LogP
   );
 }
 
+/**
+ * The router rejects percent-encoded bytes that are not UTF-8. In the path of a result file, this
+ * rewrites them to the form of `core/file-name.ts`.
+ */
+export function withRawBytes(url: string): string {
+  if (!url.startsWith("/results/")) return url;
+  return url.replace(/^[^?]*/, (path) =>
+    path.replaceAll(/(?:%[89a-f][0-9a-f])+/gi, (run) =>
+      encodeURIComponent(nameOf(Buffer.from(run.replaceAll("%", ""), "hex"))),
+    ),
+  );
+}
+
 /** Validates the wildcard as a path in the task's directory. @throws FILE_UNKNOWN */
 function resultPath(rest: string): string {
   const path = rest.replace(/\/$/, "");
   const parts = path === "" ? [] : path.split("/");
-  if (!path.includes("\0") && parts.every((part) => part !== "" && part !== "." && part !== "..")) {
+  if (!hasNul(path) && parts.every((part) => part !== "" && part !== "." && part !== "..")) {
     return path;
   }
   throw new BlanketError(
@@ -161,7 +176,8 @@ function resultPath(rest: string): string {
 
 function listing({ entries }: Extract<ResultNode, { kind: "directory" }>) {
   return entries.map(({ name, kind, sizeBytes, modifiedAt }) => ({
-    name,
+    name: shownName(name),
+    ...(hasRawBytes(name) ? { encodedName: encodedName(name) } : {}),
     kind,
     sizeBytes,
     modifiedAt: rfc3339(modifiedAt),

@@ -1,0 +1,130 @@
+import { constants, type Stats } from "node:fs";
+import { chmod, lstat, open, opendir, readlink, type FileHandle } from "node:fs/promises";
+import { dirname, join, relative, resolve } from "node:path";
+
+import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
+import { errnoOf } from "./fault.ts";
+
+/** Linux's O_PATH, which Node.js does not export: refers to a file without any permission on it. */
+const pathOnly = 0o10000000;
+/** The kernel's own limit for one lookup. */
+const linksMax = 40;
+
+/** A file whose mode was widened. */
+interface Unlocked {
+  readonly handle: FileHandle;
+  readonly before: number;
+  readonly during: number;
+}
+
+/** One at a time, so that no call mistakes another's temporary mode for the original. */
+let lastUnlock: Promise<unknown> = Promise.resolve();
+
+/**
+ * Calls `act` with the exact bytes of `path`, an absolute path at or below `root`. If permission is
+ * denied, it adds the owner's read permission to the path, calls `act` again and restores the modes.
+ * `act` must be short: a descriptor that it opens stays usable afterwards.
+ */
+export async function asOwner<T>(
+  root: string,
+  path: string,
+  act: (path: Buffer) => Promise<T>,
+): Promise<T> {
+  try {
+    return await act(bytesOf(path));
+  } catch (error) {
+    if (errnoOf(error) !== "EACCES") throw error;
+  }
+  const result = lastUnlock.then(async () => {
+    const unlocked: Unlocked[] = [];
+    try {
+      // If this fails, `act` reports the reason.
+      await unlock(root, path, unlocked, linksMax).catch(() => undefined);
+      return await act(bytesOf(path));
+    } finally {
+      await Promise.allSettled(unlocked.map(restore));
+    }
+  });
+  lastUnlock = result.catch(() => undefined);
+  return result;
+}
+
+export function lstatBelow(root: string, path: string): Promise<Stats> {
+  return asOwner(root, path, (bytes) => lstat(bytes));
+}
+
+/** The names in a directory at or below `root`, unsorted. */
+export async function* namesBelow(root: string, directory: string): AsyncGenerator<string> {
+  // Node.js supports this encoding here, but its types do not say so.
+  const options = { encoding: "buffer" as BufferEncoding };
+  for await (const { name } of await asOwner(root, directory, (path) => opendir(path, options))) {
+    yield nameOf(name as unknown as Buffer);
+  }
+}
+
+export async function linkTarget(path: Buffer | string): Promise<string> {
+  return nameOf(await readlink(path, "buffer"));
+}
+
+export function isWithin(root: string, path: string): boolean {
+  return path === root || path.startsWith(`${root}/`);
+}
+
+/**
+ * Opens each component relative to the one before, without following links, and changes modes
+ * through the descriptors. A task that swaps in a link therefore cannot redirect a change.
+ */
+async function unlock(
+  root: string,
+  path: string,
+  unlocked: Unlocked[],
+  linksLeft: number,
+): Promise<void> {
+  if (!isWithin(root, path) || linksLeft === 0) return;
+  const parts = [root, ...relative(root, path).split("/").filter(Boolean)];
+  let parent: FileHandle | undefined;
+  try {
+    for (const [index, part] of parts.entries()) {
+      const place = bytesOf(parent === undefined ? part : `${procPath(parent)}/${part}`);
+      const handle = await open(place, pathOnly | constants.O_NOFOLLOW);
+      const above = parent;
+      parent = handle;
+      try {
+        const found = await handle.stat();
+        if (found.isSymbolicLink()) {
+          const from = dirname(join(...parts.slice(0, index + 1)));
+          const next = resolve(from, await linkTarget(place), ...parts.slice(index + 1));
+          return await unlock(root, next, unlocked, linksLeft - 1);
+        }
+        await widen(handle, found, unlocked);
+      } finally {
+        await above?.close();
+      }
+    }
+  } finally {
+    await parent?.close();
+  }
+}
+
+async function widen(pinned: FileHandle, found: Stats, unlocked: Unlocked[]): Promise<void> {
+  const before = found.mode & 0o7777;
+  const during = before | (found.isDirectory() ? 0o500 : 0o400);
+  const isOwn = found.uid === process.geteuid?.() && (found.isDirectory() || found.isFile());
+  if (!isOwn || during === before) return;
+  const handle = await open(procPath(pinned), pathOnly);
+  unlocked.push({ handle, before, during });
+  await chmod(procPath(handle), during);
+}
+
+/** Leaves a mode that the task has changed in the meantime. */
+async function restore({ handle, before, during }: Unlocked): Promise<void> {
+  try {
+    if (((await handle.stat()).mode & 0o7777) === during) await chmod(procPath(handle), before);
+  } finally {
+    await handle.close();
+  }
+}
+
+export function procPath({ fd }: FileHandle): string {
+  return `/proc/self/fd/${fd}`;
+}

@@ -1,0 +1,80 @@
+import { shownName } from "../core/file-name.ts";
+import { limits } from "../core/limits.ts";
+
+/** Something that was left out while packing or unpacking. */
+export interface Omission {
+  /** For display: bytes that are not UTF-8 appear as `\xe9`. */
+  readonly path: string;
+  readonly reason: string;
+  /** False if it has no content of its own, like a socket or a link to another directory tree. */
+  readonly isLoss: boolean;
+}
+
+export interface Omissions {
+  readonly count: number;
+  /** How many of them are losses. */
+  readonly lost: number;
+  /** Up to `limits.omissionsNamedMax` losses, and as many others. */
+  readonly named: readonly Omission[];
+}
+
+export interface OmissionList {
+  add(omission: Omission): void;
+  addAll(omissions: Omissions): void;
+  /** Undefined if nothing was left out. */
+  result(): Omissions | undefined;
+}
+
+/**
+ * A tarball lists its omissions in a JSON file of this name, placed after the end-of-archive marker.
+ * Other programs stop at the marker, so they extract only the task's own files.
+ */
+export const omissionsFile = "blanket.omitted.json";
+
+export function createOmissionList(): OmissionList {
+  const losses: Omission[] = [];
+  const others: Omission[] = [];
+  let count = 0;
+  let lost = 0;
+
+  function name({ path, reason, isLoss }: Omission): void {
+    const list = isLoss ? losses : others;
+    if (list.length >= limits.omissionsNamedMax) return;
+    list.push({ path: shortened(path), reason: shortened(reason), isLoss });
+  }
+
+  return {
+    add(omission) {
+      count += 1;
+      if (omission.isLoss) lost += 1;
+      name(omission);
+    },
+    addAll(omissions) {
+      count += omissions.count;
+      lost += omissions.lost;
+      for (const omission of omissions.named) name(omission);
+    },
+    result: () => (count === 0 ? undefined : { count, lost, named: [...losses, ...others] }),
+  };
+}
+
+function shortened(text: string): string {
+  const shown = shownName(text);
+  const { omissionCharsMax } = limits;
+  return shown.length > omissionCharsMax ? `${shown.slice(0, omissionCharsMax - 1)}…` : shown;
+}
+
+/** Returns undefined if the text is not a list of omissions. */
+export function parseOmissions(text: string): Omissions | undefined {
+  try {
+    const { count, lost, named } = JSON.parse(text) as Omissions;
+    const isValid = [count, lost].every((n) => Number.isSafeInteger(n) && n >= 0);
+    return isValid && named.every(isOmission) ? { count, lost, named } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function isOmission({ path, reason, isLoss }: Record<keyof Omission, unknown>): boolean {
+  return typeof path === "string" && typeof reason === "string" && typeof isLoss === "boolean";
+}

@@ -1,0 +1,32 @@
+// A Linux file name is bytes, which need not be UTF-8. In a string, each byte that is not part of a
+// valid UTF-8 sequence is written as NUL and two hexadecimal digits. No real name contains NUL, so
+// this is unambiguous, and unlike a lone surrogate it survives MessagePack and JSON.
+
+// oxlint-disable-next-line no-control-regex
+const rawByte = /\0([89a-f][0-9a-f])/g;
+
+/** Alternates text (even indexes) and the hexadecimal digits of raw bytes (odd indexes). */
+export function nameParts(name: string): readonly string[] {
+  return name.split(rawByte);
+}
+
+export function hasRawBytes(name: string): boolean {
+  return name.search(rawByte) !== -1;
+}
+
+/** Whether the string contains a NUL that does not stand for a byte. No file has such a name. */
+export function hasNul(name: string): boolean {
+  return name.replaceAll(rawByte, "").includes("\0");
+}
+
+/** For messages and listings: `caf\xe9`. */
+export function shownName(name: string): string {
+  return name.replaceAll(rawByte, String.raw`\x$1`);
+}
+
+/** Percent-encodes one name for a URL: `caf%E9`. */
+export function encodedName(name: string): string {
+  return nameParts(name)
+    .map((part, index) => (index % 2 === 0 ? encodeURIComponent(part) : `%${part.toUpperCase()}`))
+    .join("");
+}
