@@ -1,3 +1,5 @@
+import { fileURLToPath } from "node:url";
+
 import { defineConfig } from "vitest/config";
 
 import { SlowFirst } from "./support/slow-first.ts";
@@ -91,7 +93,7 @@ const projects = groups.flatMap(({ workers, suites }, groupOrder) =>
 
 export default defineConfig({
   test: {
-    root: new URL("..", import.meta.url).pathname,
+    root: fileURLToPath(new URL("..", import.meta.url)),
     projects,
     tags: [{ name: "smoke", description: "Too slow for `npm test`, but CI runs it." }],
     // A worker loads the source once and then runs many files, so a test must undo any change to

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 
 import { createSystemClock } from "../adapters/clock-system/clock-system.ts";
 import { createDiskFiles } from "../adapters/files-disk/files-disk.ts";
@@ -35,15 +36,15 @@ import { sha256 } from "./sha256.ts";
 import { typesPerTurn } from "./types-per-turn.ts";
 import { whyOver } from "./why-over.ts";
 
-/** What has been started so far, to be stopped in reverse. */
+/** Stops the parts that have been started. They are called in reverse order. */
 type Stops = (() => Promise<void>)[];
 
-/** How long a stop may take before what is left is cut off. */
+/** How long open requests may delay a shutdown. */
 const stopDeadlineMs = 5_000;
 
 /**
- * Builds and starts one node, in order: data, store, identity, keeper, engine, REST. Whatever
- * fails, what was started before is stopped again; where REST can't listen nothing is begun.
+ * Builds and starts one node, in order: data, store, identity, keeper, engine, REST. If a step
+ * fails, the earlier ones are stopped. Nothing is started if a port is taken.
  * @throws CONFIG_INVALID, STORE_LOCKED, STORE_NEWER, STORE_UNREADABLE, PORT_TAKEN, CLUSTER_FOREIGN
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
@@ -61,7 +62,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   }
 }
 
-/** Of REST and of other nodes. */
+/** Checks the REST port and the peer ports. */
 async function assertPortsFree({ http, listen }: NodeConfig): Promise<void> {
   await assertCanListen(http);
   for (const address of listen) await assertCanListen(peerAddressOf(address));
@@ -120,7 +121,7 @@ async function build(
   };
 }
 
-/** The world of the node, from the disk up. */
+/** Opens the data directory and creates the adapters. */
 async function openPorts(
   config: NodeConfig,
   stops: Stops,
@@ -159,7 +160,7 @@ async function openPorts(
       mdns: config.mdns,
     },
   );
-  // The engine stops it, too, but only one whose start succeeded is stopped.
+  // The engine also stops it, but only if the engine started successfully.
   stops.push(() => network.stop());
   const ports: EnginePorts = {
     clock,
@@ -184,7 +185,7 @@ function countTypes(types: Types): readonly [valid: string[], broken: string[]] 
   return [valid, broken];
 }
 
-/** REST first, then tasks: what they call back must answer. Returns the URL. */
+/** Starts REST before any task, because tasks may call it. Returns the URL. */
 async function serve(
   engine: Engine,
   { log, metrics, clock }: EnginePorts,
@@ -217,11 +218,10 @@ const versionInfo: VersionInfo = {
   platform: `${process.platform}-${process.arch}`,
 };
 
-/** The keeper's program beside this one, in the same form: source or compiled. */
-const keeperEntry = new URL(
-  `../keeper/main${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`,
-  import.meta.url,
-).pathname;
+/** The keeper's program, in the same form as this file: source or compiled. */
+const keeperEntry = fileURLToPath(
+  new URL(`../keeper/main${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`, import.meta.url),
+);
 
 function once(act: () => Promise<void>): () => Promise<void> {
   let running: Promise<void> | undefined;

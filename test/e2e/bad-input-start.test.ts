@@ -13,6 +13,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from "no
 import { createServer as createHttpServer } from "node:http";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 
 import { Level } from "level";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -146,7 +147,7 @@ describe("a data directory", () => {
 
   it("whose store fails when others can reach the node already: the process ends", async () => {
     const data = join(await tempDirectory(), "data");
-    const module = new URL("../doubles/bookless-level.ts", import.meta.url).pathname;
+    const module = fileURLToPath(new URL("../doubles/bookless-level.ts", import.meta.url));
     const args = ["node", "--data", data, "--http", `127.0.0.1:${await freePort()}`];
     const { child, ended } = cli.start(args, { BLANKET_STORE_MODULE: module });
     onTestFinished(() => void child.kill("SIGKILL"));

@@ -5,6 +5,7 @@
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { fileURLToPath } from "node:url";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
@@ -13,7 +14,7 @@ import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask } from "../support/tasks.ts";
 
-const example = new URL("../../docs/examples/worker.py", import.meta.url).pathname;
+const example = fileURLToPath(new URL("../../docs/examples/worker.py", import.meta.url));
 
 let node: TestNode;
 let worker: ChildProcess;

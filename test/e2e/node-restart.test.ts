@@ -10,6 +10,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 
 import { afterEach, describe, expect, it } from "vitest";
 
@@ -21,7 +22,7 @@ import { isAlive } from "../support/keeper.ts";
 import { keeperPid, startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask, endOf } from "../support/tasks.ts";
 
-const fromSource = [process.execPath, new URL("../../bin/dev.js", import.meta.url).pathname];
+const fromSource = [process.execPath, fileURLToPath(new URL("../../bin/dev.js", import.meta.url))];
 const count = 20;
 
 let node: TestNode | undefined;

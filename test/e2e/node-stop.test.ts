@@ -12,6 +12,7 @@ import { mkdtempSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 
@@ -22,7 +23,7 @@ import { freePort, removeAll, startTestNode, type TestNode } from "../support/no
 import { readAll } from "../support/rest.ts";
 import { bashTask } from "../support/tasks.ts";
 
-const root = new URL("../..", import.meta.url).pathname;
+const root = fileURLToPath(new URL("../..", import.meta.url));
 
 let node: TestNode;
 

@@ -8,6 +8,7 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { fileURLToPath } from "node:url";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
@@ -17,7 +18,7 @@ import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask } from "../support/tasks.ts";
 
-const launcher = new URL("../../bin/blanket", import.meta.url).pathname;
+const launcher = fileURLToPath(new URL("../../bin/blanket", import.meta.url));
 const tags = ["unix", "bash"];
 
 let node: TestNode;

@@ -5,6 +5,7 @@
  * be left.
  */
 import { execFile } from "node:child_process";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -38,7 +39,7 @@ beforeAll(async () => {
 afterAll(() => rest.stop());
 
 const run = promisify(execFile);
-const program = new URL("../support/print-ps.ts", import.meta.url).pathname;
+const program = fileURLToPath(new URL("../support/print-ps.ts", import.meta.url));
 
 async function outputs(
   path: "fast" | "oclif",

@@ -9,6 +9,7 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 
 import { describe, expect, it, onTestFinished } from "vitest";
 
@@ -21,7 +22,7 @@ import { createExt4Disk } from "../support/ext4-disk.ts";
 import { storedTask, taskIdAt } from "../support/stored.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 
-const writerScript = new URL("../support/store-writer.ts", import.meta.url).pathname;
+const writerScript = fileURLToPath(new URL("../support/store-writer.ts", import.meta.url));
 
 function openStore(directory: string): Promise<Store> {
   return openLevelStore({ log: createSilentLog() }, { directory, module: "level" });

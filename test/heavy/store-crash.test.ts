@@ -8,6 +8,7 @@
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { fileURLToPath } from "node:url";
 
 import { describe, expect, it, onTestFinished } from "vitest";
 
@@ -17,7 +18,7 @@ import { eventually } from "../support/eventually.ts";
 import { taskIdAt } from "../support/stored.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 
-const script = new URL("../support/store-writer.ts", import.meta.url).pathname;
+const script = fileURLToPath(new URL("../support/store-writer.ts", import.meta.url));
 
 interface Writer {
   readonly child: ChildProcess;

@@ -1,10 +1,11 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { fileURLToPath } from "node:url";
 
 import { expect } from "vitest";
 
 /** The launcher that users have on their PATH. */
-export const launcher = new URL("../../bin/blanket", import.meta.url).pathname;
+export const launcher = fileURLToPath(new URL("../../bin/blanket", import.meta.url));
 
 /** How a command has ended. */
 export interface Ended {

@@ -8,7 +8,7 @@ const folder = new URL("../../src/contract/routes/", import.meta.url);
 export async function contractRoutes(): Promise<readonly Route[]> {
   const files = readdirSync(folder).filter((file) => file.endsWith(".ts"));
   const modules = await Promise.all(
-    files.map((file) => import(new URL(file, folder).pathname) as Promise<object>),
+    files.map((file) => import(new URL(file, folder).href) as Promise<object>),
   );
   return modules.flatMap((module) => Object.values(module) as unknown[]).filter(isRoute);
 }

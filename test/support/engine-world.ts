@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 
 import { openLevelStore } from "../../src/adapters/store-level/store-level.ts";
 import { createTomlTypes } from "../../src/adapters/types-toml/types-toml.ts";
@@ -52,7 +53,7 @@ export interface EngineWorld {
 /** Turns of the loop that anything takes at most once its time has come. */
 const turnsMax = 50;
 
-const faultyLevel = new URL("../doubles/faulty-level.ts", import.meta.url).pathname;
+const faultyLevel = fileURLToPath(new URL("../doubles/faulty-level.ts", import.meta.url));
 
 /**
  * Starts an engine with two slots, tags linux and unix, and the types of `type-files.ts`. A test

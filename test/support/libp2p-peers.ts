@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { fileURLToPath } from "node:url";
 
 import { generateKeyPair, privateKeyToProtobuf } from "@libp2p/crypto/keys";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
@@ -71,7 +72,7 @@ export async function spawnPeer(
   listen: string,
   seeds: readonly string[],
 ): Promise<SpawnedPeer> {
-  const program = new URL("mortal-peer.ts", import.meta.url).pathname;
+  const program = fileURLToPath(new URL("mortal-peer.ts", import.meta.url));
   const key = Buffer.from(privateKey).toString("hex");
   const child = spawn(process.execPath, [program, key, listen, ...seeds], {
     stdio: ["ignore", "pipe", "inherit"],

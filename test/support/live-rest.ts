@@ -1,6 +1,7 @@
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import { fileURLToPath } from "node:url";
 
 import type { NodeId, TaskId } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
@@ -25,7 +26,7 @@ export interface LiveRest {
   stop(): Promise<void>;
 }
 
-const shippedType = new URL("../../task-types/bash_task.toml", import.meta.url).pathname;
+const shippedType = fileURLToPath(new URL("../../task-types/bash_task.toml", import.meta.url));
 
 /** Enough for every task that a test leaves running. */
 const slots = 64;

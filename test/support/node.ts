@@ -4,12 +4,13 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import { eventually } from "./eventually.ts";
 import { isAlive, processesWith } from "./keeper.ts";
 
-const launcher = new URL("../../bin/blanket", import.meta.url).pathname;
+const launcher = fileURLToPath(new URL("../../bin/blanket", import.meta.url));
 
 export interface TestNodeOptions {
   /** Program and first arguments in place of `bin/blanket`. */

@@ -3,6 +3,7 @@
  * the same. Method: reads the table of docs/errors.md and holds it against the code, both ways.
  */
 import { readdirSync, readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 
 import { describe, expect, test } from "vitest";
 
@@ -47,7 +48,7 @@ describe("docs/errors.md", () => {
 });
 
 test("every code is thrown or answered somewhere", () => {
-  const source = new URL("../../../src/", import.meta.url).pathname;
+  const source = fileURLToPath(new URL("../../../src/", import.meta.url));
   const texts = readdirSync(source, { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".ts") && file !== "core/errors.ts")
     .map((file) => readFileSync(source + file, "utf8"))
