@@ -1,7 +1,18 @@
 import { fileURLToPath } from "node:url";
 
 /** Variables that every task inherits from the node. See docs/config.md. */
-const passed = ["PATH", "HOME", "USER", "LOGNAME", "SHELL", "LANG", "LC_*", "TZ", "TMPDIR"];
+const passed = [
+  "PATH",
+  "LD_LIBRARY_PATH",
+  "HOME",
+  "USER",
+  "LOGNAME",
+  "SHELL",
+  "LANG",
+  "LC_*",
+  "TZ",
+  "TMPDIR",
+];
 
 /** The same relative path works from `src` and `dist`. */
 const launcherDirectory = fileURLToPath(new URL("../../bin", import.meta.url));

@@ -86,7 +86,7 @@ export const configFileSchema = Type.Object(
     }),
     pass_environment: texts({
       description:
-        "Additional variables to pass from the node's environment to tasks. A trailing `*` matches any suffix. Tasks always get `PATH`, `HOME`, `USER`, `LOGNAME`, `SHELL`, `LANG`, `LC_*`, `TZ` and `TMPDIR`; the rest are withheld because they may contain secrets.",
+        "Additional variables to pass from the node's environment to tasks. A trailing `*` matches any suffix. Tasks always get `PATH`, `LD_LIBRARY_PATH`, `HOME`, `USER`, `LOGNAME`, `SHELL`, `LANG`, `LC_*`, `TZ` and `TMPDIR`; the rest are withheld because they may contain secrets.",
       unset: "none",
     }),
     upload_bytes_max: whole(
