@@ -29,6 +29,8 @@ export interface RunnerListener {
   ended(id: TaskId, attempt: number, end: RunEnd): void;
   /** The attempt did not start and never will. */
   voided(id: TaskId, attempt: number, reason: string): void;
+  /** `status().problem` may have changed. */
+  problemChanged?(): void;
 }
 
 /**
@@ -82,4 +84,8 @@ export interface RunnerStatus {
   /** How commands are started: `posix_spawn`, or `fork` if koffi fails to load. */
   readonly spawner: "posix_spawn" | "fork" | null;
   readonly running: number;
+  /** Why no command can start. Absent while the keeper works. */
+  readonly problem?: string;
+  /** The number of earlier keepers that only finish their runs. Absent if there are none. */
+  readonly finishing?: number;
 }

@@ -1,9 +1,10 @@
 /** Tasks that the release's keeper started must survive an upgrade of the node. */
-import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
 
+import { version } from "../../src/core/version.ts";
 import { eventually } from "../support/eventually.ts";
 import { keeperPid, killKeeper, type TestNode } from "../support/node.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
@@ -74,11 +75,17 @@ test.each(["SIGTERM", "SIGKILL"] as const)("the old keeper outlives a %s", async
   }
   const startedAfter = await startTask(node, 5);
   expect(keeperPid(node.dataDirectory)).toBe(keeper);
+  const { runner } = JSON.parse(await getText(node, "/ops/status/"));
+  expect(runner).toMatchObject({ keeperVersion: version, finishing: 1 });
 
   for (const task of [succeeds, fails, startedAfter]) {
     task.finish();
     await task.expectEnded(node);
   }
+  await eventually("only a new keeper is left", () => {
+    const isAlone = !existsSync(join(node.dataDirectory, "keeper.2"));
+    return isAlone && keeperPid(node.dataDirectory) !== keeper;
+  });
 });
 
 test("a new keeper reads the old keeper's journal", async () => {

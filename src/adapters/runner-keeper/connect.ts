@@ -1,39 +1,45 @@
 import { BlanketError } from "../../core/errors.ts";
+import { version } from "../../core/version.ts";
 import { handleMessage } from "./handle-message.ts";
 import type { HeldRun } from "./held-runs.ts";
-import { createKeeperLink, type LinkOptions } from "./keeper-link.ts";
+import { createKeeperLink, type KeeperLink } from "./keeper-link.ts";
+import { differentSettings } from "./process-settings.ts";
 import type { RunnerState } from "./runner-state.ts";
 
-/** Delay before trying to start a keeper again while runs are waiting for one. */
+/** Delay before trying to start a keeper again. */
 const retryMs = 5_000;
 /** A keeper that dies sooner than this may be in a crash loop: restart with exponential backoff. */
 const hastyLossMs = 1_000;
 const firstPauseMs = 50;
+/** After this many such deaths in a row, the node reports that it cannot start tasks. */
+const hastyLossesMax = 3;
 
-/** Waits for the connection to an existing keeper. A new keeper starts in the background. */
-export async function start(state: RunnerState, options: LinkOptions): Promise<void> {
-  if (state.link !== undefined) return;
-  state.link = createKeeperLink({ clock: state.clock, log: state.log }, options, {
-    line: (line) => handleMessage(state, line),
-    lost: (afterMs) => lost(state, afterMs),
-  });
-  try {
-    if (await state.link.open(false)) opened(state);
-    else ensure(state);
-  } catch (error) {
-    state.link = undefined;
-    throw error;
-  }
+/** Creates the link, without connecting yet. */
+export function attach(state: RunnerState): void {
+  state.link = createKeeperLink(
+    state,
+    { ...state.program, name: state.name },
+    { line: (line) => handleMessage(state, line), lost: (afterMs) => lost(state, afterMs) },
+  );
+}
+
+/** Connects to an existing keeper, but starts none. @throws KEEPER_UNAVAILABLE */
+export async function connectIfRunning(state: RunnerState): Promise<void> {
+  const { link } = state;
+  if (link !== undefined && (await link.open(false))) opened(state, link);
 }
 
 /** Disconnects from the keeper, drops all tracked runs and rejects pending inquiries. */
 export async function disconnect(state: RunnerState): Promise<void> {
   const { link } = state;
   state.link = undefined;
+  state.cancelRetry?.();
   state.inbox = undefined;
   for (const run of state.held.all()) state.held.drop(run);
   state.unsettled.clear();
   state.isRecovered = false;
+  state.isOutdated = false;
+  state.problem = undefined;
   state.inquiries.fail(
     new BlanketError(
       "KEEPER_UNAVAILABLE",
@@ -52,7 +58,7 @@ export function ensure(state: RunnerState): void {
     (isOpen) => {
       state.isEnsuring = false;
       if (link !== state.link) return;
-      if (isOpen) opened(state);
+      if (isOpen) opened(state, link);
       else ensure(state);
     },
     (error: BlanketError) => {
@@ -63,15 +69,45 @@ export function ensure(state: RunnerState): void {
 }
 
 /** Sends queued requests, and asks about the runs that were sent to a previous keeper. */
-function opened(state: RunnerState): void {
-  const { link, held, inquiries } = state;
-  for (const { id, attempt } of inquiries.open()) link?.say({ kind: "inquire", id, attempt });
-  for (const name of state.acknowledged.splice(0)) link?.say({ kind: "acknowledge", ...name });
+function opened(state: RunnerState, link: KeeperLink): void {
+  const { held, inquiries } = state;
+  state.isOutdated = isOutdated(state, link);
+  for (const { id, attempt } of inquiries.open()) link.say({ kind: "inquire", id, attempt });
+  for (const name of state.acknowledged.splice(0)) link.say({ kind: "acknowledge", ...name });
   for (const run of held.all()) {
     if (run.request === undefined) sayAgain(state, run);
     else sayStart(state, run);
   }
   if (state.isRecovered) sayRecovered(state);
+  if (state.hastyLosses < hastyLossesMax) return setProblem(state, undefined);
+  const hello = link.hello();
+  state.clock.after(hastyLossMs, () => {
+    if (link.hello() === hello) setProblem(state, undefined);
+  });
+}
+
+function isOutdated({ log }: RunnerState, link: KeeperLink): boolean {
+  const hello = link.hello();
+  if (hello === undefined || link.isOwn()) return false;
+  const { pid, version: keeperVersion } = hello;
+  const differences = [
+    ...(keeperVersion === version ? [] : ["version"]),
+    ...differentSettings(pid),
+  ];
+  if (differences.length === 0) return false;
+  log.info("the running keeper differs from this node, so a new keeper will start new tasks", {
+    pid,
+    keeperVersion,
+    differences,
+  });
+  return true;
+}
+
+function setProblem(state: RunnerState, problem: string | undefined): void {
+  if (state.problem === problem) return;
+  state.problem = problem;
+  if (problem !== undefined) state.log.error(problem);
+  state.listener.problemChanged?.();
 }
 
 /** A new keeper knows only what is in the journal, which may lack the latest stop or lease. */
@@ -82,10 +118,7 @@ function sayAgain({ link }: RunnerState, run: HeldRun): void {
   if (leaseUntilMs !== undefined) link?.say({ kind: "extend", id, attempt, untilMs: leaseUntilMs });
 }
 
-/**
- * Sends the start request. A keeper without lease support would let a leased run outlive its lease,
- * so that keeper is replaced if it has no other runs. Otherwise the run is voided.
- */
+/** Sends the start request. A leased run is voided if the keeper would let it outlive its lease. */
 export function sayStart(state: RunnerState, run: HeldRun): void {
   const { link, held, clock } = state;
   const { id, attempt, request, leaseUntilMs } = run;
@@ -94,9 +127,6 @@ export function sayStart(state: RunnerState, run: HeldRun): void {
     run.request = undefined;
     const lease = leaseUntilMs === undefined ? {} : { leaseUntilMs };
     link?.say({ kind: "start", ...request, ...lease });
-  } else if (held.count() === 1) {
-    link?.renew();
-    ensure(state);
   } else {
     const reason = "the keeper is an older version that cannot enforce leases";
     clock.after(0, () => held.take({ kind: "voided", id, attempt, reason }));
@@ -110,13 +140,14 @@ export function sayRecovered({ link, held, inquiries, unsettled }: RunnerState):
 }
 
 function failed(state: RunnerState, error: BlanketError): void {
-  const { held, inquiries, log, clock } = state;
-  log.error(error.message, { error });
+  const { held, inquiries, clock } = state;
+  setProblem(state, error.message);
   inquiries.fail(error);
   for (const { id, attempt, request } of held.all()) {
     if (request !== undefined) held.take({ kind: "voided", id, attempt, reason: error.message });
   }
-  if (held.count() > 0) clock.after(retryMs, () => ensure(state));
+  state.cancelRetry?.();
+  state.cancelRetry = clock.after(retryMs, () => ensure(state));
 }
 
 /** The next keeper recovers the runs from the journal. */
@@ -126,6 +157,10 @@ function lost(state: RunnerState, afterMs: number): void {
   });
   state.hastyLosses = afterMs > hastyLossMs ? 0 : state.hastyLosses + 1;
   if (state.hastyLosses === 0) return ensure(state);
+  if (state.hastyLosses >= hastyLossesMax) {
+    const log = `${state.program.dataDirectory}/${state.name}/log`;
+    setProblem(state, `The keeper, the process that runs tasks, keeps crashing. See ${log}.`);
+  }
   const pauseMs = Math.min(firstPauseMs * 2 ** state.hastyLosses, retryMs);
   state.clock.after(pauseMs, () => ensure(state));
 }

@@ -1,4 +1,5 @@
 import { mkdirSync } from "node:fs";
+import { join } from "node:path";
 
 import {
   type DaemonLine,
@@ -10,12 +11,7 @@ import { sleep } from "../../core/sleep.ts";
 import { version } from "../../core/version.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
-import {
-  connectToKeeper,
-  keeperDirectory,
-  type KeeperProgram,
-  startKeeper,
-} from "./keeper-socket.ts";
+import { connectToKeeper, type KeeperProgram, startKeeper } from "./keeper-socket.ts";
 import { type KeeperSession, openSession, type SaidLine } from "./session.ts";
 
 export interface KeeperLink {
@@ -29,8 +25,8 @@ export interface KeeperLink {
   open(mayStart: boolean): Promise<boolean>;
   /** Does nothing while disconnected. */
   say(line: DaemonLine): void;
-  /** Drops a keeper without lease support. `open` then waits for its exit and starts another. */
-  renew(): void;
+  /** Whether this daemon started the connected keeper. */
+  isOwn(): boolean;
   /** Disconnects permanently. */
   close(): Promise<void>;
 }
@@ -42,7 +38,8 @@ export interface LinkEvents {
 }
 
 export interface LinkOptions extends KeeperProgram {
-  readonly dataDirectory: string;
+  /** The name of the keeper's directory in the data directory. */
+  readonly name: string;
 }
 
 /** A running keeper responds at once. A new one must load first, possibly on a busy machine. */
@@ -63,8 +60,8 @@ interface LinkState {
   /** A session that has not completed the hello exchange. */
   pending: KeeperSession | undefined;
   isClosed: boolean;
-  /** Reject keepers without lease support. */
-  mustLease: boolean;
+  /** The last keeper that this link started. */
+  ownPid: number | undefined;
 }
 
 export function createKeeperLink(
@@ -81,13 +78,12 @@ export function createKeeperLink(
     opening: undefined,
     pending: undefined,
     isClosed: false,
-    mustLease: false,
+    ownPid: undefined,
   };
   return {
     hello: () => state.open?.hello,
     async open(mayStart) {
-      if (state.isClosed)
-        throw unavailable(options.dataDirectory, "another node process has taken it over");
+      if (state.isClosed) throw unavailable(options, "another node process has taken it over");
       if (state.open !== undefined) return true;
       state.opening ??= reach(state, mayStart).finally(() => {
         state.opening = undefined;
@@ -95,56 +91,71 @@ export function createKeeperLink(
       return state.opening;
     },
     say: (line) => state.open?.session.say(line),
-    renew() {
-      state.mustLease = true;
-      state.open?.session.end();
-      state.open = undefined;
-    },
+    isOwn: () => state.open !== undefined && state.open.hello.pid === state.ownPid,
     close: () => close(state),
   };
 }
 
 async function reach(state: LinkState, mayStart: boolean): Promise<boolean> {
-  const { dataDirectory } = state.options;
+  const { options } = state;
   let failure: unknown;
   try {
-    mkdirSync(keeperDirectory(dataDirectory), { recursive: true, mode: 0o700 });
+    mkdirSync(directoryOf(options), { recursive: true, mode: 0o700 });
     for (const pauseMs of pausesMs) {
       const way = await tryOnce(state, mayStart);
       if (way.kind === "open") return true;
       if (way.kind === "absent") return false;
       failure = way.error;
+      if (way.kind === "broken") break;
       await sleep(state.clock, pauseMs);
       if (state.isClosed) break;
     }
   } catch (error) {
     failure = error;
   }
-  throw unavailable(dataDirectory, failure);
+  throw unavailable(options, failure);
 }
 
 type Way =
   | { readonly kind: "open" }
   | { readonly kind: "absent" }
-  | { readonly kind: "failed"; readonly error: unknown };
+  | { readonly kind: "failed"; readonly error: unknown }
+  /** A new keeper cannot start, and an immediate retry would fail too. */
+  | { readonly kind: "broken"; readonly error: unknown };
 
 async function tryOnce(state: LinkState, mayStart: boolean): Promise<Way> {
   const { options, log } = state;
   try {
-    const socket = await connectToKeeper(keeperDirectory(options.dataDirectory));
+    const socket = await connectToKeeper(directoryOf(options));
     if (socket !== undefined) return await greet(state, openSession(socket, log), "old", mayStart);
     if (!mayStart) return { kind: "absent" };
-    const started = startKeeper(options, options.dataDirectory);
-    const session = openSession(started.socket, log);
-    const early = started.ended.then((code): never => {
-      throw new Error(
-        code === anotherLives ? "another keeper is running" : `it exited with code ${code}`,
-      );
-    });
-    early.catch(() => undefined);
-    return await Promise.race([greet(state, session, "new", true), early]);
+    return await startAndGreet(state);
   } catch (error) {
     return { kind: "failed", error };
+  }
+}
+
+async function startAndGreet(state: LinkState): Promise<Way> {
+  const { options, log, clock } = state;
+  const started = startKeeper(options, options.name);
+  state.ownPid = started.pid;
+  const ended = started.ended.catch((error: Error) => error);
+  try {
+    return await greet(state, openSession(started.socket, log), "new", true);
+  } catch (error) {
+    if (state.isClosed) throw error;
+    // It has closed the connection, so it is exiting, or else it hangs.
+    const cancel = clock.after(closeWithinMs, started.kill);
+    const end = await ended;
+    cancel();
+    if (end instanceof Error) return { kind: "broken", error: end };
+    if (end === anotherLives) throw new Error("another keeper is running", { cause: error });
+    // A kill from outside may be an isolated event.
+    const isKilled = end === "SIGKILL" || end === "SIGTERM";
+    if (isKilled) return { kind: started.isKilled() ? "broken" : "failed", error };
+    const how = typeof end === "number" ? `it exited with code ${end}` : `it was ended by ${end}`;
+    const output = started.errorLine();
+    return { kind: "broken", error: new Error(output === "" ? how : `${how} (${output})`) };
   }
 }
 
@@ -165,7 +176,7 @@ async function greet(
   const cancel = clock.after(withinMs, () => session.destroy(silence));
   try {
     const hello = await session.hello;
-    if (hello.protocol !== keeperProtocol || (state.mustLease && !hello.leases)) {
+    if (hello.protocol !== keeperProtocol) {
       if (!mayWait) {
         session.destroy();
         return { kind: "absent" };
@@ -210,12 +221,17 @@ async function close(state: LinkState): Promise<void> {
   cancel();
 }
 
-function unavailable(dataDirectory: string, cause: unknown): BlanketError {
+function directoryOf({ dataDirectory, name }: LinkOptions): string {
+  return join(dataDirectory, name);
+}
+
+function unavailable(options: LinkOptions, cause: unknown): BlanketError {
+  const { dataDirectory } = options;
   const why = cause instanceof Error ? cause.message : String(cause);
   return new BlanketError(
     "KEEPER_UNAVAILABLE",
     `Cannot reach or start the keeper, the process that runs tasks: ${why}. ` +
-      `See ${keeperDirectory(dataDirectory)}/log.`,
+      `See ${directoryOf(options)}/log.`,
     { dataDirectory },
     cause,
   );

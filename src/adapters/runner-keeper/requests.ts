@@ -2,7 +2,7 @@ import { uptime } from "node:os";
 
 import type { RunName } from "../../contract/keeper/line-fields.ts";
 import { extendedLease } from "../../contract/keeper/protocol.ts";
-import type { RunEnd } from "../../core/journal.ts";
+import type { RunEnd, RunFacts } from "../../core/journal.ts";
 import { limits } from "../../core/limits.ts";
 import type { RunRequest } from "../../ports/runner.ts";
 import { ensure, sayStart } from "./connect.ts";
@@ -46,6 +46,13 @@ function charactersOf({ argv, environment, directory }: RunRequest): number {
   for (const argument of argv) characters += argument.length + 1;
   for (const name in environment) characters += name.length + (environment[name]?.length ?? 0) + 2;
   return characters;
+}
+
+export function inquire(state: RunnerState, { id, attempt }: RunName): Promise<RunFacts> {
+  const answer = state.inquiries.ask(id, attempt);
+  state.link?.say({ kind: "inquire", id, attempt });
+  ensure(state);
+  return answer;
 }
 
 /** A run that has not been sent to a keeper yet is ended locally. */

@@ -1,13 +1,21 @@
 import { readFileSync } from "node:fs";
 import process from "node:process";
 
+import type { RunName } from "../../contract/keeper/line-fields.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Runner, RunnerListener, RunnerStatus } from "../../ports/runner.ts";
-import { disconnect, ensure, sayRecovered, start } from "./connect.ts";
-import { createHeldRuns } from "./held-runs.ts";
-import { createInquiries } from "./inquiries.ts";
-import type { LinkOptions } from "./keeper-link.ts";
+import { createJointInquiries } from "./ask-keepers.ts";
+import { sayRecovered } from "./connect.ts";
+import {
+  checkSoon,
+  createKeeperPool,
+  currentKeeper,
+  keeperOf,
+  type KeeperPool,
+  startPool,
+  stopPool,
+} from "./keeper-pool.ts";
 import { acknowledge, extend, launch, stop } from "./requests.ts";
 import type { RunnerState } from "./runner-state.ts";
 
@@ -16,59 +24,63 @@ export interface KeeperRunnerOptions {
   readonly dataDirectory: string;
   /** Absolute path of the keeper's program, in source or compiled. */
   readonly keeperEntry: string;
-  /** Node that runs the keeper; default the one that runs this. */
+  /** The Node.js that runs the keeper. Defaults to the one that runs this process. */
   readonly nodeBinary?: string;
-  /** `--fork`: leave koffi alone. */
+  /** `--fork` disables koffi. */
   readonly keeperFlags?: readonly string[];
 }
 
-/** The Runner port on a keeper process, which starts tasks and outlives this one. */
+/** Implements the Runner port with keeper processes, which start tasks and outlive the daemon. */
 export function createKeeperRunner(
-  { clock, log }: { readonly clock: Clock; readonly log: Log },
+  deps: { readonly clock: Clock; readonly log: Log },
   { nodeBinary = process.execPath, keeperFlags = [], ...paths }: KeeperRunnerOptions,
 ): Runner {
-  const options: LinkOptions = { ...paths, nodeBinary, keeperFlags };
-  const state: RunnerState = {
-    clock,
-    log,
-    listener: silentListener,
-    held: createHeldRuns(() => state.listener),
-    inquiries: createInquiries(),
-    acknowledged: [],
-    unsettled: new Map(),
-    isRecovered: false,
-    link: undefined,
-    isEnsuring: false,
-    hastyLosses: 0,
-    inbox: undefined,
-  };
+  let listener = silentListener;
   let bootId: string | undefined;
+  const inquiries = createJointInquiries(() => listener);
+  const pool = createKeeperPool(deps, { ...paths, nodeBinary, keeperFlags }, inquiries.listener);
   return {
     listen(next) {
-      state.listener = next;
+      listener = next;
     },
-    launch: (request) => launch(state, request),
-    inquire(id, attempt) {
-      const answer = state.inquiries.ask(id, attempt);
-      state.link?.say({ kind: "inquire", id, attempt });
-      ensure(state);
-      return answer;
+    launch: (request) => launch(keeperOf(pool, request) ?? currentKeeper(pool), request),
+    inquire: (id, attempt) => inquiries.ask(pool.keepers, { id, attempt }),
+    stop(id, attempt, graceMs) {
+      for (const keeper of recipients(pool, { id, attempt }))
+        stop(keeper, { id, attempt }, graceMs);
     },
-    stop: (id, attempt, graceMs) => stop(state, { id, attempt }, graceMs),
-    extend: (id, attempt, leaseMs) => extend(state, { id, attempt }, leaseMs),
-    acknowledge: (id, attempt) => acknowledge(state, { id, attempt }),
+    extend(id, attempt, leaseMs) {
+      for (const keeper of recipients(pool, { id, attempt })) {
+        extend(keeper, { id, attempt }, leaseMs);
+      }
+    },
+    acknowledge(id, attempt) {
+      // An inquiry may have voided the attempt in several keepers. The others ignore this.
+      for (const keeper of pool.keepers) acknowledge(keeper, { id, attempt });
+      checkSoon(pool);
+    },
     recovered() {
-      state.isRecovered = true;
-      sayRecovered(state);
+      pool.isRecovered = true;
+      for (const keeper of pool.keepers) {
+        keeper.isRecovered = true;
+        sayRecovered(keeper);
+      }
+      checkSoon(pool);
     },
     kernelBootId() {
       bootId ??= readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
       return bootId;
     },
-    status: () => statusOf(state),
-    start: () => start(state, options),
-    disconnect: () => disconnect(state),
+    status: () => statusOf(pool),
+    start: () => startPool(pool),
+    disconnect: () => stopPool(pool),
   };
+}
+
+/** The keeper that has the attempt, or else all of them: a keeper ignores an unknown attempt. */
+function recipients(pool: KeeperPool, name: RunName): readonly RunnerState[] {
+  const keeper = keeperOf(pool, name);
+  return keeper === undefined ? pool.keepers : [keeper];
 }
 
 const silentListener: RunnerListener = {
@@ -77,13 +89,17 @@ const silentListener: RunnerListener = {
   voided() {},
 };
 
-function statusOf({ link, held }: RunnerState): RunnerStatus {
+function statusOf(pool: KeeperPool): RunnerStatus {
+  const { link, problem } = currentKeeper(pool);
   const hello = link?.hello();
+  const finishing = pool.keepers.length - 1;
   return {
     connected: hello !== undefined,
     keeperPid: hello?.pid ?? null,
     keeperVersion: hello?.version ?? null,
     spawner: hello?.spawner ?? null,
-    running: held.count(),
+    running: pool.keepers.reduce((sum, { held }) => sum + held.count(), 0),
+    ...(problem === undefined ? {} : { problem }),
+    ...(finishing === 0 ? {} : { finishing }),
   };
 }

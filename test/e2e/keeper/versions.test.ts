@@ -1,11 +1,10 @@
 /**
- * Goal: a daemon gets along with a keeper of another version: it talks to one that speaks its
- * protocol, and waits for any other to run empty; one that says too much or too little hurts
- * nobody, and one that keeps no leases gets no leased run.
- * Method: a socket in the keeper's place that plays a keeper of another time.
+ * Goal: a daemon works with a keeper of another version. It gives new runs to a keeper of its own,
+ * waits for one with another protocol to exit, and ignores messages that it does not know.
+ * Method: a socket in the keeper's place that plays the other keeper.
  */
 
-import { mkdirSync, rmSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 
@@ -14,10 +13,11 @@ import { afterEach, describe, expect, it } from "vitest";
 import { createKeeperRunner } from "../../../src/adapters/runner-keeper/runner-keeper.ts";
 import { encodeLine } from "../../../src/contract/keeper/protocol.ts";
 import type { TaskId } from "../../../src/core/ids.ts";
+import { version } from "../../../src/core/version.ts";
 import { createManualClock } from "../../doubles/manual-clock.ts";
 import { createSilentLog } from "../../doubles/silent-log.ts";
 import { eventually } from "../../support/eventually.ts";
-import { createTestKeeper, type TestDaemon, type TestKeeper } from "../../support/keeper.ts";
+import { createTestKeeper, type TestKeeper } from "../../support/keeper.ts";
 
 let keeper: TestKeeper;
 let later: LaterKeeper | undefined;
@@ -67,8 +67,8 @@ async function playKeeper(hello: string): Promise<LaterKeeper> {
 const hello = {
   kind: "hello",
   protocol: 1,
-  version: "9.0.0",
-  pid: 1,
+  version,
+  pid: process.pid,
   spawner: "fork",
   leases: true,
 } as const;
@@ -98,7 +98,7 @@ describe("a keeper that says nothing", () => {
   });
 });
 
-describe("a keeper of a later version", () => {
+describe("an unusual keeper", () => {
   it("that speaks another protocol is waited for, and starts nothing meanwhile", async () => {
     keeper = createTestKeeper();
     later = await playKeeper(encodeLine({ ...hello, protocol: 2 }));
@@ -120,7 +120,7 @@ describe("a keeper of a later version", () => {
       `${JSON.stringify({ ...hello, mood: "good" })}\n{"kind":"sing"}\nnoise\n`,
     );
     const daemon = await keeper.daemon();
-    expect(daemon.runner.status()).toMatchObject({ connected: true, keeperVersion: "9.0.0" });
+    expect(daemon.runner.status()).toMatchObject({ connected: true, keeperPid: process.pid });
     const name = { id: "sung" as TaskId, attempt: 1 };
     daemon.runner.launch(keeper.request("sung", "exit 0"));
     await eventually("it hears", () => later?.heard.includes('"kind":"start","id":"sung"'));
@@ -147,31 +147,16 @@ describe("a keeper of a later version", () => {
   });
 });
 
-describe("a keeper of the first version, which keeps no leases", () => {
-  const leased = { leaseMs: 60_000 };
-
-  async function open(): Promise<TestDaemon> {
+describe("a keeper of another version", () => {
+  it.each(["0.1.0", "9.0.0"])("gets no new run: %s", async (other) => {
     keeper = createTestKeeper();
-    const { leases: _, ...first } = hello;
-    later = await playKeeper(`${JSON.stringify({ ...first, version: "0.1.0" })}\n`);
-    return keeper.daemon();
-  }
-
-  it("is given no leased run while it has others", async () => {
-    const daemon = await open();
-    daemon.runner.launch(keeper.request("free", "exit 0"));
-    daemon.runner.launch(keeper.request("leased", "exit 0", leased));
-    expect(await daemon.voidOf("leased")).toMatch(/older version/);
-    expect(later?.heard).toMatch(/"kind":"start","id":"free"/);
-    expect(later?.heard).not.toMatch(/"id":"leased"/);
-  });
-
-  it("makes room for the next one when a leased run is all there is", async () => {
-    const daemon = await open();
-    daemon.runner.launch(keeper.request("leased", "exit 5", leased));
-    await eventually("its end is waited for", () => later?.connections() === 2);
-    later?.end();
-    expect(await daemon.endOf("leased")).toMatchObject({ cause: "exited", exitCode: 5 });
-    expect(later?.heard).not.toMatch(/"id":"leased"/);
+    later = await playKeeper(encodeLine({ ...hello, version: other }));
+    const running = { kind: "start", id: "old", attempt: 1 };
+    writeFileSync(join(keeper.dataDirectory, "keeper/journal"), `${JSON.stringify(running)}\n`);
+    const daemon = await keeper.daemon();
+    daemon.runner.launch(keeper.request("new", "exit 5", { leaseMs: 60_000 }));
+    expect(await daemon.endOf("new")).toMatchObject({ cause: "exited", exitCode: 5 });
+    expect(daemon.runner.status()).toMatchObject({ keeperVersion: version, finishing: 1 });
+    expect(later.heard).not.toMatch(/"id":"new"/);
   });
 });

@@ -7,7 +7,6 @@ import { mkdirSync } from "node:fs";
 
 import { expect, it } from "vitest";
 
-import { keeperDirectory } from "../../../../src/adapters/runner-keeper/keeper-socket.ts";
 import { tempDirectory } from "../../../support/temp-directory.ts";
 
 const module = new URL("../../../../src/adapters/runner-keeper/keeper-socket.ts", import.meta.url);
@@ -23,7 +22,7 @@ const script = `
   }
   let said = "it was started";
   try {
-    startKeeper({ nodeBinary: "node", keeperEntry: "/nowhere", keeperFlags: [] }, process.argv[1]);
+    startKeeper({ nodeBinary: "node", keeperEntry: "/nowhere", keeperFlags: [], dataDirectory: process.argv[1] }, "keeper");
   } catch (error) {
     said = error.message;
   }
@@ -33,7 +32,7 @@ const script = `
 
 it("a keeper that can't be started for want of files is refused with that reason", async () => {
   const directory = await tempDirectory();
-  mkdirSync(keeperDirectory(directory));
+  mkdirSync(`${directory}/keeper`);
   const command = 'ulimit -n 256; exec "$0" --input-type=module -e "$1" "$2"';
   const said = execFileSync("sh", ["-c", command, process.execPath, script, directory]);
   expect(said.toString()).toBe("too many open files");
