@@ -105,13 +105,21 @@ function createServices(
 }
 
 function listenToRunner(services: TaskServices): void {
-  const { ports, runs, completer } = services;
+  const { ports, session, workers, runs, picker, completer } = services;
+  function problemChanged(): void {
+    workers.setKeeperProblem(ports.runner.status().problem);
+    if (session.served === undefined) return;
+    services.announce();
+    picker.pick();
+  }
+  problemChanged();
   ports.runner.listen({
     started: runs.started,
     ended(id, attempt, end) {
       if (!isUnrecorded(services, id, attempt)) completer.ended(id, attempt, end);
     },
     voided: completer.voided,
+    problemChanged,
   });
 }
 

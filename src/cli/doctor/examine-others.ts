@@ -9,6 +9,16 @@ const clockOffsetMsMax = 2_000;
 /** Broadcasts in flight cause brief lag, which is normal. */
 const lagSecondsMax = 30;
 
+/** Reports the live nodes whose keeper cannot start. */
+export function keeperFindings(nodes: readonly NodeView[]): readonly Finding[] {
+  return nodes.flatMap(({ name, state, keeperProblem }): readonly Finding[] => {
+    if (state !== "alive" || keeperProblem === undefined) return [];
+    return [
+      { about: "keeper", state: "bad", text: `${name} cannot start tasks: ${keeperProblem}` },
+    ];
+  });
+}
+
 /** Task timestamps depend on the nodes' clocks agreeing. */
 export function clockFindings(nodes: readonly NodeView[]): readonly Finding[] {
   const known = nodes.filter(

@@ -2,7 +2,7 @@ import type { StatusView, VersionView } from "../../contract/routes/operations.t
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { countText } from "../present/count.ts";
-import { clockFindings, peerFindings, recordFindings } from "./examine-others.ts";
+import { clockFindings, keeperFindings, peerFindings, recordFindings } from "./examine-others.ts";
 import type { Finding } from "./finding.ts";
 
 /** The API responses that the checks read. */
@@ -33,7 +33,9 @@ export function examine(answers: Answers): readonly Finding[] {
   const others = nodes.filter((node) => node !== own);
   return [
     ...nodeFindings(answers),
-    keeperFinding(answers.status),
+    keeperFinding(status),
+    ...finishingFindings(status),
+    ...keeperFindings(others),
     diskFinding(answers.status),
     filesFinding(answers.status),
     portsFinding(answers),
@@ -50,11 +52,21 @@ function nodeFindings({ version, status }: Answers): readonly Finding[] {
   const advice = `; upgrade to Node ${nodeVersionMin} or newer`;
   return [
     { about: "node", state: isOld ? "bad" : "ok", text: isOld ? runs + advice : runs },
-    ...status.problems.map((text) => ({ about: "node", state: "bad", text }) as const),
+    ...status.problems
+      .filter((text) => text !== status.runner.problem)
+      .map((text) => ({ about: "node", state: "bad", text }) as const),
   ];
 }
 
+function finishingFindings({ runner: { finishing = 0 } }: StatusView): readonly Finding[] {
+  if (finishing === 0) return [];
+  const keepers = finishing === 1 ? "1 earlier keeper is" : `${finishing} earlier keepers are`;
+  const text = `${keepers} finishing running tasks; new tasks get this node's version and limits`;
+  return [{ about: "keeper", state: "note", text }];
+}
+
 function keeperFinding({ runner }: StatusView): Finding {
+  if (runner.problem !== undefined) return { about: "keeper", state: "bad", text: runner.problem };
   if (runner.spawner === null) {
     return { about: "keeper", state: "ok", text: "not running; it starts with the first task" };
   }

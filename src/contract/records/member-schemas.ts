@@ -16,6 +16,7 @@ const member = Type.Object({
   results: Type.Optional(text),
   // Store unavailable: the node cannot persist anything right now.
   storeless: Type.Optional(Type.Boolean()),
+  keeperProblem: Type.Optional(text),
   features: Type.Optional(texts),
 });
 

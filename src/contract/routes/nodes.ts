@@ -20,6 +20,9 @@ export const Node = Type.Object(
     }),
     syncing: Type.Boolean(),
     cordoned: Type.Boolean(),
+    keeperProblem: Type.Optional(
+      Type.String({ description: "Why the node cannot start commands. Absent if it can." }),
+    ),
     lag: Type.Number({
       description:
         "Seconds for which its task records have differed from this node's; 0 if in sync.",

@@ -61,7 +61,13 @@ const Status = Type.Object(
       { additionalProperties: true },
     ),
     runner: Type.Object(
-      { spawner: Type.Union([Type.String(), Type.Null()]) },
+      {
+        spawner: Type.Union([Type.String(), Type.Null()]),
+        problem: Type.Optional(Type.String({ description: "Why the keeper cannot start." })),
+        finishing: Type.Optional(
+          Type.Integer({ description: "Earlier keepers that only finish their running tasks." }),
+        ),
+      },
       { additionalProperties: true },
     ),
     network: Type.Object({ addresses: Type.Array(Type.String()) }, { additionalProperties: true }),

@@ -34,6 +34,8 @@ export interface Member {
   readonly results?: string;
   /** The node's store is unavailable, so it cannot even record outcomes. Older nodes omit it. */
   readonly storeless?: boolean;
+  /** Why it cannot start commands. Empty or absent if it can. */
+  readonly keeperProblem?: string;
   /** The features that it supports. Version 0.1.0 announces none. */
   readonly features?: readonly string[];
 }

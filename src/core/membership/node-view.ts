@@ -12,6 +12,8 @@ export interface NodeView {
   readonly evidence: Evidence;
   readonly syncing: boolean;
   readonly cordoned: boolean;
+  /** Why it cannot start commands. Absent if it can. */
+  readonly keeperProblem?: string;
   /** Seconds for which its task records have been out of sync with this node's. */
   readonly lag: number;
   /** When the two were last in sync, in RFC 3339; null if never, and for this node. */

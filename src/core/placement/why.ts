@@ -11,6 +11,8 @@ export interface WorkerGroup {
   readonly lacksType?: boolean;
   /** An operator has cordoned the node, so it accepts no new tasks. */
   readonly isCordoned?: boolean;
+  /** The node's keeper cannot start, so `total` counts only external workers. */
+  readonly lacksKeeper?: boolean;
 }
 
 /** Why the task's type cannot run here; undefined if it can. */
@@ -31,6 +33,9 @@ export function whyWaiting(
   if (open.some((group) => group.free > 0)) return "";
   if (open.length > 0) return busy(open);
   if (able.length > 0) return cordoned(able);
+  const broken = nodesOf(groups.filter((group) => group.lacksKeeper && fits(needs, group)));
+  if (broken.length > 0)
+    return `the keeper on ${broken.join(" and ")} cannot start (blanket doctor)`;
   const working = groups.filter((group) => group.total > 0 && acceptsTasks(group));
   if (working.length === 0) return "no live node accepts tasks";
   const isTagged = working.some((group) => missingTags(needs.tags, group.tags).length === 0);
@@ -51,8 +56,12 @@ function acceptsTasks({ isCordoned }: WorkerGroup): boolean {
   return isCordoned !== true;
 }
 
-function canRun(needs: Needs, { total, tags, lacksType }: WorkerGroup): boolean {
-  return total > 0 && lacksType !== true && missingTags(needs.tags, tags).length === 0;
+function canRun(needs: Needs, group: WorkerGroup): boolean {
+  return group.total > 0 && fits(needs, group);
+}
+
+function fits(needs: Needs, { tags, lacksType }: WorkerGroup): boolean {
+  return lacksType !== true && missingTags(needs.tags, tags).length === 0;
 }
 
 function cordoned(groups: readonly WorkerGroup[]): string {
@@ -71,7 +80,10 @@ export function tagsToRun(
   groups: readonly WorkerGroup[],
 ): readonly string[] | undefined {
   if (typeFault !== undefined) return undefined;
-  const able = groups.filter(({ total, lacksType }) => total > 0 && lacksType !== true);
+  const able = groups.filter(
+    ({ total, lacksType, lacksKeeper }) =>
+      (total > 0 || lacksKeeper === true) && lacksType !== true,
+  );
   const had = able.map((group) => needs.tags.filter((tag) => group.tags.has(tag)));
   const [most] = had.toSorted((a, b) => b.length - a.length);
   return most?.length === needs.tags.length ? undefined : most;

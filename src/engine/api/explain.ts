@@ -85,7 +85,10 @@ function reasonOf(deps: ExplainDeps, record: TaskRecord, node: NodeView): string
   if (!isReachable(node.state)) {
     return whyNotHere(needs, fault, groups.map(asIdle)) || "can run it once it is reachable again";
   }
-  return node.cordoned ? "is cordoned" : whyNotHere(needs, fault, groups);
+  if (node.cordoned) return "is cordoned";
+  const reason = whyNotHere(needs, fault, groups);
+  // External workers need no keeper, so the node may still be able to run the task.
+  return reason !== "" && node.keeperProblem ? `cannot start tasks: ${node.keeperProblem}` : reason;
 }
 
 /**

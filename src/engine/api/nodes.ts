@@ -85,6 +85,10 @@ function stillAlive({ id, name }: NodeView): BlanketError {
   );
 }
 
+function keeperField(keeperProblem: string | undefined): Pick<NodeView, "keeperProblem"> {
+  return keeperProblem ? { keeperProblem } : {};
+}
+
 function localView({ ports, options, session, workers }: NodeApiDeps): NodeView {
   const { load, disk } = ports.host();
   const valid = ports.types.all().filter(({ type }) => type !== undefined);
@@ -95,6 +99,7 @@ function localView({ ports, options, session, workers }: NodeApiDeps): NodeView 
     evidence: "self",
     syncing: session.isSyncing,
     cordoned: session.isCordoned,
+    ...keeperField(workers.keeperProblem()),
     lag: 0,
     equalAt: null,
     gaps: 0,
@@ -139,6 +144,7 @@ function peerView({ ports, antiEntropy, broadcast }: NodeApiDeps, seen: SeenMemb
     evidence,
     syncing: member.syncing,
     cordoned: member.cordoned,
+    ...keeperField(member.keeperProblem),
     lag: differsSince === undefined ? 0 : Math.round((now - differsSince) / 1_000),
     equalAt: equalAt === undefined ? null : timeOf(equalAt),
     gaps: broadcast.gaps(member.id),

@@ -30,14 +30,15 @@ export function createStatusApi(deps: StatusApiDeps): StatusControl {
 
 function statusOf(deps: StatusApiDeps): NodeStatus {
   const { runs, picker, ports, options, replica, session, members } = deps;
+  const runner = ports.runner.status();
   return {
     ...ports.host(),
     node: options.name,
-    ready: session.phase === "ready" && !session.isSyncing,
+    ready: session.phase === "ready" && !session.isSyncing && runner.problem === undefined,
     syncing: session.isSyncing,
     problems: problemsOf(deps),
     store: ports.store.status(),
-    runner: ports.runner.status(),
+    runner,
     network: ports.network.status(),
     queues: {
       open: replica.rows.bucket("open").length,
@@ -54,11 +55,13 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
 function problemsOf({ session, ports, members, quarantine }: StatusApiDeps): readonly string[] {
   const quarantined = quarantine.ids();
   const { damaged, corrupted } = ports.store.status();
+  const keeperProblem = ports.runner.status().problem;
   return [
     ...(session.phase === "loading" ? ["it is starting"] : []),
     ...(session.phase === "stopping" ? ["it is stopping"] : []),
     ...(session.isSyncing ? [members.isAlone() ? notJoinedMessage : syncingMessage] : []),
     ...(session.storeProblem === undefined ? [] : [session.storeProblem]),
+    ...(keeperProblem === undefined ? [] : [keeperProblem]),
     ...(damaged === 0 ? [] : [damageMessage(damaged)]),
     ...(corrupted ? ["the database reports that it lost records"] : []),
     ...(quarantined.length === 0 ? [] : [quarantineMessage(quarantined)]),

@@ -51,6 +51,7 @@ export function groupsOf({ member, vitals }: SeenMember): readonly WorkerGroup[]
     tags: new Set(tags),
     total: slots,
     free: Math.min(slots, vitals?.free ?? 0),
+    ...(member.keeperProblem ? { lacksKeeper: true } : {}),
   }));
 }
 

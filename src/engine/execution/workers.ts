@@ -54,6 +54,9 @@ export interface Workers {
   release(worker: Worker, task: TaskId): void;
   /** Call this after changing `paused`, `stopping` or `isPolling`. */
   refresh(worker: Worker): void;
+  /** While the keeper has a problem, only external workers accept tasks. */
+  setKeeperProblem(problem: string | undefined): void;
+  keeperProblem(): string | undefined;
   /** Forgets all task assignments and user-added workers, before both are reloaded. */
   reset(): void;
   /** The last number that was used in the id of a user's worker. */
@@ -72,12 +75,13 @@ interface State {
   readonly workers: Map<string, Worker>;
   readonly groups: Map<string, SlotGroup>;
   number: number;
+  keeperProblem: string | undefined;
 }
 
 export function createWorkers(nodeName: string): Workers {
   const workers = new Map<string, Worker>();
   const groups = new Map<string, SlotGroup>();
-  const state: State = { nodeName, workers, groups, number: 0 };
+  const state: State = { nodeName, workers, groups, number: 0, keeperProblem: undefined };
   return {
     list: () => [...workers.values()],
     byId: (id) => workers.get(id),
@@ -90,20 +94,25 @@ export function createWorkers(nodeName: string): Workers {
     remove: (worker) => remove(state, worker),
     occupy(worker, task) {
       worker.task = task;
-      refresh(worker);
+      refresh(state, worker);
     },
     release(worker, task) {
       if (worker.task !== task || workers.get(worker.id) !== worker) return;
       worker.task = undefined;
       if (worker.stopping) remove(state, worker);
-      else refresh(worker);
+      else refresh(state, worker);
     },
-    refresh,
+    refresh: (worker) => refresh(state, worker),
+    setKeeperProblem(problem) {
+      state.keeperProblem = problem;
+      for (const worker of workers.values()) refresh(state, worker);
+    },
+    keeperProblem: () => state.keeperProblem,
     reset() {
       for (const worker of workers.values()) {
         worker.task = undefined;
         if (worker.stopping || worker.kind === "added") remove(state, worker);
-        else refresh(worker);
+        else refresh(state, worker);
       }
     },
     lastNumber: () => state.number,
@@ -111,7 +120,7 @@ export function createWorkers(nodeName: string): Workers {
       state.number = last;
     },
     groups: () => groups.values(),
-    summary: () => [...groups.values()].map((group) => summaryOf(nodeName, group)),
+    summary: () => [...groups.values()].map((group) => summaryOf(state, group)),
     total: () => workers.size,
     free: () => [...groups.values()].reduce((sum, group) => sum + group.free.size, 0),
   };
@@ -142,11 +151,8 @@ function newId(state: State, kind: Worker["kind"]): WorkerId {
   return `${stem}-${number}` as WorkerId;
 }
 
-function put(
-  { workers, groups }: State,
-  id: WorkerId,
-  facts: NewWorker & Pick<Worker, "paused">,
-): Worker {
+function put(state: State, id: WorkerId, facts: NewWorker & Pick<Worker, "paused">): Worker {
+  const { workers, groups } = state;
   const key = groupKey(facts.tags);
   const group = groups.get(key) ?? {
     tags: new Set(facts.tags),
@@ -158,13 +164,16 @@ function put(
   const worker: Worker = { ...facts, id, group, stopping: false, isPolling, task: undefined };
   workers.set(id, worker);
   group.members.add(worker);
-  refresh(worker);
+  refresh(state, worker);
   return worker;
 }
 
-function refresh(worker: Worker): void {
-  const { task, paused, stopping, isPolling } = worker;
-  const isFree = task === undefined && !paused && !stopping && isPolling;
+function acceptsTasks({ keeperProblem }: State, { paused, stopping, external }: Worker): boolean {
+  return !paused && !stopping && (keeperProblem === undefined || external !== undefined);
+}
+
+function refresh(state: State, worker: Worker): void {
+  const isFree = worker.task === undefined && worker.isPolling && acceptsTasks(state, worker);
   if (isFree) worker.group.free.add(worker);
   else worker.group.free.delete(worker);
 }
@@ -187,8 +196,9 @@ export function workerState(worker: Worker): WorkerState {
   return worker.paused ? "paused" : "idle";
 }
 
-function summaryOf(node: string, group: SlotGroup): WorkerGroup {
+function summaryOf(state: State, group: SlotGroup): WorkerGroup {
   let total = 0;
-  for (const worker of group.members) if (!worker.paused && !worker.stopping) total += 1;
-  return { node, tags: group.tags, total, free: group.free.size };
+  for (const worker of group.members) if (acceptsTasks(state, worker)) total += 1;
+  const keeper = state.keeperProblem === undefined ? {} : { lacksKeeper: true };
+  return { node: state.nodeName, tags: group.tags, total, free: group.free.size, ...keeper };
 }

@@ -46,6 +46,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         syncing: isSyncing || served === undefined,
         results: options.resultsDirectory,
         storeless: storeProblem !== undefined,
+        keeperProblem: workers.keeperProblem() ?? "",
         features: options.features,
       };
     },

@@ -30,9 +30,10 @@ export function serveOperations(
   );
 }
 
-function notReady({ problems, store, syncing }: NodeStatus): BlanketError {
+function notReady({ problems, store, runner, syncing }: NodeStatus): BlanketError {
   const why = problems[0] ?? "it is starting or stopping; retry later.";
-  const whileOpen = syncing ? "NODE_SYNCING" : "NODE_STOPPING";
+  const whileSynced = runner.problem === undefined ? "NODE_STOPPING" : "KEEPER_UNAVAILABLE";
+  const whileOpen = syncing ? "NODE_SYNCING" : whileSynced;
   const code = store.open ? whileOpen : "STORE_UNAVAILABLE";
   return new BlanketError(code, `the node is not ready: ${why}`, { problems });
 }
