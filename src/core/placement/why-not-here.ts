@@ -1,5 +1,5 @@
 import { missingTags, type Needs } from "./eligible.ts";
-import type { TypeFault, WorkerGroup } from "./why.ts";
+import { suggestTags, type TypeFault, type WorkerGroup } from "./why.ts";
 
 /**
  * Explains why one node is not running a claimable task, as a phrase that follows the node's name.
@@ -16,7 +16,7 @@ export function whyNotHere(
   if (working.length === 0) return "accepts no tasks";
   const lacks = working.map((group) => missingTags(needs.tags, group.tags));
   const fewest = lacks.reduce((least, each) => (each.length < least.length ? each : least));
-  if (fewest.length > 0) return `lacks ${fewest.join(", ")}`;
+  if (fewest.length > 0) return `lacks ${fewest.join(", ")}${suggestTags(fewest, working)}`;
   const fitting = working.filter((_group, index) => lacks[index]?.length === 0);
   return fitting.some((group) => group.free > 0) ? "" : busy(fitting);
 }

@@ -93,7 +93,17 @@ function noTags(needs: Needs, groups: readonly WorkerGroup[]): string {
   const nowhere = needs.tags.filter((tag) => !groups.some((group) => group.tags.has(tag)));
   if (nowhere.length === 0) return `no live node has ${needs.tags.join(", ")} together`;
   const noun = nowhere.length === 1 ? "tag" : "tags";
-  return `no live node has ${noun} ${nowhere.join(", ")}`;
+  return `no live node has ${noun} ${nowhere.join(", ")}${suggestTags(nowhere, groups)}`;
+}
+
+/** Tags are case-sensitive. Returns a question if workers have the missing tags in another case. */
+export function suggestTags(missing: readonly string[], groups: readonly WorkerGroup[]): string {
+  const meant = missing.flatMap((tag) => {
+    const folded = tag.toLowerCase();
+    const known = groups.flatMap((group) => [...group.tags]);
+    return known.find((other) => other !== tag && other.toLowerCase() === folded) ?? [];
+  });
+  return meant.length === 0 ? "" : ` (did you mean ${meant.join(", ")}?)`;
 }
 
 /** Some nodes have the type and others have the tags or the workers, but none has both. */

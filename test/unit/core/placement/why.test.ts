@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 
+import { whyNotHere } from "../../../../src/core/placement/why-not-here.ts";
 import {
   isUnrunnable,
   tagsToRun,
@@ -23,6 +24,14 @@ describe("why a task waits", () => {
     expect(whyWaiting(needs, undefined, [group(["arm"], 2, 2)])).toBe(
       "no live node has tags gpu, linux",
     );
+  });
+
+  it("suggests a tag that differs only in case", () => {
+    const [upper, groups] = [{ type: "render", tags: ["Linux"] }, [group(["linux"], 1, 1)]];
+    expect(whyWaiting(upper, undefined, groups)).toBe(
+      "no live node has tag Linux (did you mean linux?)",
+    );
+    expect(whyNotHere(upper, undefined, groups)).toBe("lacks Linux (did you mean linux?)");
   });
 
   it("says so when the tags are there, but on no one node", () => {
