@@ -89,9 +89,9 @@ function adviseOnNumber(seconds: number, advice: string): string {
   const dashed = String(seconds).replace(/^(\d{4})(\d\d)(\d\d)$/, "$1-$2-$3");
   const meant =
     readDate(dashed) === undefined
-      ? `if you meant ${seconds} seconds from now, give that time instead`
-      : `did you mean ${dashed}? If not`;
-  return `as unix seconds it is in the early 1970s; ${meant}: ${advice}`;
+      ? `for ${seconds} seconds from now, add the current unix time`
+      : `for a date, write "${dashed}"`;
+  return `as unix seconds it is in the early 1970s; ${meant}, or ${advice}`;
 }
 
 /** Separates the clock time and zone from the day. Undefined if either is out of range. */

@@ -28,7 +28,7 @@ const editFlags = {
   },
   unset: { kind: "texts", value: "NAME", summary: "Remove an environment variable; repeatable." },
   tags: {
-    kind: "text",
+    kind: "texts",
     value: "TAGS",
     summary:
       "Replace all required tags, including those from the task type. Pass '' to remove them.",
@@ -79,9 +79,9 @@ export class Edit extends Command {
 function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
   const { env = [], unset = [], tags, unlabel = [], "rm-file": gone = [] } = flags;
   const options = readUserFields(flags, Date.now());
-  const labels = { ...withNull(unlabel), ...options.labels };
+  const labels = { ...withNull(readList(unlabel)), ...options.labels };
 
-  const environment = { ...withNull(unset), ...readVariables(env, process.env) };
+  const environment = { ...withNull(readList(unset)), ...readVariables(env, process.env) };
   return {
     ...(Object.keys(environment).length === 0 ? {} : { environment }),
     ...(tags === undefined ? {} : { tags: readList(tags) }),

@@ -8,7 +8,7 @@ import { interruption, print } from "../terminal/terminal.ts";
 
 const eventsFlags = {
   types: {
-    kind: "text",
+    kind: "texts",
     char: "t",
     value: "EVENTS",
     summary:
@@ -29,7 +29,7 @@ export class Events extends Command {
     const { flags } = await this.parse(Events);
     const signal = interruption();
     try {
-      for await (const event of connect(flags).events(flags.types, signal)) {
+      for await (const event of connect(flags).events(flags.types?.join(","), signal)) {
         await print(`${flags.json ? JSON.stringify(event) : eventLine(event)}\n`);
       }
     } catch (error) {

@@ -23,7 +23,7 @@ const exportFlags = {
       "Only tasks that ended at or after this time. A duration such as 1h means that long ago.",
   },
   types: {
-    kind: "text",
+    kind: "texts",
     char: "t",
     value: "TYPES",
     summary: "Only tasks of these comma-separated types.",

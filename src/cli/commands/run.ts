@@ -10,7 +10,7 @@ import { shellLine, newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 
 const runFlags = {
   tags: {
-    kind: "text",
+    kind: "texts",
     char: "t",
     value: "TAGS",
     summary: "Comma-separated tags that a worker must have.",

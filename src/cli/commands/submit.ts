@@ -18,7 +18,7 @@ const submitFlags = {
     summary: "Task type, as an alternative to the TYPE argument.",
   },
   tags: {
-    kind: "text",
+    kind: "texts",
     value: "TAGS",
     summary: "Comma-separated tags that a worker must have, in addition to the type's tags.",
   },

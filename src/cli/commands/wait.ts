@@ -1,6 +1,5 @@
 import { Command } from "@oclif/core/command";
 
-import { durationAdvice, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal, taskStates, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -13,6 +12,7 @@ import { readAllFilter } from "../flags/filter.ts";
 import { connectionFlags, filterFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readStates } from "../flags/read-flag.ts";
+import { readDurationFlag } from "../flags/read-time.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { createProgress } from "../terminal/progress.ts";
 
@@ -80,12 +80,9 @@ function readState(text: string | undefined): TaskState | undefined {
   if (text === undefined) return undefined;
   const [state, ...others] = readStates("--for", text);
   if (state !== undefined && others.length === 0) return state;
-  throw invalidFlag("--for", text, "pass exactly one state");
+  throw invalidFlag("--for", text, `pass exactly one state, such as ${state}`);
 }
 
 function readTimeout(text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  const ms = parseDuration(text);
-  if (ms !== undefined) return ms;
-  throw invalidFlag("--timeout", text, durationAdvice);
+  return text === undefined ? undefined : readDurationFlag("--timeout", text);
 }

@@ -19,7 +19,7 @@ import { interruption, print, say } from "../terminal/terminal.ts";
 
 const workerFlags = {
   tags: {
-    kind: "text",
+    kind: "texts",
     char: "t",
     value: "TAGS",
     summary: "Comma-separated tags for the new workers. No tags are detected automatically.",

@@ -8,7 +8,7 @@ export function parseFlags<T extends FlagTable>(
   table: T,
   argv: readonly string[],
 ): GivenFlags<T> | undefined {
-  const given: Record<string, string | boolean> = {};
+  const given: Record<string, string | boolean | string[]> = {};
   const words = [...argv];
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     const found = word.startsWith("--") ? findLong(table, word) : findShort(table, word);
@@ -21,12 +21,11 @@ export function parseFlags<T extends FlagTable>(
       words.unshift(`-${attached}`);
       continue;
     }
-    if (row.kind === "texts") return undefined;
     const value = attached ?? words.shift();
-    if (value === undefined || value === "" || value.startsWith("-") || name in given) {
-      return undefined;
-    }
-    given[name] = value;
+    if (value === undefined || value === "" || value.startsWith("-")) return undefined;
+    const before = given[name];
+    if (row.kind === "text" && before !== undefined) return undefined;
+    given[name] = row.kind === "text" ? value : [...(Array.isArray(before) ? before : []), value];
   }
   return given as GivenFlags<T>;
 }
@@ -52,6 +51,6 @@ function findShort(table: FlagTable, word: string): Found | undefined {
   if (!word.startsWith("-") || char === "" || entry === undefined) return undefined;
   const [name, row] = entry;
   const rest = word.slice(2);
-  if (row.kind === "text" && rest.startsWith("=")) return undefined;
+  if (row.kind !== "switch" && rest.startsWith("=")) return undefined;
   return { name, row, attached: rest === "" ? undefined : rest };
 }

@@ -79,24 +79,24 @@ export const outputFlag = {
 
 export const filterFlags = {
   states: {
-    kind: "text",
+    kind: "texts",
     char: "s",
     value: "STATES",
-    summary: "Filter by these comma-separated states.",
+    summary: "Filter by these comma-separated states, or by failed, queued, active or ended.",
   },
   types: {
-    kind: "text",
+    kind: "texts",
     char: "t",
     value: "TYPES",
     summary: "Filter by these comma-separated task types.",
   },
   requiredTags: {
-    kind: "text",
+    kind: "texts",
     value: "TAGS",
     summary: "Match only if all of these comma-separated tags are present.",
   },
   maxTags: {
-    kind: "text",
+    kind: "texts",
     value: "TAGS",
     summary: "Match only if every tag is in this comma-separated list.",
   },

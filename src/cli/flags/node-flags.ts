@@ -70,7 +70,7 @@ export const nodeFlags = {
     fallback: "the number of CPUs",
   },
   tags: {
-    kind: "text",
+    kind: "texts",
     char: "t",
     value: "TAGS",
     summary: "Comma-separated tags to add to the detected ones.",
@@ -127,6 +127,7 @@ export async function readNodeFlags(flags: GivenFlags<typeof nodeFlags>): Promis
   return {
     ...flags,
     join: await readJoin(flags.join),
+    tags: flags.tags?.join(","),
     secretFile: flags["secret-file"],
     tlsCert: flags["tls-cert"],
     tlsKey: flags["tls-key"],

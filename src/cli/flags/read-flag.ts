@@ -1,6 +1,8 @@
+import { splitCommas } from "../../contract/schema/text-checks.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { taskStates, type TaskState } from "../../core/task/state.ts";
+import { adviseOnState, statesNamed } from "../../core/task/state-words.ts";
+import type { TaskState } from "../../core/task/state.ts";
 
 /** Like every reader in this file, throws COMMAND_INVALID with the flag's name. */
 
@@ -16,35 +18,41 @@ export function readAttempt(text: string | undefined): number | undefined {
   return text === undefined ? undefined : readWholeNumber("--attempt", text, 1, 1_000_000);
 }
 
-/** Splits a comma-separated list. */
-export function readList(text: string): readonly string[] {
-  return text
-    .split(",")
-    .map((part) => part.trim())
-    .filter((part) => part !== "");
+/** The value of a list flag, or its values if it is repeatable. */
+type ListText = string | readonly string[];
+
+/** Reads a list, so that `-t a,b` and `-t a -t b` mean the same. */
+export function readList(given: ListText): readonly string[] {
+  return [given].flat().flatMap(splitCommas);
 }
 
 /**
- * Like {@link readList}, but rejects an empty list, which usually comes from an unset variable:
+ * Like {@link readList}, but rejects an empty value, which usually comes from an unset variable:
  * `blanket rm all -t "$TYPE"` must not remove tasks of every type.
  */
-export function readNames(flag: string, text: string): readonly string[] {
-  const names = readList(text);
-  if (names.length > 0) return names;
-  throw invalidFlag(flag, text, "pass at least one value, or omit the flag to match everything");
+export function readNames(flag: string, given: ListText): readonly string[] {
+  const empty = [given].flat().find((text) => splitCommas(text).length === 0);
+  if (empty === undefined) return readList(given);
+  throw invalidFlag(flag, empty, "pass at least one value, or omit the flag to match everything");
 }
 
-export function readStates(flag: string, text: string): readonly TaskState[] {
-  return readStatesAmong(taskStates, flag, text);
+/** Also accepts everyday words, such as `failed`. */
+export function readStates(flag: string, given: ListText): readonly TaskState[] {
+  const states = readNames(flag, given).flatMap((word) => {
+    const named = statesNamed(word);
+    if (named === undefined) throw invalidFlag(flag, word, adviseOnState(word));
+    return named;
+  });
+  return [...new Set(states)];
 }
 
 /** Case-insensitive. */
 export function readStatesAmong<State extends string>(
   states: readonly State[],
   flag: string,
-  text: string,
+  given: ListText,
 ): readonly State[] {
-  return readNames(flag, text).map((word) => {
+  return readNames(flag, given).map((word) => {
     const state = states.find((known) => known.toUpperCase() === word.toUpperCase());
     if (state !== undefined) return state;
     const close = didYouMean(word, states);

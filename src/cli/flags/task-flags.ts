@@ -33,7 +33,7 @@ export const newTaskFlags = {
 
 /** Returns the fields of a submission, except for its type. @throws COMMAND_INVALID */
 export function readNewTask(
-  flags: GivenFlags<typeof newTaskFlags> & { readonly tags?: string | undefined },
+  flags: GivenFlags<typeof newTaskFlags> & { readonly tags?: readonly string[] | undefined },
 ): Omit<NewTask, "type"> {
   const { env = [], key, tags } = flags;
   return {

@@ -1,7 +1,7 @@
 import type { Static } from "typebox";
 
 import type { NewToken } from "../../core/access/new-token.ts";
-import { durationAdvice, parseDuration } from "../../core/duration.ts";
+import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import type { NewTokenBody } from "../routes/access.ts";
 import { invalid } from "../schema/text-checks.ts";
 
@@ -21,7 +21,7 @@ export function parseNewToken({ scope, name, expires }: Static<typeof NewTokenBo
     const shown = JSON.stringify(expires).slice(0, 80);
     throw invalid(
       "expires",
-      `expires is ${shown}, which is not a valid duration; ${durationAdvice}.`,
+      `expires is ${shown}, which is not a valid duration; ${adviseOnDuration(expires)}.`,
     );
   }
   return {

@@ -2,6 +2,15 @@ interface ParameterSchema {
   readonly type?: string;
 }
 
+/** Comma-separated lists. HTTP libraries send a list by repeating its parameter. */
+const listParameters: ReadonlySet<string> = new Set([
+  "states",
+  "types",
+  "requiredTags",
+  "maxTags",
+  "nodes",
+]);
+
 /**
  * Converts query strings to the numbers and booleans (true, false, 1, 0) that the schema expects. A
  * string that does not convert is left for the schema to reject; it is never rounded or treated as
@@ -14,6 +23,7 @@ export function queryValues(
   return Object.fromEntries(
     Object.entries(query).map(([name, given]) => {
       const known = Object.hasOwn(schema.properties ?? {}, name);
+      if (Array.isArray(given) && listParameters.has(name)) return [name, given.join(",")];
       return [name, known ? valueOf(schema.properties?.[name]?.type, given) : given];
     }),
   );

@@ -1,11 +1,11 @@
 import type { Static } from "typebox";
 
-import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { parseTime, timeAdvice } from "../../core/parse-time.ts";
+import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
-import { taskStates, type TaskState } from "../../core/task/state.ts";
+import { adviseOnState, statesNamed } from "../../core/task/state-words.ts";
+import type { TaskState } from "../../core/task/state.ts";
 import type { listTasks } from "../routes/tasks.ts";
 import { splitCommas } from "../schema/text-checks.ts";
 import { parseTaskCursor } from "./task-cursor.ts";
@@ -27,7 +27,7 @@ const times = ["createdAfter", "createdBefore", "finishedAfter", "finishedBefore
  */
 export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTaskQuery {
   const { types, requiredTags, maxTags, search } = query;
-  const states = list(query.states)?.map(parseState);
+  const states = list(query.states)?.flatMap(parseStates);
   const typeList = list(types);
   const required = list(requiredTags);
   const nodes = parseNodes(query);
@@ -66,13 +66,10 @@ function parseNodes({
   return several?.filter((name) => name === node) ?? [node];
 }
 
-function parseState(text: string): TaskState {
-  const wanted = text.toUpperCase();
-  const state = taskStates.find((known) => known === wanted);
-  if (state !== undefined) return state;
-  const close = didYouMean(wanted, taskStates);
-  const advice =
-    close === undefined ? `valid states are ${taskStates.join(", ")}.` : `did you mean ${close}?`;
+function parseStates(text: string): readonly TaskState[] {
+  const states = statesNamed(text);
+  if (states !== undefined) return states;
+  const advice = adviseOnState(text).replace(/(?<!\?)$/, ".");
   throw new BlanketError(
     "QUERY_INVALID",
     `unknown state ${JSON.stringify(text.slice(0, 80))}; ${advice}`,
@@ -87,17 +84,25 @@ function parseTimes(
   for (const name of times) {
     const text = query[name];
     if (text === undefined) continue;
-    // A plus sign in a query decodes to a space, so +02:00 arrives as " 02:00".
-    const time = parseTime(text.replace(/ (\d\d:\d\d)$/, "+$1"));
+    const time = parseBound(text);
     if (time === undefined) {
       const given = JSON.stringify(text.slice(0, 80));
       throw new BlanketError(
         "QUERY_INVALID",
-        `${name} is ${given}, which is not a valid time; ${timeAdvice}.`,
+        `${name} is ${given}, which is not a valid time; ${adviseOnTime(text)}.`,
         { field: name },
       );
     }
     parsed[name] = time;
   }
   return parsed;
+}
+
+function parseBound(text: string): number | undefined {
+  // Scripts pass a single digit to mean "the beginning of time".
+  if (/^\d$/.test(text)) return Number(text) * 1_000;
+  // A plus sign in a query decodes to a space, so +02:00 arrives as " 02:00".
+  return (
+    parseTime(text) ?? parseTime(text.replace(/(?<=:\d\d(?:\.\d+)?) (?=\d\d(?::?\d\d)?$)/, "+"))
+  );
 }

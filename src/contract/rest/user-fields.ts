@@ -1,8 +1,8 @@
 import { Type, type Static, type TOptional, type TSchema } from "typebox";
 
-import { parseDuration, durationAdvice } from "../../core/duration.ts";
+import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
-import { parseTime, timeAdvice } from "../../core/parse-time.ts";
+import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
 import {
   type UserFieldName,
   type UserFields,
@@ -39,10 +39,14 @@ function timeField<Name extends "notBefore" | "expires">(field: Name, descriptio
   return restField({
     field,
     body: Type.Union([Type.String(), Type.Number()], { examples: ["2026-11-24T10:00:00Z"] }),
-    description: `${description} RFC 3339 (2026-11-24T10:00:00Z) or unix seconds.`,
+    description: `${description} RFC 3339 (2026-11-24T10:00:00Z), a date (midnight UTC) or unix seconds.`,
     onNull: "clears it",
     view: Type.Union([Rfc3339, Type.Null()]),
-    parse: (given) => parseTime(given) ?? refuse(field, given, `a valid time; ${timeAdvice}`),
+    parse: (given) => {
+      const time = parseTime(given) ?? refuse(field, given, `a valid time; ${adviseOnTime(given)}`);
+      if (field !== "expires" || time !== 0) return time;
+      return refuse(field, given, "a useful expiry time; use null if the task never expires");
+    },
   });
 }
 
@@ -93,7 +97,8 @@ const restFields = {
     onNull: "restores the type's timeout",
     view: Type.Number({ description: "In seconds; 0 means no timeout.", examples: [3600] }),
     parse: (given) =>
-      parseDuration(given) ?? refuse("timeout", given, `a valid duration; ${durationAdvice}`),
+      parseDuration(given) ??
+      refuse("timeout", given, `a valid duration; ${adviseOnDuration(given)}`),
   }),
   onLost: restField({
     field: "onLost",

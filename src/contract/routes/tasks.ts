@@ -21,7 +21,7 @@ const TaskQuery = Type.Object(
   {
     states: Type.Optional({
       ...CommaList,
-      description: "Only tasks in these states.",
+      description: "Only tasks in these states. Also accepts failed, queued, active and ended.",
       examples: ["RUNNING,WAITING"],
     }),
     types: Type.Optional({

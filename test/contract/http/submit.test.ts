@@ -179,7 +179,13 @@ describe("a wrong body", () => {
       /valid time/,
     ],
     ["milliseconds", { type: "a", expires: 1_795_600_000_000 }, 400, "FIELD_INVALID", /valid time/],
-    ["ends first", { type: "a", notBefore: 20, expires: 10 }, 400, "FIELD_INVALID", /never start/],
+    [
+      "ends first",
+      { type: "a", notBefore: 2e9, expires: 1e9 },
+      400,
+      "FIELD_INVALID",
+      /never start/,
+    ],
     ["an odd onLost", { type: "a", onLost: "x" }, 400, "FIELD_INVALID", /one of hold, rerun, skip/],
   ])("%s is refused", async (_name, body, status, code, sentence) => {
     const answer = await submit(body);

@@ -12,7 +12,7 @@ import { rfc3339 } from "../../../src/core/rfc3339.ts";
 describe("parseTime", () => {
   it.each([
     [3_600, "3600 seconds from now"],
-    [20_270_105, "did you mean 2027-01-05?"],
+    [20_270_105, 'write "2027-01-05"'],
     [1_764_000_000_000, "too large"],
     ["01/02/2027 09:00", "day and month"],
     ["2027-02-30", "does not exist"],

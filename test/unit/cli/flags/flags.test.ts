@@ -44,7 +44,7 @@ describe("where a node is", () => {
 describe("which tasks", () => {
   test("states in any case, lists with spaces", () => {
     expect(
-      readFilter({ states: "running, ERROR", types: "a,b,", maxTags: "", limit: "7" }),
+      readFilter({ states: ["running, ERROR"], types: ["a,b,"], maxTags: [""], limit: "7" }),
     ).toEqual({
       states: ["RUNNING", "ERROR"],
       types: ["a", "b"],
@@ -54,15 +54,33 @@ describe("which tasks", () => {
     });
   });
 
+  test("repeated flags add up, and everyday words select states", () => {
+    const flags = parseFlags(psFlags, [
+      "-t",
+      "a",
+      "-tb,c",
+      "-s",
+      "failed",
+      "-s",
+      "timed-out,Canceled",
+    ]);
+    expect(readFilter(flags ?? {})).toMatchObject({
+      types: ["a", "b", "c"],
+      states: ["ERROR", "TIMEDOUT", "LOST", "STOPPED"],
+    });
+  });
+
   test.each([
-    [{ states: "RUNNIN" }, '--states is "RUNNIN"; did you mean RUNNING?'],
-    [{ states: "what" }, "use one of SCHEDULED, BLOCKED"],
+    [{ types: ["a", ""] }, '--types is ""; pass at least one'],
+    [{ states: ["completed"] }, "did you mean succeeded or ended?"],
+    [{ states: ["RUNNIN"] }, '--states is "RUNNIN"; did you mean RUNNING?'],
+    [{ states: ["what"] }, "use one of SCHEDULED, BLOCKED"],
     [
-      { states: "" },
+      { states: [""] },
       '--states is ""; pass at least one value, or omit the flag to match everything.',
     ],
-    [{ types: "," }, '--types is ","; pass at least one'],
-    [{ requiredTags: "" }, '--requiredTags is ""; pass at least one'],
+    [{ types: [","] }, '--types is ","; pass at least one'],
+    [{ requiredTags: [""] }, '--requiredTags is ""; pass at least one'],
     [{ limit: "0" }, '--limit is "0"; use a whole number from 1 to 10000.'],
   ])("%j is refused", (flags, sentence) => {
     expect(() => readFilter(flags)).toThrow(sentence);
@@ -94,9 +112,9 @@ describe("the fast reader of flags", () => {
       quiet: true,
       all: true,
       limit: "5",
-      states: "ERROR",
-      types: "a=b",
-      requiredTags: "x",
+      states: ["ERROR"],
+      types: ["a=b"],
+      requiredTags: ["x"],
     });
     expect(read("-ql5", "--json", "--json")).toEqual({ quiet: true, limit: "5", json: true });
   });
