@@ -62,7 +62,7 @@ export function createHttp(options: HttpOptions): Http {
 
   function send(request: HttpRequest): Promise<IncomingMessage> {
     refuseDots(request.path);
-    const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
+    const { promise, resolve, reject } = withResolvers<IncomingMessage>();
     const sent = library.request(url + request.path, {
       method: request.method,
       agent,
@@ -120,6 +120,16 @@ function refuseDots(path: string): void {
   const dots = /\/(?<name>\.{1,2})(?=[/?]|$)/.exec(path)?.groups?.["name"];
   if (dots === undefined) return;
   throw new BlanketError("COMMAND_INVALID", `"${dots}" is not a valid name or id.`);
+}
+
+/** `Promise.withResolvers`, which Node 20 lacks. */
+function withResolvers<T>() {
+  let resolve!: (value: T) => void;
+  let reject!: (reason: unknown) => void;
+  const promise = new Promise<T>((...settlers) => {
+    [resolve, reject] = settlers;
+  });
+  return { promise, resolve, reject };
 }
 
 /** Has a `code`, like a system error. */
