@@ -1,41 +1,41 @@
 /**
- * What the build does after tsc: says which commit it is, and makes one file each of two programs'
- * parts whose many small modules take longer to find and read than to run. It replaces what tsc
- * wrote, so that nothing else knows of it.
+ * The build steps after tsc: removes stale files, records the commit, and bundles the programs
+ * whose many small modules take longer to load than to run. Each bundle replaces tsc's output.
  */
 import { spawnSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 
 import { build, type BuildOptions } from "esbuild";
 
+removeStale("dist", "src");
 writeCommit("dist/core/version.js");
 
-/** The entry of the command line, with the fast path of `blanket ps` in it. */
+/** The CLI's entry point, including the fast path of `blanket ps`. */
 await bundle("dist/cli/entry.js", {
   external: ["main", "complete/answer-line"].map((name) => resolve(`dist/cli/${name}.js`)),
 });
 
-/** Some packages ask for Node's modules by `require`, which a module has only if it makes one. */
+/** Some packages call `require`, which an ES module must create for itself. */
 const withRequire = {
   banner: {
     js: `import { createRequire as requireFor } from "node:module";
       const require = requireFor(import.meta.url);`,
   },
 };
-/** The one class of errors: a second one, in a bundle, would not be known for it elsewhere. */
+/** Never bundled: a second copy of the error class would break `instanceof`. */
 const errors = resolve("dist/core/errors.js");
 const libp2p = "dist/adapters/network-libp2p/libp2p-node.js";
 
 /**
- * libp2p, which a node loads where it has others to talk to: 150 ms of processor time and 16 MB
- * instead of 1,000 ms and 52 MB.
+ * libp2p, which a node loads only if it has peers. Bundled, it takes 150 ms of CPU time and
+ * 16 MB instead of 1,000 ms and 52 MB.
  */
 await bundle(libp2p, { ...withRequire, external: [errors] });
 
 /**
- * The node, which is some 1,500 modules otherwise: it starts in half the time. Names stay, since
- * they are in the traces that people report. What finds files beside itself stays where it is.
+ * The node has about 1,500 modules, and starts in half the time as a bundle. It is not minified, so
+ * that stack traces stay readable. Modules that locate files by their own path stay external.
  */
 await bundle("dist/node/start.js", {
   ...withRequire,
@@ -49,7 +49,17 @@ await bundle("dist/node/start.js", {
   ],
 });
 
-/** Leaves it out where there is no git, or the sources lie in somebody else's repository. */
+/** Keeps current files in place, because a node may be running from `output` during the build. */
+function removeStale(output: string, source: string): void {
+  for (const entry of readdirSync(output, { withFileTypes: true })) {
+    const path = join(output, entry.name);
+    const origin = join(source, entry.name.replace(/\.(?:d\.ts|js|js\.map)$/, ".ts"));
+    if (!existsSync(origin) && !existsSync(`${origin}x`)) rmSync(path, { recursive: true });
+    else if (entry.isDirectory()) removeStale(path, origin);
+  }
+}
+
+/** Does nothing if git is missing, or if the sources are inside another project's repository. */
 function writeCommit(path: string): void {
   const { stdout } = spawnSync("git", ["describe", "--always", "--dirty", "--exclude=*"], {
     encoding: "utf8",
