@@ -2,16 +2,38 @@
 // Uses old syntax so that any Node.js can parse it and report the required version.
 var major = Number(process.versions.node.split(".")[0]);
 if (major < 24) {
+  import("node:fs").then(reportOldNode, function () {
+    reportOldNode(undefined);
+  });
+} else {
+  import("../dist/cli/entry.js").catch(reportFailure);
+}
+
+function reportOldNode(fs) {
+  var found = process.version + " (" + process.execPath + ")";
+  var advice = "Install Node 24" + (fs && canDownloadNode() ? ", or " + download(fs) : "");
   process.stderr.write(
-    "blanket requires Node 24 or newer, but found " +
-      process.version +
-      " (" +
-      process.execPath +
-      "). Install Node 24, or run `npm ci` in the Blanket checkout, which installs it.\n",
+    "blanket requires Node 24 or newer, but found " + found + ". " + advice + ".\n",
   );
   process.exit(1);
 }
-import("../dist/cli/entry.js").catch(function (error) {
+
+/** The builds on npm need Linux with glibc 2.28 or newer. */
+function canDownloadNode() {
+  if (process.platform !== "linux" || !/^(x|arm)64$/.test(process.arch)) return false;
+  var glibc = process.report.getReport().header.glibcVersionRuntime || "0.0";
+  return Number(glibc.split(".")[1]) >= 28;
+}
+
+function download(fs) {
+  var root = fs.realpathSync(process.argv[1]).replace(/\/bin\/run\.js$/, "");
+  if (fs.existsSync(root + "/src"))
+    return "run `npm ci` in the Blanket checkout, which installs it";
+  var script = "'" + root.replace(/'/g, "'\\''") + "/runtime/install.sh'";
+  return "run `sh " + script + "`, which downloads a copy for Blanket only";
+}
+
+function reportFailure(error) {
   var isUnbuilt = error && error.code === "ERR_MODULE_NOT_FOUND" && /entry\.js/.test(error.message);
   process.stderr.write(
     isUnbuilt
@@ -19,4 +41,4 @@ import("../dist/cli/entry.js").catch(function (error) {
       : String(error && error.stack) + "\n",
   );
   process.exit(1);
-});
+}

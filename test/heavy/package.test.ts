@@ -1,106 +1,111 @@
 /**
- * Goal: what `npm pack` makes can be installed with `npm i -g` on a machine that has Node 24, where
- * it runs tasks; on an older Node it says so.
- * Method: a copy of the checkout, in a repository of its own, is packed; npm installs the package
- * from a registry of what the checkout has installed, so that no network is needed. The older Node
- * is this one under another version.
+ * Goal: the packed tarball and a git URL each install a Blanket that runs tasks, whatever the
+ * version of the system's Node.js, and a project can use the client with its own Node.js.
+ * Method: real npm; see support/installation.ts. More cases are in package-more.test.ts.
  *
  * @module-tag smoke
  */
-import { spawnSync } from "node:child_process";
-import {
-  cpSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 
+import { version } from "../../src/core/version.ts";
 import { checkout, runTool } from "../support/fault-tree.ts";
-import { startTestNode } from "../support/node.ts";
-import { startRegistry } from "../support/registry.ts";
+import { createInstallSite } from "../support/installation.ts";
 
-const parts = [".gitignore", ".npmrc", "LICENSE", "README.md", "package.json", "tsconfig.json"];
-const folders = ["bin", "docs", "scripts", "src", "task-types"];
+const name = "@blanket-project/blanket";
+const stale = ["dist/client/renamed.js", "dist/client/renamed.d.ts", "dist/removed/file.js"];
 
-let place: string;
-let tree: string;
-let program: string;
+/** The exports of each file in dist/client/ in 0.1.0. */
+const released = {
+  access: ["accessRequests"],
+  "base-url": ["defaultUrl", "parseBaseUrl"],
+  carry: ["carryRequests"],
+  client: ["createClient"],
+  edit: ["editTask"],
+  "event-reader": ["readEvents"],
+  "event-stream": ["followStream"],
+  events: ["followEvents"],
+  failures: [
+    "unreachable",
+    "perhapsTaken",
+    "notBlanket",
+    "answeredError",
+    "mayPass",
+    "shortWaitMs",
+  ],
+  http: ["createHttp"],
+  log: ["followLog", "logLines", "logOrder"],
+  multipart: ["createMultipart"],
+  nodes: ["nodeRequests"],
+  "submit-list": ["submitTasks"],
+  submit: ["submitTask", "sendKeyed", "submittedTask"],
+  "task-query": ["taskListPath"],
+  workers: ["attachWorkers"],
+  "../core/errors": ["BlanketError"],
+};
+
+let site;
+let tarball;
+let project;
 
 beforeAll(async () => {
-  place = mkdtempSync(join(tmpdir(), "blanket-package-"));
-  tree = join(place, "tree");
-  symlinkSync(join(checkout, "node_modules"), join(place, "node_modules"));
-  for (const part of [...parts, ...folders]) {
-    cpSync(join(checkout, part), join(tree, part), { recursive: true });
+  site = await createInstallSite();
+  for (const file of stale) {
+    mkdirSync(join(site.repository, file, ".."), { recursive: true });
+    writeFileSync(join(site.repository, file), "");
   }
-  await git("init", "-q");
-  await git("add", ".");
-  await git("-c", "user.name=a", "-c", "user.email=a@b", "commit", "-qm", "all");
-  await run("npm", "pack", "--pack-destination", place);
-  const registry = await startRegistry(checkout);
-  try {
-    const prefix = join(place, "global");
-    const options = ["--registry", registry.url, "--cache", join(place, "cache"), "--no-audit"];
-    const archive = readdirSync(place).find((name) => name.endsWith(".tgz")) ?? "";
-    await run("npm", "install", "--global", "--prefix", prefix, ...options, join(place, archive));
-    program = join(prefix, "bin/blanket");
-  } finally {
-    registry.stop();
-  }
+  tarball = await site.pack();
+  project = await site.installInProject("project", tarball);
 });
-afterAll(() => rmSync(place, { recursive: true, force: true }));
+afterAll(() => site.remove());
 
-/** What a tool prints that ends well. */
-async function run(command: string, ...args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await runTool(tree, command, args);
-  expect(`${command} ${args[0]}: ${code}${code === 0 ? "" : stdout + stderr}`).toBe(
-    `${command} ${args[0]}: 0`,
+test("packing removes stale files from dist/, and changes no source", async () => {
+  expect(stale.filter((file) => existsSync(join(site.repository, file)))).toEqual([]);
+  expect(await site.run(site.repository, "git", "status", "--short")).toBe("");
+});
+
+test.each([
+  ["tarball", () => tarball],
+  ["git URL", () => `git+file://${site.repository}`],
+])("a global installation from a %s runs a task and knows its commit", async (kind, source) => {
+  const program = await site.installGlobally(kind, source());
+  await site.expectToRunTask(program);
+  const commit = await site.run(site.repository, "git", "rev-parse", "--short", "HEAD");
+  const printed = await site.run(site.home, program, "version", "--json");
+  expect(JSON.parse(printed)).toMatchObject({ version, commit });
+});
+
+test("a project that installs the package keeps its own Node.js", async () => {
+  await site.expectOwnNode(project);
+});
+
+test("a project runs a node, and the documented client example on its own Node.js", async () => {
+  const node = await site.expectToRunTask(join(project, "node_modules/.bin/blanket"));
+  writeFileSync(join(project, "example.js"), example().replace("http://127.0.0.1:8773", node.url));
+  expect(await site.run(project, "node", "example.js")).toBe("hello\nSUCCESS");
+});
+
+test("the client has types", async () => {
+  const wrong = "// @ts-expect-error\nawait client.submit({ type: 1 });\n";
+  writeFileSync(join(project, "typed.ts"), example() + wrong);
+  const types = ["--types", "node", "--typeRoots", join(checkout, "node_modules/@types")];
+  const flags = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2022", ...types];
+  expect(await runTool(project, "tsc", [...flags, "typed.ts"])).toMatchObject({
+    stdout: "",
+    code: 0,
+  });
+});
+
+test("the client's files can be imported by their paths in 0.1.0", async () => {
+  const imports = Object.entries(released).map(
+    ([file, names]) => `import { ${names.join()} } from "${name}/dist/client/${file}.js";`,
   );
-  return stdout;
+  writeFileSync(join(project, "deep.js"), `${imports.join("\n")}\nconsole.log("loaded");`);
+  expect(await site.run(project, "node", "deep.js")).toBe("loaded");
+});
+
+function example() {
+  return /^```js\n([^]*?)^```$/m.exec(readFileSync(join(checkout, "docs/rest.md"), "utf8"))[1];
 }
-
-const git = (...args: readonly string[]) => run("git", ...args);
-
-test("packing leaves the checkout as it was", async () => {
-  expect(await git("status", "--short")).toBe("");
-});
-
-test("the package has no Node with it, and says which commit it is", async () => {
-  const packages = join(place, "global/lib/node_modules/@blanket-project/blanket/node_modules");
-  expect(readdirSync(packages).filter((name) => name.startsWith("node-linux"))).toEqual([]);
-  const { version } = JSON.parse(readFileSync(join(checkout, "package.json"), "utf8"));
-  const commit = (await git("rev-parse", "--short", "HEAD")).trim();
-  const said = await run(program, "version");
-  expect(said).toMatch(new RegExp(`^blanket ${version} \\(Node .*, commit ${commit}\\)\n$`));
-});
-
-test("a node runs a task", async () => {
-  const node = await startTestNode({ program: [program] });
-  onTestFinished(() => node.dispose());
-  const { id } = await node.submit({ type: "bash_task", environment: { DEFAULT_COMMAND: "pwd" } });
-  await node.reaches(id, "SUCCESS");
-  expect(await (await node.request("GET", "/version")).json()).toMatchObject({
-    commit: expect.stringMatching(/^[0-9a-f]{7,}$/),
-  });
-});
-
-test("an older Node is told in one sentence", () => {
-  const fake = join(place, "older.cjs");
-  const versions = JSON.stringify({ ...process.versions, node: "20.1.0" });
-  writeFileSync(fake, `Object.defineProperty(process, "versions", { value: ${versions} });`);
-  const { status, stdout, stderr } = spawnSync(program, ["version"], {
-    env: { ...process.env, NODE_OPTIONS: `--require ${fake}` },
-    encoding: "utf8",
-  });
-  expect({ status, stdout }).toEqual({ status: 1, stdout: "" });
-  expect(stderr).toMatch(
-    /^blanket requires Node 24 or newer, but found .+\. Install Node 24, or .+\.\n$/,
-  );
-});

@@ -70,7 +70,7 @@ function document(name: string, installed: readonly Installed[], url: string): o
 
 async function sendArchive(directory: string, response: ServerResponse): Promise<void> {
   const args = [
-    "-cz",
+    "-c",
     "-C",
     directory,
     "--exclude=./node_modules",

@@ -39,3 +39,15 @@ test("npm ci without development packages says what to do", async () => {
   expect(code).not.toBe(0);
   expect(stdout + stderr).toContain("`npm ci --include=dev`");
 });
+
+test("both lock files pin the same Node.js, and name no registry", () => {
+  const [own, runtime] = ["package-lock.json", "runtime/package-lock.json"].map((file) =>
+    readFileSync(join(checkout, file), "utf8"),
+  );
+  expect(own + runtime).not.toMatch(/"resolved": "http/);
+  const { "": root, ...pinned } = JSON.parse(runtime).packages;
+  expect(JSON.parse(own).packages).toMatchObject({
+    ...pinned,
+    runtime: { optionalDependencies: root.optionalDependencies },
+  });
+});
