@@ -37,6 +37,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
   },
   "Manage the cluster": {
     node: async () => (await import("./commands/node.ts")).Node,
+    service: async () => (await import("./commands/service.ts")).Service,
     dev: async () => (await import("./commands/dev.ts")).Dev,
     token: async () => (await import("./commands/token.ts")).Token,
     worker: async () => (await import("./commands/worker.ts")).Worker,

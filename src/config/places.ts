@@ -1,18 +1,18 @@
 import type { NodeOptions } from "../contract/config/config.ts";
 
-/** What the search for a file depends on. */
+/** The inputs of the search for a config file. */
 export interface Places {
   readonly homeDirectory: string;
   readonly currentDirectory: string;
-  /** Where machine-wide configuration lies: /etc. */
+  /** The directory of machine-wide configuration: /etc. */
   readonly systemDirectory: string;
-  /** Of who runs this; undefined where users have no numbers. */
+  /** Undefined on systems without numeric user ids. */
   readonly userId: number | undefined;
 }
 
 type Environment = NodeOptions["environment"];
 
-/** Those of a command, which works also where its directory is gone or its user has no home. */
+/** For client commands, which must work without a working directory or a home directory. */
 export function commandPlaces(environment: Environment): Places {
   return {
     homeDirectory: environment["HOME"] ?? "",
@@ -22,9 +22,22 @@ export function commandPlaces(environment: Environment): Places {
   };
 }
 
-/** Where a file is looked for, in this order. Loads nothing, since `blanket ps` asks it. */
+/** The directories to search, in order. Imports nothing, because `blanket ps` calls it. */
 export function directoriesOf(environment: Environment, places: Places): readonly string[] {
-  const base = environment["XDG_CONFIG_HOME"] ?? "";
-  const ofUser = base.startsWith("/") ? base : `${places.homeDirectory}/.config`;
+  const ofUser = userConfigDirectory(environment, places);
   return [places.currentDirectory, `${ofUser}/blanket`, `${places.systemDirectory}/blanket`];
+}
+
+export function userConfigDirectory(environment: Environment, places: Places): string {
+  return absolute(environment["XDG_CONFIG_HOME"]) ?? `${places.homeDirectory}/.config`;
+}
+
+export function defaultDataDirectory(environment: Environment, places: Places): string {
+  const base = absolute(environment["XDG_DATA_HOME"]) ?? `${places.homeDirectory}/.local/share`;
+  return `${base}/blanket`;
+}
+
+/** The XDG Base Directory Specification says to ignore relative paths. */
+function absolute(path: string | undefined): string | undefined {
+  return path?.startsWith("/") === true ? path : undefined;
 }

@@ -1,7 +1,7 @@
-import { isAbsolute, join } from "node:path";
+import { join, normalize } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import type { Places } from "../../config/places.ts";
+import { defaultDataDirectory, type Places } from "../../config/places.ts";
 import type { NodeOptions } from "../../contract/config/config.ts";
 import { limits } from "../../core/limits.ts";
 import type { Settings } from "./layer.ts";
@@ -18,7 +18,7 @@ type Environment = NodeOptions["environment"];
 export function defaultLayer(environment: Environment, machine: Machine): Settings {
   return {
     name: defaultName(machine.hostName),
-    dataDirectory: defaultData(environment, machine),
+    dataDirectory: normalize(defaultDataDirectory(environment, machine)),
     http: { host: "127.0.0.1", port: 8_773 },
     join: { secret: undefined, addresses: [] },
     secret: undefined,
@@ -54,12 +54,4 @@ function defaultName(hostName: string): string {
     .slice(0, 63)
     .replaceAll(/^[_-]+|[_-]+$/g, "");
   return name === "" ? "node" : name;
-}
-
-/** The XDG Base Directory Specification has relative paths ignored. */
-function defaultData(environment: Environment, { homeDirectory }: Machine): string {
-  const base = environment["XDG_DATA_HOME"];
-  return base !== undefined && isAbsolute(base)
-    ? join(base, "blanket")
-    : join(homeDirectory, ".local/share/blanket");
 }

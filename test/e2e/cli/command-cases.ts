@@ -164,6 +164,16 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket run --wait -- false", 1],
     boundary: ["blanket run --wait --exit-code -- 'exit 7'", 7],
   },
+  service: {
+    right: ["blanket service install --print", 0],
+    wrong: ["blanket service start", 2],
+    boundary: ["blanket service", 2],
+  },
+  "service install": {
+    right: ["blanket service install --user --print", 0],
+    wrong: ["blanket service install --print --config missing.toml", 2],
+    boundary: ["blanket service install --print --user --run-as ann", 2],
+  },
   show: {
     right: ["blanket show $WAITING", 0],
     wrong: [`blanket show ${unknown}`, 4],

@@ -1,0 +1,50 @@
+import { spawnSync } from "node:child_process";
+import { statSync } from "node:fs";
+import { dirname } from "node:path";
+
+export interface Account {
+  readonly name: string;
+  readonly userId: number;
+  readonly groupIds: readonly number[];
+}
+
+/** Looks up a name or a user id. Uses id(1), which also knows LDAP and other sources. */
+export function findAccount(user: string): Account | undefined {
+  const [name, userId, groupIds] = ["-un", "-u", "-G"].map((flag) => {
+    const { status, stdout } = spawnSync("id", [flag, "--", user], { encoding: "utf8" });
+    return status === 0 ? stdout.trim() : undefined;
+  });
+  if (name === undefined || groupIds === undefined) return undefined;
+  return { name, userId: Number(userId), groupIds: groupIds.split(" ").map(Number) };
+}
+
+export const permissions = { read: 4, write: 2, enter: 1 } as const;
+
+/**
+ * Returns the path, or the parent directory, whose mode denies the permission. A missing path needs
+ * the permission on its nearest existing parent. An undefined account is a new one, which owns
+ * nothing. Ignores access control lists.
+ */
+export function findDenied(
+  account: Account | undefined,
+  path: string,
+  permission: number,
+): string | undefined {
+  if (account?.userId === 0) return undefined;
+  const stats = statsOf(path);
+  const parent = dirname(path);
+  const needed = stats === undefined ? permission : permissions.enter;
+  const above = parent === path ? undefined : findDenied(account, parent, needed);
+  if (above !== undefined || stats === undefined) return above;
+  const isMember = account?.groupIds.includes(stats.gid) === true;
+  const shift = stats.uid === account?.userId ? 6 : isMember ? 3 : 0;
+  return ((stats.mode >> shift) & permission) === 0 ? path : undefined;
+}
+
+function statsOf(path: string) {
+  try {
+    return statSync(path);
+  } catch {
+    return undefined;
+  }
+}

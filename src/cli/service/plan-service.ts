@@ -1,0 +1,127 @@
+import { existsSync, statSync } from "node:fs";
+import { homedir } from "node:os";
+import { dirname, isAbsolute, join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+import { findConfigFile } from "../../config/find-config-file.ts";
+import { defaultDataDirectory, userConfigDirectory, type Places } from "../../config/places.ts";
+import { readPath } from "../../config/read-setting.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
+import { findAccount, findDenied, permissions, type Account } from "./accounts.ts";
+import { stateDirectory, type Service } from "./unit-file.ts";
+
+export interface ServiceOptions {
+  readonly isUser: boolean;
+  readonly runAs: string | undefined;
+  readonly data: string | undefined;
+  readonly config: string | undefined;
+}
+
+export interface ServicePlan {
+  readonly service: Service;
+  readonly unitPath: string;
+  readonly isAccountMissing: boolean;
+  readonly warnings: readonly string[];
+}
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Ends with a slash. The same relative path works from `src` and `dist`. */
+const root = fileURLToPath(new URL("../../..", import.meta.url));
+
+/** Variables that are copied to the unit, or that only clients and tasks use. */
+const handledVariables = /^BLANKET_(?:DATA|CONFIG|URL|TOKEN|CA|DEBUG)$/;
+
+/** Describes the service for this installation. @throws COMMAND_INVALID, CONFIG_INVALID */
+export function planService(options: ServiceOptions, environment: Environment): ServicePlan {
+  const places: Places = {
+    homeDirectory: homedir(),
+    currentDirectory: process.cwd(),
+    systemDirectory: "/etc",
+    userId: process.getuid?.(),
+  };
+  const settings = {
+    launcher: join(root, "bin/blanket"),
+    searchPath: searchPath(environment),
+    ...findFiles(options, environment, places),
+  };
+  const warnings = ignoredVariables(environment);
+  if (options.isUser) {
+    const unitPath = join(userConfigDirectory(environment, places), "systemd/user/blanket.service");
+    const service = { ...settings, account: undefined };
+    return { service, unitPath, isAccountMissing: false, warnings };
+  }
+  const name = accountName(options.runAs);
+  const account = findAccount(name);
+  const service = { ...settings, account: name };
+  return {
+    service,
+    unitPath: "/etc/systemd/system/blanket.service",
+    isAccountMissing: account === undefined,
+    warnings: [...warnings, ...deniedPaths(service, account)],
+  };
+}
+
+function findFiles(options: ServiceOptions, environment: Environment, places: Places) {
+  const flags = options.config === undefined ? {} : { config: options.config };
+  const file = findConfigFile({ flags, environment }, places, () => undefined);
+  const given = options.data ?? (environment["BLANKET_DATA"] || undefined);
+  const fallback = options.isUser
+    ? defaultDataDirectory(environment, places)
+    : `${stateDirectory}/data`;
+  // BLANKET_DATA in the unit would override the config file.
+  const implicit = file?.values["data"] === undefined ? fallback : undefined;
+  return {
+    configFile: file?.path,
+    dataDirectory:
+      given === undefined ? implicit : readPath(given, "--data", places.currentDirectory),
+  };
+}
+
+/** Defaults to the owner of the installation, who can read it, but never to root. */
+function accountName(runAs: string | undefined): string {
+  if (runAs === undefined) {
+    const { uid } = statSync(root);
+    return (uid === 0 ? undefined : findAccount(String(uid))?.name) ?? "blanket";
+  }
+  if (/^\w[\w.@-]*$/.test(runAs)) return runAs;
+  throw invalidFlag("--run-as", runAs, "use the name of a user account");
+}
+
+/** The caller's PATH, so that tasks find the same programs, without the entries that npm adds. */
+function searchPath(environment: Environment): readonly string[] {
+  const directories = (environment["PATH"] || "/usr/local/bin:/usr/bin:/bin")
+    .split(":")
+    .filter((path) => isAbsolute(path) && !/\/(?:node_modules\/\.bin|node-gyp-bin)\/?$/.test(path));
+  // The launcher finds a Node.js inside the installation without PATH.
+  const own = dirname(process.execPath);
+  const first = directories.find((path) => existsSync(join(path, "node")));
+  const isFound = own.startsWith(root) || first === own;
+  return [...new Set([...(isFound ? [] : [own]), ...directories, "/usr/bin", "/bin"])];
+}
+
+function ignoredVariables(environment: Environment): readonly string[] {
+  const names = Object.keys(environment).filter(
+    (name) => name.startsWith("BLANKET_") && environment[name] && !handledVariables.test(name),
+  );
+  if (names.length === 0) return [];
+  return [`the service does not inherit ${names.join(", ")}; put node settings in a config file.`];
+}
+
+function deniedPaths(service: Service, account: Account | undefined): readonly string[] {
+  const { launcher, configFile, dataDirectory } = service;
+  const isManaged = `${dataDirectory}/`.startsWith(`${stateDirectory}/`);
+  const needs = [
+    ["read", launcher],
+    ["read", process.execPath.startsWith(root) ? undefined : process.execPath],
+    ["read", configFile],
+    ["write", isManaged ? undefined : dataDirectory],
+  ] as const;
+  return needs.flatMap(([access, path]) => {
+    const denied = path === undefined ? undefined : findDenied(account, path, permissions[access]);
+    if (denied === undefined) return [];
+    return [
+      `user ${service.account} cannot ${access} ${path}; change the permissions of ${denied}, or choose another user with --run-as.`,
+    ];
+  });
+}

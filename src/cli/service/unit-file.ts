@@ -1,0 +1,82 @@
+import { BlanketError } from "../../core/errors.ts";
+
+/** All paths are absolute. */
+export interface Service {
+  /** The account of a system service, or undefined for a user service. */
+  readonly account: string | undefined;
+  readonly launcher: string;
+  readonly searchPath: readonly string[];
+  /** Undefined if the config file sets it. */
+  readonly dataDirectory: string | undefined;
+  /** Undefined to let the node search for one. */
+  readonly configFile: string | undefined;
+}
+
+/** systemd creates this directory for the system service, because of `StateDirectory=`. */
+export const stateDirectory = "/var/lib/blanket";
+
+/** @throws COMMAND_INVALID if a path contains a control character */
+export function renderUnit(service: Service): string {
+  const { account } = service;
+  const isSystem = account !== undefined;
+  const variables = {
+    PATH: service.searchPath.join(":"),
+    BLANKET_DATA: service.dataDirectory,
+    BLANKET_CONFIG: service.configFile,
+  };
+  return [
+    "# Written by `blanket service install`.",
+    "[Unit]",
+    "Description=Blanket",
+    // A user's service manager has no network targets.
+    ...(isSystem ? ["Wants=network-online.target", "After=network-online.target"] : []),
+    "",
+    "[Service]",
+    `ExecStart=${command(service.launcher)} node`,
+    "SyslogIdentifier=blanket",
+    ...(isSystem
+      ? [
+          `User=${account}`,
+          "StateDirectory=blanket",
+          "StateDirectoryMode=0700",
+          `WorkingDirectory=${stateDirectory}`,
+        ]
+      : []),
+    ...Object.entries(variables).flatMap(([name, value]) =>
+      value === undefined ? [] : [`Environment=${quote(`${name}=${value}`)}`],
+    ),
+    "# Keep tasks running when the node stops.",
+    "KillMode=process",
+    "# Keep the node running when a task runs out of memory.",
+    "OOMPolicy=continue",
+    "Restart=on-failure",
+    "# These exit codes mean a wrong setting, which a restart cannot fix.",
+    "RestartPreventExitStatus=2 5",
+    "LimitNOFILE=65536",
+    "",
+    "[Install]",
+    `WantedBy=${isSystem ? "multi-user" : "default"}.target`,
+    "",
+  ].join("\n");
+}
+
+/**
+ * systemd rejects quotes and backslashes in the path of an executable, and has no escape for `$`
+ * there. It accepts all of them in an argument.
+ */
+function command(launcher: string): string {
+  if (!/["'\\$]/.test(launcher)) return quote(launcher);
+  return `/bin/sh ${quote(launcher).replaceAll("$", () => "$$")}`;
+}
+
+/** See "Quoting" in systemd.syntax(7) and "Specifiers" in systemd.unit(5). */
+function quote(word: string): string {
+  if (/\p{Cc}/u.test(word)) {
+    throw new BlanketError(
+      "COMMAND_INVALID",
+      `cannot write ${JSON.stringify(word)} to a unit file, because it contains a control character; use another path.`,
+    );
+  }
+  const escaped = word.replaceAll(/["\\]/g, String.raw`\$&`).replaceAll("%", "%%");
+  return /^[\w/.:=@+-]+$/.test(word) ? word : `"${escaped}"`;
+}

@@ -1,0 +1,52 @@
+/**
+ * Goal: client commands need nothing that only Linux has.
+ * Method: they run in a Node.js that reports macOS, cannot load native modules, and exits if the
+ * program touches /proc or /sys.
+ *
+ * @module-tag smoke
+ */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { expect, onTestFinished, test } from "vitest";
+
+import { createCli } from "../../support/cli.ts";
+import { startTestNode } from "../../support/node.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
+
+const macOs = String.raw`
+  Object.defineProperty(process, "platform", { value: "darwin" });
+  for (const fs of [require("node:fs"), require("node:fs/promises")]) {
+    for (const [name, real] of Object.entries(fs)) {
+      if (!/^(open|read|stat|lstat|access|exists)/.test(name)) continue;
+      fs[name] = (path, ...rest) =>
+        /^\/(proc|sys)\b/.test(String(path)) ? process.exit(99) : real(path, ...rest);
+    }
+  }
+  require("node:module").syncBuiltinESMExports();
+`;
+
+test("client commands work on macOS, and `service` says that it needs Linux", async () => {
+  const directory = await tempDirectory();
+  const preload = join(directory, "macos.cjs");
+  writeFileSync(preload, macOs);
+  const node = await startTestNode();
+  onTestFinished(() => node.dispose());
+  const NODE_OPTIONS = `--no-addons --require ${preload}`;
+  const blanket = (...args) => createCli(node.url).start(args, { NODE_OPTIONS }).ended;
+
+  expect((await blanket("version")).out).toContain("darwin");
+  for (const args of [
+    ["run", "-f", preload, "--follow", "--", "cat macos.cjs"],
+    ["ps"],
+    ["ls", "nodes"],
+    ["show", "last"],
+    ["logs", "last"],
+    ["get", "last", join(directory, "results")],
+    ["export", join(directory, "export")],
+    ["import", join(directory, "export")],
+  ]) {
+    expect(await blanket(...args), args.join(" ")).toMatchObject({ code: 0 });
+  }
+  expect(await blanket("service", "install", "--print")).toMatchObject({ code: 2, out: "" });
+});
