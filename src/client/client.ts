@@ -29,7 +29,7 @@ import type { UploadFile } from "./multipart.ts";
 import { nodeRequests, type NodeRequests } from "./nodes.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
 import { submitTask, type NewTask, type SubmittedTask } from "./submit.ts";
-import { taskListPath, type TaskQuery } from "./task-query.ts";
+import { explainOldNode, taskListPath, taskPath, type TaskQuery } from "./task-query.ts";
 import { attachWorkers, type AttachedWorkers, type NewWorkers } from "./workers.ts";
 
 export interface ClientOptions {
@@ -58,8 +58,8 @@ export interface FetchedArchive {
 }
 
 /**
- * REST client for one node. Ids may be any unique prefix. Every method throws the node's error with
- * its code, or NODE_UNREACHABLE if the node does not respond.
+ * REST client for one node. A unique prefix, name or key works in place of a task id. Every method
+ * throws the node's error with its code, or NODE_UNREACHABLE if the node does not respond.
  */
 export interface Client extends NodeRequests, AccessRequests {
   readonly url: string;
@@ -153,17 +153,15 @@ function get<T>(http: Http, path: string): Promise<T> {
   return http.json<T>({ method: "GET", path });
 }
 
-function taskPath(id: string): string {
-  return `/task/${encodeURIComponent(id)}`;
-}
-
 function taskRequests(http: Http) {
   /** No timeout: stopping a process can take as long as its task type allows. */
   const change = <T>(method: "PUT" | "DELETE", path: string) =>
     http.json<T>({ method, path, timeoutMs: 0 });
   return {
-    tasks: (query: TaskQuery) => get<readonly TaskView[]>(http, taskListPath(query)),
-    countTasks: (query: TaskQuery) => get<number>(http, taskListPath({ ...query, count: true })),
+    tasks: (query: TaskQuery) =>
+      get<readonly TaskView[]>(http, taskListPath(query)).catch(explainOldNode),
+    countTasks: (query: TaskQuery) =>
+      get<number>(http, taskListPath({ ...query, count: true })).catch(explainOldNode),
     task: (id: string) => get<TaskView>(http, taskPath(id)),
     why: (id: string) => get<Why>(http, `${taskPath(id)}/why`),
     removeTask: (id: string, isForced = false) =>

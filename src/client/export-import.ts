@@ -1,7 +1,7 @@
 import type { TaskView } from "../core/task/task-view.ts";
 import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
-import { taskListPath, type TaskQuery } from "./task-query.ts";
+import { explainOldNode, taskListPath, type TaskQuery } from "./task-query.ts";
 
 export interface ExportOptions {
   /** RFC 3339, or unix seconds. */
@@ -15,13 +15,26 @@ export interface ImportedTask {
   readonly created: boolean;
 }
 
-export type ArchiveQuery = Pick<TaskQuery, "states" | "types" | "limit">;
+export type ArchiveQuery = Pick<
+  TaskQuery,
+  | "states"
+  | "types"
+  | "since"
+  | "until"
+  | "nodes"
+  | "name"
+  | "label"
+  | "search"
+  | "limit"
+  | "reverseSort"
+  | "cursor"
+>;
 
 export function exportImportRequests(http: Http) {
   return {
-    archivedTasks({ states, types, limit }: ArchiveQuery) {
-      const query = taskListPath({ states, types, limit }).replace("/task/", "");
-      return http.json<readonly TaskView[]>({ method: "GET", path: `/task/archived${query}` });
+    archivedTasks(query: ArchiveQuery) {
+      const path = taskListPath(query).replace("/task/", "/task/archived");
+      return http.json<readonly TaskView[]>({ method: "GET", path }).catch(explainOldNode);
     },
     exportTasks({ since, types }: ExportOptions) {
       const query = new URLSearchParams({

@@ -1,3 +1,4 @@
+import { BlanketError } from "../core/errors.ts";
 import type { TaskState } from "../core/task/state.ts";
 
 /** Task list filters. An absent field matches everything. */
@@ -9,7 +10,17 @@ export interface TaskQuery {
   readonly maxTags?: readonly string[] | undefined;
   /** Unix seconds or RFC 3339. */
   readonly finishedAfter?: string | undefined;
+  readonly createdAfter?: string | undefined;
+  /** Compared with a task's end, or its creation if it has not ended. Unix seconds or RFC 3339. */
+  readonly since?: string | undefined;
+  readonly until?: string | undefined;
   readonly node?: string | undefined;
+  readonly nodes?: readonly string[] | undefined;
+  readonly name?: string | undefined;
+  /** Each is `KEY` or `KEY=VALUE`, and all must match. */
+  readonly label?: readonly string[] | undefined;
+  readonly search?: string | undefined;
+  readonly retried?: boolean | undefined;
   readonly limit?: number | undefined;
   readonly offset?: number | undefined;
   /** Resume after this position. Stable even if tasks leave the list. */
@@ -22,8 +33,27 @@ export interface TaskQuery {
 
 /** Path and query of `GET /task/`. */
 export function taskListPath(query: TaskQuery): string {
-  const pairs = Object.entries(query).flatMap(([name, value]) =>
-    value === undefined ? [] : [`${name}=${encodeURIComponent(String(value))}`],
-  );
+  const pairs = Object.entries(query).flatMap(([name, value]) => {
+    if (value === undefined) return [];
+    // A label's value may contain commas, so each label is a parameter of its own.
+    const values = name === "label" ? (query.label ?? []) : [String(value)];
+    return values.map((one) => `${name}=${encodeURIComponent(one)}`);
+  });
   return pairs.length === 0 ? "/task/" : `/task/?${pairs.join("&")}`;
+}
+
+/** Names that would be read as another route. */
+const reservedNames = ["archived", "bulk", "export", "import"];
+
+export function taskPath(id: string): string {
+  return `/task/${encodeURIComponent(reservedNames.includes(id) ? `name:${id}` : id)}`;
+}
+
+/** A node rejects a parameter that it does not know. From this client, that means it is older. */
+export function explainOldNode(error: unknown): never {
+  const isUnknown =
+    error instanceof BlanketError && error.message.startsWith("unknown query param");
+  if (!isUnknown) throw error;
+  const message = `the node is too old to list tasks by \`${String(error.details["field"])}\`; upgrade it, or use --url to ask a newer node.`;
+  throw new BlanketError(error.code, message, error.details, error);
 }

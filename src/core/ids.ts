@@ -60,6 +60,9 @@ export function hexOf(bytes: Uint8Array): string {
   return text;
 }
 
+/** The length of an id as it is shown to people. */
+export const shortIdDigits = 8;
+
 const taskIdPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 
 /** Whether `text` is a complete task id in canonical form. */

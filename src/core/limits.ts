@@ -47,6 +47,10 @@ export const limits = {
   /** Default and maximum number of rows in a listing. */
   listDefault: 500,
   listMax: 10_000,
+  /** Tasks per request when the CLI pages through a list. Other requests run between two pages. */
+  listPage: 1_000,
+  /** Tasks named in the error for an ambiguous name. More would not be read. */
+  candidatesMax: 10,
   /** Distinct tags per task or worker, and the length of a tag. */
   tagsMax: 64,
   tagBytesMax: 128,

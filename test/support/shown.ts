@@ -31,6 +31,7 @@ export function shownTask(fields: Partial<TaskView> = {}): TaskView {
     voters: ["rabbit"],
     submittedBy: "local",
     retryOf: null,
+    retriedBy: null,
     revision: 0,
     name: null,
     labels: {},

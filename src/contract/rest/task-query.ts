@@ -3,7 +3,7 @@ import type { Static } from "typebox";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
-import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
+import type { LabelFilter, TaskFilter, TaskPage } from "../../core/task/filter.ts";
 import { adviseOnState, statesNamed } from "../../core/task/state-words.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { listTasks } from "../routes/tasks.ts";
@@ -17,7 +17,14 @@ export interface ParsedTaskQuery {
   readonly count: boolean;
 }
 
-const times = ["createdAfter", "createdBefore", "finishedAfter", "finishedBefore"] as const;
+const times = [
+  "createdAfter",
+  "createdBefore",
+  "finishedAfter",
+  "finishedBefore",
+  "since",
+  "until",
+] as const;
 
 /**
  * Parses a query that has passed schema validation. An empty list does not filter, except that an
@@ -39,6 +46,7 @@ export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTas
       ...(maxTags === undefined ? {} : { maxTags: splitCommas(maxTags) }),
       ...parseTimes(query),
       ...(nodes === undefined ? {} : { nodes }),
+      ...parseDetails(query),
       ...(search === undefined || search === "" ? {} : { search }),
     },
     page: {
@@ -49,6 +57,27 @@ export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTas
     },
     count: query.count ?? false,
   };
+}
+
+function parseDetails({ name, label, retried }: Static<typeof listTasks.query>): TaskFilter {
+  if (name === "") throw emptyParameter("name", "a name");
+  const labels = label === undefined ? undefined : [label].flat().map(parseLabel);
+  return {
+    ...(name === undefined ? {} : { name }),
+    ...(labels === undefined ? {} : { labels }),
+    ...(retried === undefined ? {} : { retried }),
+  };
+}
+
+function parseLabel(text: string): LabelFilter {
+  const [key = "", ...rest] = text.split("=");
+  if (key === "") throw emptyParameter("label", "KEY or KEY=VALUE");
+  return rest.length === 0 ? { key } : { key, value: rest.join("=") };
+}
+
+function emptyParameter(field: string, wanted: string): BlanketError {
+  const message = `${field} is empty; give ${wanted}, or omit it to match all tasks.`;
+  return new BlanketError("QUERY_INVALID", message, { field });
 }
 
 function list(text: string | undefined): readonly string[] | undefined {

@@ -4,6 +4,7 @@ import { limits } from "../../core/limits.ts";
 import { bulkActions, type BulkAction } from "../../core/task/bulk-action.ts";
 import type { Route } from "./route.ts";
 import { ErrorAnswer } from "./shared.ts";
+import { sharedFilters } from "./tasks.ts";
 
 const list = (description: string) =>
   Type.Optional(
@@ -29,16 +30,13 @@ export const BulkBody = Type.Object(
         createdBefore: time,
         finishedAfter: time,
         finishedBefore: time,
+        since: time,
+        until: time,
         node: Type.Optional(
           Type.String({ description: "Only tasks claimed by the node with this name." }),
         ),
         nodes: list("Only tasks claimed by one of these nodes."),
-        search: Type.Optional(
-          Type.String({
-            description:
-              "Only tasks with this string in their id, type, key, tags or environment values.",
-          }),
-        ),
+        ...sharedFilters,
         limit: Type.Optional(
           Type.Integer({
             minimum: 0,
@@ -74,6 +72,12 @@ export const changeTasks = {
     200: Type.Object({
       matched: Type.Integer({ description: "The number of matching tasks, ignoring `limit`." }),
       done: Type.Integer({ description: "The number of tasks changed." }),
+      skipped: Type.Optional(
+        Type.Integer({
+          description:
+            "For `retry` without `filter.retried`: the number of tasks left out because they were already retried. Absent if there are none.",
+        }),
+      ),
       failures: Type.Array(Type.Interface([ErrorAnswer], { id: Type.String() }), {
         description: "The tasks that could not be changed, each with its error.",
         examples: [[]],

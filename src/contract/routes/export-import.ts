@@ -4,6 +4,9 @@ import { limits } from "../../core/limits.ts";
 import type { Route } from "./route.ts";
 import { CommaList, exampleId, plainBody, TimeText } from "./shared.ts";
 import { Task } from "./task.ts";
+import { TaskQuery } from "./tasks.ts";
+
+const { since, until, nodes, name, label, search } = TaskQuery.properties;
 
 const types = Type.Optional({
   ...CommaList,
@@ -47,6 +50,24 @@ export const listArchived = {
         examples: ["SUCCESS,ERROR"],
       }),
       types,
+      since,
+      until,
+      nodes,
+      name,
+      label,
+      search,
+      reverseSort: Type.Optional(
+        Type.Boolean({
+          description: "Sort by creation time, newest first. This reads the whole archive.",
+        }),
+      ),
+      cursor: Type.Optional(
+        Type.String({
+          description:
+            "Continue after this task: its creation time in unix milliseconds, a dash and its id. Implies `reverseSort`.",
+          examples: [`1795514400000-${exampleId}`],
+        }),
+      ),
       limit: Type.Optional(
         Type.Integer({
           minimum: 0,

@@ -23,7 +23,8 @@ export const exampleId = "8f991486-f27f-8238-aced-17024d634ec4";
 
 export const IdParams = Type.Object({
   id: Type.String({
-    description: "A task's id or unique id prefix.",
+    description:
+      "A task's id, or a unique id prefix, name or key. `name:TEXT` and `key:TEXT` match only a name or only a key.",
     examples: [exampleId.slice(0, 8)],
   }),
 });

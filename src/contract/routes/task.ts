@@ -88,6 +88,7 @@ export const Task = Type.Object(
     }),
     submittedBy: Type.String({ examples: ["local"] }),
     retryOf: maybeText("The original task, if this one is a manual retry."),
+    retriedBy: maybeText("The newest manual retry of this task, if the cluster still has one."),
     revision: Type.Integer({
       description: "Increases with each edit, pause and resume. Also sent as the `ETag`.",
     }),

@@ -17,7 +17,31 @@ import { Task } from "./task.ts";
 const time = (which: string) =>
   Type.Optional({ ...TimeText, description: `${which} this time (RFC 3339 or unix seconds).` });
 
-const TaskQuery = Type.Object(
+/** Filters that the query of `GET /task/` and the body of a bulk action declare alike. */
+export const sharedFilters = {
+  name: Type.Optional(
+    Type.String({ description: "Only tasks with exactly this name.", examples: ["nightly-build"] }),
+  ),
+  label: Type.Optional(
+    Type.Union([Type.String(), Type.Array(Type.String())], {
+      description:
+        "Only tasks with this label: `KEY=VALUE`, or `KEY` for any value. If there are several, all must match.",
+      examples: ["team=data"],
+    }),
+  ),
+  search: Type.Optional(
+    Type.String({
+      description:
+        "Only tasks with this string in their id, name, labels, type, key, tags or environment values.",
+      examples: ["make"],
+    }),
+  ),
+  retried: Type.Optional(
+    Type.Boolean({ description: "Only tasks that have (true) or lack (false) a `retriedBy`." }),
+  ),
+};
+
+export const TaskQuery = Type.Object(
   {
     states: Type.Optional({
       ...CommaList,
@@ -41,6 +65,8 @@ const TaskQuery = Type.Object(
     createdBefore: time("Only tasks created before"),
     finishedAfter: time("Only tasks that ended at or after"),
     finishedBefore: time("Only tasks that ended before"),
+    since: time("Only tasks that ended (or, if they have not ended, were created) at or after"),
+    until: time("Only tasks that ended (or, if they have not ended, were created) before"),
     node: Type.Optional(
       Type.String({
         description: "Only tasks claimed by the node with this name.",
@@ -52,13 +78,7 @@ const TaskQuery = Type.Object(
       description: "Only tasks claimed by one of these nodes.",
       examples: ["rabbit,otter"],
     }),
-    search: Type.Optional(
-      Type.String({
-        description:
-          "Only tasks with this string in their id, type, key, tags or environment values.",
-        examples: ["make"],
-      }),
-    ),
+    ...sharedFilters,
     limit: Type.Optional(
       Type.Integer({
         minimum: 0,

@@ -50,7 +50,7 @@ export const question = Type.Union([
   Type.Object({ kind: Type.Literal("abandon"), id: taskId, boot: count, seq: count }),
   // Read an uncommitted record.
   Type.Object({ kind: Type.Literal("draft"), id: taskId }),
-  Type.Object({ kind: Type.Literal("find"), prefix: text }),
+  Type.Object({ kind: Type.Literal("find"), prefix: text, name: Type.Optional(text) }),
   // Anti-entropy: read branches of the digest trie.
   Type.Object({ kind: Type.Literal("compare"), prefixes: texts }),
   // Fence an epoch of the key space before its reconfiguration.

@@ -40,8 +40,8 @@ export type TaskRequest =
   | { readonly kind: "fetch"; readonly ids: readonly TaskId[] }
   /** Reads a voter's record of a task that may be uncommitted. Responds with `records`. */
   | { readonly kind: "draft"; readonly id: TaskId }
-  /** Finds a few tasks whose id has this prefix. Responds with `records`. */
-  | { readonly kind: "find"; readonly prefix: string }
+  /** Finds a few tasks by id prefix or by name, which 0.1.0 ignores. Responds with `records`. */
+  | { readonly kind: "find"; readonly prefix: string; readonly name?: string }
   /** Anti-entropy: reads the Merkle trie at these id prefixes. Responds with `branches`. */
   | { readonly kind: "compare"; readonly prefixes: readonly string[] }
   /** Seals a key-space epoch before a move. Responds with `sealed`, paged by `after`. */

@@ -1,4 +1,6 @@
+import { userTags } from "../features.ts";
 import type { TaskId } from "../ids.ts";
+import type { TaskRecord } from "./record.ts";
 import type { TaskState } from "./state.ts";
 
 /** Selects tasks. An absent field matches every task. Times are in unix milliseconds. */
@@ -15,8 +17,24 @@ export interface TaskFilter {
   readonly finishedBefore?: number;
   /** The task was claimed by a node with one of these names. */
   readonly nodes?: readonly string[];
-  /** A substring of the id, type, key, tags or environment values. */
+  /** The task ended at or after this time. For a task that has not ended, its creation counts. */
+  readonly since?: number;
+  /** The complement of `since`. */
+  readonly until?: number;
+  /** The task has exactly this name. */
+  readonly name?: string;
+  /** The task has all of these labels. */
+  readonly labels?: readonly LabelFilter[];
+  /** Whether another task is a manual retry of this one. */
+  readonly retried?: boolean;
+  /** A substring of the id, name, labels, type, key, tags or environment values, in any case. */
   readonly search?: string;
+}
+
+export interface LabelFilter {
+  readonly key: string;
+  /** If absent, any value matches. */
+  readonly value?: string;
 }
 
 /** Selects the finished tasks to export. An absent field matches every task. */
@@ -36,4 +54,74 @@ export interface TaskPage {
   readonly newestFirst: boolean;
   /** Cursor: the page starts after this position, even if that task no longer exists. */
   readonly after?: TaskPosition;
+}
+
+export type ArchivePage = Pick<TaskPage, "limit"> &
+  Partial<Pick<TaskPage, "newestFirst" | "after">>;
+
+export function comparePositions(a: TaskPosition, b: TaskPosition): number {
+  if (a.createdAt !== b.createdAt) return a.createdAt - b.createdAt;
+  if (a.id === b.id) return 0;
+  return a.id < b.id ? -1 : 1;
+}
+
+/** The facts about a task that can be filtered on without its record. */
+export interface TaskSummary {
+  readonly type: string;
+  readonly tags: readonly string[];
+  readonly createdAt: number;
+  /** 0 if the task has not ended. */
+  readonly finishedAt: number;
+  readonly details: Pick<TaskRecord["decided"]["spec"], "name" | "labels"> | undefined;
+}
+
+/** Applies every field except `states`, `nodes`, `retried` and `search`. */
+export function summaryMatches(task: TaskSummary, filter: TaskFilter): boolean {
+  if (filter.types !== undefined && !filter.types.includes(task.type)) return false;
+  if (filter.name !== undefined && filter.name !== task.details?.name) return false;
+  if (filter.labels?.some((label) => !hasLabel(task, label)) === true) return false;
+  return timesMatch(task, filter) && tagsMatch(task.tags, filter);
+}
+
+function hasLabel({ details }: TaskSummary, { key, value }: LabelFilter): boolean {
+  const labels = details?.labels;
+  if (labels === undefined || !Object.hasOwn(labels, key)) return false;
+  return value === undefined || labels[key] === value;
+}
+
+function timesMatch({ createdAt, finishedAt }: TaskSummary, filter: TaskFilter): boolean {
+  if (!isWithin(createdAt, filter.createdAfter, filter.createdBefore)) return false;
+  if (!isWithin(finishedAt || createdAt, filter.since, filter.until)) return false;
+  const { finishedAfter, finishedBefore } = filter;
+  if (finishedAfter === undefined && finishedBefore === undefined) return true;
+  return finishedAt > 0 && isWithin(finishedAt, finishedAfter, finishedBefore);
+}
+
+function isWithin(time: number, from = -Infinity, to = Infinity): boolean {
+  return time >= from && time < to;
+}
+
+export function tagsMatch(
+  tags: readonly string[],
+  filter: { readonly [Name in "requiredTags" | "maxTags"]?: readonly string[] | undefined },
+): boolean {
+  const { requiredTags, maxTags } = filter;
+  if (requiredTags?.some((tag) => !tags.includes(tag)) === true) return false;
+  return maxTags === undefined || tags.every((tag) => maxTags.includes(tag));
+}
+
+/** Applies `search`. A label is searched as `key=value`. */
+export function containsText(record: TaskRecord, wanted: string): boolean {
+  const text = wanted.toLowerCase();
+  const { type, name = "", key = "", labels = {}, tags, environment } = record.decided.spec;
+  const pairs = Object.entries(labels).map((pair) => pair.join("="));
+  return [
+    record.id,
+    type,
+    name,
+    key,
+    ...pairs,
+    ...userTags(tags),
+    ...Object.values(environment),
+  ].some((place) => place.toLowerCase().includes(text));
 }

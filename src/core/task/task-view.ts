@@ -47,6 +47,8 @@ export interface TaskView extends UserFieldsView {
   readonly voters: readonly string[];
   readonly submittedBy: string;
   readonly retryOf: string | null;
+  /** The newest manual retry of this task that the cluster still has. */
+  readonly retriedBy: string | null;
   /** Counts edits, pauses and resumes. */
   readonly revision: number;
   readonly createdTs: number;

@@ -20,6 +20,7 @@ export interface ViewFacts {
   /** Why the task is waiting or held, or null. */
   readonly reason: string | null;
   readonly progress: Progress | undefined;
+  readonly retriedBy: string | undefined;
   readonly resultDirectory: string;
   /** The current type, for tasks that have not started. A started attempt records its own. */
   readonly type: {
@@ -58,6 +59,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
     submittedBy: spec.submittedBy,
     retryOf: record.retryOf ?? null,
+    retriedBy: context.retriedBy ?? null,
     revision: value.rev,
     ...timeFields(record, started, outcome),
   };

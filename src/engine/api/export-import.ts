@@ -26,7 +26,7 @@ interface ExportApiDeps {
 export function createExportApi(deps: ExportApiDeps): ExportControl {
   const { ports, presenter } = deps;
   return {
-    archived: (filter, limit, signal) => archivedTasks(ports.files, filter, limit, signal),
+    archived: (filter, page, signal) => archivedTasks(ports.files, filter, page, signal),
     export(filter) {
       assertLoaded(deps);
       return exportTasks(deps, filter);

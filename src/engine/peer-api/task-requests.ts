@@ -119,10 +119,8 @@ async function handleTaskRequest(
     }
     case "draft":
       return draftResponse(deps, request.id);
-    case "find": {
-      const ids = replica.rows.byPrefix(request.prefix, prefixMatchesMax);
-      return { kind: "records", records: await readFrame(deps, ids) };
-    }
+    case "find":
+      return { kind: "records", records: await readFrame(deps, findIds(replica, request)) };
     case "compare":
       return { kind: "branches", branches: answerComparison(trie, request.prefixes) };
     case "seal":
@@ -148,6 +146,14 @@ function draftResponse({ votes }: TaskRequestsDeps, id: TaskId): RpcResponse {
 
 /** Enough matches to show that an id prefix is ambiguous. */
 const prefixMatchesMax = 3;
+
+function findIds(
+  { rows }: Replica,
+  { prefix, name }: Extract<RpcRequest, { kind: "find" }>,
+): readonly TaskId[] {
+  const named = name === undefined ? [] : rows.byName(name).slice(0, prefixMatchesMax);
+  return [...new Set([...rows.byPrefix(prefix, prefixMatchesMax), ...named])];
+}
 
 function isStored({ replica }: TaskRequestsDeps, id: TaskId): boolean {
   return replica.rows.get(id) !== undefined || replica.removed.has(id);

@@ -1,6 +1,10 @@
-import { userTags } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
-import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
+import {
+  containsText,
+  summaryMatches,
+  type TaskFilter,
+  type TaskPage,
+} from "../../core/task/filter.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { Store } from "../../ports/store.ts";
@@ -159,11 +163,11 @@ function bucketsFor(rows: TaskIndex, states: TaskFilter["states"]): readonly Buc
 }
 
 function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
-  if (filter.types !== undefined && !filter.types.includes(row.type)) return false;
-  if (!timesMatch(row, filter)) return false;
-  if (filter.requiredTags?.some((tag) => !row.tags.includes(tag)) === true) return false;
-  const { maxTags } = filter;
-  if (maxTags !== undefined && row.tags.some((tag) => !maxTags.includes(tag))) return false;
+  if (!summaryMatches(row, filter)) return false;
+  if (filter.retried !== undefined) {
+    const isRetried = deps.replica.rows.retriedBy(row.id) !== undefined;
+    if (isRetried !== filter.retried) return false;
+  }
   if (filter.nodes !== undefined) {
     const { owner } = row;
     if (owner === undefined) return false;
@@ -172,16 +176,6 @@ function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
     if (!filter.nodes.some((node) => node === named || node === owner)) return false;
   }
   return row.finishedAt > 0 || stateMatches(deps, row, filter);
-}
-
-function timesMatch(row: Row, filter: TaskFilter): boolean {
-  if (filter.createdAfter !== undefined && row.createdAt < filter.createdAfter) return false;
-  if (filter.createdBefore !== undefined && row.createdAt >= filter.createdBefore) return false;
-  const { finishedAfter, finishedBefore } = filter;
-  if (finishedAfter === undefined && finishedBefore === undefined) return true;
-  if (row.finishedAt === 0) return false;
-  if (finishedAfter !== undefined && row.finishedAt < finishedAfter) return false;
-  return finishedBefore === undefined || row.finishedAt < finishedBefore;
 }
 
 /** The state of an open or claimed task is computed, so its row holds the whole record. */
@@ -207,13 +201,4 @@ async function recordsOf(
   return records.filter(
     (record) => record !== undefined && (text === undefined || containsText(record, text)),
   ) as readonly TaskRecord[];
-}
-
-function containsText(record: TaskRecord, wanted: string): boolean {
-  const text = wanted.toLowerCase();
-  const { spec } = record.decided;
-  const places = [record.id, spec.type, spec.key ?? "", ...userTags(spec.tags)];
-  return [...places, ...Object.values(spec.environment)].some((place) =>
-    place.toLowerCase().includes(text),
-  );
 }

@@ -17,12 +17,14 @@ import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { StartGate } from "./start-gate.ts";
 
 interface PresenterDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
+  readonly replica: Pick<Replica, "rows">;
   readonly members: Members;
   readonly workers: Workers;
   readonly runs: Runs;
@@ -63,6 +65,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
     state,
     reason: reasonFor(deps, record, state),
     progress: deps.runs.progress.get(record.id),
+    retriedBy: deps.replica.rows.retriedBy(record.id),
     resultDirectory: directoryOf(deps, record),
     type: {
       environment: entry?.type === undefined ? {} : typeEnvironment(entry.type, spec.environment),

@@ -4,7 +4,7 @@ import { newestAttempts } from "../../core/task/attempts.ts";
 import { traitsOf } from "../../core/task/kind.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Store, StoreOperation } from "../../ports/store.ts";
-import { resolveId } from "./resolve-id.ts";
+import { resolveId, type TaskReference } from "./resolve-id.ts";
 import { createTaskIndex, type Row, type TaskIndex } from "./task-index.ts";
 import { createWatchers, type Watchers } from "./watchers.ts";
 
@@ -87,11 +87,11 @@ export interface Replica {
   /** The stored record, even if the task is closed or removed. @throws RECORD_DAMAGED */
   fetch(id: TaskId): Promise<TaskRecord | undefined>;
   /**
-   * Resolves an id or a unique prefix. Matches a damaged task only if no other matches, so that
-   * fetching it reports the damage.
+   * Resolves an id, or a unique prefix, name or key. Matches a damaged task only if no other
+   * matches, so that fetching it reports the damage.
    * @throws TASK_UNKNOWN, ID_AMBIGUOUS
    */
-  resolve(idOrPrefix: string): TaskId;
+  resolve(reference: TaskReference): TaskId;
   /** Whether a closed or removed task is past its retention. */
   isOver(id: TaskId, now: number): boolean;
   /** Takes a removed task out of the index and adds it to `removed`. */
@@ -155,7 +155,7 @@ export function createReplica(store: Store): Replica {
       settle(state, task, record, written, source),
     publish: (task, record) => publish(state, task, record),
     fetch: (id) => fetch(state, id),
-    resolve: (idOrPrefix) => resolveId(rows, damaged, idOrPrefix),
+    resolve: (reference) => resolveId(rows, damaged, reference),
     isOver(id, now) {
       const row = rows.get(id);
       const removedAt = removed.get(id) ?? Infinity;

@@ -1,35 +1,107 @@
 import { BlanketError } from "../../core/errors.ts";
-import { isTaskId, isTaskIdPrefix, type TaskId } from "../../core/ids.ts";
+import {
+  isTaskId,
+  isTaskIdPrefix,
+  shortIdDigits,
+  taskIdOf,
+  type Hash,
+  type TaskId,
+} from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { comparePositions } from "../../core/task/filter.ts";
 import type { TaskIndex } from "./task-index.ts";
 
-/** Implements `Replica.resolve`. */
+/** The possible meanings of a string with which a user refers to a task. */
+export interface TaskReference {
+  /** As the user gave it. */
+  readonly text: string;
+  /** An id or the start of one, in lower case. */
+  readonly prefix?: string;
+  readonly name?: string;
+  /** The id of the task that has the string as its idempotency key. */
+  readonly keyId?: TaskId;
+}
+
+/**
+ * `name:TEXT` and `key:TEXT` rule out the other meanings of TEXT. So does a full id: a task's token
+ * is bound to one, and must not reach another task that takes it as a name.
+ */
+export function parseTaskReference(hash: Hash, text: string): TaskReference {
+  const prefix = text.toLowerCase();
+  if (isTaskId(prefix)) return { text, prefix };
+  if (text === "") return { text };
+  if (text.startsWith("name:")) return { text, name: text.slice("name:".length) };
+  if (text.startsWith("key:")) return { text, keyId: idOfKey(hash, text.slice("key:".length)) };
+  const keyId = idOfKey(hash, text);
+  return { text, name: text, keyId, ...(isTaskIdPrefix(prefix) ? { prefix } : {}) };
+}
+
+function idOfKey(hash: Hash, key: string): TaskId {
+  return taskIdOf(hash, { kind: "key", namespace: "", key });
+}
+
+/** Implements `Replica.resolve`. docs/rest.md describes the order of precedence. */
 export function resolveId(
   rows: TaskIndex,
   damaged: ReadonlySet<TaskId>,
-  idOrPrefix: string,
+  reference: TaskReference,
 ): TaskId {
-  const text = idOrPrefix.toLowerCase();
-  if (isTaskId(text) && rows.get(text) !== undefined) return text;
-  const found = isTaskIdPrefix(text) ? rows.byPrefix(text, 3) : [];
-  const only = found[0] ?? (isTaskIdPrefix(text) ? firstWithPrefix(damaged, text) : undefined);
-  if (only === undefined) {
-    const count = rows.size();
-    const listed = count === 1 ? "the only task" : `all ${count.toLocaleString("en")}`;
-    const hint = count === 0 ? "There are no tasks yet" : `\`blanket ps -a\` lists ${listed}`;
-    const problem = text === "" ? "the task id is empty" : `no task starts with ${idOrPrefix}`;
-    throw new BlanketError("TASK_UNKNOWN", `${problem}. ${hint}.`, { id: idOrPrefix });
-  }
-  if (found.length > 1) {
+  const { text, prefix, keyId } = reference;
+  if (prefix !== undefined && isTaskId(prefix) && rows.get(prefix) !== undefined) return prefix;
+  const byPrefix = prefix === undefined ? [] : rows.byPrefix(prefix, 3);
+  const exact = new Set(candidates(rows, reference, byPrefix));
+  if (exact.size > 1) throw ambiguous(rows, text, exact);
+  const [only] = exact;
+  if (only !== undefined) return only;
+  if (byPrefix.length > 1) {
     throw new BlanketError(
       "ID_AMBIGUOUS",
-      `several tasks start with ${idOrPrefix} (${found.join(", ")} …); give more digits.`,
-      { id: idOrPrefix, candidates: found },
+      `several tasks start with ${text} (${byPrefix.join(", ")} …); give more digits.`,
+      { id: text, candidates: byPrefix },
     );
   }
-  return only;
+  for (const id of damaged) {
+    if (id === keyId || (prefix !== undefined && id.startsWith(prefix))) return id;
+  }
+  throw unknown(rows, text);
 }
 
-function firstWithPrefix(ids: ReadonlySet<TaskId>, prefix: string): TaskId | undefined {
-  for (const id of ids) if (id.startsWith(prefix)) return id;
-  return undefined;
+function candidates(
+  rows: TaskIndex,
+  { text, name, keyId }: TaskReference,
+  byPrefix: readonly TaskId[],
+): readonly TaskId[] {
+  const byName = name === undefined ? [] : rows.byName(name);
+  if (byPrefix.length === 1) {
+    // A few digits may start an id by chance, so they must not silently override a name such as 42.
+    return text.length < shortIdDigits ? [...byPrefix, ...byName] : byPrefix;
+  }
+  return keyId === undefined || rows.get(keyId) === undefined ? byName : [...byName, keyId];
+}
+
+function ambiguous(rows: TaskIndex, text: string, ids: ReadonlySet<TaskId>): BlanketError {
+  const newest = [...ids]
+    .flatMap((id) => rows.get(id) ?? [])
+    .toSorted((a, b) => comparePositions(b, a))
+    .slice(0, limits.candidatesMax);
+  const listed = newest.map(({ id, bucket, finishedAt }) => {
+    return `${id.slice(0, shortIdDigits)} ${finishedAt > 0 ? bucket : "not ended"}`;
+  });
+  const more = ids.size > newest.length ? " …" : "";
+  return new BlanketError(
+    "ID_AMBIGUOUS",
+    `${JSON.stringify(text)} matches ${ids.size} tasks (newest first: ${listed.join(", ")}${more}); use an id.`,
+    { id: text, candidates: newest.map(({ id }) => id) },
+  );
+}
+
+function unknown(rows: TaskIndex, text: string): BlanketError {
+  const count = rows.size();
+  const listed = count === 1 ? "the only task" : `all ${count.toLocaleString("en")}`;
+  const hint = count === 0 ? "There are no tasks yet" : `\`blanket ps -a\` lists ${listed}`;
+  const missing = isTaskIdPrefix(text.toLowerCase())
+    ? `no task starts with ${text}`
+    : `no task has the id, name or key ${JSON.stringify(text)}`;
+  const problem = text === "" ? "the task id is empty" : missing;
+  return new BlanketError("TASK_UNKNOWN", `${problem}. ${hint}.`, { id: text });
 }

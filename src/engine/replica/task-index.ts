@@ -2,9 +2,11 @@ import { userTags } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { Value } from "../../core/register/value.ts";
 import { createSortedList, type SortedList } from "../../core/sorted-list.ts";
+import { comparePositions } from "../../core/task/filter.ts";
 import { finishedAt, leavesAt } from "../../core/task/leaves-at.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState, type TaskState } from "../../core/task/state.ts";
+import { createIdGroups, type IdGroups } from "./id-groups.ts";
 import { createPrefixIndex, type PrefixIndex } from "./prefix-index.ts";
 
 /** Open and claimed tasks are grouped by phase, and closed tasks by their final state. */
@@ -24,10 +26,19 @@ export interface Row {
   readonly owner: NodeId | undefined;
   /** Hashes of the task's uploads, which are kept as long as the task is. */
   readonly blobs: readonly string[];
+  readonly details: RowDetails | undefined;
   record: TaskRecord | undefined;
 }
 
-/** Indexes the replica's tasks by id, by id prefix and by bucket. Buckets list oldest first. */
+/** Facts that many tasks lack. They share one field, so that such a task pays for only one. */
+interface RowDetails {
+  readonly name?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly retryOf?: TaskId;
+  readonly hasKey?: true;
+}
+
+/** Indexes the replica's tasks by id, id prefix, name and bucket. Buckets list oldest first. */
 export interface TaskIndex {
   get(id: TaskId): Row | undefined;
   put(record: TaskRecord): Row;
@@ -38,6 +49,10 @@ export interface TaskIndex {
   remove(id: TaskId): void;
   /** Up to `limit` ids that start with `prefix`. */
   byPrefix(prefix: string, limit: number): readonly TaskId[];
+  /** The tasks with exactly this name, in no particular order. */
+  byName(name: string): readonly TaskId[];
+  /** The newest task that is a manual retry of this one. */
+  retriedBy(id: TaskId): TaskId | undefined;
   bucket(bucket: Bucket): readonly Row[];
   /** Position of the bucket's first row that sorts at or after (`createdAt`, `id`). */
   firstSince(bucket: Bucket, createdAt: number, id?: string): number;
@@ -52,6 +67,9 @@ interface State {
   readonly rows: Map<TaskId, Row>;
   readonly lists: Map<Bucket, SortedList<Row>>;
   readonly prefixes: PrefixIndex;
+  readonly names: IdGroups;
+  /** Manual retries, by the id of the original task. */
+  readonly retries: IdGroups;
   readonly unordered: Row[];
   /** Interned tag lists, type names and owners, which most tasks of a type have in common. */
   readonly interned: Map<string, readonly string[]>;
@@ -61,7 +79,16 @@ export function createTaskIndex(): TaskIndex {
   const rows = new Map<TaskId, Row>();
   const lists = new Map<Bucket, SortedList<Row>>();
   const prefixes = createPrefixIndex();
-  const state: State = { rows, lists, prefixes, unordered: [], interned: new Map() };
+  const [names, retries] = [createIdGroups(), createIdGroups()];
+  const state: State = {
+    rows,
+    lists,
+    prefixes,
+    names,
+    retries,
+    unordered: [],
+    interned: new Map(),
+  };
   return {
     get: (id) => rows.get(id),
     put: (record) => put(state, record),
@@ -77,9 +104,12 @@ export function createTaskIndex(): TaskIndex {
       if (row === undefined) return;
       rows.delete(id);
       prefixes.remove(id);
+      regroup(state, "remove", row);
       listOf(state, row.bucket).remove(row);
     },
     byPrefix: (prefix, limit) => prefixes.find(prefix, limit),
+    byName: names.get,
+    retriedBy: (id) => retriedBy(state, id),
     bucket: (bucket) => lists.get(bucket)?.items ?? [],
     firstSince: (bucket, createdAt, id = "") =>
       firstSince(lists.get(bucket)?.items ?? [], createdAt, id),
@@ -87,9 +117,7 @@ export function createTaskIndex(): TaskIndex {
     blobs: () => new Set([...rows.values()].flatMap((row) => row.blobs)),
     size: () => rows.size,
     clear() {
-      rows.clear();
-      lists.clear();
-      prefixes.clear();
+      for (const each of [rows, lists, prefixes, names, retries]) each.clear();
       state.unordered.length = 0;
     },
   };
@@ -102,7 +130,24 @@ function put(state: State, record: TaskRecord): Row {
   if (old === undefined) state.prefixes.add(record.id);
   else listOf(state, old.bucket).remove(old);
   listOf(state, row.bucket).insert(row);
+  if (old !== undefined) regroup(state, "remove", old);
+  regroup(state, "add", row);
   return row;
+}
+
+function regroup({ names, retries }: State, change: "add" | "remove", { id, details }: Row): void {
+  if (details?.name !== undefined) names[change](details.name, id);
+  if (details?.retryOf !== undefined) retries[change](details.retryOf, id);
+}
+
+function retriedBy({ rows, retries }: State, id: TaskId): TaskId | undefined {
+  const found = retries.get(id).flatMap((retry) => rows.get(retry) ?? []);
+  const newest = found.toSorted(comparePositions).at(-1);
+  if (newest === undefined) return undefined;
+  // A key can recreate its id, and a retry of the earlier task is not a retry of the new one.
+  const original = rows.get(id);
+  const isStale = original?.details?.hasKey === true && newest.createdAt < original.createdAt;
+  return isStale ? undefined : newest.id;
 }
 
 /**
@@ -114,22 +159,17 @@ function load(state: State, id: TaskId, record: TaskRecord): void {
   if (row.finishedAt > 0) row.record = undefined;
   state.rows.set(row.id, row);
   state.prefixes.add(row.id);
+  regroup(state, "add", row);
   state.unordered.push(row);
 }
 
 function listOf({ lists }: State, bucket: Bucket): SortedList<Row> {
   let list = lists.get(bucket);
   if (list === undefined) {
-    list = createSortedList(compareRows);
+    list = createSortedList<Row>(comparePositions);
     lists.set(bucket, list);
   }
   return list;
-}
-
-function compareRows(a: Row, b: Row): number {
-  if (a.createdAt !== b.createdAt) return a.createdAt - b.createdAt;
-  if (a.id === b.id) return 0;
-  return a.id < b.id ? -1 : 1;
 }
 
 function firstSince(rows: readonly Row[], createdAt: number, id: string): number {
@@ -159,8 +199,19 @@ function rowOf(state: State, record: TaskRecord): Row {
     tags: intern(state, userTags(spec.tags)),
     owner: ownerOf(state, value),
     blobs: spec.files.length === 0 ? noBlobs : spec.files.map((file) => file.sha256),
+    details: detailsOf(record),
     record,
   };
+}
+
+const onlyKey: RowDetails = { hasKey: true };
+
+function detailsOf({ decided: { spec }, retryOf }: TaskRecord): RowDetails | undefined {
+  const { name, labels, key } = spec;
+  const keyed = key === undefined ? undefined : onlyKey;
+  if (name === undefined && labels === undefined && retryOf === undefined) return keyed;
+  // A deep copy, because a decoded string is a slice that keeps its whole record in memory.
+  return JSON.parse(JSON.stringify({ name, labels, retryOf, ...keyed })) as RowDetails;
 }
 
 function ownerOf(state: State, value: Value): NodeId | undefined {

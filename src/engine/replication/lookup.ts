@@ -1,13 +1,16 @@
 import { BlanketError } from "../../core/errors.ts";
-import { isTaskIdPrefix, type TaskId } from "../../core/ids.ts";
+import type { TaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import type { EngineOptions } from "../base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertLoaded, storeUnavailable, type Session } from "../base/session.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
+import { parseTaskReference, type TaskReference } from "../replica/resolve-id.ts";
 import type { Merger } from "./merge-records.ts";
 
 interface LookupDeps {
+  readonly ports: Pick<EnginePorts, "hash">;
   readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
@@ -18,7 +21,7 @@ interface LookupDeps {
 /** How long to wait for peers to find a task that this node does not know. */
 const peerTimeoutMs = 300;
 
-/** Finds a task by its id or a unique prefix, on this node or on another. */
+/** Finds a task by its id, or by a unique prefix, name or key, on this node or on another. */
 export interface Lookup {
   /**
    * Queries the peers before it reports a task as unknown, because a task that another node has
@@ -40,21 +43,23 @@ export function createLookup(deps: LookupDeps): Lookup {
 async function lookUp(deps: LookupDeps, idOrPrefix: string): Promise<TaskId> {
   assertLoaded(deps);
   const { replica, session, options, members } = deps;
+  const reference = parseTaskReference(deps.ports.hash, idOrPrefix);
   // While a key's task is being written to replace a pending submission, neither is indexed.
-  const task = replica.live(idOrPrefix as TaskId);
+  const task = replica.live(reference.keyId ?? (idOrPrefix as TaskId));
   if (task !== undefined && task.published === undefined) await task.committed;
   try {
-    return replica.resolve(idOrPrefix);
+    return replica.resolve(reference);
   } catch (error) {
-    const isUnknown = error instanceof BlanketError && error.code === "TASK_UNKNOWN";
     const hasAllTasks = members.isAlone() && !session.isSyncing;
-    if (!isUnknown || !isTaskIdPrefix(idOrPrefix.toLowerCase()) || hasAllTasks) throw error;
-    // A task that was being written when the store failed may reappear after the reload.
-    if (session.phase === "storeless") throw storeUnavailable(options, session);
-    await deps.merger.merge(await findOnPeers(deps, idOrPrefix.toLowerCase()));
-    if (!session.isSyncing || replica.rows.byPrefix(idOrPrefix, 1).length > 0) {
-      return replica.resolve(idOrPrefix);
-    }
+    if (!isUnknown(error) || idOrPrefix === "" || hasAllTasks) throw error;
+  }
+  // A task that was being written when the store failed may reappear after the reload.
+  if (session.phase === "storeless") throw storeUnavailable(options, session);
+  await deps.merger.merge(await findOnPeers(deps, reference));
+  try {
+    return replica.resolve(reference);
+  } catch (error) {
+    if (!isUnknown(error) || !session.isSyncing) throw error;
     throw new BlanketError(
       "NODE_SYNCING",
       `${options.name} has just joined and is still syncing tasks; try again in a moment.`,
@@ -62,6 +67,10 @@ async function lookUp(deps: LookupDeps, idOrPrefix: string): Promise<TaskId> {
       error,
     );
   }
+}
+
+function isUnknown(error: unknown): boolean {
+  return error instanceof BlanketError && error.code === "TASK_UNKNOWN";
 }
 
 async function findRecord(deps: LookupDeps, idOrPrefix: string): Promise<TaskRecord> {
@@ -74,10 +83,18 @@ async function findRecord(deps: LookupDeps, idOrPrefix: string): Promise<TaskRec
 
 async function findOnPeers(
   { members }: LookupDeps,
-  prefix: string,
+  { prefix, name, keyId }: TaskReference,
 ): Promise<readonly TaskRecord[]> {
+  const named = name === undefined ? {} : { name: name.slice(0, limits.nameBytesMax) };
+  const prefixes = [prefix, keyId].filter((one) => one !== undefined);
+  // The request needs a prefix, and no id starts with a dash.
+  const requests = (prefixes.length === 0 ? ["-"] : prefixes).map(
+    (one) => ({ kind: "find", prefix: one, ...named }) as const,
+  );
   const responses = await Promise.all(
-    members.others().map((node) => members.rpc.call(node, { kind: "find", prefix }, peerTimeoutMs)),
+    members
+      .others()
+      .flatMap((node) => requests.map((request) => members.rpc.call(node, request, peerTimeoutMs))),
   );
   return responses.flatMap((response) => (response?.kind === "records" ? response.records : []));
 }

@@ -1,5 +1,5 @@
 import type { ExportedTask, ImportedTaskBody } from "../../core/task/exported-task.ts";
-import type { TaskFilter, ExportFilter } from "../../core/task/filter.ts";
+import type { ArchivePage, TaskFilter, ExportFilter } from "../../core/task/filter.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { Submitted } from "./submit.ts";
 
@@ -11,10 +11,13 @@ export interface PackedAttempt {
 
 /** Moves ended tasks out of and into the cluster. */
 export interface ExportControl {
-  /** The newest tasks in this node's archive. Returns early, with fewer, if `signal` aborts. */
+  /**
+   * The tasks that this node archived last, oldest first. With `newestFirst` or a cursor, a page in
+   * order of creation instead. Returns early, with fewer, if `signal` aborts.
+   */
   archived(
-    filter: Pick<TaskFilter, "states" | "types">,
-    limit: number,
+    filter: TaskFilter,
+    page: ArchivePage,
     signal?: AbortSignal,
   ): Promise<readonly TaskView[]>;
   /** Ended tasks, oldest first, including their secrets. */

@@ -25,9 +25,12 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
   const checkBody = createBodyCheck(BulkBody);
   serve(app, changeTasks, async (request) => {
     const { action, filter: given, dryRun = false } = checkBody(readJsonBody(request, example));
-    const { filter, page } = readFilter(action, given);
-    const matched = await control.count(filter);
-    if (dryRun) return { matched, done: 0, failures: [] };
+    const { filter: asked, page } = readFilter(action, given);
+    const skipsRetried = action === "retry" && asked.retried === undefined;
+    const filter = skipsRetried ? { ...asked, retried: false } : asked;
+    const skipped = skipsRetried ? await control.count({ ...asked, retried: true }) : 0;
+    const counts = { matched: await control.count(filter), ...(skipped > 0 ? { skipped } : {}) };
+    if (dryRun) return { ...counts, done: 0, failures: [] };
     const ids = await idsOf(control, filter, page);
     const failures: Failure[] = [];
     // Concurrent, so that a task whose processes are slow to exit does not delay the rest.
@@ -38,7 +41,7 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
         failures.push({ id, ...refuse(deps, error, request).body });
       }
     });
-    return { matched, done: ids.length - failures.length, failures };
+    return { ...counts, done: ids.length - failures.length, failures };
   });
 }
 
@@ -54,14 +57,21 @@ const changes: Readonly<Record<BulkAction, Change>> = {
 
 /** Reuses the query parser of `GET /task/`, which expects lists and times as strings. */
 function readFilter(action: BulkAction, given: Static<typeof BulkBody>["filter"]) {
-  const { limit = limits.bulkTasksMax, reverseSort = false, ...fields } = given;
+  const { limit = limits.bulkTasksMax, reverseSort = false, label, retried, ...fields } = given;
   const texts = Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [name, String(value)]),
   );
   for (const [name, text] of Object.entries(texts)) {
     if (name !== "maxTags" && /^[\s,]*$/.test(text)) throw emptyFilter(`filter.${name}`);
   }
-  const { filter, page } = parseTaskQuery({ ...texts, limit, reverseSort });
+  if (label?.length === 0) throw emptyFilter("filter.label");
+  const { filter, page } = parseTaskQuery({
+    ...texts,
+    ...(label === undefined ? {} : { label }),
+    ...(retried === undefined ? {} : { retried }),
+    limit,
+    reverseSort,
+  });
   return { filter: { ...filter, states: filter.states ?? actionStates[action] }, page };
 }
 

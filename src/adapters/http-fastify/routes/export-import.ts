@@ -34,7 +34,7 @@ export function serveExportImport(
     const { filter, page } = parseTaskQuery(query);
     const hold = holds.hold(reply);
     try {
-      const tasks = await control.archived(filter, page.limit, hold.signal);
+      const tasks = await control.archived(filter, page, hold.signal);
       // Shutdown aborts the search, and a partial result must not look complete.
       refuseStopping(stopping);
       return tasks;

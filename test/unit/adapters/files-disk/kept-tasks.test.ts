@@ -86,10 +86,10 @@ it("the newest tasks are listed without a look at what is older", async () => {
   await utimes(join(archive, second), 2, 2);
   const next = open(directory);
   for (const id of ids.slice(2)) await next.keep(exported(id));
-  const newest = await archivedTasks(next, {}, 3);
+  const newest = await archivedTasks(next, {}, { limit: 3 });
   expect(newest.map(({ id }) => id)).toEqual(ids.slice(1));
-  await expect(archivedTasks(next, {}, 5)).rejects.toThrow("header");
-  expect(await archivedTasks(next, {}, 5, AbortSignal.abort())).toEqual([]);
+  await expect(archivedTasks(next, {}, { limit: 5 })).rejects.toThrow("header");
+  expect(await archivedTasks(next, {}, { limit: 5 }, AbortSignal.abort())).toEqual([]);
 });
 
 it("a disk that is full while a task is packed keeps no part of it", async () => {
@@ -136,7 +136,7 @@ it("all tasks that a key has made are kept, each with its files", async () => {
   }
   const names = await readdir(join(directory, "archive"));
   expect(names).toEqual(expect.arrayContaining(days.map((day) => `${id}.${day}.tar.gz`)));
-  const tasks = await archivedTasks(files, {}, 10);
+  const tasks = await archivedTasks(files, {}, { limit: 10 });
   expect(tasks.map(({ createdAt }) => createdAt.slice(0, 10))).toEqual(days);
 });
 

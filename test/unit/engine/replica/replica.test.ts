@@ -3,6 +3,8 @@
  * rest is read when it is asked for.
  * Method: the replica and its rows alone, on a store whose batches and reads the test lets through.
  */
+import { hash } from "node:crypto";
+
 import { describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
@@ -10,6 +12,7 @@ import { limits } from "../../../../src/core/limits.ts";
 import type { Value } from "../../../../src/core/register/value.ts";
 import type { TaskRecord } from "../../../../src/core/task/record.ts";
 import { createReplica, type Replica } from "../../../../src/engine/replica/replica.ts";
+import { parseTaskReference } from "../../../../src/engine/replica/resolve-id.ts";
 import type { Store, StoreOperation } from "../../../../src/ports/store.ts";
 import { storedTask, taskIdAt } from "../../../support/stored.ts";
 import { claimed, closed, noon, open, spec } from "../../../support/values.ts";
@@ -58,6 +61,8 @@ function begin({ replica }: World, record: TaskRecord) {
   return replica.begin(record);
 }
 
+const byId = (text) => parseTaskReference((bytes) => hash("sha256", bytes, "buffer"), text);
+
 describe("what is shown", () => {
   it("is what is on disk: a task before its first batch is not there", async () => {
     const world = createWorld();
@@ -65,12 +70,12 @@ describe("what is shown", () => {
     const record = task(1, open());
     const live = begin(world, record);
     const commit = replica.commit(live, live.working);
-    expect(() => replica.resolve(record.id)).toThrow("no task starts with");
+    expect(() => replica.resolve(byId(record.id))).toThrow("no task starts with");
     expect(await replica.fetch(record.id)).toBeUndefined();
     expect(replica.rows.size()).toBe(0);
     batches[0]?.land();
     await commit;
-    expect(replica.resolve(record.id.slice(0, 4))).toBe(record.id);
+    expect(replica.resolve(byId(record.id.slice(0, 4)))).toBe(record.id);
     expect(await replica.fetch(record.id)).toBe(record);
   });
 
@@ -134,7 +139,7 @@ describe("closed tasks", () => {
     expect(await replica.fetch(taskIdAt(2))).toEqual(task(2, ended()));
     expect(await replica.fetch(taskIdAt(3))).toEqual(task(3, ended()));
     expect(reads).toEqual([taskIdAt(2)]);
-    expect(replica.resolve(taskIdAt(0))).toBe(taskIdAt(0));
+    expect(replica.resolve(byId(taskIdAt(0)))).toBe(taskIdAt(0));
   });
 
   it("that were removed are read from disk and found by no prefix", async () => {
@@ -143,7 +148,7 @@ describe("closed tasks", () => {
     world.disk.set(record.id, record);
     world.replica.rows.put(record);
     world.replica.hide(record);
-    expect(() => world.replica.resolve(record.id)).toThrow("There are no tasks yet");
+    expect(() => world.replica.resolve(byId(record.id))).toThrow("There are no tasks yet");
     expect(await world.replica.fetch(record.id)).toBe(record);
     expect([...world.replica.removed]).toEqual([[record.id, noon + 1]]);
   });
@@ -169,20 +174,20 @@ describe("the beginning of an id", () => {
     ["0E5A", 2],
     ["0e4f61d2-0000-8000-8000-000000000002", 1],
   ])("that only one task has names it (%s)", (prefix, index) => {
-    expect(filled().resolve(prefix)).toBe(ids[index]);
+    expect(filled().resolve(byId(prefix))).toBe(ids[index]);
   });
 
   it.each(["0", "0e", "0e4f61d2", "0e4f61d2-0000-8000-8000-00000000000"])(
     "that several have is ambiguous (%s)",
     (prefix) => {
-      expect(() => filled().resolve(prefix)).toThrow(/several tasks start with/);
+      expect(() => filled().resolve(byId(prefix))).toThrow(/several tasks start with/);
     },
   );
 
   it.each(["", "x", "1", "0e4f61d3", "9ab03c11-0000-8000-8000-0000000000044", "9ab0 "])(
     "that none has is unknown, with how many there are (%s)",
     (prefix) => {
-      expect(() => filled().resolve(prefix)).toThrow(/`blanket ps -a` lists all 4\./);
+      expect(() => filled().resolve(byId(prefix))).toThrow(/`blanket ps -a` lists all 4\./);
     },
   );
 });

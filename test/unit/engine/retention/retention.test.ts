@@ -128,17 +128,36 @@ it("what its type wants kept is kept by the node that has the files, and what wa
   const ids = [await ended("kept"), await ended("brief"), await ended("kept")];
   await world.engine.control.remove(ids[2] ?? "");
   const { control } = world.engine;
-  expect(await control.archived({}, 10)).toEqual([]);
+  expect(await control.archived({}, { limit: 10 })).toEqual([]);
   await pass(2 * hourMs);
   expect(world.files.has(ids[0] as TaskId)).toBe(false);
-  const [task, ...others] = await control.archived({}, 10);
+  const [task, ...others] = await control.archived({}, { limit: 10 });
   expect(others).toEqual([]);
   expect(task).toMatchObject({ id: ids[0], state: "SUCCESS", node: "rabbit" });
-  expect(await control.archived({ types: ["brief"] }, 10)).toEqual([]);
-  expect(await control.archived({ states: ["ERROR"] }, 10)).toEqual([]);
-  expect(await control.archived({}, 0)).toEqual([]);
+  expect(await control.archived({ types: ["brief"] }, { limit: 10 })).toEqual([]);
+  expect(await control.archived({ states: ["ERROR"] }, { limit: 10 })).toEqual([]);
+  expect(await control.archived({}, { limit: 0 })).toEqual([]);
   await pass(limits.retentionMs);
-  expect(await control.archived({}, 10)).toHaveLength(1);
+  expect(await control.archived({}, { limit: 10 })).toHaveLength(1);
+});
+
+it("the archive can be filtered and paged", async () => {
+  addType("kept", '[retention]\nsuccess = "1h"\nkeep = "archive"');
+  const ids = [];
+  for (let count = 0; count < 5; count += 1) {
+    ids.unshift(await ended("kept"));
+    await pass(1_000);
+  }
+  await pass(2 * hourMs);
+  const { archived } = world.engine.control;
+  const first = await archived({}, { limit: 2, newestFirst: true });
+  const after = { id: first[1].id, createdAt: Date.parse(first[1].createdAt) };
+  const rest = await archived({}, { limit: 10, after });
+  expect([...first, ...rest].map(({ id }) => id)).toEqual(ids);
+  expect(await archived({ search: ids[3] }, { limit: 1 })).toMatchObject([{ id: ids[3] }]);
+  expect(await archived({ since: after.createdAt }, { limit: 10 })).toHaveLength(2);
+  expect(await archived({ name: "other" }, { limit: 10 })).toEqual([]);
+  expect(await archived({ nodes: ["otter"] }, { limit: 10 })).toEqual([]);
 });
 
 it("what is kept takes no more than it may, and the oldest of it goes first", async () => {
@@ -147,12 +166,12 @@ it("what is kept takes no more than it may, and the oldest of it goes first", as
   const ids = [await ended("kept"), await ended("kept"), await ended("kept")];
   await pass(2 * hourMs);
   const { control } = world.engine;
-  expect((await control.archived({}, 10)).map(({ id }) => id)).toEqual(ids.slice(1));
+  expect((await control.archived({}, { limit: 10 })).map(({ id }) => id)).toEqual(ids.slice(1));
   expect(control.status().archiveBytes).toBe(2_000);
   world = await world.restart({ retention: {} });
   disk = { freeBytes: 1_000, totalBytes: 4_000 };
   await pass(0);
-  expect((await control.archived({}, 10)).map(({ id }) => id)).toEqual(ids.slice(2));
+  expect((await control.archived({}, { limit: 10 })).map(({ id }) => id)).toEqual(ids.slice(2));
 });
 
 it("nothing makes room on a disk whose size is not known", async () => {
@@ -197,7 +216,7 @@ it("tasks that can't be kept stay, and the files of others are bounded all the s
   world.clock.advance(10 * 60_000);
   await pass(0);
   expect(await isKnown(ids[0] ?? "")).toBe(false);
-  expect(await world.engine.control.archived({}, 10)).toMatchObject([{ id: ids[0] }]);
+  expect(await world.engine.control.archived({}, { limit: 10 })).toMatchObject([{ id: ids[0] }]);
 });
 
 it("one task that can't be kept holds up no other, and is told of once", async () => {
@@ -207,7 +226,7 @@ it("one task that can't be kept holds up no other, and is told of once", async (
   await pass(2 * hourMs);
   await pass(hourMs);
   expect(await Promise.all(ids.map(isKnown))).toEqual([true, false, false]);
-  expect(await world.engine.control.archived({}, 10)).toMatchObject([{ id: ids[1] }]);
+  expect(await world.engine.control.archived({}, { limit: 10 })).toMatchObject([{ id: ids[1] }]);
   const told = world.log.entries.filter(({ message }) => message.includes("failed to archive"));
   expect(told).toMatchObject([{ level: "warn", fields: { task: unreadable } }]);
 });
@@ -218,11 +237,11 @@ it("files are packed once there is room for them, and for what else the node doe
   disk = { ...emptyDisk, freeBytes: 100 };
   await pass(2 * hourMs);
   expect(await isKnown(id)).toBe(true);
-  expect(await world.engine.control.archived({}, 10)).toEqual([]);
+  expect(await world.engine.control.archived({}, { limit: 10 })).toEqual([]);
   disk = emptyDisk;
   world.clock.advance(10 * 60_000);
   await pass(0);
-  expect(await world.engine.control.archived({}, 10)).toMatchObject([{ id }]);
+  expect(await world.engine.control.archived({}, { limit: 10 })).toMatchObject([{ id }]);
 });
 
 it("files of all types together take half of the disk at most", async () => {
