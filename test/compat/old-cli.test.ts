@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { TestNode } from "../support/node.ts";
@@ -116,4 +116,17 @@ test("failures have the same exit codes as with a node of the release", async (c
   const [expected, actual] = await Promise.all([exitCodes(old), exitCodes(node)]);
   expect(Object.values(expected)).not.toContain(0);
   expect(actual).toEqual(expected);
+});
+
+test("this version's CLI lists the tasks of a released node, and never drops a filter", async () => {
+  const old = await startNode(release, { args: ["--slots", "0"] });
+  onTestFinished(() => old.dispose());
+  const { id } = await old.submit({ type: "bash_task", environment: { DEFAULT_COMMAND: "make" } });
+  const run = (...args: string[]) => runCli(current, args, { BLANKET_URL: old.url });
+  expect((await run("ps", "--search", "make")).out).toMatch(/ make$/m);
+  for (const flag of ["--name", "--label", "--since", "--until"]) {
+    const refused = await run("rm", "all", "-y", flag, "1h");
+    expect(refused).toMatchObject({ code: 2, err: expect.stringContaining("too old") });
+  }
+  expect((await old.task(id)).state).toBe("WAITING");
 });

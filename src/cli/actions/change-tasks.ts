@@ -1,9 +1,7 @@
 import type { Client } from "../../client/client.ts";
-import { limits } from "../../core/limits.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { connect } from "../connect/connect.ts";
-import { readAllFilter } from "../flags/filter.ts";
 import {
   connectionFlags,
   filterFlags,
@@ -15,11 +13,10 @@ import { taskSentence } from "../present/sentence.ts";
 import { confirm, outliveReaders } from "../terminal/terminal.ts";
 import { forEachId } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
-import { resolveIds, taskCount } from "./task-ids.ts";
+import { readAllFilter, resolveIds, taskCount } from "./task-ids.ts";
 
 export const changeFlags = {
   ...filterFlags,
-  limit: { ...filterFlags.limit, fallback: "10000" },
   yes: { kind: "switch", char: "y", summary: "Skip the confirmation prompt." },
   quiet: { kind: "switch", char: "q", summary: "Print only task ids." },
   ...connectionFlags,
@@ -44,6 +41,8 @@ export interface TaskChange {
   readonly verb: string;
   /** The states that `all` selects if --states is not given. */
   readonly states: readonly TaskState[];
+  /** Whether `all` leaves out tasks that were already retried. */
+  readonly skipsRetried?: boolean;
   /** A warning that the user must confirm before anything changes. */
   readonly risk?: string | undefined;
   change(client: Client, id: string): Promise<TaskView>;
@@ -55,12 +54,12 @@ export interface TaskChange {
 export async function changeTasks(
   words: readonly string[],
   flags: GivenFlags<typeof changeFlags>,
-  { verb, states, risk, change, tell = taskSentence }: TaskChange,
+  { verb, states, skipsRetried, risk, change, tell = taskSentence }: TaskChange,
 ): Promise<void> {
-  const filter = readAllFilter(words, flags, limits.bulkTasksMax);
+  const filter = readAllFilter(words, flags);
   const client = connect(flags);
   const yes = flags.yes === true;
-  const all = { verb, states, filter, yes: yes || risk !== undefined };
+  const all = { verb, states, skipsRetried, filter, yes: yes || risk !== undefined };
   const ids = await resolveIds(client, words, all);
   if (risk !== undefined && !yes && ids.length > 0) {
     await confirm(`${risk} ${verb} ${taskCount(ids.length)} anyway?`);

@@ -1,8 +1,14 @@
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { BlanketError } from "../../core/errors.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { print } from "../terminal/terminal.ts";
 
 /** Concurrent requests: enough to hide latency, but too few to fill the node's queues. */
 const atOnceDefault = 8;
+
+/** Attempts per id while the node limits the request rate. */
+const triesMax = 10;
 
 type Outcome =
   | { readonly kind: "done"; readonly text: string }
@@ -23,7 +29,7 @@ export async function forEachId(
   async function work(): Promise<void> {
     for (const [index, id] of waiting) {
       // Store failures as values, so that they are reported in order.
-      outcomes[index]?.resolve(await outcomeOf(act(id)));
+      outcomes[index]?.resolve(await outcomeOf(() => act(id)));
     }
   }
 
@@ -42,10 +48,16 @@ export async function forEachId(
   if (firstFailure !== undefined) process.exitCode = firstFailure;
 }
 
-async function outcomeOf(answer: Promise<string>): Promise<Outcome> {
+/** A long list exceeds a node's rate limit. The rejected request had no effect, so it is repeated. */
+async function outcomeOf(act: () => Promise<string>, triesLeft = triesMax): Promise<Outcome> {
   try {
-    return { kind: "done", text: await answer };
+    return { kind: "done", text: await act() };
   } catch (error) {
-    return { kind: "failed", error };
+    const isLimited = error instanceof BlanketError && error.code === "REQUESTS_TOO_MANY";
+    // A longer delay is the penalty for invalid tokens, which waiting does not fix.
+    const isBrief = isLimited && error.details["retryAfterSeconds"] === 1;
+    if (!isBrief || triesLeft <= 1) return { kind: "failed", error };
+    await sleep(1_000);
+    return outcomeOf(act, triesLeft - 1);
   }
 }

@@ -1,21 +1,28 @@
 import type { Client } from "../../client/client.ts";
-import { idsInPages } from "../../contract/rest/task-cursor.ts";
+import type { TaskQuery } from "../../client/task-query.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { isTaskIdPrefix } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
 import type { TaskState } from "../../core/task/state.ts";
-import type { Filter } from "../flags/filter.ts";
+import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
+import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
+import { refuseFlags } from "../flags/read-flag.ts";
+import { readPastTime } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { confirm, readStdin } from "../terminal/terminal.ts";
+import { pagesOf } from "../ps/task-pages.ts";
+import { confirm, readStdin, say } from "../terminal/terminal.ts";
+import { forEachId } from "./for-each-id.ts";
 
 export const idsArgument = wordArgument({
   multiple: true,
   required: true,
   description:
-    "Task ids or unique prefixes. `last` is the newest task, `all` is every task that matches the filter flags, and - reads ids from stdin.",
+    "Task ids, or unique prefixes, names or keys. `last` is the newest task, `all` is every task, and - reads ids from stdin. The filter flags apply to `all` and -.",
 });
 
 export const idArgument = wordArgument({
   required: true,
-  description: "Task id or unique prefix. `last` is the newest task.",
+  description: "Task id, or a unique prefix, name or key. `last` is the newest task.",
 });
 
 /** Defines what `all` selects for a command. */
@@ -24,9 +31,23 @@ export interface AllOf {
   readonly verb: string;
   /** Default states. `filter.states` overrides them. */
   readonly states?: readonly TaskState[];
+  /** Also applies to ids from stdin. */
   readonly filter: Filter;
+  /** Leave out tasks that were already retried. */
+  readonly skipsRetried?: boolean | undefined;
   /** Skip the confirmation prompt. */
   readonly yes: boolean;
+}
+
+/** Rejects filter flags that would be ignored. @throws COMMAND_INVALID */
+export function readAllFilter(
+  words: readonly string[],
+  given: GivenFlags<typeof filterFlags>,
+): Filter {
+  if (!words.includes("all") && !words.includes("-")) {
+    refuseFlags(given, filterNames, "can be used only with `all` or with - (ids from stdin)");
+  }
+  return readFilter(given, readPastTime);
 }
 
 /**
@@ -39,18 +60,24 @@ export async function resolveIds(
   words: readonly string[],
   all?: AllOf,
 ): Promise<readonly string[]> {
-  const ids: string[] = [];
+  const lists: (readonly string[])[] = [];
   for (const word of words) {
-    if (word === "-") ids.push(...(await readStdin()).split(/\s+/).filter((id) => id !== ""));
-    else if (word === "last") ids.push(await lastId(client));
-    else if (word === "all") ids.push(...(await allIds(client, all)));
-    else ids.push(word);
+    if (word === "-") lists.push(await stdinIds(client, all?.filter ?? {}));
+    else if (word === "last") lists.push([await lastId(client)]);
+    else if (word === "all") lists.push(await allIds(client, all));
+    else lists.push([word]);
   }
-  return [...new Set(ids)];
+  return [...new Set(lists.flat())];
 }
 
+/** Resolves a name at once, because another task may take the same name while the command runs. */
 export async function resolveId(client: Client, word: string): Promise<string> {
-  return word === "last" ? lastId(client) : word;
+  if (word === "last") return lastId(client);
+  return word === "" || looksLikeId(word) ? word : (await client.task(word)).id;
+}
+
+function looksLikeId(word: string): boolean {
+  return isTaskIdPrefix(word.toLowerCase());
 }
 
 async function lastId(client: Client): Promise<string> {
@@ -62,22 +89,77 @@ async function lastId(client: Client): Promise<string> {
   );
 }
 
+async function stdinIds(client: Client, filter: Filter): Promise<readonly string[]> {
+  const lines: (readonly string[])[] = [];
+  for (const line of (await readStdin()).split("\n"))
+    lines.push(await wordsOf(client, line.trim()));
+  const words = [...new Set(lines.flat())];
+  const isFiltered = Object.values(filter).some((value) => value !== undefined);
+  return isFiltered ? matchingIds(client, words, filter) : words;
+}
+
+/** Splits a line at its spaces, unless the whole line is a task's name or key. */
+async function wordsOf(client: Client, line: string): Promise<readonly string[]> {
+  const words = line.match(/\S+/g) ?? [];
+  if (words.length < 2 || words.every(looksLikeId) || line.length > limits.keyBytesMax)
+    return words;
+  try {
+    return [(await client.task(line)).id];
+  } catch (error) {
+    if (error instanceof BlanketError && error.code === "TASK_UNKNOWN") return words;
+    throw error;
+  }
+}
+
+/** Lets the node apply the filter, so that it means exactly the same as in a listing. */
+async function matchingIds(
+  client: Client,
+  words: readonly string[],
+  { limit = Infinity, ...query }: Filter,
+): Promise<readonly string[]> {
+  const idsByWord = new Map<string, string>();
+  let oldest = Infinity;
+  // Reports a task that cannot be read, which is then left out.
+  await forEachId(words, async (word) => {
+    const { id, createdTs } = await client.task(word);
+    idsByWord.set(word, id);
+    oldest = Math.min(oldest, createdTs);
+    return "";
+  });
+  const given = new Set(words.flatMap((word) => idsByWord.get(word) ?? []));
+  if (given.size === 0) return [];
+  const matching = new Set<string>();
+  for await (const { id } of newestFirst(client, { ...query, createdAfter: String(oldest) })) {
+    if (given.has(id)) matching.add(id);
+    if (matching.size === Math.min(limit, given.size)) break;
+  }
+  const skipped = given.size - matching.size;
+  if (skipped > 0) say(`skipped ${taskCount(skipped)} from stdin that the filter does not select`);
+  return [...given].filter((id) => matching.has(id));
+}
+
+/** Returns the newest matching tasks, oldest first. */
 async function allIds(client: Client, all: AllOf | undefined): Promise<readonly string[]> {
   if (all === undefined) {
     throw new BlanketError("COMMAND_INVALID", "`all` cannot be used here; pass an id.");
   }
-  const { filter, verb, yes } = all;
-  const ids = await newestIds(client, { ...filter, states: filter.states ?? all.states });
-  if (ids.length > 0 && !yes) await confirm(`${verb} ${taskCount(ids.length)}?`);
-  return ids;
+  const { limit, states = all.states, ...query } = all.filter;
+  const ids: string[] = [];
+  let retried = 0;
+  for await (const task of newestFirst(client, { ...query, states })) {
+    if (all.skipsRetried === true && task.retriedBy) retried += 1;
+    else if (ids.push(task.id) === limit) break;
+  }
+  if (retried > 0) {
+    say(`skipped ${taskCount(retried)} already retried; to retry one again, pass its id`);
+  }
+  if (ids.length > 0 && !all.yes) await confirm(`${all.verb} ${taskCount(ids.length)}?`);
+  return ids.toReversed();
 }
 
-/** Returns the newest matching tasks, oldest first. */
-async function newestIds(client: Client, { limit, ...query }: Filter): Promise<readonly string[]> {
-  const ids = await idsInPages(limit, (size, cursor) =>
-    client.tasks({ ...query, cursor, limit: size, reverseSort: true }),
-  );
-  return ids.toReversed();
+async function* newestFirst(client: Client, query: TaskQuery) {
+  for await (const page of pagesOf((next) => client.tasks({ ...query, ...next }), true))
+    yield* page;
 }
 
 export function taskCount(count: number): string {

@@ -56,15 +56,18 @@ async function lookUntil(
 ): Promise<TaskView> {
   const from = Date.now();
   let seenAt = seenBefore;
+  // A name may become ambiguous during the wait, so it is used only until the id is known.
+  let known = id;
   for (let pause = firstPauseMs; ; pause = Math.min(pause * 1.5, lastPauseMs)) {
-    const task = await lookAt(client, id, seenAt);
+    const task = await lookAt(client, known, seenAt);
     if (task !== undefined) {
+      known = task.id;
       seenAt = Date.now();
       if (isThere(task) || isFinal(task.state)) return task;
       if (progress !== undefined) tellTaskProgress(progress, task);
     }
     const left = from + timeoutMs - Date.now();
-    if (left <= 0) throw waitTimeout(task?.id ?? id);
+    if (left <= 0) throw waitTimeout(known);
     await sleep(Math.min(Math.max(pause, pauseMsMin), left));
   }
 }

@@ -3,11 +3,14 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
 import { nodeStates, type NodeView } from "../../core/membership/node-view.ts";
+import { tagsMatch } from "../../core/task/filter.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { workerStates, type WorkerView } from "../../core/worker.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
-import { readFilter, type Filter } from "../flags/filter.ts";
+import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
 import {
   connectionFlags,
   filterFlags,
@@ -18,12 +21,21 @@ import {
 } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readOutputForm, screenFor, type OutputForm } from "../flags/output-form.ts";
-import { readStatesAmong } from "../flags/read-flag.ts";
+import { readStatesAmong, refuseFlags } from "../flags/read-flag.ts";
+import { readPastTime } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { renderNodes, renderTasks, renderTypes, renderWorkers } from "../present/lists.ts";
 import type { ListScreen } from "../present/table.ts";
+import { cutOff } from "../ps/ps-table.ts";
+import {
+  asIdLines,
+  asJsonArray,
+  newestTasks,
+  selectedPages,
+  type TaskList,
+} from "../ps/task-pages.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { print } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 
 const lsFlags = {
   ...filterFlags,
@@ -45,7 +57,7 @@ export class Ls extends Command {
   static override description = [
     "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls workers` shows the workers on all nodes and their current tasks.",
     "`ls nodes` shows each node's free slots, the time since its last message (SEEN), its round-trip time (RTT) and its replication lag in seconds (LAG). See docs/clusters.md#node-status for the other columns.",
-    "--states also filters workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left). --types applies only to tasks.",
+    "--states also filters workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left). --requiredTags, --maxTags and --limit apply to every list, and the other filters only to tasks.",
   ].join("\n\n");
   static override examples = [
     "blanket ls tasks -s WAITING",
@@ -65,18 +77,23 @@ export class Ls extends Command {
     const kind = readKind(args.kind);
     const filter = readListFilter(kind, flags);
     const form = readForm(flags);
-    if (kind !== "tasks") refuseTaskFilter(kind, filter);
-    if (flags.archived && kind !== "tasks") throw notFor("--archived", kind);
     const client = connect(flags);
-    const list = await (flags.archived
-      ? listArchived(client, filter)
-      : lists[kind](client, filter));
+    if (kind === "tasks" && !flags.archived && (form === "json" || form === "name")) {
+      const pages = selectedPages((page) => client.tasks({ ...filter, ...page }), filter.limit);
+      for await (const part of (form === "json" ? asJsonArray : asIdLines)(pages))
+        await print(part);
+      return;
+    }
+    const list = await (flags.archived ? listArchived : lists[kind])(client, filter);
     if (form === "json") await print(asJson(list.rows));
     else if (form === "name") await print(list.names.map((name) => `${name}\n`).join(""));
     else if (list.names.length === 0) await print(`no ${kind}\n`);
     else {
       const screen = { ...readScreen(process.env), now: Date.now() };
       await print(list.render(screenFor(screen, form)));
+      const { length } = list.rows;
+      if (list.isCut)
+        say(kind === "tasks" ? cutOff(length) : `showing only ${length} (omit -l for all)`);
     }
   }
 }
@@ -87,10 +104,18 @@ interface ListFilter extends Filter {
 }
 
 function readListFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilter {
+  if (kind === "tasks") return readFilter(flags, readPastTime);
+  const hasStates = kind === "workers" || kind === "nodes";
+  const allowed = ["requiredTags", "maxTags", "limit", ...(hasStates ? ["states"] : [])];
+  const refused = [...filterNames.filter((name) => !allowed.includes(name)), "archived"];
+  refuseFlags(flags, refused, `cannot be used when listing ${kind}`);
   const { states, ...others } = flags;
-  if (states === undefined || (kind !== "workers" && kind !== "nodes")) return readFilter(flags);
+  if (states === undefined) return readFilter(others, readPastTime);
   const known = kind === "workers" ? workerStates : nodeStates;
-  return { ...readFilter(others), ownStates: readStatesAmong(known, "--states", states) };
+  return {
+    ...readFilter(others, readPastTime),
+    ownStates: readStatesAmong(known, "--states", states),
+  };
 }
 
 function readForm(flags: GivenFlags<typeof lsFlags>): OutputForm | undefined {
@@ -101,7 +126,21 @@ function readForm(flags: GivenFlags<typeof lsFlags>): OutputForm | undefined {
 interface List {
   readonly rows: readonly object[];
   readonly names: readonly string[];
+  /** Whether --limit left out any rows. */
+  readonly isCut: boolean;
   render(screen: ListScreen): string;
+}
+
+/** Keeps the last `limit` rows. */
+function listOf<Row extends object>(
+  found: readonly Row[],
+  { limit = Infinity }: Filter,
+  nameOf: (row: Row) => string,
+  render: (rows: readonly Row[], screen: ListScreen) => string,
+): List {
+  const rows = found.slice(-limit);
+  const isCut = rows.length < found.length;
+  return { rows, names: rows.map(nameOf), isCut, render: (screen) => render(rows, screen) };
 }
 
 const lists: Readonly<Record<Kind, (client: Client, filter: ListFilter) => Promise<List>>> = {
@@ -113,66 +152,58 @@ const lists: Readonly<Record<Kind, (client: Client, filter: ListFilter) => Promi
 };
 
 async function listTasks(client: Client, filter: Filter): Promise<List> {
-  const [newestFirst, workers, nodes] = await Promise.all([
-    client.tasks({ ...filter, reverseSort: true }),
+  const [tasks, workers, nodes] = await Promise.all([
+    newestTasks((page) => client.tasks({ ...filter, ...page }), (filter.limit ?? Infinity) + 1),
     client.workers(),
     client.nodes(),
   ]);
-  const rows = newestFirst.toReversed();
-  return {
-    rows,
-    names: rows.map(({ id }) => id),
-    render: (screen) => renderTasks(rows, workers, nodes, screen),
-  };
+  return listOf(
+    tasks,
+    filter,
+    ({ id }) => id,
+    (rows, screen) => renderTasks(rows, workers, nodes, screen),
+  );
 }
 
 async function listArchived(client: Client, filter: Filter): Promise<List> {
-  const { states, types, limit } = filter;
-  const kept = await client.archivedTasks({ states, types, limit });
-  const rows = kept.filter(({ tags }) => tagsFit(tags, filter));
-  return {
-    rows,
-    names: rows.map(({ id }) => id),
-    render: (screen) => renderTasks(rows, [], [], screen),
-  };
+  // The route has no tag filters, so they apply here, and the limit only after them.
+  const { requiredTags, maxTags, limit = Infinity, ...query } = filter;
+  const count = requiredTags === undefined && maxTags === undefined ? limit + 1 : Infinity;
+  const found = await archivedTasks((page) => client.archivedTasks({ ...query, ...page }), count);
+  const tasks = found.filter(({ tags }) => tagsMatch(tags, filter));
+  return listOf(
+    tasks,
+    filter,
+    ({ id }) => id,
+    (rows, screen) => renderTasks(rows, [], [], screen),
+  );
+}
+
+/** Pages only if one request is not enough, because each page reads the whole archive. */
+async function archivedTasks(list: TaskList, count: number): Promise<readonly TaskView[]> {
+  const tasks = await list({ limit: Math.min(count, limits.listMax) });
+  return tasks.length < limits.listMax ? tasks : newestTasks(list, count, limits.listMax);
 }
 
 async function listTypes(client: Client, filter: Filter): Promise<List> {
-  const rows = (await client.taskTypes()).filter(({ tags }) =>
-    tagsFit(Array.isArray(tags) ? tags.map(String) : [], filter),
+  const types = (await client.taskTypes()).filter(({ tags }) =>
+    tagsMatch(Array.isArray(tags) ? tags.map(String) : [], filter),
   );
-  return {
-    rows,
-    names: rows.map(({ name }) => name),
-    render: (screen) => renderTypes(rows, screen),
-  };
+  return listOf(types, filter, ({ name }) => name, renderTypes);
 }
 
 async function listWorkers(client: Client, filter: ListFilter): Promise<List> {
-  const rows = (await client.workers()).filter((worker) => fits(worker, filter));
-  return {
-    rows,
-    names: rows.map(({ id }) => id),
-    render: (screen) => renderWorkers(rows, screen),
-  };
+  const workers = (await client.workers()).filter((worker) => fits(worker, filter));
+  return listOf(workers, filter, ({ id }) => id, renderWorkers);
 }
 
 async function listNodes(client: Client, filter: ListFilter): Promise<List> {
-  const rows = (await client.nodes()).filter((node) => fits(node, filter));
-  return {
-    rows,
-    names: rows.map(({ name }) => name),
-    render: (screen) => renderNodes(rows, screen),
-  };
+  const nodes = (await client.nodes()).filter((node) => fits(node, filter));
+  return listOf(nodes, filter, ({ name }) => name, renderNodes);
 }
 
 function fits({ state, tags }: WorkerView | NodeView, filter: ListFilter): boolean {
-  return (filter.ownStates?.includes(state) ?? true) && tagsFit(tags, filter);
-}
-
-function tagsFit(tags: readonly string[], { requiredTags, maxTags }: Filter): boolean {
-  const hasAll = requiredTags?.every((tag) => tags.includes(tag)) ?? true;
-  return hasAll && (maxTags === undefined || tags.every((tag) => maxTags.includes(tag)));
+  return (filter.ownStates?.includes(state) ?? true) && tagsMatch(tags, filter);
 }
 
 function readKind(text: string): Kind {
@@ -183,13 +214,4 @@ function readKind(text: string): Kind {
   const advice =
     close === undefined ? "use tasks, types, workers or nodes." : `did you mean ${close}?`;
   throw new BlanketError("COMMAND_INVALID", `\`blanket ls\` cannot list ${text}; ${advice}`);
-}
-
-function refuseTaskFilter(kind: Kind, { states, types }: Filter): void {
-  if (states === undefined && types === undefined) return;
-  throw notFor(states === undefined ? "--types" : "--states", kind);
-}
-
-function notFor(flag: string, kind: Kind): BlanketError {
-  return new BlanketError("COMMAND_INVALID", `${flag} cannot be used when listing ${kind}.`);
 }

@@ -4,6 +4,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { connect } from "../connect/connect.ts";
 import { psFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readPastTime } from "../flags/read-time.ts";
 import { ps, readPsOptions } from "../ps/ps.ts";
 import { watchPs } from "../ps/watch-ps.ts";
 import { readScreen } from "../terminal/screen.ts";
@@ -13,11 +14,14 @@ import { untilQuit } from "../watch/until-quit.ts";
 
 export class Ps extends Command {
   static override summary = "List active and recently ended tasks.";
-  static override description =
-    "Lists tasks that have not ended or that ended in the last hour, oldest first, followed by a summary line. With --all or --states, older tasks are included.";
+  static override description = [
+    "Lists tasks that have not ended or that ended in the last hour, oldest first, followed by a summary line. With --all, --states, --name, --label, --search, --node, --since or --until, older tasks are included.",
+    "NAME is the task's name, or else its command. In a pipe it is the last column. The table shows the newest 500 tasks; --quiet, --json and --template print all of them.",
+  ].join("\n\n");
   static override examples = [
     "blanket ps",
-    "blanket ps -a -s ERROR,TIMEDOUT",
+    "blanket ps -s failed --since yesterday",
+    "blanket ps --search train.py --label team=data",
     "blanket ps -q -t render | xargs blanket cancel",
     "blanket ps -w -s RUNNING",
     "blanket ps --template '{{.id}} {{.state}}'",
@@ -26,12 +30,13 @@ export class Ps extends Command {
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Ps);
-    const options = readPsOptions(flags);
+    const options = readPsOptions(flags, readPastTime);
     if (flags.watch) {
       refuseWithoutTerminal();
       return untilQuit((signal) => watchPs(connect(flags), options, ownTerminal(), signal));
     }
-    await print(await ps(connect(flags), options, { ...readScreen(process.env), now: Date.now() }));
+    const screen = { ...readScreen(process.env), now: Date.now() };
+    for await (const part of ps(connect(flags), options, screen)) await print(part);
   }
 }
 

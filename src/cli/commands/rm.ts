@@ -2,13 +2,12 @@ import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { limits } from "../../core/limits.ts";
 import { changeFlags } from "../actions/change-tasks.ts";
 import { forEachId } from "../actions/for-each-id.ts";
 import { asJson } from "../actions/submit.ts";
-import { idsArgument, resolveIds } from "../actions/task-ids.ts";
+import { idsArgument, readAllFilter, resolveIds } from "../actions/task-ids.ts";
 import { connect } from "../connect/connect.ts";
-import { filterNames, readAllFilter } from "../flags/filter.ts";
+import { filterNames } from "../flags/filter.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -80,7 +79,7 @@ async function taskRemoval(
 ): Promise<Removal> {
   const all = {
     verb: "Remove",
-    filter: readAllFilter(words, flags, limits.bulkTasksMax),
+    filter: readAllFilter(words, flags),
     yes: flags.yes === true,
   };
   return {
@@ -129,7 +128,7 @@ async function nodeRemoval(client: Client, words: readonly string[]): Promise<Re
   };
 }
 
-/** No task id can start with these words. */
+/** No task id can start with these words. A task with such a name is `rm task NAME`. */
 function splitKind(words: readonly string[]): {
   readonly kind: Kind;
   readonly words: readonly string[];

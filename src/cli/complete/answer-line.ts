@@ -21,6 +21,9 @@ const tasksMax = 200;
 /** After this long, typing the value is faster than waiting for it. */
 const waitMsMax = 1_500;
 
+/** Names that need no quoting, since the shell inserts a completion as it is. */
+const plainName = /^[\p{L}\p{N}_][\p{L}\p{N}_./+-]*$/u;
+
 /** Makes the shell complete file names. */
 const filesMark = ":files";
 
@@ -100,10 +103,17 @@ async function taskCandidates(
   const query = { states, limit: tasksMax, reverseSort: true };
   const tasks = (await get(taskListPath(query))) as readonly TaskView[];
   const short = shortIds(tasks.map(({ id }) => id));
-  return tasks.map(({ id, type, state }) => ({
+  const ids = tasks.map(({ id, name, type, state }) => ({
     word: short(id).length < typed.length ? id : short(id),
-    text: `${type} ${state}`,
+    text: `${name ?? type} ${state}`,
   }));
+  // A name that several tasks share would be rejected as ambiguous.
+  const names = [...Map.groupBy(tasks, ({ name }) => name ?? "")].flatMap(([word, [task, other]]) =>
+    task === undefined || other !== undefined || !plainName.test(word)
+      ? []
+      : [{ word, text: `${short(task.id)} ${task.state}` }],
+  );
+  return [...ids, ...names];
 }
 
 function firstLine(text: unknown): string {

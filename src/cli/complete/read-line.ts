@@ -13,7 +13,7 @@ export interface Place {
 }
 
 /** Comma-separated values. Only the last item is completed. */
-const listLabels: ReadonlySet<string> = new Set(["STATES", "TYPES", "EVENTS"]);
+const listLabels: ReadonlySet<string> = new Set(["STATES", "TYPES", "NODES", "EVENTS"]);
 
 /** Parses a command line up to the cursor. The first word is the program name. */
 export function readLine(outlines: Outlines, line: string): Place {

@@ -39,6 +39,7 @@ const asked: Readonly<Record<string, Exclude<Asked["kind"], "tasks">>> = {
   TYPE: "types",
   TYPES: "types",
   NODE: "nodes",
+  NODES: "nodes",
   WORKER: "workers",
   FILE: "files",
   DIR: "files",

@@ -23,13 +23,20 @@ export async function fastPs(
   const isNamed = Boolean(given.url ?? given.port ?? environment["BLANKET_URL"]);
   if (!isNamed && mayBeConfigured(environment)) return undefined;
   try {
-    const options = readPsOptions(given);
+    const options = readPsOptions(given, leaveToFullCommand);
     const source = sourceOf(readConnection(given, environment));
     if (source === undefined) return undefined;
-    return await ps(source, options, { ...readScreen(environment), now: Date.now() });
+    const screen = { ...readScreen(environment), now: Date.now() };
+    let text = "";
+    for await (const part of ps(source, options, screen)) text += part;
+    return text;
   } catch {
     return undefined;
   }
+}
+
+function leaveToFullCommand(): never {
+  throw new Error("not supported by the fast path");
 }
 
 function mayBeConfigured(environment: Readonly<Record<string, string | undefined>>): boolean {
@@ -45,7 +52,11 @@ function sourceOf(connection: Connection): PsSource | undefined {
   const get = callNode(connection);
   if (get === undefined) return undefined;
   return {
-    tasks: (query) => get(taskListPath(query)) as Promise<readonly TaskView[]>,
+    tasks(query) {
+      // Only the full command can print a list of several pages without holding all of it.
+      if (query.reverseSort !== true || query.cursor !== undefined) leaveToFullCommand();
+      return get(taskListPath(query)) as Promise<readonly TaskView[]>;
+    },
     nodes: () => get("/node/") as Promise<readonly NodeView[]>,
   };
 }

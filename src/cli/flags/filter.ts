@@ -1,19 +1,29 @@
 import type { TaskQuery } from "../../client/task-query.ts";
-import { limits } from "../../core/limits.ts";
 import { filterFlags, type GivenFlags } from "./flag-table.ts";
-import { readList, readNames, readStates, readWholeNumber, refuseFlags } from "./read-flag.ts";
+import { invalidFlag, readList, readNames, readStates, readWholeNumber } from "./read-flag.ts";
 
-export type Filter = Pick<TaskQuery, "states" | "types" | "requiredTags" | "maxTags"> & {
-  readonly limit: number;
-};
+export type Filter = Pick<
+  TaskQuery,
+  | "states"
+  | "types"
+  | "requiredTags"
+  | "maxTags"
+  | "name"
+  | "label"
+  | "search"
+  | "nodes"
+  | "since"
+  | "until"
+  | "limit"
+>;
+
+/** Returns unix milliseconds. A parameter, so that the fast path of `ps` need not load the parser. */
+export type TimeReader = (flag: string, text: string) => number;
 
 export const filterNames = Object.keys(filterFlags);
 
 /** @throws COMMAND_INVALID */
-export function readFilter(
-  given: GivenFlags<typeof filterFlags>,
-  limitDefault: number = limits.listDefault,
-): Filter {
+export function readFilter(given: GivenFlags<typeof filterFlags>, readTime: TimeReader): Filter {
   const { states, types, requiredTags, maxTags, limit } = given;
   return {
     states: states === undefined ? undefined : readStates("--states", states),
@@ -21,17 +31,35 @@ export function readFilter(
     requiredTags:
       requiredTags === undefined ? undefined : readNames("--requiredTags", requiredTags),
     maxTags: maxTags === undefined ? undefined : readList(maxTags),
+    ...readDetails(given),
+    ...readTimes(given, readTime),
     limit:
-      limit === undefined ? limitDefault : readWholeNumber("--limit", limit, 1, limits.listMax),
+      limit === undefined
+        ? undefined
+        : readWholeNumber("--limit", limit, 1, Number.MAX_SAFE_INTEGER),
   };
 }
 
-/** Rejects filter flags without `all`, since they would be ignored. @throws COMMAND_INVALID */
-export function readAllFilter(
-  words: readonly string[],
-  given: GivenFlags<typeof filterFlags>,
-  limitDefault?: number,
-): Filter {
-  if (!words.includes("all")) refuseFlags(given, filterNames, "can be used only with `all`");
-  return readFilter(given, limitDefault);
+function readDetails({ name, label, search, node }: GivenFlags<typeof filterFlags>): Filter {
+  // An empty value usually comes from an unset variable, and must not match every task.
+  const advice = "pass a value, or omit the flag to match everything";
+  if (name === "") throw invalidFlag("--name", name, advice);
+  if (search === "") throw invalidFlag("--search", search, advice);
+  const keyless = label?.find((one) => one === "" || one.startsWith("="));
+  if (keyless !== undefined) throw invalidFlag("--label", keyless, "use KEY or KEY=VALUE");
+  return { name, label, search, nodes: node && readNames("--node", node) };
+}
+
+function readTimes({ since, until }: GivenFlags<typeof filterFlags>, readTime: TimeReader): Filter {
+  const from = since === undefined ? undefined : readTime("--since", since);
+  const to = until === undefined ? undefined : readTime("--until", until);
+  if (from !== undefined && to !== undefined && to <= from) {
+    throw invalidFlag("--until", until ?? "", "use a time after --since, or no task can match");
+  }
+  return { since: timeText(from), until: timeText(to) };
+}
+
+function timeText(unixMs: number | undefined): string | undefined {
+  // No task is older than 1970, and the node rejects such times.
+  return unixMs === undefined ? undefined : new Date(Math.max(unixMs, 0)).toISOString();
 }

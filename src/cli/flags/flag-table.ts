@@ -100,12 +100,36 @@ export const filterFlags = {
     value: "TAGS",
     summary: "Match only if every tag is in this comma-separated list.",
   },
+  name: { kind: "text", value: "NAME", summary: "Filter by this exact task name." },
+  label: {
+    kind: "texts",
+    value: "KEY[=VALUE]",
+    summary: "Match only tasks with this label. Repeat it to require several.",
+  },
+  search: {
+    kind: "text",
+    value: "TEXT",
+    summary:
+      "Find this text, in any case, in the name, labels, command, variables, key, tags, type or id.",
+  },
+  node: {
+    kind: "texts",
+    value: "NODES",
+    summary: "Filter by the node that runs or ran the task (comma-separated names).",
+  },
+  since: {
+    kind: "text",
+    value: "TIME",
+    summary:
+      "Match tasks that ended at or after this time, such as 2h, yesterday or 2027-01-05. For a task that has not ended, its submission counts.",
+  },
+  until: { kind: "text", value: "TIME", summary: "Like --since, but before this time." },
   limit: {
     kind: "text",
     char: "l",
     value: "N",
     summary: "Select at most the newest N tasks.",
-    fallback: "500",
+    fallback: "no limit, except 500 in the table of `ps`",
   },
 } as const satisfies FlagTable;
 

@@ -89,6 +89,11 @@ export function readTimeFlag(flag: string, text: string, context: TimeContext): 
   throw invalidFlag(flag, text, adviseOnTime(text, isDuration ? onDuration : advice));
 }
 
+/** Reads the time of a filter, where `2h` means two hours ago. @throws COMMAND_INVALID */
+export function readPastTime(flag: string, text: string): number {
+  return readTimeFlag(flag, text, { now: Date.now(), direction: "past" });
+}
+
 function adviseOnNumber(text: string, seconds: number): string {
   if (seconds >= limits.unixSecondsMax) return adviseOnTime(seconds, advice);
   const clock = text.replace(

@@ -8,13 +8,14 @@ import { bytesText } from "./bytes.ts";
 import { colourOf } from "./colour.ts";
 import { countText } from "./count.ts";
 import { shortId, shortIds } from "./short-id.ts";
-import { renderTable, type ListScreen } from "./table.ts";
+import { renderRows, renderTable, type ListScreen } from "./table.ts";
 import { taskDetail } from "./task-detail.ts";
+import { fitNames, taskName } from "./task-name.ts";
 import { age } from "./times.ts";
 import { fit } from "./width.ts";
 
-/** Maximum width of a tags column that is not the last column. */
-const tagColumnsMax = 30;
+/** The share of the terminal for a tags column that is not the last column. */
+const tagsShare = 1 / 5;
 
 function ifWide<T>({ isWide }: ListScreen, ...columns: readonly T[]): readonly T[] {
   return isWide === true ? columns : [];
@@ -28,20 +29,25 @@ export function renderTasks(
   screen: ListScreen,
 ): string {
   const short = shortIds(tasks.map(({ id }) => id));
+  const { columns } = screen;
+  const isFitted = columns !== undefined;
   const rows = tasks.toSorted(byStateAndTags).map((task) => [
     screen.isWide === true ? task.id : short(task.id),
+    ...(isFitted ? [taskName(task)] : []),
     {
       text: task.state,
       colour: isUnrunnable(task, workers, nodes) ? ("red" as const) : colourOf(task.state),
     },
-    screen.columns === undefined ? tagText(task.tags) : fit(tagText(task.tags), tagColumnsMax),
-    task.type,
+    fit(tagText(task.tags), Math.floor((columns ?? Infinity) * tagsShare)),
+    ...(isFitted ? [] : [task.type]),
     ...ifWide(screen, task.node ?? "-", String(task.priority)),
     age(task.createdAt, screen.now),
     taskDetail(task, screen.now),
+    ...(isFitted ? [] : [taskName(task)]),
   ]);
-  const more = ifWide(screen, "NODE", "PRIORITY");
-  return renderTable(["ID", "STATE", "TAGS", "TYPE", ...more, "AGE", ""], rows, screen);
+  const last = [...ifWide(screen, "NODE", "PRIORITY"), "AGE", ""];
+  if (!isFitted) return renderTable(["ID", "STATE", "TAGS", "TYPE", ...last, "NAME"], rows, screen);
+  return renderRows(fitNames([["ID", "NAME", "STATE", "TAGS", ...last], ...rows], columns), screen);
 }
 
 function byStateAndTags(a: TaskView, b: TaskView): number {

@@ -1,13 +1,13 @@
-const digitsMin = 8;
+import { shortIdDigits } from "../../core/ids.ts";
 
 export function shortId(id: string): string {
-  return id.slice(0, digitsMin);
+  return id.slice(0, shortIdDigits);
 }
 
 /** Returns a function that shortens ids to the fewest digits that keep them all distinct. */
 export function shortIds(ids: readonly string[]): (id: string) => string {
   const sorted = [...new Set(ids)].toSorted();
-  let digits = digitsMin;
+  let digits = shortIdDigits;
   for (const [index, id] of sorted.entries()) {
     digits = Math.max(digits, commonDigits(id, sorted[index + 1] ?? "") + 1);
   }

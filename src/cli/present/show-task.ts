@@ -76,7 +76,7 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
 function optionRows(task: TaskView): readonly Row[] {
   const { tags, priority, key, timeout, onLost, retryOf } = task;
   // A 0.1.0 node sends none of these.
-  const { name, labels, retries, cwd, stdin }: Partial<TaskView> = task;
+  const { name, labels, retries, cwd, stdin, retriedBy }: Partial<TaskView> = task;
   const pairs = Object.entries(labels ?? {}).map(([label, value]) => `${label}=${value}`);
   return [
     ...(name ? [["name", harmless(name)] as const] : []),
@@ -85,11 +85,12 @@ function optionRows(task: TaskView): readonly Row[] {
     ...(stdin ? [["stdin", harmless(stdin)] as const] : []),
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),
     ...(priority === 0 ? [] : [["priority", String(priority)] as const]),
-    ...(key === null ? [] : [["key", key] as const]),
+    ...(key === null ? [] : [["key", harmless(key)] as const]),
     ["timeout", timeout === 0 ? "none" : formatDuration(timeout * 1_000)],
     ...(retries ? [["retries", String(retries)] as const] : []),
     ["if lost", onLost],
     ...(retryOf === null ? [] : [["retry of", retryOf] as const]),
+    ...(retriedBy ? [["retried by", retriedBy] as const] : []),
   ];
 }
 

@@ -1,5 +1,6 @@
 const plain = /^[\x20-\x7e]*$/;
-const control = /\p{Cc}/gu;
+/** Includes line separators, and the characters that reorder the text around them. */
+const control = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
 /** Combining marks and joiners take no width. */
 const zeroWidth = /[\p{Mn}\p{Me}\p{Cf}]/u;
 /** Blocks whose characters take two columns: CJK, Hangul, full-width forms, and emoji. */

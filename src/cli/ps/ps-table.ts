@@ -1,3 +1,4 @@
+import { limits } from "../../core/limits.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -5,43 +6,53 @@ import type { Filter } from "../flags/filter.ts";
 import { colourOf } from "../present/colour.ts";
 import { countText } from "../present/count.ts";
 import { shortIds } from "../present/short-id.ts";
-import { renderTable, type ListScreen } from "../present/table.ts";
+import { renderRows, type ListScreen } from "../present/table.ts";
 import { taskDetail } from "../present/task-detail.ts";
+import { fitNames, taskName } from "../present/task-name.ts";
 import { age, ranFor } from "../present/times.ts";
+import { displayWidth, fit } from "../present/width.ts";
 
-const headings = ["ID", "TYPE", "STATE", "NODE", "AGE", "RAN", ""];
+/** Keeps a long host name from crowding out the task's name on a terminal. */
+const nodeColumnsMax = 16;
 
-/** The `blanket ps` table and its summary line. */
+/** The `blanket ps` table and its summary. Shows the newest tasks if there are too many. */
 export function renderPsTable(
-  tasks: readonly TaskView[],
+  found: readonly TaskView[],
   nodes: readonly NodeView[],
-  options: { readonly filter: Filter; readonly all: boolean },
+  { filter, all }: { readonly filter: Filter; readonly all: boolean },
   screen: ListScreen,
 ): string {
-  const isRecent = !options.all && options.filter.states === undefined;
-  const parts = [sumTasks(tasks, isRecent, screen.now), sumSlots(nodes)];
-  if (tasks.length === options.filter.limit) parts.push(cutOff(options.filter.limit));
-  return `${renderTaskRows(tasks, screen)}${parts.filter((part) => part !== "").join(" · ")}\n`;
+  const { limit = limits.listDefault } = filter;
+  const tasks = found.slice(-limit);
+  const parts = [sumTasks(tasks, !all, screen.now), sumSlots(nodes)];
+  if (found.length > limit) parts.push(cutOff(limit));
+  const line = parts.join(" · ");
+  const fits = displayWidth(line) <= (screen.columns ?? Infinity);
+  return `${renderTaskRows(tasks, screen)}${fits ? line : parts.join("\n")}\n`;
 }
 
-/** Returns "" if there are no tasks. */
+/** Returns "" if there are no tasks. Scripts rely on the order of the columns in a pipe. */
 export function renderTaskRows(tasks: readonly TaskView[], screen: ListScreen): string {
   if (tasks.length === 0) return "";
-  const { now, isWide = false } = screen;
+  const { now, columns, isWide = false } = screen;
   const short = shortIds(tasks.map(({ id }) => id));
+  const isFitted = columns !== undefined;
   const rows = tasks.map((task) => [
     isWide ? task.id : short(task.id),
-    task.type,
+    isFitted ? taskName(task) : task.type,
     { text: task.state, colour: colourOf(task.state) },
-    task.node ?? "-",
+    fit(task.node ?? "-", isFitted ? nodeColumnsMax : Infinity),
     age(task.createdAt, now),
     ranFor(task, now),
     taskDetail(task, now),
+    ...(isFitted ? [] : [taskName(task)]),
   ]);
-  return renderTable(headings, rows, screen);
+  const middle = ["STATE", "NODE", "AGE", "RAN", ""];
+  if (!isFitted) return renderRows([["ID", "TYPE", ...middle, "NAME"], ...rows], screen);
+  return renderRows(fitNames([["ID", "NAME", ...middle], ...rows], columns), screen);
 }
 
-function cutOff(limit: number): string {
+export function cutOff(limit: number): string {
   return `showing the newest ${countText(limit)} (use -l ${limit * 10} for more)`;
 }
 

@@ -1,17 +1,27 @@
 import type { TaskQuery } from "../../client/task-query.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { readFilter, type Filter } from "../flags/filter.ts";
+import { readFilter, type Filter, type TimeReader } from "../flags/filter.ts";
 import type { GivenFlags, psFlags } from "../flags/flag-table.ts";
 import { readOutputForm, screenFor } from "../flags/output-form.ts";
 import type { Screen } from "../present/table.ts";
 import { renderTemplate } from "../present/template.ts";
 import { renderPsTable } from "./ps-table.ts";
+import {
+  asIdLines,
+  asJsonArray,
+  newestTasks,
+  oldestFirst,
+  selectedPages,
+  type TaskList,
+} from "./task-pages.ts";
 
 export interface PsOptions {
   readonly filter: Filter;
+  /** Include tasks that ended more than an hour ago. */
   readonly all: boolean;
   readonly form:
     | { readonly kind: "table"; readonly output: "wide" | "plain" | undefined }
@@ -32,7 +42,7 @@ const recentMs = 3_600_000;
 const openStates = taskStates.filter((state) => !isFinal(state));
 
 /** @throws COMMAND_INVALID */
-export function readPsOptions(given: GivenFlags<typeof psFlags>): PsOptions {
+export function readPsOptions(given: GivenFlags<typeof psFlags>, readTime: TimeReader): PsOptions {
   const { json = false, quiet = false, all = false, template, output } = given;
   if ([json, quiet, template !== undefined, output !== undefined].filter(Boolean).length > 1) {
     throw new BlanketError(
@@ -40,7 +50,11 @@ export function readPsOptions(given: GivenFlags<typeof psFlags>): PsOptions {
       "use only one of --json, --quiet, --output and --template.",
     );
   }
-  return { filter: readFilter(given), all, form: formOf(given) };
+  const filter = readFilter(given, readTime);
+  // Types and tags only narrow the default view. Scripts that pass its ids to `rm` rely on that.
+  const { states, name, label, search, nodes, since, until } = filter;
+  const isSearch = [states, name, label, search, nodes, since, until].some(Boolean);
+  return { filter, all: all || isSearch, form: formOf(given) };
 }
 
 function formOf(given: GivenFlags<typeof psFlags>): PsOptions["form"] {
@@ -52,51 +66,52 @@ function formOf(given: GivenFlags<typeof psFlags>): PsOptions["form"] {
   return { kind: "table", output };
 }
 
-/**
- * Renders `blanket ps`: active tasks and those that ended in the last hour, oldest first.
- * `--states` and `--all` remove the one-hour limit.
- */
-export async function ps(
+/** Yields the output of `blanket ps` in parts, oldest task first. */
+export async function* ps(
   source: PsSource,
   options: PsOptions,
   screen: Screen & { readonly now: number },
-): Promise<string> {
+): AsyncGenerator<string> {
   const { form } = options;
-  const [tasks, nodes] = await Promise.all([
-    listTasks(source, options, screen.now),
-    form.kind === "table" ? source.nodes() : [],
-  ]);
+  const pages = selectedPages(listOf(source, options, screen.now), options.filter.limit);
   switch (form.kind) {
-    case "table":
-      return renderPsTable(tasks, nodes, options, screenFor(screen, form.output));
+    case "table": {
+      const [tasks, nodes] = await Promise.all([
+        tableTasks(source, options, screen.now),
+        source.nodes(),
+      ]);
+      return yield renderPsTable(tasks, nodes, options, screenFor(screen, form.output));
+    }
     case "ids":
-      return tasks.map(({ id }) => `${id}\n`).join("");
+      return yield* asIdLines(pages);
     case "json":
-      return `${JSON.stringify(tasks, undefined, 2)}\n`;
+      return yield* asJsonArray(pages);
     case "template":
-      return renderTemplate(form.template, tasks);
+      for await (const page of pages) yield renderTemplate(form.template, page);
   }
 }
 
-export async function listTasks(
+/** Returns one task more than the table shows, so that it can tell whether it is cut. */
+export function tableTasks(
   source: PsSource,
-  { filter, all }: PsOptions,
+  options: PsOptions,
   now: number,
 ): Promise<readonly TaskView[]> {
-  // The limit selects the newest tasks, but the output lists the newest last.
-  const query = { ...filter, reverseSort: true };
-  if (all || filter.states !== undefined) return (await source.tasks(query)).toReversed();
-  const since = String(Math.floor((now - recentMs) / 1_000));
-  const [open, ended] = await Promise.all([
-    source.tasks({ ...query, states: openStates }),
-    source.tasks({ ...query, finishedAfter: since }),
-  ]);
-  // A task that ends between the two requests appears in both responses.
-  const byId = new Map([...open, ...ended].map((task) => [task.id, task]));
-  return [...byId.values()].toSorted(oldestFirst).slice(-filter.limit);
+  const { limit = limits.listDefault } = options.filter;
+  return newestTasks(listOf(source, options, now), limit + 1);
 }
 
-function oldestFirst(a: TaskView, b: TaskView): number {
-  if (a.createdAt !== b.createdAt) return a.createdAt < b.createdAt ? -1 : 1;
-  return a.id < b.id ? -1 : 1;
+function listOf(source: PsSource, { filter, all }: PsOptions, now: number): TaskList {
+  if (all) return (page) => source.tasks({ ...filter, ...page });
+  const finishedAfter = String(Math.floor((now - recentMs) / 1_000));
+  return async (page) => {
+    const [open, ended] = await Promise.all([
+      source.tasks({ ...filter, ...page, states: openStates }),
+      source.tasks({ ...filter, ...page, finishedAfter }),
+    ]);
+    // A task that ends between the two requests appears in both responses.
+    const byId = new Map([...open, ...ended].map((task) => [task.id, task]));
+    const tasks = [...byId.values()].toSorted(oldestFirst);
+    return (page.reverseSort === true ? tasks.toReversed() : tasks).slice(0, page.limit);
+  };
 }

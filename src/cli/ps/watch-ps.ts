@@ -5,7 +5,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import type { Terminal } from "../watch/terminal-page.ts";
 import { watch, type View } from "../watch/watch.ts";
 import { renderPsTable } from "./ps-table.ts";
-import { listTasks, type PsOptions } from "./ps.ts";
+import { tableTasks, type PsOptions } from "./ps.ts";
 
 /** Keeps the `blanket ps` table updated until `signal` aborts. @throws as `watch` does */
 export async function watchPs(
@@ -21,7 +21,7 @@ export async function watchPs(
     );
   }
   const view: View<readonly [readonly TaskView[], readonly NodeView[]]> = {
-    look: (now) => Promise.all([listTasks(client, options, now), client.nodes()]),
+    look: (now) => Promise.all([tableTasks(client, options, now), client.nodes()]),
     lines([tasks, nodes], { rows, ...screen }) {
       const table = renderPsTable(tasks, nodes, options, screen);
       const [headings = "", ...lines] = table.trimEnd().split("\n");

@@ -111,7 +111,7 @@ test.each(["cancel", "pause", "resume", "retry", "rm", "wait"])(
   "%s refuses beside ids what narrows all",
   async (command) => {
     const refused = await cli.blanket(command, "0e4f", "-s", "WAITING");
-    expectFailed(refused, 2, "--states can be used only with `all`.");
+    expectFailed(refused, 2, "--states can be used only with `all`");
     expect(await rest.control.find(held.id)).toEqual(held);
   },
 );

@@ -175,7 +175,7 @@ describe("changes", () => {
     const id = await cli.submitted("sleep_task", "--in", "1h");
     const ended = await cli.blanket("rm", "zz", id);
     expect(ended).toMatchObject({ code: 4, out: `${short(id)} removed\n` });
-    expect(ended.err).toMatch(/^blanket: no task starts with zz/);
+    expect(ended.err).toMatch(/^blanket: no task has the id, name or key "zz/);
   });
 });
 

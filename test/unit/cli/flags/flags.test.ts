@@ -15,6 +15,7 @@ import { parseFlags } from "../../../../src/cli/fast/parse-flags.ts";
 import { readFilter } from "../../../../src/cli/flags/filter.ts";
 import { psFlags } from "../../../../src/cli/flags/flag-table.ts";
 import { screenFor } from "../../../../src/cli/flags/output-form.ts";
+import { readPastTime } from "../../../../src/cli/flags/read-time.ts";
 import { readUpload, readVariables, shellLine } from "../../../../src/cli/flags/task-flags.ts";
 import { readStart } from "../../../../src/cli/flags/user-fields.ts";
 import { readPsOptions } from "../../../../src/cli/ps/ps.ts";
@@ -81,9 +82,15 @@ describe("which tasks", () => {
     ],
     [{ types: [","] }, '--types is ","; pass at least one'],
     [{ requiredTags: [""] }, '--requiredTags is ""; pass at least one'],
-    [{ limit: "0" }, '--limit is "0"; use a whole number from 1 to 10000.'],
+    [{ limit: "0" }, '--limit is "0"; use a whole number of at least 1.'],
+    [{ name: "" }, '--name is ""'],
+    [{ search: "" }, '--search is ""'],
+    [{ node: [""] }, '--node is ""'],
+    [{ label: ["a", "=b"] }, '--label is "=b"'],
+    [{ since: "" }, '--since is ""'],
+    [{ since: "1h", until: "2h" }, "use a time after --since"],
   ])("%j is refused", (flags, sentence) => {
-    expect(() => readFilter(flags)).toThrow(sentence);
+    expect(() => readFilter(flags, readPastTime)).toThrow(sentence);
   });
 
   test("one form of output at a time", () => {

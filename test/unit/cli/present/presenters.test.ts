@@ -142,10 +142,10 @@ describe("blanket ls", () => {
     ];
     expect(renderTasks(tasks, [shownWorker()], [shownNode()], pipe)).toBe(
       [
-        "ID        STATE    TAGS       TYPE       AGE",
-        "1ab03c11  WAITING  -          bash_task  14s",
-        "9ab03c11  WAITING  gpu        bash_task  14s  no live node has tag gpu",
-        "0e4f61d2  SUCCESS  bash,unix  bash_task  14s",
+        "ID        STATE    TAGS       TYPE       AGE                            NAME",
+        "1ab03c11  WAITING  -          bash_task  14s                            env",
+        "9ab03c11  WAITING  gpu        bash_task  14s  no live node has tag gpu  env",
+        "0e4f61d2  SUCCESS  bash,unix  bash_task  14s                            env",
         "",
       ].join("\n"),
     );
@@ -182,7 +182,7 @@ describe("blanket ls", () => {
       renderNodes([shownNode()], wide),
     ].map((table) => table.split("\n")[0]?.split(/ {2,}/));
     expect(headings).toMatchObject([
-      ["ID", "STATE", "TAGS", "TYPE", "NODE", "PRIORITY", "AGE"],
+      ["ID", "STATE", "TAGS", "TYPE", "NODE", "PRIORITY", "AGE", "NAME"],
       ["NAME", "VALID", "TAGS", "TIMEOUT", "FILE", "NODES", "DESCRIPTION"],
       ["ID", "NODE", "STATE", "TASK", "KIND", "AGE", "TAGS"],
       expect.arrayContaining(["EVIDENCE", "LOAD", "ADDRESSES", "TAGS"]),

@@ -4,6 +4,9 @@
  */
 import { describe, expect, test } from "vitest";
 
+import { renderTasks } from "../../../../src/cli/present/lists.ts";
+import { taskName } from "../../../../src/cli/present/task-name.ts";
+import { displayWidth } from "../../../../src/cli/present/width.ts";
 import { renderPsTable } from "../../../../src/cli/ps/ps-table.ts";
 import type { NodeView } from "../../../../src/core/membership/node-view.ts";
 import { shownNode, shownTask } from "../../../support/shown.ts";
@@ -18,12 +21,14 @@ const tasks = [
   shownTask({
     id: "9ab03c11-0000-8000-8000-000000000000",
     type: "render",
+    defaultEnv: { SCENE: "12" },
     createdAt: before(190),
     reason: "no live node has tag gpu",
   }),
   shownTask({
     id: "c27d9e40-0000-8000-8000-000000000000",
     type: "backup",
+    name: "nightly",
     state: "HELD",
     node: "badger",
     createdAt: before(540),
@@ -33,6 +38,7 @@ const tasks = [
   shownTask({
     id: "71d0aa20-0000-8000-8000-000000000000",
     type: "python_hello",
+    defaultEnv: {},
     state: "SUCCESS",
     node: "otter",
     createdAt: before(100),
@@ -43,6 +49,7 @@ const tasks = [
   shownTask({
     id: "5f3e0b9d-0000-8000-8000-000000000000",
     type: "backup",
+    name: "weekly",
     state: "ERROR",
     node: "otter",
     createdAt: before(540),
@@ -74,12 +81,12 @@ describe("blanket ps", () => {
   test("shows a row for each task and sums up", () => {
     expect(renderPsTable(tasks, nodes, recent, pipe)).toBe(
       [
-        "ID        TYPE          STATE    NODE    AGE   RAN",
-        "9ab03c11  render        WAITING  -       3m    -     no live node has tag gpu",
-        "c27d9e40  backup        HELD     badger  9m    2m    badger is away since 4 m; a second start is not safe",
-        "71d0aa20  python_hello  SUCCESS  otter   100s  0.2s",
-        "5f3e0b9d  backup        ERROR    otter   9m    2.1s  exit 3, attempt 2",
-        "0e4f61d2  bash_task     RUNNING  rabbit  12s   11s   62 %  linking [31m",
+        "ID        TYPE          STATE    NODE    AGE   RAN                                                         NAME",
+        "9ab03c11  render        WAITING  -       3m    -     no live node has tag gpu                              render SCENE=12",
+        "c27d9e40  backup        HELD     badger  9m    2m    badger is away since 4 m; a second start is not safe  nightly",
+        "71d0aa20  python_hello  SUCCESS  otter   100s  0.2s                                                        python_hello",
+        "5f3e0b9d  backup        ERROR    otter   9m    2.1s  exit 3, attempt 2                                     weekly",
+        "0e4f61d2  bash_task     RUNNING  rabbit  12s   11s   62 %  linking [31m                                    env",
         "1 running, 1 waiting (oldest 3m), 1 held, 2 ended in the last hour · 3 of 4 slots free on 2 nodes",
         "",
       ].join("\n"),
@@ -88,7 +95,7 @@ describe("blanket ps", () => {
 
   test("gives way in the last column where the terminal is narrow", () => {
     const lines = renderPsTable(tasks, nodes, recent, { ...pipe, columns: 60 }).split("\n");
-    expect(lines[1]).toBe("9ab03c11  render        WAITING  -       3m    -     no liv…");
+    expect(lines[1]).toBe("9ab03c11  render SCEN…  WAITING  -       3m    -     no liv…");
     for (const line of lines.slice(0, 6)) expect(line.length).toBeLessThanOrEqual(60);
   });
 
@@ -115,8 +122,44 @@ describe("blanket ps", () => {
       "no active tasks, and none ended in the last hour (use -a to list all) · 1 of 1 slot free on 1 node\n",
     );
     const two = { filter: { limit: 2 }, all: true } as const;
-    expect(renderPsTable(tasks.slice(2, 4), nodes, two, pipe)).toContain(
+    expect(renderPsTable(tasks.slice(2, 4), nodes, two, pipe)).not.toContain("showing");
+    expect(renderPsTable(tasks.slice(1, 4), nodes, two, pipe)).toContain(
       "2 ended · 3 of 4 slots free on 2 nodes · showing the newest 2 (use -l 20 for more)\n",
     );
+  });
+});
+
+describe("a task's name in a list", () => {
+  const running = (command) => shownTask({ defaultEnv: { DEFAULT_COMMAND: command } });
+
+  test.each([
+    ["make\n  test\t-j2\r\n", "make test -j2"],
+    ["echo \u001B[2J\u202Eevil\u2028x", "echo [2J evil x"],
+    ["API_TOKEN=abc ./run --password 'a b' N=1", "API_TOKEN=*** ./run --password *** N=1"],
+    ['curl --api-key="a b" --keyboard de', "curl --api-key=*** --keyboard de"],
+    ["", "bash_task DEFAULT_COMMAND="],
+  ])("for the command %j is %j", (command, name) => {
+    expect(taskName(running(command))).toBe(name);
+  });
+
+  test("is the command if the node is too old to send a name", () => {
+    expect(taskName({ ...running("make"), name: undefined })).toBe("make");
+  });
+
+  test("shares 80 columns with the detail", () => {
+    const long = {
+      ...running("日本語 ".repeat(900)),
+      node: "n".repeat(63),
+      tags: ["t".repeat(60)],
+    };
+    const screen = { ...pipe, columns: 80 };
+    const all = [...tasks, long];
+    const tables = [renderPsTable(all, nodes, recent, screen), renderTasks(all, [], nodes, screen)];
+    for (const table of tables) {
+      expect(table).toMatch(/^ID +NAME +STATE/);
+      expect(table).toMatch(/ 日本語 .*… +WAITING/);
+      expect(table).toContain("exit 3");
+      expect(Math.max(...table.split("\n").map(displayWidth))).toBeLessThanOrEqual(80);
+    }
   });
 });

@@ -59,7 +59,7 @@ test("a list that is too long for the screen keeps headings, newest tasks and su
   }
   const { lines } = watch(5);
   await eventually("a page is drawn", () => lines().length === 5);
-  expect(lines()[0]).toMatch(/^ID +TYPE/);
+  expect(lines()[0]).toMatch(/^ID +NAME/);
   expect(lines()[3]).toMatch(/^\w{8} /);
   expect(lines()[4]).toMatch(/ slots free on /);
 });

@@ -46,8 +46,8 @@ describe("a page", () => {
       "NODE    STATE  FREE SLOTS  LOAD            SEEN",
       "rabbit  alive  1 of 2      0.00 0.00 0.00  10m",
       "",
-      "ID        TYPE       STATE    NODE    AGE  RAN",
-      "bbbbbbbb  bash_task  RUNNING  rabbit  60s  30s",
+      "ID        NAME  STATE    NODE    AGE  RAN",
+      "bbbbbbbb  env   RUNNING  rabbit  60s  30s",
       "and 1,203 more",
     ]);
     expect(renderTop({ nodes, groups: [] }, wide)[0]).toMatch(/^no running or waiting tasks · /);
