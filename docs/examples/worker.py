@@ -30,9 +30,9 @@ def work(folder, log, task, argv, environment, lease):
     path, results = f"/task/{task['id']}", f"/results/{task['id']}/"
     attempt, query = {"attempt": task["attempt"]}, f"?attempt={task['attempt']}"
     call("PUT", f"{path}/run", attempt)  # The work may start only after this succeeds.
-    for file in task["files"]:
-        (folder / file["path"]).parent.mkdir(parents=True, exist_ok=True)
-        (folder / file["path"]).write_bytes(call("GET", results + quote(file["path"])))
+    if task["files"]:  # The node has unpacked the uploads into the task's directory.
+        archive = call("GET", f"{path}/archive.tar.gz")
+        subprocess.run(["tar", "xzf", "-"], cwd=folder, input=archive, check=True)
     env = {**os.environ, **environment, "BLANKET_URL": URL}
     command = subprocess.Popen(argv, cwd=folder, env=env, stdout=log, stderr=log,
                                start_new_session=True)

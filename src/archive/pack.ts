@@ -22,7 +22,8 @@ export async function* packArchive(
   yield* zipped as AsyncIterable<Uint8Array>;
 }
 
-async function* tarOf(
+/** The same archive without compression. */
+export async function* tarOf(
   entries: AsyncIterable<ArchiveEntry> | Iterable<ArchiveEntry>,
   omissions?: () => Omissions | undefined,
 ): AsyncGenerator<Uint8Array> {

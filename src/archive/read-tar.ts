@@ -43,8 +43,13 @@ const emptyTypes = "123456";
  * Reads a tar.gz in the v7, ustar, pax or GNU format.
  * @throws UPLOAD_INVALID if the input is truncated or invalid
  */
-export async function* readTarball(archive: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry> {
-  const taker = createTaker(unzipped(archive));
+export function readTarball(archive: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry> {
+  return readTar(unzipped(archive));
+}
+
+/** Like {@link readTarball}, for an uncompressed tar file. */
+export async function* readTar(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry> {
+  const taker = createTaker(bytes);
   try {
     const extensions = createExtensions(taker);
     for (;;) {

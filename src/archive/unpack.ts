@@ -37,8 +37,17 @@ type Problem = Omit<Omission, "path"> | undefined;
  * @throws UPLOAD_INVALID if the archive is truncated or invalid, or with `isStrict` if any entry
  * cannot be unpacked
  */
-export async function unpackArchive(
+export function unpackArchive(
   archive: AsyncIterable<Uint8Array>,
+  directory: string,
+  options: { readonly isStrict?: boolean } = {},
+): Promise<Unpacked> {
+  return unpackEntries(readTarball(archive), directory, options);
+}
+
+/** Like {@link unpackArchive}. The directory may already contain files, but no links. */
+export async function unpackEntries(
+  entries: AsyncIterable<TarEntry>,
   directory: string,
   { isStrict = false }: { readonly isStrict?: boolean } = {},
 ): Promise<Unpacked> {
@@ -53,7 +62,7 @@ export async function unpackArchive(
   }
 
   await mkdir(directory, { recursive: true });
-  for await (const entry of readTarball(archive)) {
+  for await (const entry of entries) {
     if (entry.kind === "omissions") omitted.addAll(entry.omissions);
     else await attempt(entry.name, place(state, entry));
   }
@@ -110,7 +119,7 @@ async function place(
 }
 
 /** Normalizes an entry name. Returns undefined if it escapes the directory. */
-function innerPath(name: string): string | undefined {
+export function innerPath(name: string): string | undefined {
   if (name.startsWith("/")) return undefined;
   const parts = name.split("/").filter((part) => part !== "" && part !== ".");
   return parts.includes("..") ? undefined : parts.join("/");

@@ -16,6 +16,12 @@ export const limits = {
   uploadBytesMax: 1024 * 1024 * 1024,
   /** Uploaded files per task. */
   uploadFilesMax: 100,
+  /** Files, directories and links in a task's uploaded trees. All their names are held in memory. */
+  treeEntriesMax: 500_000,
+  /** A tree up to this size is one part. Smaller parts would save little time on any network. */
+  treePartBytes: 8 * 1024 * 1024,
+  /** The parts that a task's trees aim for. It leaves room for other uploads and later edits. */
+  treeParts: 64,
   /** A path inside a task's directory. */
   uploadPathBytesMax: 1024,
   /** Files that one task type includes. Pack more than that into an archive. */

@@ -33,6 +33,12 @@ export interface ResultFile {
   read(start?: number): AsyncIterable<Uint8Array>;
 }
 
+/** A file inside an uploaded tree. */
+export interface TreeFile {
+  readonly sizeBytes: number;
+  read(): AsyncIterable<Uint8Array>;
+}
+
 /** A file or a listing under a task's directory. */
 export type ResultNode =
   | {
@@ -55,6 +61,13 @@ export interface Files {
   /** Stores an upload durably under its hash. @throws UPLOAD_TOO_LARGE, STORE_UNAVAILABLE */
   storeBlob(chunks: AsyncIterable<Uint8Array>, bytesMax: number): Promise<StoredBlob>;
   hasBlob(sha256: string): Promise<boolean>;
+  /**
+   * Protects an upload from pruning as if it had just been stored, and returns its size. Undefined
+   * if it is not on this node.
+   */
+  keepBlob(sha256: string): Promise<number | undefined>;
+  /** Opens a regular file in a local tree part. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
+  openInTree(sha256: string, path: string): Promise<TreeFile | undefined>;
   /** Reads a locally stored upload. @throws STORE_UNAVAILABLE during iteration */
   readBlob(sha256: string): AsyncIterable<Uint8Array>;
   /** Absolute path of the task's directory, or of an earlier attempt's directory. */
@@ -63,7 +76,7 @@ export interface Files {
    * Creates the task's directory for `attempt` and fills it with the uploads and includes. An
    * earlier attempt's directory is moved to `<id>@<n>`; that of an `unstarted` attempt is deleted,
    * unless a log in it shows that it did start. Idempotent until the attempt starts.
-   * @throws FILE_UNKNOWN, STORE_UNAVAILABLE
+   * @throws FILE_UNKNOWN, UPLOAD_INVALID, STORE_UNAVAILABLE
    */
   prepare(plan: DirectoryPlan): Promise<void>;
   /**

@@ -171,6 +171,10 @@ export function createFakeControl(): FakeControl {
       fake.blobs.set(sha256, bytes);
       return { sha256, sizeBytes: bytes.length };
     },
+    async findUploads(hashes) {
+      const stored = [...fake.blobs].filter(([sha256]) => hashes.includes(sha256));
+      return new Map(stored.map(([sha256, bytes]) => [sha256, bytes.length]));
+    },
     async list(filter, page) {
       if (fake.failure !== undefined) throw fake.failure;
       fake.lists.push({ filter, page });

@@ -129,6 +129,12 @@ export function createMemoryFiles(
       return { sha256, sizeBytes };
     },
     hasBlob: async (sha256) => blobs.has(sha256),
+    async keepBlob(sha256) {
+      const blob = blobs.get(sha256);
+      if (blob !== undefined) blobs.set(sha256, { ...blob, modifiedAt: clock.now() });
+      return blob?.bytes.length;
+    },
+    openInTree: () => Promise.reject(new Error("trees are tested on real disks")),
     async *readBlob(sha256) {
       yield blobs.get(sha256)?.bytes ?? new Uint8Array();
     },

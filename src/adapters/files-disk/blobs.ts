@@ -1,6 +1,6 @@
 import { createHash, randomUUID } from "node:crypto";
-import { unlinkSync } from "node:fs";
-import { mkdir, open, readdir, rename, rm, stat, type FileHandle } from "node:fs/promises";
+import { statSync, unlinkSync } from "node:fs";
+import { mkdir, open, readdir, rename, rm, stat, utimes, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
 import { BlanketError } from "../../core/errors.ts";
@@ -14,6 +14,7 @@ export interface Blobs {
   pathOf(sha256: string): string;
   store(chunks: AsyncIterable<Uint8Array>, bytesMax: number): Promise<StoredBlob>;
   has(sha256: string): Promise<boolean>;
+  keep(sha256: string): Promise<number | undefined>;
   read(sha256: string): AsyncIterable<Uint8Array>;
   prune(isNeeded: (sha256: string) => boolean): Promise<void>;
 }
@@ -57,14 +58,9 @@ export function createBlobs(
       const below = join(directory, name);
       for (const file of await namesIn(below)) {
         if (blobName.test(file) && (recent.has(file) || isNeeded(file))) continue;
-        if (await isOld(join(below, file))) discard(below, file);
+        if (await isOld(clock, join(below, file))) discard(below, file);
       }
     }
-  }
-
-  async function isOld(path: string): Promise<boolean> {
-    const found = await stat(path).catch(() => undefined);
-    return found !== undefined && found.isFile() && clock.now() - found.mtimeMs > graceMs;
   }
 
   /** Synchronous, so that the same content cannot be uploaded again between check and unlink. */
@@ -84,10 +80,29 @@ export function createBlobs(
   return {
     pathOf,
     store,
+    keep: (sha256) => keep(clock, pathOf(sha256), () => recent.set(sha256, clock.monotonic())),
     prune,
     has: async (sha256) => (await stat(pathOf(sha256)).catch(() => undefined)) !== undefined,
     read: (sha256) => readFrom(pathOf(sha256)),
   };
+}
+
+function keep(clock: Clock, path: string, protect: () => void): Promise<number | undefined> {
+  return guarded(path, async () => {
+    // Synchronous, so that the blob cannot be pruned between the check and its protection.
+    const found = statSync(path, { throwIfNoEntry: false });
+    if (found === undefined) return undefined;
+    protect();
+    // The modification time carries the protection across a restart.
+    const now = new Date(clock.now());
+    await utimes(path, now, now);
+    return found.size;
+  });
+}
+
+async function isOld(clock: Clock, path: string): Promise<boolean> {
+  const found = await stat(path).catch(() => undefined);
+  return found !== undefined && found.isFile() && clock.now() - found.mtimeMs > graceMs;
 }
 
 async function* readFrom(path: string): AsyncGenerator<Uint8Array> {

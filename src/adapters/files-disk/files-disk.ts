@@ -34,7 +34,7 @@ export function createDiskFiles(
         log.debug("recreating the directory of an attempt that never started", { task: plan.id });
         await directories.remake(plan.id);
       }
-      await placeFiles(path, plan, blobs.pathOf);
+      await placeFiles(path, plan, blobs);
     } catch (error) {
       throw diskFault(error, path);
     }
@@ -46,6 +46,11 @@ export function createDiskFiles(
   return {
     storeBlob: blobs.store,
     hasBlob: blobs.has,
+    keepBlob: blobs.keep,
+    async openInTree(sha256, path) {
+      const { openInTree } = await import("./trees.ts");
+      return openInTree(() => blobs.read(sha256), path);
+    },
     readBlob: blobs.read,
     pruneBlobs: blobs.prune,
     directoryOf: directories.pathOf,

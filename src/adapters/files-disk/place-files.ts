@@ -1,10 +1,11 @@
 import { constants } from "node:fs";
-import { copyFile, glob, mkdir, readdir, stat } from "node:fs/promises";
+import { chmod, copyFile, glob, mkdir, readdir, stat } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
 
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
+import type { Blobs } from "./blobs.ts";
 import { diskFault, errnoOf, isAbsence } from "./fault.ts";
 
 /** Maps a destination in the task's directory to its source file. */
@@ -16,23 +17,37 @@ const copiesAtOnce = 4;
 /**
  * Copies includes and uploads into `directory`. The directory must be new and empty, so that no
  * link can redirect a write. Files are copied, not linked, because a task may modify them. An
- * upload overrides an include with the same name.
+ * upload overrides an include or an earlier upload with the same name.
  */
 export async function placeFiles(
   directory: string,
   plan: DirectoryPlan,
-  blobPath: (sha256: string) => string,
+  blobs: Pick<Blobs, "pathOf" | "read" | "has">,
 ): Promise<void> {
   const placement: Placement = new Map();
   for (const [pattern, destination] of plan.include) {
     await include(placement, plan.includeFrom, pattern, destination);
   }
-  for (const { path, sha256 } of plan.files) placement.set(contained(path), blobPath(sha256));
+  const singles = plan.files.filter(({ unpack }) => !unpack);
+  for (const { path, sha256 } of singles) placement.set(contained(path), blobs.pathOf(sha256));
   const entries = [...placement];
   for (let next = 0; next < entries.length; next += copiesAtOnce) {
     const group = entries.slice(next, next + copiesAtOnce);
     await Promise.all(group.map(([path, source]) => copy(source, directory, path)));
   }
+  for (const { path, executable } of singles) {
+    if (executable) await makeExecutable(join(directory, path));
+  }
+  if (singles.length === plan.files.length) return;
+  // Trees come last, because they may contain links.
+  const { unpackTrees } = await import("./trees.ts");
+  await unpackTrees(directory, plan.files, new Set(placement.keys()), blobs);
+}
+
+/** Lets everyone who may read the file execute it. */
+async function makeExecutable(path: string): Promise<void> {
+  const { mode } = await stat(path);
+  await chmod(path, mode | ((mode & 0o444) >> 2));
 }
 
 /** Copies an upload into the directory of a running task. */

@@ -14,6 +14,7 @@ import { createGuard } from "./guard.ts";
 import { createHolds } from "./hold.ts";
 import { closeAnswered, guardRequests, timeAnswers } from "./hooks.ts";
 import { serveAccess } from "./routes/access.ts";
+import { serveBlobs } from "./routes/blobs.ts";
 import { serveBulk } from "./routes/bulk.ts";
 import { serveDescription } from "./routes/description.ts";
 import { serveEdits } from "./routes/edit.ts";
@@ -154,6 +155,7 @@ async function build(
   deps.metrics.gauge("streams_open", holds.open);
   const routeDeps = { ...deps, holds, stopping, uploadBytesMax };
   serveSubmit(app, routeDeps);
+  await serveBlobs(app, routeDeps);
   serveExportImport(app, routeDeps);
   serveTasks(app, routeDeps);
   await serveEdits(app, routeDeps);

@@ -47,7 +47,11 @@ export async function readUpload(request: FastifyRequest, deps: UploadDeps): Pro
   let data: { readonly value: unknown } | undefined;
   for await (const part of parsed(request.parts())) {
     if (part.fieldname === dataPart) {
-      if (data !== undefined) throw invalid("the upload has two parts named data; send only one.");
+      if (data !== undefined) {
+        throw invalid(
+          "the upload has two parts named data; to upload a file with that name, use -F ./data=@FILE.",
+        );
+      }
       data = { value: await readData(part) };
     } else {
       files.push(await storeFile(part, paths, files.length, deps));
@@ -108,7 +112,8 @@ async function storeFile(
   count: number,
   deps: UploadDeps,
 ): Promise<FileReference> {
-  const path = paths.add(part.fieldname);
+  // The name `./data` allows a file named like the part with the task's fields.
+  const path = paths.add(part.fieldname === `./${dataPart}` ? dataPart : part.fieldname);
   if (part.type !== "file") {
     throw invalid(
       `the form field ${JSON.stringify(path)} is not a file; use -F ${path}=@FILE for a file, and put the task's fields in data.`,
@@ -117,7 +122,7 @@ async function storeFile(
   if (count >= limits.uploadFilesMax) {
     throw new BlanketError(
       "UPLOAD_TOO_LARGE",
-      `an upload is limited to ${limits.uploadFilesMax} files; pack them into one archive.`,
+      `an upload is limited to ${limits.uploadFilesMax} files; upload their directory with \`blanket run -f DIR\`.`,
       { filesMax: limits.uploadFilesMax },
     );
   }

@@ -103,7 +103,13 @@ export const ballot = Type.Object({
   boot: count,
 });
 
-export const fileReference = Type.Object({ path: text, sha256: text, sizeBytes: count });
+export const fileReference = Type.Object({
+  path: text,
+  sha256: text,
+  sizeBytes: count,
+  unpack: Type.Optional(Type.Literal(true)),
+  executable: Type.Optional(Type.Literal(true)),
+});
 
 export const userFields = Type.Object({
   name: Type.Optional(text),

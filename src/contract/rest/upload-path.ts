@@ -7,9 +7,16 @@ import { exceedsBytes, hasControlCharacter } from "../schema/text-checks.ts";
 const ownedNames: ReadonlySet<string> = new Set([
   "blanket.stdout.log",
   "blanket.stderr.log",
+  "blanket.stdout.hole",
+  "blanket.stderr.hole",
   "blanket.progress",
   logOrderName,
 ]);
+
+/** Whether a normalized path in a task's directory is, or is below, one of Blanket's own files. */
+export function isReservedPath(path: string): boolean {
+  return ownedNames.has(path.split("/", 1)[0]?.toLowerCase() ?? "");
+}
 
 /** NAME_MAX on common file systems. */
 const partBytesMax = 255;
@@ -18,22 +25,32 @@ const partBytesMax = 255;
 export interface UploadPaths {
   /** @throws UPLOAD_INVALID */
   add(fieldName: string): string;
+  /** A tree may have several parts, and may contain other uploads. @throws UPLOAD_INVALID */
+  addTree(path: string): string;
 }
 
 export function createUploadPaths(): UploadPaths {
   const files = new Set<string>();
   const directories = new Set<string>();
+
+  function addDirectories(parts: readonly string[]): void {
+    for (let count = 1; count <= parts.length; count += 1) {
+      const path = parts.slice(0, count).join("/");
+      if (files.has(path)) throw refused(path, "is used as both a file and a directory");
+      directories.add(path);
+    }
+  }
+
   return {
+    addTree(path) {
+      if (path !== ".") addDirectories(checkUploadPath(path).split("/"));
+      return path;
+    },
     add(fieldName) {
       const path = checkUploadPath(fieldName);
       if (files.has(path)) throw refused(path, "appears twice; give each file a different name");
       if (directories.has(path)) throw refused(path, "is used as both a file and a directory");
-      const parts = path.split("/");
-      for (let count = 1; count < parts.length; count += 1) {
-        const parent = parts.slice(0, count).join("/");
-        if (files.has(parent)) throw refused(parent, "is used as both a file and a directory");
-        directories.add(parent);
-      }
+      addDirectories(path.split("/").slice(0, -1));
       files.add(path);
       return path;
     },
@@ -66,7 +83,7 @@ export function checkUploadPath(fieldName: string): string {
       throw refused(fieldName, `has a segment longer than ${partBytesMax} bytes`);
     }
   }
-  if (ownedNames.has(parts[0]?.toLowerCase() ?? "")) {
+  if (isReservedPath(fieldName)) {
     throw refused(fieldName, "is reserved by Blanket; choose another name");
   }
   return fieldName;

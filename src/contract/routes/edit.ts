@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 
 import { editProperties } from "../rest/user-fields.ts";
+import { Uploads } from "./blobs.ts";
 import type { Route } from "./route.ts";
 import { IdParams, partAnswer, plainBody, RangeHeader, revisionTag, taskFaults } from "./shared.ts";
 import { Task } from "./task.ts";
@@ -26,10 +27,11 @@ export const EditBody = Type.Object(
       }),
     ),
     ...editProperties,
+    uploads: Type.Optional(Uploads),
     files: Type.Optional(
       Type.Record(Type.String(), Type.Null(), {
         description:
-          "Uploaded files to remove, each mapped to null. Send new files as multipart parts.",
+          "Uploaded files or directories to remove, each mapped to null. Add new ones with `uploads` or as multipart parts.",
       }),
     ),
   },

@@ -2,6 +2,7 @@ import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import { submitProperties } from "../rest/user-fields.ts";
+import { Uploads } from "./blobs.ts";
 import type { Route } from "./route.ts";
 import { ErrorAnswer, exampleKey, taskFaults } from "./shared.ts";
 import { Task } from "./task.ts";
@@ -31,6 +32,7 @@ export const SubmitBody = Type.Object(
       }),
     ),
     ...submitProperties,
+    uploads: Type.Optional(Uploads),
   },
   {
     additionalProperties: false,

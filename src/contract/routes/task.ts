@@ -35,6 +35,10 @@ const File = Type.Object({
   path: Type.String({ description: "Relative to the task's directory." }),
   sha256: Type.String(),
   sizeBytes: Type.Integer(),
+  unpack: Type.Optional(
+    Type.Literal(true, { description: "Set for a tar file that is unpacked at `path`." }),
+  ),
+  executable: Type.Optional(Type.Literal(true, { description: "Set for an executable file." })),
 });
 
 /** Mirrors `TaskView` in core; a test checks that the two match. */

@@ -1,7 +1,14 @@
 import { BlanketError } from "../errors.ts";
 import { missingFeatures } from "../features.ts";
 import { limits } from "../limits.ts";
-import { withRequirements, type FileReference, type TaskSpec, withOptionsApplied } from "./spec.ts";
+import {
+  featuresOfFiles,
+  pathBelow,
+  withRequirements,
+  type FileReference,
+  type TaskSpec,
+  withOptionsApplied,
+} from "./spec.ts";
 import {
   type UserFieldChanges,
   changeUserFields,
@@ -18,7 +25,7 @@ export interface TaskEdit extends UserFieldChanges {
   readonly environment?: Readonly<Record<string, string | null>>;
   /** Replaces all required tags, including those that came from the type. */
   readonly tags?: readonly string[];
-  /** Uploads to add. Each replaces an existing upload with the same path. */
+  /** Uploads to add. They replace any existing file or tree with the same path. */
   readonly files?: readonly FileReference[];
   /** Paths of uploads to remove. */
   readonly removedFiles?: readonly string[];
@@ -45,8 +52,12 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
     files: changedFiles(spec.files, edit),
   };
   // Clearing an option also drops the requirement that came with it.
-  const others = missingFeatures(spec, featuresOfFields(spec));
-  return withRequirements(withOptionsApplied(edited), [...others, ...featuresOfFields(edited)]);
+  const others = missingFeatures(spec, featuresOf(spec));
+  return withRequirements(withOptionsApplied(edited), [...others, ...featuresOf(edited)]);
+}
+
+function featuresOf(spec: TaskSpec): readonly string[] {
+  return [...featuresOfFields(spec), ...featuresOfFiles(spec.files)];
 }
 
 function changedEnvironment(
@@ -67,21 +78,23 @@ function changedFiles(
   if (missing !== undefined) throw fileUnknown(missing, before);
   const replaced = new Set([...removedFiles, ...files.map(({ path }) => path)]);
   const kept = before.filter(({ path }) => !replaced.has(path));
-  for (const { path } of files) {
-    const clash = kept.find((file) => isInside(file.path, path) || isInside(path, file.path));
-    if (clash !== undefined) throw pathConflict(path, clash.path);
+  for (const added of files) {
+    const clash = kept.find((file) => isInsideFile(file, added) || isInsideFile(added, file));
+    if (clash !== undefined) throw pathConflict(added.path, clash.path);
   }
   const all = [...kept, ...files];
   if (all.length > limits.uploadFilesMax) throw tooManyFiles();
   return all;
 }
 
-function isInside(path: string, directory: string): boolean {
-  return path.startsWith(`${directory}/`);
+function isInsideFile({ path }: FileReference, outer: FileReference): boolean {
+  return !outer.unpack && pathBelow(outer.path, path) !== undefined;
 }
 
 export function fileUnknown(path: string, files: readonly FileReference[]): BlanketError {
-  const names = files.map((file) => file.path);
+  const names = [
+    ...new Set(files.map((file) => (file.unpack ? `the directory ${file.path}` : file.path))),
+  ];
   const available = names.length === 0 ? "it has none" : `it has ${names.slice(0, 5).join(", ")}`;
   return new BlanketError("FILE_UNKNOWN", `the task has no uploaded file ${path}; ${available}.`, {
     path,
@@ -100,7 +113,7 @@ function tooManyFiles(): BlanketError {
   const { uploadFilesMax } = limits;
   return new BlanketError(
     "UPLOAD_TOO_LARGE",
-    `a task can have at most ${uploadFilesMax} files; pack them into one archive.`,
+    `a task can have at most ${uploadFilesMax} files; upload their directory instead.`,
     { filesMax: uploadFilesMax },
   );
 }

@@ -32,11 +32,31 @@ export const noRetry: RetryPolicy = {
 
 /** An uploaded file: its path in the task's directory and a reference to its content. */
 export interface FileReference {
-  /** Relative, separated by `/`, and never contains `..`. */
+  /** Relative, separated by `/`, and never contains `..`. Only a tree can have the path `.`. */
   readonly path: string;
   /** SHA-256 of the content in lower-case hexadecimal; also the blob's name. */
   readonly sha256: string;
   readonly sizeBytes: number;
+  /**
+   * The content is an uncompressed tar file to unpack at `path`. A tree consists of all such parts
+   * with the same path. If two uploads provide the same file, the later one wins.
+   */
+  readonly unpack?: true;
+  readonly executable?: true;
+}
+
+/** The features that a node needs to place these uploads. */
+export function featuresOfFiles(files: readonly FileReference[]): readonly string[] {
+  return [
+    ...(files.some(({ unpack }) => unpack) ? ["trees"] : []),
+    ...(files.some(({ executable }) => executable) ? ["executable"] : []),
+  ];
+}
+
+/** The part of `path` below `directory`, or undefined if it is not inside. */
+export function pathBelow(directory: string, path: string): string | undefined {
+  if (directory === ".") return path === "." ? undefined : path;
+  return path.startsWith(`${directory}/`) ? path.slice(directory.length + 1) : undefined;
 }
 
 /** The definition of a task. Set at submission, and editable only before the task is claimed. */
@@ -69,7 +89,7 @@ export interface TaskSpec extends UserFields, Requirements {
  */
 export function withOptionsApplied(spec: TaskSpec): TaskSpec {
   const { retries, retry, stdin, files, labels = {} } = spec;
-  if (stdin !== undefined && !files.some(({ path }) => path === stdin)) {
+  if (stdin !== undefined && !files.some(({ path, unpack }) => path === stdin && !unpack)) {
     const message = `stdin is ${JSON.stringify(stdin)}, but the task has no uploaded file with that path; upload the file or leave stdin unset.`;
     throw new BlanketError("FIELD_INVALID", message, { field: "stdin" });
   }

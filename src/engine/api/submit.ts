@@ -1,10 +1,11 @@
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
+import { findUploads, type FindUploadsDeps } from "../files/find-uploads.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Submitter } from "../submission/submit.ts";
 
-interface SubmitApiDeps {
+interface SubmitApiDeps extends FindUploadsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -23,6 +24,10 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
     upload(chunks) {
       assertReady(deps);
       return ports.files.storeBlob(chunks, options.uploadBytesMax);
+    },
+    findUploads(hashes) {
+      assertReady(deps);
+      return findUploads(deps, hashes);
     },
   };
 }

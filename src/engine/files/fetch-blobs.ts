@@ -5,6 +5,9 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { requestBulk } from "../membership/request-bulk.ts";
 
+/** `sizeBytes` is an upper bound. */
+type Wanted = Pick<FileReference, "sha256" | "sizeBytes">;
+
 interface FetchBlobsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
@@ -18,7 +21,7 @@ interface FetchBlobsDeps {
  */
 export async function fetchBlobs(
   deps: FetchBlobsDeps,
-  wanted: readonly FileReference[],
+  wanted: readonly Wanted[],
   likely: readonly NodeId[],
 ): Promise<readonly NodeId[]> {
   const nodes = new Set([...likely, ...deps.members.others()]);
@@ -32,7 +35,7 @@ export async function fetchBlobs(
 
 async function fetchBlob(
   deps: FetchBlobsDeps,
-  file: FileReference,
+  file: Wanted,
   nodes: readonly NodeId[],
 ): Promise<readonly NodeId[]> {
   const { ports, members } = deps;
@@ -49,7 +52,7 @@ async function fetchBlob(
 async function fetchFrom(
   { ports }: FetchBlobsDeps,
   node: NodeId,
-  { sha256, sizeBytes }: FileReference,
+  { sha256, sizeBytes }: Wanted,
 ): Promise<"stored" | "absent" | "unknown"> {
   const reader = new AbortController();
   try {

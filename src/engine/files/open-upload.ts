@@ -1,8 +1,8 @@
 import { BlanketError } from "../../core/errors.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { FileReference } from "../../core/task/spec.ts";
-import type { ResultNode } from "../../ports/files.ts";
+import { pathBelow, type FileReference } from "../../core/task/spec.ts";
+import type { ResultNode, TreeFile } from "../../ports/files.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchBlobs } from "./fetch-blobs.ts";
@@ -14,7 +14,8 @@ interface OpenUploadDeps {
 }
 
 /**
- * Opens a file that was uploaded with a task, fetching it from another node if necessary.
+ * Opens a file that was uploaded with a task, alone or in a tree. Fetches it from another node if
+ * necessary.
  * @throws FILE_UNKNOWN, NODE_AWAY
  */
 export async function openUpload(
@@ -22,14 +23,30 @@ export async function openUpload(
   record: TaskRecord,
   path: string,
 ): Promise<Extract<ResultNode, { kind: "file" }>> {
-  const { files } = deps.ports;
   const uploads = record.decided.spec.files;
-  const upload = uploads.find((file) => file.path === path);
-  if (upload === undefined) throw fileUnknown(path, uploads);
-  const { sha256, sizeBytes } = upload;
+  // The last upload that provides a file wins.
+  for (const upload of uploads.toReversed()) {
+    const found = await openIn(deps, record, upload, path);
+    if (found === undefined) continue;
+    const read = (start = 0) => skipBytes(found.read(), start);
+    return { kind: "file", sizeBytes: found.sizeBytes, modifiedAt: record.createdAt, read };
+  }
+  throw fileUnknown(path, uploads);
+}
+
+async function openIn(
+  deps: OpenUploadDeps,
+  record: TaskRecord,
+  upload: FileReference,
+  path: string,
+): Promise<TreeFile | undefined> {
+  const { files } = deps.ports;
+  const { sha256, sizeBytes, unpack } = upload;
+  const inner = unpack ? pathBelow(upload.path, path) : undefined;
+  if (unpack ? inner === undefined : upload.path !== path) return undefined;
   await fetchUploads(deps, record, [upload]);
-  const read = (start = 0) => skipBytes(files.readBlob(sha256), start);
-  return { kind: "file", sizeBytes, modifiedAt: record.createdAt, read };
+  if (inner !== undefined) return files.openInTree(sha256, inner);
+  return { sizeBytes, read: () => files.readBlob(sha256) };
 }
 
 /** Ensures that these uploads are on this node. @throws NODE_AWAY */

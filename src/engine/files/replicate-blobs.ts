@@ -14,8 +14,10 @@ interface ReplicateBlobsDeps {
   readonly members: Members;
 }
 
-/** How long a voter may take to fetch the uploads of a task. */
-const uploadMsMax = 60_000;
+/** How long a voter may take to fetch the uploads of a task: a minute, plus their time at 5 MB/s. */
+function fetchMsMax(files: readonly FileReference[]): number {
+  return 60_000 + Math.floor(files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / 5_000);
+}
 
 /** Asks nodes to store uploads. Resolves with those that did, as soon as `needed` have. */
 export function storeBlobsOn(
@@ -25,7 +27,7 @@ export function storeBlobsOn(
   files: readonly FileReference[],
 ): Promise<readonly NodeId[]> {
   return awaitQuorum(nodes, needed, async (node) => {
-    const response = await members.rpc.call(node, { kind: "hold", files }, uploadMsMax);
+    const response = await members.rpc.call(node, { kind: "hold", files }, fetchMsMax(files));
     return response?.kind === "done";
   });
 }

@@ -8,6 +8,7 @@ import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts"
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { RetentionRule } from "../../core/task/retention.ts";
 import {
+  featuresOfFiles,
   withRequirements,
   specSizeBytes,
   type TaskSpec,
@@ -42,7 +43,11 @@ export function specOf(
 }
 
 export function requiredBy(submission: Submission): readonly string[] {
-  return [...(submission.requires ?? []), ...featuresOfFields(submission)];
+  return [
+    ...(submission.requires ?? []),
+    ...featuresOfFields(submission),
+    ...featuresOfFiles(submission.files),
+  ];
 }
 
 /** @throws SPEC_TOO_LARGE */
@@ -105,7 +110,13 @@ function specFrom(
     onLost: type.onLost,
     ...pickUserFields(submission),
     retry: type.retry,
-    files: files.map(({ path, sha256, sizeBytes }) => ({ path, sha256, sizeBytes })),
+    files: files.map(({ path, sha256, sizeBytes, unpack, executable }) => ({
+      path,
+      sha256,
+      sizeBytes,
+      ...(unpack && { unpack }),
+      ...(executable && { executable }),
+    })),
     submittedBy,
   };
 }
@@ -135,7 +146,8 @@ export function isSameSubmission(
  */
 function givenHash(hash: EnginePorts["hash"], submission: Submission): string {
   const { files, ...chosen } = withoutTimes(submission);
-  const parts = files.map(({ path, sha256 }) => [path, sha256]);
+  // The executable bit is left out, because older clients send the same file without it.
+  const parts = files.map(({ path, sha256, unpack }) => [path, sha256, ...(unpack ? [true] : [])]);
   return hexOf(hash(canonicalBytes({ ...chosen, tags: chosen.tags.toSorted(), files: parts })));
 }
 

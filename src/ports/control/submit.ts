@@ -22,4 +22,9 @@ export interface SubmitControl {
    * @throws UPLOAD_TOO_LARGE
    */
   upload(chunks: AsyncIterable<Uint8Array>): Promise<StoredBlob>;
+  /**
+   * Returns the sizes of the uploads that the cluster has, by SHA-256. They are copied to this node
+   * and kept as if they had just been uploaded.
+   */
+  findUploads(hashes: readonly string[]): Promise<ReadonlyMap<string, number>>;
 }

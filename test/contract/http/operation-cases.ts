@@ -20,6 +20,7 @@ export interface OperationCases {
 const type = "bash_task";
 const whole = "ffffffff-ffff-8fff-bfff-ffffffffffff";
 const tooLarge = { A: "x".repeat(49_152) };
+const frogs = "ef2d542423cd092ea3a1426607b42606d55bcc1751cb4734f957128323a42875";
 const exported = { record: endedTask(taskIdAt(1)), nodes: {} };
 
 /** By operation, as the OpenAPI document names it. Who may ask at all is tested of every one. */
@@ -56,6 +57,16 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/task/RUNNING/schedule", "TRANSITION_ILLEGAL", { notBefore: null }],
     boundary: ["/task/WAITING/schedule", "FIELD_INVALID", {}],
     other: ["/task/WAITING/schedule", 200, { notBefore: null }],
+  },
+  "POST /blob/missing": {
+    right: ["/blob/missing", 200, { blobs: [frogs] }],
+    wrong: ["/blob/missing", "FIELD_INVALID", { blobs: ["frogs"] }],
+    boundary: ["/blob/missing", "FIELD_INVALID", { blobs: Array(101).fill(frogs) }],
+  },
+  "PUT /blob/{sha256}": {
+    right: [`/blob/${frogs}`, 200, "frogs,5\n"],
+    wrong: [`/blob/${frogs}`, "UPLOAD_INVALID", "frogs,6\n"],
+    boundary: [`/blob/${frogs.slice(1)}`, "UPLOAD_INVALID", "frogs,5\n"],
   },
   "GET /task/{id}/files/{path}": {
     right: ["/task/WAITING/files/in/data.csv", 200],

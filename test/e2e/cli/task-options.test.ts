@@ -57,7 +57,7 @@ describe("every field that REST takes has a flag", () => {
 
   it("and this test knows all of them", () => {
     // The type is an argument. Keys and files have their own tests below.
-    const others = ["type", "key", "files"];
+    const others = ["type", "key", "files", "uploads"];
     for (const { properties } of [SubmitBody, EditBody]) {
       const names = Object.keys(properties).filter((name) => !others.includes(name));
       expect(names.toSorted()).toEqual(Object.keys(fields).toSorted());

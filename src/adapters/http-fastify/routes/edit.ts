@@ -22,8 +22,9 @@ import { rawBody, serveRawBodies } from "../raw-body.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { readUpload, storeUpload } from "../upload.ts";
 import { createBodyCheck } from "../validation.ts";
+import { allUploads } from "./blobs.ts";
 
-type Deps = RouteDeps<TaskControl & Pick<SubmitControl, "upload">>;
+type Deps = RouteDeps<TaskControl & Pick<SubmitControl, "upload" | "findUploads">>;
 
 const example = '{"environment": {"NAME": "value"}}';
 
@@ -47,7 +48,8 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
       ? await readUpload(request, deps)
       : { data: readJsonBody(request, example), files: [] };
     if (data === undefined) throw emptyBody(example);
-    return edit(request, reply, request.params.id, { ...parseEdit(data), files });
+    const wanted = { ...parseEdit(data), files: await allUploads(control, data, files) };
+    return edit(request, reply, request.params.id, wanted);
   });
   const checkSchedule = createBodyCheck(ScheduleBody);
   serve(app, scheduleTask, (request, reply) => {

@@ -10,6 +10,7 @@ import type { SubmitControl } from "../../../ports/control/submit.ts";
 import { submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
 import type { RequestOf, RouteDeps } from "../serve.ts";
+import { allUploads } from "./blobs.ts";
 
 /**
  * Submits each task of an array independently, so a rejected one does not affect the rest.
@@ -26,7 +27,7 @@ export async function submitList(
   const submittedBy = submitterOf(request);
   const outcomes = await mapConcurrent(bodies, limits.submittedAtOnceMax, async (body) => {
     try {
-      const submission = { ...parseSubmission(body), files: [] };
+      const submission = { ...parseSubmission(body), files: await allUploads(deps.control, body) };
       const { task, created, warnings } = await deps.control.submit(submission, submittedBy);
       return { status: submittedStatus(task, created), task: { ...task, warnings } };
     } catch (error) {

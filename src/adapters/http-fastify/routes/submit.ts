@@ -17,6 +17,7 @@ import { submitterOf } from "../callers.ts";
 import { serve, type RequestOf, type RouteDeps } from "../serve.ts";
 import { readUpload } from "../upload.ts";
 import { parseWait } from "../wait.ts";
+import { allUploads } from "./blobs.ts";
 import { submitList, submittedStatus } from "./submit-list.ts";
 
 type Deps = RouteDeps<SubmitControl & Pick<TaskControl, "wait">>;
@@ -52,10 +53,10 @@ async function readSubmission(
   const key = Array.isArray(header) ? header.join(", ") : header;
   if (!request.isMultipart()) {
     if (body === undefined) throw emptyBody(example);
-    return { ...parseSubmission(body, key), files: [] };
+    return { ...parseSubmission(body, key), files: await allUploads(deps.control, body) };
   }
   const { data, files } = await readUpload(request, deps);
-  return { ...parseSubmission(data, key), files };
+  return { ...parseSubmission(data, key), files: await allUploads(deps.control, data, files) };
 }
 
 /** Delays a response until the task ends, the timeout passes or the client disconnects. */

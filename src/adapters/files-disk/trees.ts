@@ -1,0 +1,148 @@
+import { rm } from "node:fs/promises";
+import { join, posix } from "node:path";
+
+import { readTar, type TarEntry, type TarFile } from "../../archive/read-tar.ts";
+import { innerPath, unpackEntries } from "../../archive/unpack.ts";
+import { isReservedPath } from "../../contract/rest/upload-path.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { shownName } from "../../core/file-name.ts";
+import { limits } from "../../core/limits.ts";
+import type { FileReference } from "../../core/task/spec.ts";
+import type { TreeFile } from "../../ports/files.ts";
+import type { Blobs } from "./blobs.ts";
+
+type Source = Pick<Blobs, "read" | "has">;
+type NamedEntry = Exclude<TarEntry, { kind: "omissions" }>;
+
+/**
+ * Unpacks the tree parts among `uploads` into a task's directory, which contains only the regular
+ * files `placed`. The parts are untrusted. All of them are unpacked in one pass, so that no link
+ * exists until the last file is written.
+ * @throws UPLOAD_INVALID if any entry cannot be placed, FILE_UNKNOWN
+ */
+export async function unpackTrees(
+  directory: string,
+  uploads: readonly FileReference[],
+  placed: ReadonlySet<string>,
+  blobs: Source,
+): Promise<void> {
+  const entries = winningEntries(directory, uploads, placed, blobs);
+  await unpackEntries(entries, directory, { isStrict: true });
+}
+
+/** Visits the uploads from last to first, because the last one that provides a file wins. */
+async function* winningEntries(
+  directory: string,
+  uploads: readonly FileReference[],
+  placed: ReadonlySet<string>,
+  blobs: Source,
+): AsyncGenerator<NamedEntry> {
+  const providers = new Map<string, FileReference>();
+  let count = 0;
+  for (const upload of uploads.toReversed()) {
+    if (!upload.unpack) {
+      providers.set(upload.path, upload);
+      continue;
+    }
+    for await (const entry of entriesOf(upload, blobs)) {
+      count += 1;
+      if (count > limits.treeEntriesMax + uploads.length) throw tooManyEntries();
+      if (entry.kind === "directory") {
+        yield entry;
+        continue;
+      }
+      if ((providers.get(entry.name) ?? upload) !== upload) continue;
+      if (entry.kind === "hard-link" && providers.get(entry.target) !== upload) {
+        throw refused(entry.name, "is a hard link to a file that its tar file does not provide");
+      }
+      if (placed.has(entry.name) && !providers.has(entry.name)) {
+        await rm(join(directory, entry.name));
+      }
+      providers.set(entry.name, upload);
+      yield entry;
+    }
+  }
+}
+
+/** A part's entries, named relative to the task's directory. */
+async function* entriesOf(part: FileReference, blobs: Source): AsyncGenerator<NamedEntry> {
+  if (!(await blobs.has(part.sha256))) {
+    const message = `the directory ${part.path} is no longer on this node; submit the task with it again.`;
+    throw new BlanketError("FILE_UNKNOWN", message, { path: part.path });
+  }
+  // An empty tree has no entry that would create its root.
+  yield { kind: "directory", name: part.path };
+  for await (const entry of readPart(blobs.read(part.sha256))) {
+    const inner = innerPath(entry.name);
+    if (inner === undefined) throw refused(entry.name, "is outside the directory");
+    const name = posix.join(part.path, inner);
+    if (isReservedPath(name)) throw refused(name, "is reserved by Blanket");
+    if (entry.kind === "link" && leadsOut(inner, entry.target)) {
+      throw refused(name, "is a link that points outside the directory");
+    }
+    if (entry.kind !== "hard-link") yield { ...entry, name };
+    else yield { ...entry, name, target: posix.join(part.path, entry.target) };
+  }
+}
+
+function leadsOut(link: string, target: string): boolean {
+  const [first] = posix.join(posix.dirname(link), target).split("/");
+  return target.startsWith("/") || first === "..";
+}
+
+async function* readPart(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<NamedEntry> {
+  try {
+    for await (const entry of readTar(bytes)) if (entry.kind !== "omissions") yield entry;
+  } catch (error) {
+    if (!(error instanceof BlanketError) || error.code !== "UPLOAD_INVALID") throw error;
+    const message =
+      'an upload with "unpack" is not a complete, uncompressed tar file; create it with `tar cf`.';
+    throw new BlanketError("UPLOAD_INVALID", message, {}, error);
+  }
+}
+
+/** Finds a regular file in a part. A tar file has no index, so each `read` searches again. */
+export async function openInTree(
+  bytes: () => AsyncIterable<Uint8Array>,
+  path: string,
+): Promise<TreeFile | undefined> {
+  const isWanted = (entry: NamedEntry): entry is TarFile =>
+    entry.kind === "file" && innerPath(entry.name) === path;
+  async function* read(): AsyncGenerator<Uint8Array> {
+    for await (const entry of readPart(bytes())) {
+      if (isWanted(entry)) return yield* contentOf(entry);
+    }
+  }
+  for await (const entry of readPart(bytes())) {
+    if (isWanted(entry)) return { sizeBytes: entry.sizeBytes, read };
+  }
+  return undefined;
+}
+
+/** Fills the holes of a sparse file with zeros. */
+async function* contentOf({ pieces, sizeBytes }: TarFile): AsyncGenerator<Uint8Array> {
+  let position = 0;
+  for await (const { offset, bytes } of pieces) {
+    yield* zeros(offset - position);
+    yield bytes;
+    position = offset + bytes.length;
+  }
+  yield* zeros(sizeBytes - position);
+}
+
+function* zeros(count: number): Generator<Uint8Array> {
+  const chunkBytes = 64 * 1024;
+  for (let left = count; left > 0; left -= chunkBytes) {
+    yield new Uint8Array(Math.min(left, chunkBytes));
+  }
+}
+
+function refused(name: string, why: string): BlanketError {
+  const message = `the uploaded entry ${shownName(name).slice(0, limits.omissionCharsMax)} ${why}; remove it from the upload.`;
+  return new BlanketError("UPLOAD_INVALID", message);
+}
+
+function tooManyEntries(): BlanketError {
+  const message = `the uploaded directories have more than ${limits.treeEntriesMax} entries; pack some into an archive that the task unpacks.`;
+  return new BlanketError("UPLOAD_INVALID", message);
+}

@@ -1,0 +1,93 @@
+import type { FastifyInstance } from "fastify";
+import { Type } from "typebox";
+
+import { createUploadPaths } from "../../../contract/rest/upload-path.ts";
+import { BlobList, findMissingBlobs, putBlob, Uploads } from "../../../contract/routes/blobs.ts";
+import { BlanketError } from "../../../core/errors.ts";
+import { limits } from "../../../core/limits.ts";
+import type { FileReference } from "../../../core/task/spec.ts";
+import type { SubmitControl } from "../../../ports/control/submit.ts";
+import { readJsonBody } from "../body.ts";
+import { rawBody, serveRawBodies } from "../raw-body.ts";
+import { serve, type RouteDeps } from "../serve.ts";
+import { storeUpload } from "../upload.ts";
+import { createBodyCheck } from "../validation.ts";
+
+type Deps = RouteDeps<Pick<SubmitControl, "upload" | "findUploads">>;
+
+export async function serveBlobs(app: FastifyInstance, deps: Deps): Promise<void> {
+  const checkList = createBodyCheck(BlobList);
+  serve(app, findMissingBlobs, async (request) => {
+    const { blobs } = checkList(readJsonBody(request, '{"blobs": []}') ?? {});
+    const sizes = await deps.control.findUploads(blobs);
+    const missing = [...new Set(blobs)].filter((sha256) => !sizes.has(sha256));
+    return { missing, bytesMax: deps.uploadBytesMax };
+  });
+  await serveRawBodies(app, (scope) => {
+    serve(scope, putBlob, async (request) => {
+      const expected = request.params.sha256;
+      if (!/^[0-9a-f]{64}$/.test(expected)) {
+        throw invalid("the path must end in a SHA-256 of 64 lower-case hexadecimal digits.");
+      }
+      // Wrong content is stored under its real hash, so it is harmless until it is pruned.
+      const { sha256, sizeBytes } = await storeUpload(expected, rawBody(request), deps);
+      if (sha256 === expected) return { sha256, sizeBytes };
+      throw invalid(
+        `the body has the SHA-256 ${sha256}, not ${expected}; check whether the file changed, and send it as the whole body.`,
+      );
+    });
+  });
+}
+
+const checkUploads = createBodyCheck(Type.Object({ uploads: Type.Optional(Uploads) }));
+
+/**
+ * All uploads of a submission or an edit: those that its validated `body` lists, then the files of
+ * its multipart `parts`.
+ * @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE
+ */
+export async function allUploads(
+  control: Pick<SubmitControl, "findUploads">,
+  body: unknown,
+  parts: readonly FileReference[] = [],
+): Promise<readonly FileReference[]> {
+  if (!listsUploads(body)) return parts;
+  const { uploads = [] } = checkUploads(body);
+  if (uploads.length + parts.length > limits.uploadFilesMax) {
+    const filesMax = limits.uploadFilesMax;
+    const message = `a task can have at most ${filesMax} uploads; upload their directory instead.`;
+    throw new BlanketError("UPLOAD_TOO_LARGE", message, { filesMax });
+  }
+  const paths = createUploadPaths();
+  for (const { path } of parts) paths.add(path);
+  for (const { path, unpack } of uploads) {
+    if (unpack === true) paths.addTree(path);
+    else paths.add(path);
+  }
+  const sizes = await control.findUploads(uploads.map(({ sha256 }) => sha256));
+  const listed = uploads.map(({ path, sha256, unpack, executable }): FileReference => {
+    const sizeBytes = sizes.get(sha256);
+    if (sizeBytes === undefined) {
+      throw invalid(`the content of ${path} has not been uploaded; PUT it to /blob/${sha256}.`);
+    }
+    if (unpack === true && executable === true) {
+      throw invalid(`${path} has both unpack and executable; set the bits inside the tar file.`);
+    }
+    return {
+      path,
+      sha256,
+      sizeBytes,
+      ...(unpack && { unpack }),
+      ...(executable && { executable }),
+    };
+  });
+  return [...listed, ...parts];
+}
+
+function listsUploads(body: unknown): boolean {
+  return typeof body === "object" && body !== null && "uploads" in body && body.uploads !== null;
+}
+
+function invalid(sentence: string): BlanketError {
+  return new BlanketError("UPLOAD_INVALID", sentence);
+}

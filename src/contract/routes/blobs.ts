@@ -1,0 +1,70 @@
+import { Type } from "typebox";
+
+import { limits } from "../../core/limits.ts";
+import type { Route } from "./route.ts";
+import { plainBody } from "./shared.ts";
+
+const exampleContent = "frogs,5\n";
+const exampleSha256 = "ef2d542423cd092ea3a1426607b42606d55bcc1751cb4734f957128323a42875";
+
+const Sha256 = Type.String({
+  pattern: "^[0-9a-f]{64}$",
+  description: "The SHA-256 of the content, as 64 lower-case hexadecimal digits.",
+  examples: [exampleSha256],
+});
+
+/** The field `uploads` of a submission or an edit. */
+export const Uploads = Type.Array(
+  Type.Object(
+    {
+      path: Type.String({
+        description: "Relative to the task's directory. With `unpack`, `.` is that directory.",
+        examples: ["in/data.csv"],
+      }),
+      sha256: Sha256,
+      unpack: Type.Optional(
+        Type.Boolean({ description: "The blob is an uncompressed tar file to unpack at `path`." }),
+      ),
+      executable: Type.Optional(Type.Boolean({ description: "Make the file executable." })),
+    },
+    { additionalProperties: false, title: "Upload" },
+  ),
+  {
+    maxItems: limits.uploadFilesMax,
+    description: "Files and directories whose content was sent with `PUT /blob/{sha256}`.",
+    examples: [[]],
+  },
+);
+
+export const BlobList = Type.Object(
+  { blobs: Type.Array(Sha256, { maxItems: limits.uploadFilesMax }) },
+  { additionalProperties: false, examples: [{ blobs: [exampleSha256] }] },
+);
+
+export const findMissingBlobs = {
+  method: "POST",
+  path: "/blob/missing",
+  scope: "submit",
+  summary: "Find out which blobs must be uploaded. The node keeps the others for an hour.",
+  body: BlobList,
+  answers: {
+    200: Type.Object({
+      missing: Type.Array(Sha256, { description: "The blobs that the cluster does not have." }),
+      bytesMax: Type.Integer({
+        description: "The size limit for one blob on this node.",
+        examples: [limits.uploadBytesMax],
+      }),
+    }),
+  },
+} as const satisfies Route;
+
+export const putBlob = {
+  method: "PUT",
+  path: "/blob/:sha256",
+  scope: "submit",
+  summary: "Upload content by its SHA-256. It is deleted unless a task uses it within an hour.",
+  params: Type.Object({ sha256: Sha256 }),
+  body: plainBody("application/octet-stream", "The content.", exampleContent),
+  answers: { 200: Type.Object({ sha256: Sha256, sizeBytes: Type.Integer({ examples: [8] }) }) },
+  errors: ["UPLOAD_INVALID", "UPLOAD_TOO_LARGE"],
+} as const satisfies Route;
