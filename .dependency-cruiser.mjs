@@ -15,7 +15,7 @@ const layers = {
   client: { src: ["core", "contract", "client"], packages: [], builtins: true },
   cli: {
     src: ["core", "contract", "archive", "config", "client", "cli"],
-    packages: ["@oclif/core"],
+    packages: ["@oclif/core", "ignore"],
     builtins: true,
   },
 };

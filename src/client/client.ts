@@ -6,6 +6,7 @@ import type { TaskView } from "../core/task/task-view.ts";
 import type { WorkerView } from "../core/worker.ts";
 import { accessRequests, type AccessRequests } from "./access.ts";
 import { parseBaseUrl } from "./base-url.ts";
+import { blobRequests, type BlobRequests } from "./blobs.ts";
 import { editTask, type EditOptions, type TaskChanges } from "./edit.ts";
 import { followEvents } from "./events.ts";
 import {
@@ -61,7 +62,7 @@ export interface FetchedArchive {
  * REST client for one node. A unique prefix, name or key works in place of a task id. Every method
  * throws the node's error with its code, or NODE_UNREACHABLE if the node does not respond.
  */
-export interface Client extends NodeRequests, AccessRequests {
+export interface Client extends BlobRequests, NodeRequests, AccessRequests {
   readonly url: string;
   /** Retries transient failures if the task has an idempotency key. */
   submit(task: NewTask, files?: readonly UploadFile[]): Promise<SubmittedTask>;
@@ -105,6 +106,12 @@ export interface Client extends NodeRequests, AccessRequests {
     attempt?: number,
   ): Promise<AsyncIterable<Uint8Array>>;
   archive(id: string, attempt?: number): Promise<FetchedArchive>;
+  /** Streams one file from a task's directory. Returns undefined if `path` is a directory. */
+  resultFile(
+    id: string,
+    path: string,
+    attempt?: number,
+  ): Promise<AsyncIterable<Uint8Array> | undefined>;
   /** Streams ended tasks as JSON lines, with secrets unmasked. */
   exportTasks(options: ExportOptions): Promise<AsyncIterable<Uint8Array>>;
   /** Imports one line of an export with its tarballs. @throws TASK_GONE */
@@ -138,6 +145,7 @@ export function createClient(options: ClientOptions): Client {
     submitAll: (tasks) => submitTasks(http, tasks),
     ...taskRequests(http),
     ...logRequests(http),
+    ...blobRequests(http),
     ...exportImportRequests(http),
     events: (types, signal) => followEvents(http, types, signal),
     taskTypes: () => get(http, "/task_type/"),
@@ -200,6 +208,15 @@ function logRequests(http: Http) {
       const query = attempt === undefined ? "" : `&attempt=${attempt}`;
       const path = `${taskPath(id)}/log/raw?stream=${stream}${query}`;
       return http.open({ method: "GET", path });
+    },
+    async resultFile(id: string, path: string, attempt?: number) {
+      const query = attempt === undefined ? "" : `?attempt=${attempt}`;
+      const encoded = [id, ...path.split("/")].map(encodeURIComponent).join("/");
+      const answer = await http.open({ method: "GET", path: `/results/${encoded}${query}` });
+      // A listing is JSON, but so are some files. Only files have this header.
+      if (answer.headers["content-disposition"] !== undefined) return answer;
+      answer.destroy();
+      return undefined;
     },
     async archive(id: string, attempt?: number): Promise<FetchedArchive> {
       const query = attempt === undefined ? "" : `?attempt=${attempt}`;

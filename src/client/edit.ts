@@ -1,5 +1,6 @@
 import type { UserFieldsEditBody } from "../contract/rest/user-fields.ts";
 import type { TaskView } from "../core/task/task-view.ts";
+import { timeoutFor, type Upload } from "./blobs.ts";
 import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
 
@@ -7,6 +8,8 @@ import { createMultipart, type UploadFile } from "./multipart.ts";
 export interface TaskChanges extends UserFieldsEditBody {
   readonly environment?: Readonly<Record<string, unknown>>;
   readonly tags?: readonly string[];
+  /** Uploads to add. They replace any file or tree with the same path. */
+  readonly uploads?: readonly Upload[];
   /** Uploads to remove, by destination. */
   readonly files?: Readonly<Record<string, null>>;
 }
@@ -26,7 +29,7 @@ export function editTask(
 ): Promise<TaskView> {
   const text = JSON.stringify(changes);
   const match = revision === undefined ? {} : { "if-match": `"${revision}"` };
-  const patch = { method: "PATCH", path, headers: match } as const;
+  const patch = { method: "PATCH", path, headers: match, ...timeoutFor(changes) } as const;
   if (files.length === 0) return http.json({ ...patch, body: { kind: "text", text } });
   const upload = createMultipart(text, files);
   return http.json({ ...patch, ...upload, headers: { ...match, ...upload.headers } });

@@ -65,6 +65,8 @@ export function createMultipart(data: string, files: readonly UploadFile[]): Mul
 
 /** @throws UPLOAD_INVALID for a line break, which a header cannot carry */
 function partName({ path, destination }: UploadFile): string {
+  // The part `data` holds the task's fields.
+  if (destination === "data") return "./data";
   if (!/[\r\n]/.test(destination)) return quoted(destination);
   throw new BlanketError(
     "UPLOAD_INVALID",

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import type { UserFieldsBody } from "../contract/rest/user-fields.ts";
 import type { TaskView } from "../core/task/task-view.ts";
+import { timeoutFor, type Upload } from "./blobs.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
@@ -14,6 +15,7 @@ export interface NewTask extends UserFieldsBody {
   readonly tags?: readonly string[];
   /** Idempotency key: makes the submission safe to retry. */
   readonly key?: string;
+  readonly uploads?: readonly Upload[];
 }
 
 export interface SubmittedTask {
@@ -44,16 +46,22 @@ export async function sendKeyed(
 ): Promise<{ readonly status: number; readonly text: string }> {
   // A `--from` line may set the key to null.
   const isKeyed = tasks.every(({ key }) => typeof key === "string");
-  const pauses = isKeyed ? [...pausesMs] : [];
+  if (isKeyed) return withRetries(() => http.text(request));
+  // The node may have accepted the task before the failure, so a retry needs a key.
+  return http.text(request).catch((error: unknown) => {
+    throw perhapsTaken(http.url, error);
+  });
+}
+
+/** Repeats an idempotent request after transient failures. */
+export async function withRetries<T>(send: () => Promise<T>): Promise<T> {
+  const pauses = [...pausesMs];
   for (;;) {
     try {
-      return await http.text(request);
+      return await send();
     } catch (error) {
       const pause = pauses.shift();
-      // The node may have accepted the task before the failure, so a retry needs a key.
-      if (pause === undefined || !mayPass(error)) {
-        throw isKeyed ? error : perhapsTaken(http.url, error);
-      }
+      if (pause === undefined || !mayPass(error)) throw error;
       await sleep(pause);
     }
   }
@@ -61,7 +69,7 @@ export async function sendKeyed(
 
 function requestFor(task: NewTask, files: readonly UploadFile[]): HttpRequest {
   const text = JSON.stringify(task);
-  const post = { method: "POST", path: "/task/" } as const;
+  const post = { method: "POST", path: "/task/", ...timeoutFor(task) } as const;
   if (files.length === 0) return { ...post, body: { kind: "text", text } };
   return { ...post, ...createMultipart(text, files) };
 }

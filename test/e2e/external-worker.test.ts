@@ -5,14 +5,18 @@
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import type { WorkerView } from "../../src/core/worker.ts";
+import { createCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
 import { bashTask } from "../support/tasks.ts";
+import { tempDirectory } from "../support/temp-directory.ts";
 
 const example = fileURLToPath(new URL("../../docs/examples/worker.py", import.meta.url));
 
@@ -43,6 +47,13 @@ test("a task with a file runs, and its log and results are there", async () => {
   expect(end).toMatchObject({ exitCode: 3, attempt: 1, workerId: "rabbit-external-1" });
   expect(await textOf(`/task/${id}/log/tail`)).toBe("seven\n");
   expect(await textOf(`/results/${id}/out.txt`)).toBe("5\n");
+});
+
+test("a task with a directory runs", async () => {
+  const directory = await tempDirectory();
+  writeFileSync(join(directory, "hello.sh"), "#!/bin/sh\necho hello\n", { mode: 0o755 });
+  const args = ["run", "--follow", "-f", `${directory}:src`, "--", "src/hello.sh"];
+  expect(await createCli(node.url).blanket(...args)).toMatchObject({ code: 0, out: "hello\n" });
 });
 
 const five = { environment: { FROGS: 5 } };

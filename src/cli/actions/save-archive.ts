@@ -1,22 +1,30 @@
-import { open, readdir, rename, rm, type FileHandle } from "node:fs/promises";
-import { join } from "node:path";
+import { open, readdir, rename, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
 
 import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
 import { unpackArchive, type Unpacked } from "../../archive/unpack.ts";
+import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
+import { bytesText } from "../present/bytes.ts";
+import { countText } from "../present/count.ts";
+import { shortId } from "../present/short-id.ts";
+import { interruption } from "../terminal/terminal.ts";
 
 /** Starts the download. Called only after the destination is known to be usable. */
-type Ask = () => Promise<AsyncIterable<Uint8Array>>;
+export type Ask = () => Promise<AsyncIterable<Uint8Array>>;
 
 export function isArchiveName(place: string): boolean {
   return /\.(?:tar\.gz|tgz)$/i.test(place);
 }
 
 /** Writes the file atomically. @throws COMMAND_INVALID, DOWNLOAD_FAILED */
-export async function saveFile(ask: Ask, path: string): Promise<void> {
-  const part = `${path}.part`;
-  const handle = await openNew(part);
+export async function saveFile(ask: Ask, path: string, flag = "DIR"): Promise<void> {
+  // A random name cannot overwrite one of the user's files.
+  const part = join(dirname(path), `.blanket-download-${crypto.randomUUID()}`);
+  const handle = await open(part, "wx").catch((error: unknown) => {
+    throw unusable(path, error, flag);
+  });
   try {
     try {
       for await (const chunk of await ask()) await handle.appendFile(chunk);
@@ -27,14 +35,6 @@ export async function saveFile(ask: Ask, path: string): Promise<void> {
   } catch (error) {
     await rm(part, { force: true });
     throw failed(path, error);
-  }
-}
-
-async function openNew(path: string): Promise<FileHandle> {
-  try {
-    return await open(path, "w");
-  } catch (error) {
-    throw unusable(path, error);
   }
 }
 
@@ -72,8 +72,8 @@ export async function makeEmptyDirectory(directory: string): Promise<boolean> {
   throw invalidFlag("DIR", directory, "the directory is not empty, so choose a new or empty one");
 }
 
-function unusable(place: string, error: unknown): BlanketError {
-  return invalidFlag("DIR", place, `${whyUnusable(error)}, so choose another path`);
+function unusable(place: string, error: unknown, flag = "DIR"): BlanketError {
+  return invalidFlag(flag, place, `${whyUnusable(error)}, so choose another path`);
 }
 
 function failed(place: string, error: unknown): BlanketError {
@@ -85,4 +85,23 @@ function failed(place: string, error: unknown): BlanketError {
     { place },
     error,
   );
+}
+
+export function savedSentence(id: string, place: string, saved: Unpacked): string {
+  const { files, bytes, leftOut } = saved;
+  const rest = leftOut === 0 ? "" : `; ${countText(leftOut)} skipped`;
+  return `saved ${shortId(id)} to ${place}: ${countText(files)} ${files === 1 ? "file" : "files"}, ${bytesText(bytes)}${rest}`;
+}
+
+/** SIGINT and SIGTERM abort the download, so that its partial files are removed. */
+export async function untilStopped<T>(client: Client, save: () => Promise<T>): Promise<T> {
+  const stopped = interruption();
+  stopped.addEventListener("abort", client.close, { once: true });
+  try {
+    return await save();
+  } catch (error) {
+    // A shell leaves a loop only if the command died from SIGINT.
+    if (stopped.aborted) process.kill(process.pid, "SIGINT");
+    throw error;
+  }
 }

@@ -1,10 +1,12 @@
 import type { Client } from "../../client/client.ts";
 import type { NewTask, SubmittedTask } from "../../client/submit.ts";
 import { isFinal } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { submittedSentence, taskSentence } from "../present/sentence.ts";
 import { createProgress } from "../terminal/progress.ts";
+import { reportFailure } from "../terminal/report-failure.ts";
 import { print, say } from "../terminal/terminal.ts";
 import { followTask, reportEnd, waitForTask } from "./wait-for-task.ts";
 import { type UploadFlags, withUploads } from "./with-uploads.ts";
@@ -19,10 +21,16 @@ export const reportFlags = {
     kind: "switch",
     summary: "Like --wait, and also stream the task's stdout and stderr.",
   },
+  get: {
+    kind: "text",
+    value: "DIR",
+    summary:
+      "Like --wait, and then download the task's directory to DIR, also if the task fails. A file that would be replaced is kept as NAME.~N~.",
+  },
   "exit-code": {
     kind: "switch",
     summary:
-      "With --wait or --follow, exit with the task's exit code, or 128 plus the signal number.",
+      "With --wait, --follow or --get, exit with the task's exit code, or 128 plus the signal number.",
   },
   quiet: { kind: "switch", char: "q", summary: "Print only the task id." },
 } as const satisfies FlagTable;
@@ -34,13 +42,17 @@ export async function submitAndReport(
   task: NewTask,
   tell: Tell & UploadFlags,
 ): Promise<void> {
-  if (tell.wait !== true && tell.follow !== true) {
+  const waits = tell.wait === true || tell.get !== undefined;
+  if (!waits && tell.follow !== true) {
     refuseFlags(tell, ["exit-code"], "requires --wait or --follow");
   }
-  const submitted = await withUploads(tell, (files) => client.submit(task, files));
+  if (tell.get !== undefined) (await import("./get-results.ts")).checkResultDirectory(tell.get);
+  const submitted = await withUploads(client, tell, (fields, files) =>
+    client.submit({ ...task, ...fields }, files),
+  );
   tellWarnings(submitted);
   if (tell.follow === true) await follow(client, submitted, tell);
-  else if (tell.wait === true) await wait(client, submitted, tell);
+  else if (waits) await wait(client, submitted, tell);
   else if (tell.json === true)
     await print(asJson({ ...submitted.task, warnings: submitted.warnings }));
   else await print(`${firstLine(submitted, tell)}\n`);
@@ -56,7 +68,7 @@ async function follow(client: Client, submitted: SubmittedTask, tell: Tell): Pro
   const ended = await followTask(client, submitted.task.id);
   if (ended === undefined) return;
   if (tell.json === true) await print(asJson(ended));
-  reportEnd(ended, tell["exit-code"] === true);
+  await finish(client, ended, tell);
 }
 
 async function wait(client: Client, submitted: SubmittedTask, tell: Tell): Promise<void> {
@@ -70,7 +82,19 @@ async function wait(client: Client, submitted: SubmittedTask, tell: Tell): Promi
   else if (tell.quiet !== true && ended.state === "SUCCESS" && ended !== task) {
     await print(`${taskSentence(ended, Date.now())}\n`);
   }
-  reportEnd(ended, tell["exit-code"] === true);
+  await finish(client, ended, tell);
+}
+
+/** The task's own failure decides the exit code, even if the download fails too. */
+async function finish(client: Client, task: TaskView, tell: Tell): Promise<void> {
+  // A task that never started has no results.
+  if (tell.get !== undefined && task.startedAt !== null) {
+    const { getResults } = await import("./get-results.ts");
+    await getResults(client, task, tell.get, tell.quiet === true).catch((error: unknown) => {
+      process.exitCode = reportFailure(error);
+    });
+  }
+  reportEnd(task, tell["exit-code"] === true);
 }
 
 /** Skips the warnings if the task's status line already gives the reason. */

@@ -7,6 +7,7 @@ import type { LogOptions } from "../../client/log.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { missingFilesHint } from "../present/missing-files.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress, type Progress } from "../terminal/progress.ts";
@@ -132,6 +133,8 @@ export function reportEnd(task: TaskView, pass: boolean): void {
   const code = reportFailure(
     new BlanketError("TASK_FAILED", `${taskSentence(task, Date.now())}${log}.`, { id: task.id }),
   );
+  const hint = missingFilesHint(task);
+  if (hint !== undefined) say(`${hint}.`);
   process.exitCode = (pass ? ownCode(task) : undefined) ?? code;
 }
 

@@ -4,29 +4,38 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 
+import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import { readUpload } from "../flags/task-flags.ts";
 import { stdinFile } from "../flags/user-fields.ts";
+import type { Send, SendOptions } from "../uploads/send-uploads.ts";
 
-export type UploadFlags = {
+export type UploadFlags = SendOptions & {
   readonly file?: readonly string[] | undefined;
   readonly stdin?: boolean | undefined;
 };
 
-/** Calls `send` with the files that `-f` and `--stdin` name. */
+/** Uploads what `-f` and `--stdin` name, and calls `send` with the references. */
 export async function withUploads<T>(
+  client: Client,
   flags: UploadFlags,
-  send: (files: readonly UploadFile[]) => Promise<T>,
+  send: Send<T>,
 ): Promise<T> {
+  async function upload(given: readonly UploadFile[]): Promise<T> {
+    if (given.length === 0) return send({}, []);
+    const { sendUploads } = await import("../uploads/send-uploads.ts");
+    return sendUploads(client, given, flags, send);
+  }
+
   const files = (flags.file ?? []).map(readUpload);
-  if (flags.stdin !== true) return send(files);
+  if (flags.stdin !== true) return upload(files);
 
   // The input goes to a file first, because an upload needs its size and may be retried.
   const directory = await mkdtemp(join(tmpdir(), "blanket-stdin-"));
   try {
     const path = join(directory, "stdin");
     await pipeline(process.stdin, createWriteStream(path));
-    return await send([...files, { path, destination: stdinFile }]);
+    return await upload([...files, { path, destination: stdinFile }]);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }

@@ -12,7 +12,7 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readList } from "../flags/read-flag.ts";
-import { readVariables } from "../flags/task-flags.ts";
+import { readVariables, withoutSlashes } from "../flags/task-flags.ts";
 import { userFieldFlags, readUserFields, stdinFile } from "../flags/user-fields.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
@@ -39,9 +39,13 @@ const editFlags = {
     kind: "texts",
     char: "f",
     value: "PATH[:DEST]",
-    summary: "Add or replace a file in the task's directory; repeatable.",
+    summary: "Add or replace a file or directory in the task's directory; repeatable.",
   },
-  "rm-file": { kind: "texts", value: "DEST", summary: "Remove an uploaded file; repeatable." },
+  "rm-file": {
+    kind: "texts",
+    value: "DEST",
+    summary: "Remove an uploaded file or directory; repeatable.",
+  },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
@@ -71,7 +75,9 @@ export class Edit extends Command {
     const isByHand = Object.keys(changes).length === 0 && flags.file === undefined;
     const task = isByHand
       ? await editByHand(client, id)
-      : await withUploads(flags, (files) => client.editTask(id, changes, { files }));
+      : await withUploads(client, flags, (fields, files) =>
+          client.editTask(id, { ...changes, ...fields }, { files }),
+        );
     await print(flags.json ? asJson(task) : `${taskSentence(task, Date.now())}\n`);
   }
 }
@@ -90,7 +96,7 @@ function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
     ...(options.name === "" ? { name: null } : {}),
     ...(options.cwd === "" ? { cwd: null } : {}),
     ...(gone.includes(stdinFile) && options.stdin === undefined ? { stdin: null } : {}),
-    ...(gone.length === 0 ? {} : { files: withNull(gone) }),
+    ...(gone.length === 0 ? {} : { files: withNull(gone.map(withoutSlashes)) }),
   };
 }
 

@@ -1,22 +1,38 @@
 import { Command } from "@oclif/core/command";
 
-import type { Client } from "../../client/client.ts";
 import { withProgress } from "../actions/archive-progress.ts";
+import { getFile } from "../actions/get-file.ts";
 import { reportOmissions, watchOmissions } from "../actions/omissions.ts";
-import { isArchiveName, saveDirectory, saveFile } from "../actions/save-archive.ts";
+import {
+  isArchiveName,
+  saveDirectory,
+  savedSentence,
+  saveFile,
+  untilStopped,
+} from "../actions/save-archive.ts";
 import { asJson } from "../actions/submit.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { readAttempt } from "../flags/read-flag.ts";
+import { invalidFlag, readAttempt, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { bytesText } from "../present/bytes.ts";
-import { countText } from "../present/count.ts";
 import { shortId } from "../present/short-id.ts";
-import { interruption, print } from "../terminal/terminal.ts";
+import { print } from "../terminal/terminal.ts";
 
 const getFlags = {
+  file: {
+    kind: "text",
+    value: "PATH",
+    summary: "Download only this file of the task's directory.",
+  },
+  output: {
+    kind: "text",
+    char: "o",
+    value: "FILE",
+    summary: "With --file, save to this file or directory; - prints the file.",
+    fallback: "the file's name, if no such file exists",
+  },
   attempt: { kind: "text", value: "N", summary: "Attempt number.", fallback: "the latest" },
   ...connectionFlags,
   ...jsonFlag,
@@ -31,6 +47,7 @@ export class Get extends Command {
     "blanket get last results/frogs",
     "blanket get 0e4f frogs.tar.gz",
     "blanket get 0e4f - | tar tz",
+    "blanket get last --file out/report.csv -o -",
   ];
   static override args = {
     id: idArgument,
@@ -44,8 +61,16 @@ export class Get extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Get);
     const attempt = readAttempt(flags.attempt);
+    const { file, output } = flags;
+    if (file === undefined) refuseFlags(flags, ["output"], "requires --file");
+    else if (args.dir !== undefined) throw invalidFlag("DIR", args.dir, "with --file, use -o");
     const client = connect(flags);
     const { id } = await client.task(await resolveId(client, args.id));
+    if (file !== undefined) {
+      const place = await getFile(client, id, { file, output, attempt });
+      if (place === undefined) return;
+      return print(flags.json ? asJson({ id, place }) : `saved ${file} to ${place}\n`);
+    }
     const place = args.dir ?? shortId(id);
     const ask = async () => withProgress(await client.archive(id, attempt), shortId(id));
     const watch = watchOmissions();
@@ -59,23 +84,9 @@ export class Get extends Command {
     } else {
       const saved = await untilStopped(client, () => saveDirectory(ask, place));
       const { files, bytes: size, leftOut } = saved;
-      const rest = leftOut === 0 ? "" : `; ${countText(leftOut)} skipped`;
-      const sentence = `saved ${shortId(id)} to ${place}: ${countText(files)} ${files === 1 ? "file" : "files"}, ${bytesText(size)}${rest}\n`;
+      const sentence = `${savedSentence(id, place, saved)}\n`;
       await print(flags.json ? asJson({ id, place, files, bytes: size, leftOut }) : sentence);
       reportOmissions(shortId(id), saved.omissions);
     }
-  }
-}
-
-/** SIGINT and SIGTERM abort the download, so that its partial files are removed. */
-async function untilStopped<T>(client: Client, save: () => Promise<T>): Promise<T> {
-  const stopped = interruption();
-  stopped.addEventListener("abort", client.close, { once: true });
-  try {
-    return await save();
-  } catch (error) {
-    // A shell leaves a loop only if the command died from SIGINT.
-    if (stopped.aborted) process.kill(process.pid, "SIGINT");
-    throw error;
   }
 }

@@ -25,12 +25,13 @@ export class Run extends Command {
   static override summary = "Run a shell command as a task.";
   static override description = [
     "Submits the command as a task of the built-in type bash_task. Multiple arguments are quoted, so the command receives them unchanged. A single argument runs as a shell command line and can contain pipes, && and variables.",
-    "The task starts in a new, empty directory on the node that runs it. Send files there with -f, or use --cwd. The task's stdin is empty unless you pass --stdin. It is stopped after one hour unless you pass --timeout.",
+    "The task starts in a new, empty directory on the node that runs it. Send files or directories there with -f, or use --cwd. The task's stdin is empty unless you pass --stdin. It is stopped after one hour unless you pass --timeout.",
   ].join("\n\n");
   static override usage = "run -- COMMAND…";
   static override examples = [
     "blanket run -- make test",
     "blanket run -t gpu --follow -- python3 train.py --epochs 3",
+    "blanket run -f . --follow --get out -- ./analyse.sh",
     "blanket run --name nightly --cwd /srv --timeout 3h --retries 2 -- make",
     "blanket run --wait -- 'cd /srv && make'",
   ];

@@ -36,7 +36,7 @@ const submitFlags = {
 export class Submit extends Command {
   static override summary = "Submit a task of a given type.";
   static override description = [
-    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its position and does not stop the others. You cannot combine --from with --key, --file, --stdin, --wait or --follow.",
+    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its position and does not stop the others. You cannot combine --from with --key, --file, --stdin, --wait, --follow or --get.",
     '    seq 1000 | sed \'s/.*/{"environment": {"FRAME": &}}/\' | blanket submit render --from - -q | blanket wait -',
   ].join("\n\n");
   static override examples = [
@@ -94,7 +94,7 @@ function refuseForMany(flags: GivenFlags<typeof submitFlags>): void {
   );
   refuseFlags(
     flags,
-    ["wait", "follow", "exit-code"],
+    ["wait", "follow", "get", "exit-code"],
     "cannot be used with --from; to wait for many tasks, run `blanket submit --from - -q | blanket wait -`",
   );
 }

@@ -12,6 +12,7 @@ import { connectionFlags, filterFlags, jsonFlag, type FlagTable } from "../flags
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readStates } from "../flags/read-flag.ts";
 import { readDurationFlag } from "../flags/read-time.ts";
+import { missingFilesHint } from "../present/missing-files.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { say } from "../terminal/terminal.ts";
@@ -96,7 +97,8 @@ function total(count: number, states: readonly TaskState[]): string {
 function refuseOtherEnd(task: TaskView, wanted: TaskState): void {
   // The task may have started and ended between two polls.
   if (task.state === wanted || (wanted === "RUNNING" && task.startedAt !== null)) return;
-  throw new BlanketError("TASK_FAILED", `${taskSentence(task, Date.now())}.`, { id: task.id });
+  const sentences = [taskSentence(task, Date.now()), missingFilesHint(task) ?? []].flat();
+  throw new BlanketError("TASK_FAILED", `${sentences.join(". ")}.`, { id: task.id });
 }
 
 function readState(text: string | undefined): TaskState | undefined {

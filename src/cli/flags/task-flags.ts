@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { basename, posix, resolve } from "node:path";
 
 import type { UploadFile } from "../../client/multipart.ts";
 import type { NewTask } from "../../client/submit.ts";
@@ -20,7 +21,8 @@ export const newTaskFlags = {
     kind: "texts",
     char: "f",
     value: "PATH[:DEST]",
-    summary: "Upload a file to the task's directory; repeatable. DEST defaults to the file's name.",
+    summary:
+      "Upload a file or directory to the task's directory; repeatable. DEST defaults to its name. `-f .` uploads the contents of the current directory. Directories honour .blanketignore.",
   },
   key: {
     kind: "text",
@@ -95,9 +97,23 @@ function readJsonObject(word: string): object {
 export function readUpload(word: string): UploadFile {
   const colon = word.lastIndexOf(":");
   const path = colon <= 0 || existsSync(word) ? word : word.slice(0, colon);
-  const destination = path === word ? word.slice(word.lastIndexOf("/") + 1) : word.slice(colon + 1);
+  const given = path === word ? ownName(word) : word.slice(colon + 1);
+  // As with `cp`, a destination with a trailing slash is the directory to put the upload in.
+  const destination = withoutSlashes(
+    given.endsWith("/") ? posix.join(given, ownName(path)) : given,
+  );
   if (path !== "" && destination !== "") return { path, destination };
   throw invalidFlag("-f", word, "use PATH, or PATH:DEST to set the path in the task's directory");
+}
+
+/** `.` and `DIR/.` stand for a directory's contents, as they do for `cp -r`. */
+function ownName(path: string): string {
+  return basename(path) === "." ? "." : basename(resolve(path));
+}
+
+/** Removes a leading `./` and a trailing `/`, which shells add when they complete a path. */
+export function withoutSlashes(path: string): string {
+  return path.replace(/(?<=.)\/$/, "").replace(/^\.\//, "");
 }
 
 const plainWord = /^[\w@%+:,./-]+$/;

@@ -1,6 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
 import { colourOf, paint } from "./colour.ts";
+import { missingFilesHint } from "./missing-files.ts";
 import { shortId } from "./short-id.ts";
 import { endText, taskDetail } from "./task-detail.ts";
 import { age, ranFor } from "./times.ts";
@@ -21,7 +22,7 @@ export function renderTask(
     ...timeRows(task, now),
     ...optionRows(task),
     ...attemptRows(task.attempts),
-    ...task.files.map(({ path, sizeBytes }): Row => ["file", `${path} (${sizeBytes} bytes)`]),
+    ...uploadRows(task),
     ...Object.entries(task.defaultEnv).map(([name, value]): Row => [
       "variable",
       harmless(`${name}=${value}`),
@@ -92,6 +93,18 @@ function optionRows(task: TaskView): readonly Row[] {
     ...(retryOf === null ? [] : [["retry of", retryOf] as const]),
     ...(retriedBy ? [["retried by", retriedBy] as const] : []),
   ];
+}
+
+/** One row for each file or tree, however many parts it has. */
+function uploadRows(task: TaskView): readonly Row[] {
+  const rows = [...Map.groupBy(task.files, ({ path }) => path)].map(([path, parts]): Row => {
+    const bytes = parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    const [{ unpack = false, executable = false } = {}] = parts;
+    if (unpack) return ["file", `${path}/ (directory, ${bytes} bytes packed)`];
+    return ["file", `${path} (${bytes} bytes${executable ? ", executable" : ""})`];
+  });
+  const hint = missingFilesHint(task);
+  return hint === undefined ? rows : [...rows, ["hint", hint]];
 }
 
 /** A single attempt would only repeat the rows above. */

@@ -1,0 +1,70 @@
+import { lstatSync, statSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { join, posix } from "node:path";
+
+import type { Client } from "../../client/client.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
+import { shortId } from "../present/short-id.ts";
+import { print } from "../terminal/terminal.ts";
+import { withProgress } from "./archive-progress.ts";
+import { saveFile, untilStopped } from "./save-archive.ts";
+
+interface Wanted {
+  readonly file: string;
+  readonly output?: string | undefined;
+  readonly attempt: number | undefined;
+}
+
+/**
+ * Downloads one file of a task, and returns where it was saved, or undefined if it was printed.
+ * Overwrites a file only if `output` names it.
+ */
+export async function getFile(
+  client: Client,
+  id: string,
+  { file, output, attempt }: Wanted,
+): Promise<string | undefined> {
+  const path = posix.normalize(file);
+  if (path === "." || path.startsWith("/") || path.split("/").includes("..")) {
+    throw invalidFlag("--file", file, "use the path of a file inside the task's directory");
+  }
+  async function ask(): Promise<AsyncIterable<Uint8Array>> {
+    const bytes = await client.resultFile(id, path, attempt);
+    if (bytes !== undefined) return bytes;
+    const advice = `that is a directory; download all files with \`blanket get ${shortId(id)}\``;
+    throw invalidFlag("--file", file, advice);
+  }
+  if (output === "-") {
+    for await (const chunk of await ask()) await print(chunk);
+    return undefined;
+  }
+  const place = placeOf(posix.basename(path), output);
+  if (isStream(place)) {
+    await writeFile(place, await ask(), { flag: "a" });
+    return undefined;
+  }
+  const withBar = async () => withProgress({ bytes: await ask(), tarBytes: undefined }, path);
+  await untilStopped(client, () => saveFile(withBar, place, "-o"));
+  return place;
+}
+
+function placeOf(name: string, output = "."): string {
+  if (!output.endsWith("/") && !existing(statSync, output)?.isDirectory()) return output;
+  const place = join(output, name);
+  if (existing(lstatSync, place) === undefined) return place;
+  throw invalidFlag("--file", name, `${place} exists; pass -o ${place} to replace it`);
+}
+
+/** A device or a pipe, such as /dev/null or /dev/stdout, must be written to and not replaced. */
+function isStream(place: string): boolean {
+  return place.startsWith("/dev/std") || existing(statSync, place)?.isFile() === false;
+}
+
+/** Any problem with the path is reported when the file is created. */
+function existing(stat: typeof statSync, path: string) {
+  try {
+    return stat(path);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,146 @@
+import { createHash } from "node:crypto";
+import { accessSync, constants, createReadStream, existsSync, statSync, type Stats } from "node:fs";
+import { lstat, mkdtemp, readdir, readlink, rename, rm } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+
+import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
+import type { Unpacked } from "../../archive/unpack.ts";
+import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
+import { shortId } from "../present/short-id.ts";
+import { harmless } from "../present/width.ts";
+import { say } from "../terminal/terminal.ts";
+import { withProgress } from "./archive-progress.ts";
+import { reportOmissions } from "./omissions.ts";
+import {
+  isArchiveName,
+  saveDirectory,
+  savedSentence,
+  untilStopped,
+  type Ask,
+} from "./save-archive.ts";
+
+interface Merged extends Unpacked {
+  /** The new names of the existing files that a result replaced. */
+  readonly backups: readonly string[];
+  /** Existing entries that are not among the results. */
+  readonly others: number;
+}
+
+type Tally = { backups: string[]; others: number };
+
+/** Checks the directory of `--get` before the task runs, without creating it. @throws COMMAND_INVALID */
+export function checkResultDirectory(directory: string): void {
+  if (directory === "" || directory === "-" || isArchiveName(directory)) {
+    throw invalidFlag("--get", directory, "name a directory; `blanket get` can save a tarball");
+  }
+  let nearest = resolve(directory);
+  while (!existsSync(nearest)) nearest = dirname(nearest);
+  if (!statSync(nearest).isDirectory()) {
+    throw invalidFlag("--get", directory, "a file is in the way, so choose another path");
+  }
+  try {
+    accessSync(nearest, constants.W_OK | constants.X_OK);
+  } catch (error) {
+    throw invalidFlag("--get", directory, `${whyUnusable(error)}, so choose another path`);
+  }
+}
+
+/** Downloads an ended task's directory for `--get`. Reports on stderr, because stdout is taken. */
+export async function getResults(
+  client: Client,
+  { id }: TaskView,
+  directory: string,
+  isQuiet: boolean,
+): Promise<void> {
+  const ask = async () => withProgress(await client.archive(id), shortId(id));
+  const merged = await untilStopped(client, () => mergeResults(ask, directory));
+  const { backups, others, omissions } = merged;
+  if (!isQuiet) say(savedSentence(id, directory, merged));
+  if (backups.length > 0) {
+    const more = backups.length > 3 ? ` and ${backups.length - 3} more` : "";
+    say(`kept the replaced files as ${harmless(backups.slice(0, 3).join(", "))}${more}`);
+  }
+  if (others > 0 && !isQuiet) say(`${directory} also contains files that are not from this task`);
+  reportOmissions(shortId(id), omissions);
+}
+
+/**
+ * Downloads results into a directory that may have other contents. Nothing is deleted: an existing
+ * file that differs from a result is renamed to `NAME.~N~`, as `cp --backup=numbered` does. The
+ * directory changes only after the download is complete.
+ * @throws DOWNLOAD_FAILED
+ */
+async function mergeResults(ask: Ask, directory: string): Promise<Merged> {
+  let staging: string | undefined;
+  try {
+    await makeDirectory(directory);
+    staging = await mkdtemp(join(directory, ".blanket-download-"));
+    const unpacked = await saveDirectory(ask, staging);
+    // The staging directory is itself an entry that is not among the results.
+    const tally: Tally = { backups: [], others: -1 };
+    await merge(Buffer.from(staging), Buffer.from(directory), tally);
+    return { ...unpacked, ...tally };
+  } catch (error) {
+    if (error instanceof BlanketError) throw error;
+    const message = `cannot save the results to ${directory} (${whyUnusable(error)}); download them with \`blanket get\`.`;
+    throw new BlanketError("DOWNLOAD_FAILED", message, { place: directory }, error);
+  } finally {
+    if (staging !== undefined) await rm(staging, { recursive: true, force: true });
+  }
+}
+
+/** Paths are bytes, because a result's name need not be UTF-8. Never follows a link. */
+async function merge(from: Buffer, to: Buffer, tally: Tally): Promise<void> {
+  tally.others += (await readdir(to)).filter((name) => !/\.~\d+~$/.test(name)).length;
+  for (const name of await readdir(from, "buffer")) {
+    const source = Buffer.concat([from, Buffer.from("/"), name]);
+    const target = Buffer.concat([to, Buffer.from("/"), name]);
+    const existing = await statsOf(target);
+    if (existing !== undefined) {
+      tally.others -= 1;
+      const fresh = await lstat(source);
+      if (existing.isDirectory() && fresh.isDirectory()) {
+        await merge(source, target, tally);
+        continue;
+      }
+      if (await isSame(source, fresh, target, existing)) continue;
+      tally.backups.push(await backUp(target));
+    }
+    await rename(source, target);
+  }
+}
+
+async function isSame(a: Buffer, aStats: Stats, b: Buffer, bStats: Stats): Promise<boolean> {
+  if (aStats.isSymbolicLink() && bStats.isSymbolicLink()) {
+    return (await readlink(a)) === (await readlink(b));
+  }
+  if (!aStats.isFile() || !bStats.isFile() || aStats.size !== bStats.size) return false;
+  return (aStats.mode & 0o100) === (bStats.mode & 0o100) && (await hashOf(a)) === (await hashOf(b));
+}
+
+async function hashOf(path: Buffer): Promise<string> {
+  const hash = createHash("sha256");
+  for await (const chunk of createReadStream(path)) hash.update(chunk as Uint8Array);
+  return hash.digest("hex");
+}
+
+async function backUp(path: Buffer): Promise<string> {
+  for (let number = 1; ; number += 1) {
+    const backup = Buffer.concat([path, Buffer.from(`.~${number}~`)]);
+    if ((await statsOf(backup)) !== undefined) continue;
+    await rename(path, backup);
+    return backup.toString();
+  }
+}
+
+async function statsOf(path: Buffer): Promise<Stats | undefined> {
+  try {
+    return await lstat(path);
+  } catch (error) {
+    if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,61 @@
+import type { Stats } from "node:fs";
+import { open, type FileHandle } from "node:fs/promises";
+
+import { bytesOf } from "../../archive/name-bytes.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { shownName } from "../../core/file-name.ts";
+
+const chunkBytes = 256 * 1024;
+
+/** The state of a file when it was first seen. */
+export type Seen = Pick<Stats, "size" | "mtimeMs">;
+
+/**
+ * Reads exactly `seen.size` bytes. The last chunk is held back until the file is known to be
+ * unchanged, so a node never receives a complete copy of a changed file.
+ * @throws UPLOAD_INVALID if the file is unreadable or has changed since it was seen
+ */
+export async function* readUnchanged(path: string, seen: Seen): AsyncGenerator<Uint8Array> {
+  let handle: FileHandle | undefined;
+  try {
+    handle = await open(bytesOf(path));
+    let position = 0;
+    do {
+      const left = seen.size - position;
+      // One byte more than expected reveals files that report a wrong size, as those in /proc do.
+      const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, left + 1));
+      const { bytesRead } = await handle.read(buffer, 0, buffer.length, position);
+      position += bytesRead;
+      if (bytesRead > left || (bytesRead === 0 && left > 0)) throw changed(path);
+      if (position === seen.size) {
+        const { size, mtimeMs } = await handle.stat();
+        if (size !== seen.size || mtimeMs !== seen.mtimeMs) throw changed(path);
+      }
+      yield buffer.subarray(0, bytesRead);
+    } while (position < seen.size);
+  } catch (error) {
+    throw error instanceof BlanketError ? error : cannotUpload(path, whyUnreadable(error));
+  } finally {
+    await handle?.close();
+  }
+}
+
+export function isExecutable({ mode }: Stats): boolean {
+  return (mode & 0o100) !== 0;
+}
+
+export function whyUnreadable(error: unknown): string {
+  const code = error instanceof Error && "code" in error ? String(error.code) : "error";
+  if (code === "ENOENT") return "no such file";
+  return code === "EACCES" ? "permission denied" : code;
+}
+
+export function cannotUpload(path: string, why: string): BlanketError {
+  const message = `cannot upload ${shownName(path)} (${why}); pass a readable file or directory.`;
+  return new BlanketError("UPLOAD_INVALID", message, { path });
+}
+
+function changed(path: string): BlanketError {
+  const message = `cannot upload ${shownName(path)} (it changed during the upload); try again when nothing writes to it.`;
+  return new BlanketError("UPLOAD_INVALID", message, { path });
+}

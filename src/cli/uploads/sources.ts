@@ -1,0 +1,117 @@
+import { existsSync, realpathSync, statSync, type Stats } from "node:fs";
+import { join } from "node:path";
+
+import type { ArchiveEntry } from "../../archive/entry.ts";
+import { tarOf } from "../../archive/pack.ts";
+import type { Upload } from "../../client/blobs.ts";
+import type { UploadFile } from "../../client/multipart.ts";
+import { createUploadPaths } from "../../contract/rest/upload-path.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import { bytesText } from "../present/bytes.ts";
+import { harmless } from "../present/width.ts";
+import { say } from "../terminal/terminal.ts";
+import { cannotUpload, isExecutable, readUnchanged, whyUnreadable } from "./local-file.ts";
+import { splitTree } from "./split-tree.ts";
+
+/** What the user asked to upload, checked and listed. */
+export interface Sources {
+  readonly files: readonly (UploadFile & { readonly stats: Stats })[];
+  readonly trees: readonly (UploadFile & { readonly entries: readonly ArchiveEntry[] })[];
+}
+
+/** One blob to hash and send: a single file, or a part of a tree. */
+export interface Content {
+  readonly upload: Omit<Upload, "sha256">;
+  readonly sizeBytes: number;
+  read(): AsyncIterable<Uint8Array>;
+}
+
+/**
+ * Checks every path before anything is sent. `get` is the directory of `--get`.
+ * @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE
+ */
+export async function readSources(given: readonly UploadFile[], get?: string): Promise<Sources> {
+  const paths = createUploadPaths();
+  const files: Sources["files"][number][] = [];
+  const trees: Sources["trees"][number][] = [];
+  for (const source of given) {
+    const { path, destination } = source;
+    const stats = statOf(path);
+    if (stats.isFile()) {
+      paths.add(destination);
+      files.push({ ...source, stats });
+      continue;
+    }
+    if (!stats.isDirectory()) throw cannotUpload(path, "it is not a regular file");
+    paths.addTree(destination);
+    if (trees.some((tree) => tree.destination === destination)) throw sameDestination(destination);
+    const { scanTree } = await import("./scan-tree.ts");
+    const options = { isAtTop: destination === ".", results: earlierResults(get) };
+    const { entries, skipped } = scanTree(path, options);
+    for (const line of skipped) say(`blanket: not sending ${harmless(line)}.`);
+    trees.push({ ...source, entries });
+  }
+  return { files, trees };
+}
+
+function statOf(path: string): Stats {
+  try {
+    return statSync(path);
+  } catch (error) {
+    throw cannotUpload(path, whyUnreadable(error));
+  }
+}
+
+/** Without a task's log, the directory holds only the user's own files, which may be inputs. */
+function earlierResults(get: string | undefined): string | undefined {
+  if (get === undefined || !existsSync(join(get, "blanket.stdout.log"))) return undefined;
+  return realpathSync(get);
+}
+
+/**
+ * Divides the sources into blobs of at most `bytesMax`. A later upload overrides an earlier one, so
+ * outer trees come first and single files last.
+ * @throws UPLOAD_TOO_LARGE
+ */
+export function contentsOf({ files, trees }: Sources, bytesMax: number): readonly Content[] {
+  const room = Math.min(limits.treeParts, limits.uploadFilesMax - files.length);
+  const partsMax = Math.max(1, Math.floor(room / trees.length));
+  const parts = trees
+    .toSorted((a, b) => depthOf(a) - depthOf(b))
+    .flatMap(({ path, destination, entries: all }) =>
+      splitTree(all, { bytesMax, partsMax }).map(({ entries, sizeBytes }): Content => {
+        if (sizeBytes > bytesMax) throw tooLarge(join(path, entries[0]?.path ?? ""), bytesMax);
+        const upload = { path: destination, unpack: true };
+        return { upload, sizeBytes, read: () => tarOf(entries) };
+      }),
+    );
+  const singles = files.map(({ path, destination, stats }): Content => {
+    if (stats.size > bytesMax) throw tooLarge(path, bytesMax);
+    const upload = { path: destination, ...(isExecutable(stats) && { executable: true }) };
+    return { upload, sizeBytes: stats.size, read: () => readUnchanged(path, stats) };
+  });
+  const contents = [...parts, ...singles];
+  if (contents.length > limits.uploadFilesMax) throw tooMany(contents.length, bytesMax);
+  return contents;
+}
+
+function depthOf({ destination }: UploadFile): number {
+  return destination === "." ? 0 : destination.split("/").length;
+}
+
+function sameDestination(destination: string): BlanketError {
+  const message = `two directories would be uploaded as ${destination}; give one another name with -f PATH:DEST.`;
+  return new BlanketError("UPLOAD_INVALID", message, { name: destination });
+}
+
+function tooLarge(path: string, bytesMax: number): BlanketError {
+  const message = `the file ${path} does not fit in the node's upload limit of ${bytesText(bytesMax)}; raise upload_bytes_max, or have the task download the file.`;
+  return new BlanketError("UPLOAD_TOO_LARGE", message, { path, bytesMax });
+}
+
+function tooMany(count: number, bytesMax: number): BlanketError {
+  const filesMax = limits.uploadFilesMax;
+  const message = `this needs ${count} uploads of up to ${bytesText(bytesMax)}, but a task is limited to ${filesMax}; pass a directory instead of its files, or raise upload_bytes_max.`;
+  return new BlanketError("UPLOAD_TOO_LARGE", message, { filesMax });
+}

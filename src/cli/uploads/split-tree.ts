@@ -1,0 +1,73 @@
+import { hash } from "node:crypto";
+
+import type { ArchiveEntry } from "../../archive/entry.ts";
+import { blockBytes, padding, tarHeader } from "../../archive/tar-header.ts";
+import { limits } from "../../core/limits.ts";
+
+/** Entries that travel as one tar file of exactly `sizeBytes`. */
+export interface Part {
+  readonly entries: readonly ArchiveEntry[];
+  readonly sizeBytes: number;
+}
+
+interface Item {
+  readonly entry: ArchiveEntry;
+  readonly tarBytes: number;
+  /** 48 bits of the hash of the entry's path. */
+  readonly key: number;
+}
+
+const keyBits = 48;
+const endBytes = 2 * blockBytes;
+
+/**
+ * Splits a tree so that a change to one file changes one part. A small tree is one part. Otherwise
+ * large files get a part each, and the rest are divided by the bits of a hash of their paths.
+ *
+ * The part size doubles until there are at most `partsMax` parts or it reaches `bytesMax`. A part
+ * exceeds `bytesMax` only if it is a single file.
+ */
+export function splitTree(
+  entries: readonly ArchiveEntry[],
+  { bytesMax, partsMax }: { readonly bytesMax: number; readonly partsMax: number },
+): readonly Part[] {
+  const items = entries.map(itemOf);
+  for (let target = limits.treePartBytes; ; target *= 2) {
+    const groups = split(items, Math.min(target, bytesMax));
+    if (groups.length > partsMax && target < bytesMax) continue;
+    return groups.map((group) => ({
+      entries: group.map(({ entry }) => entry),
+      sizeBytes: sizeOf(group),
+    }));
+  }
+}
+
+function split(items: readonly Item[], target: number): readonly (readonly Item[])[] {
+  if (sizeOf(items) <= target) return [items];
+  const isLarge = ({ tarBytes }: Item) => tarBytes > target / 2;
+  const small = items.filter((item) => !isLarge(item));
+  return [...buckets(small, target, 0), ...items.filter(isLarge).map((item) => [item])];
+}
+
+function buckets(
+  items: readonly Item[],
+  target: number,
+  bit: number,
+): readonly (readonly Item[])[] {
+  if (items.length === 0) return [];
+  if (sizeOf(items) <= target || items.length === 1 || bit === keyBits) return [items];
+  return [0, 1].flatMap((side) => {
+    const half = items.filter(({ key }) => Math.floor(key / 2 ** bit) % 2 === side);
+    return buckets(half, target, bit + 1);
+  });
+}
+
+function itemOf(entry: ArchiveEntry): Item {
+  const content = entry.kind === "file" ? entry.sizeBytes : 0;
+  const tarBytes = tarHeader(entry).length + content + padding(content).length;
+  return { entry, tarBytes, key: hash("sha256", entry.path, "buffer").readUIntBE(0, keyBits / 8) };
+}
+
+function sizeOf(items: readonly Item[]): number {
+  return items.reduce((sum, { tarBytes }) => sum + tarBytes, endBytes);
+}

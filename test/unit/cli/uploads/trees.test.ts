@@ -1,0 +1,159 @@
+import { execFileSync } from "node:child_process";
+import { mkdirSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { buffer } from "node:stream/consumers";
+
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+
+import { readUpload } from "../../../../src/cli/flags/task-flags.ts";
+import { missingFilesHint } from "../../../../src/cli/present/missing-files.ts";
+import { scanTree } from "../../../../src/cli/uploads/scan-tree.ts";
+import { contentsOf, readSources } from "../../../../src/cli/uploads/sources.ts";
+import { splitTree } from "../../../../src/cli/uploads/split-tree.ts";
+import { tempDirectory } from "../../../support/temp-directory.ts";
+
+const mib = 1024 * 1024;
+
+async function tree(files) {
+  const root = await tempDirectory();
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), content);
+  }
+  return root;
+}
+
+const pathsIn = (root, isAtTop = false) => scanTree(root, { isAtTop }).entries.map((e) => e.path);
+
+describe("scanning", () => {
+  it("follows .gitignore rules, with inner files overriding outer ones", async () => {
+    const root = await tree({
+      ".blanketignore": "\uFEFF*.log\r\n!keep.log\r\n/top\r\nbuild/\r\n.blanketignore\r\n",
+      "a.log": "",
+      "A.LOG": "",
+      "keep.log": "",
+      top: "",
+      "build/x": "",
+      "sub/.blanketignore": Buffer.from("\uFEFF!build/\nown\n", "utf16le"),
+      "sub/top": "",
+      "sub/own": "",
+      "sub/build/y": "",
+      "sub/build/y.log": "",
+    });
+    expect(pathsIn(root)).toEqual([
+      "A.LOG",
+      "keep.log",
+      "sub",
+      "sub/build",
+      "sub/build/y",
+      "sub/top",
+    ]);
+  });
+
+  it("names everything that cannot be sent, unless it is ignored", async () => {
+    const root = await tree({ ok: "" });
+    symlinkSync("../outside", join(root, "link"));
+    execFileSync("mkfifo", [join(root, "pipe")]);
+    expect(() => pathsIn(root)).toThrow(/link \(a link to \.\.\/outside.*pipe \(a named pipe/);
+    writeFileSync(join(root, ".blanketignore"), "link\npipe\n");
+    expect(pathsIn(root)).toEqual([".blanketignore", "ok"]);
+  });
+
+  it("keeps a name that is not UTF-8", async () => {
+    const root = await tree({});
+    writeFileSync(Buffer.from(`${root}/caf\u00e9`, "latin1"), "content");
+    const [entry] = scanTree(root, { isAtTop: false }).entries;
+    expect(entry.path).toBe("caf\0e9");
+    expect(String(await buffer(entry.read()))).toBe("content");
+  });
+
+  it("reports Blanket's own names only at the top of the task's directory", async () => {
+    const root = await tree({ "blanket.stdout.log": "" });
+    expect(scanTree(root, { isAtTop: true })).toEqual({
+      entries: [],
+      skipped: [expect.stringContaining("blanket.stdout.log")],
+    });
+    expect(pathsIn(root)).toEqual(["blanket.stdout.log"]);
+  });
+
+  it.each([
+    ["src/", "src"],
+    [".", "."],
+    ["./", "."],
+    ["src/.", "."],
+    ["src:.", "."],
+    ["src:./lib", "lib"],
+    ["a.csv:in/", "in/a.csv"],
+  ])("-f %s goes to %s", (word, destination) => {
+    expect(readUpload(word).destination).toBe(destination);
+  });
+});
+
+describe("packing", () => {
+  const partOf = async (path) =>
+    contentsOf(await readSources([{ path, destination: "." }]), mib)[0];
+
+  it("gives equal trees equal bytes of the announced size", async () => {
+    const files = { b: "", [`long/${"n".repeat(200)}`]: "x".repeat(300_000) };
+    const [one, two] = [await tree(files), await tree(files)];
+    utimesSync(join(two, "b"), 1, 1);
+    const bytes = await buffer((await partOf(one)).read());
+    expect(bytes.equals(await buffer((await partOf(two)).read()))).toBe(true);
+    expect(bytes).toHaveLength((await partOf(one)).sizeBytes);
+  });
+
+  it.each(["", "abc", "abcde", "dcba"])("fails if a file changes to %j", async (content) => {
+    const root = await tree({ file: "abcd" });
+    utimesSync(join(root, "file"), 1, 1);
+    const part = await partOf(root);
+    writeFileSync(join(root, "file"), content);
+    await expect(buffer(part.read())).rejects.toMatchObject({
+      code: "UPLOAD_INVALID",
+      details: { path: join(root, "file") },
+    });
+  });
+});
+
+describe("splitting", () => {
+  const filesOf = (sizes) =>
+    sizes.map((sizeBytes, n) => ({ kind: "file", path: `f${n}`, sizeBytes }));
+
+  it("puts every entry in exactly one part within the limits", () => {
+    const sizes = fc.array(fc.nat(40 * mib), { maxLength: 150, size: "max" });
+    const property = fc.property(sizes, (all) => {
+      const entries = filesOf(all);
+      const parts = splitTree(entries, { bytesMax: 1024 * mib, partsMax: 64 });
+      expect(parts.length).toBeLessThanOrEqual(64);
+      expect(Math.max(...parts.map((part) => part.sizeBytes))).toBeLessThanOrEqual(1024 * mib);
+      const placed = parts.flatMap((part) => part.entries.map(({ path }) => path));
+      expect(placed.toSorted()).toEqual(entries.map(({ path }) => path).toSorted());
+    });
+    fc.assert(property, { numRuns: 20, seed: 18 });
+  });
+
+  it("changes one part when a file is added", () => {
+    const names = (count) =>
+      splitTree(filesOf(Array(count).fill(100_000)), { bytesMax: 1024 * mib, partsMax: 64 }).map(
+        (part) => part.entries.map(({ path }) => path).join(),
+      );
+    const before = names(1_000);
+    expect(before.length).toBeGreaterThan(10);
+    expect(names(1_001).filter((part) => !before.includes(part))).toHaveLength(1);
+  });
+});
+
+it.each([
+  ["./analyse.sh", true],
+  ["bash run.sh", true],
+  ["cd /tmp && bin/run --fast", true],
+  ["../run", true],
+  ["/usr/bin/nothing", false],
+  ["curl https://example.org/a", false],
+  ["pyhton3", false],
+])("exit 127 of %s gets a hint: %s", (command, isHinted) => {
+  const task = { exitCode: 127, cwd: null, files: [], defaultEnv: { DEFAULT_COMMAND: command } };
+  expect(missingFilesHint(task) !== undefined).toBe(isHinted);
+  expect(missingFilesHint({ ...task, exitCode: 1 })).toBeUndefined();
+  expect(missingFilesHint({ ...task, cwd: "/srv" })).toBeUndefined();
+});
