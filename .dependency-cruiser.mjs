@@ -31,7 +31,7 @@ const adapters = {
   "random-system": [],
   "runner-keeper": [],
   "store-level": ["level", "abstract-level", "msgpackr"],
-  "types-toml": ["smol-toml"],
+  "types-toml": [],
 };
 
 /** Modules of `src/engine/`, lowest first. A module may import only itself and earlier ones. */
@@ -81,7 +81,7 @@ const adapterRules = Object.entries(adapters).flatMap(([folder, packages]) => [
     name: `${folder}-imports-only-its-layers`,
     severity: "error",
     from: { path: `^src/adapters/${folder}/` },
-    to: { path: "^src/", pathNot: `^src/(core|contract|ports|archive|adapters/${folder})/` },
+    to: { path: "^src/", pathNot: `^src/(core|contract|ports|archive|config|adapters/${folder})/` },
   },
   {
     name: `${folder}-imports-only-its-library`,

@@ -6,6 +6,7 @@ interface KeySchema {
   readonly enum?: readonly string[];
   readonly items?: KeySchema;
   readonly properties?: Readonly<Record<string, KeySchema>>;
+  readonly holds?: string;
   readonly description: string;
   readonly unset: string;
 }
@@ -45,8 +46,9 @@ const words: Readonly<Record<string, string>> = {
   object: "table",
 };
 
-function valueWords({ type, enum: choices, items }: KeySchema): string {
+function valueWords({ type, enum: choices, items, holds }: KeySchema): string {
+  if (holds === "size") return "[size](input.md#sizes)";
   if (items !== undefined) return "list of strings";
   if (choices !== undefined) return choices.map((choice) => `\`"${choice}"\``).join(" or ");
-  return typeof type === "string" ? (words[type] ?? type) : "[duration](task-types.md#keys)";
+  return typeof type === "string" ? (words[type] ?? type) : "[duration](input.md#durations)";
 }

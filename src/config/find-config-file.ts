@@ -2,6 +2,7 @@ import { statSync, type Stats } from "node:fs";
 import { join } from "node:path";
 
 import type { NodeOptions } from "../contract/config/config.ts";
+import { BlanketError } from "../core/errors.ts";
 import { directoriesOf, type Places } from "./places.ts";
 import { readConfigFile, type ConfigText } from "./read-config-file.ts";
 import { readOriginalConfig } from "./read-original-config.ts";
@@ -39,7 +40,8 @@ export function findConfigFile(
       : isRead(json)
         ? readOriginalConfig(json, here)
         : undefined;
-    if (found === undefined) continue;
+    if (typeof found === "string") note(`ignoring ${json} because it ${found}`);
+    if (typeof found !== "object") continue;
     note(`loaded configuration from ${found.path}`);
     return found;
   }
@@ -47,8 +49,16 @@ export function findConfigFile(
 }
 
 function readNamed(path: string, here: string): ConfigText {
-  const original = path.endsWith(".json") ? readOriginalConfig(path, here) : undefined;
-  return original ?? readConfigFile(path);
+  if (!/\.json$/i.test(path) || statsOf(path) === undefined) return readConfigFile(path);
+  const original = readOriginalConfig(path, here);
+  if (typeof original !== "string") return original;
+  try {
+    // The name does not rule out TOML.
+    return readConfigFile(path);
+  } catch (cause) {
+    const sentence = `the configuration file ${path} ${original}; see docs/migration.md#configuration.`;
+    throw new BlanketError("CONFIG_INVALID", sentence, { file: path }, cause);
+  }
 }
 
 /**

@@ -1,9 +1,12 @@
+import { existsSync } from "node:fs";
 import { isIP } from "node:net";
+import { homedir } from "node:os";
 import { resolve } from "node:path";
 
-import { parseTags, splitCommas } from "../contract/schema/text-checks.ts";
+import { parseSwitch, parseTags, splitCommas } from "../contract/schema/text-checks.ts";
 import { BlanketError } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
+import { adviseOnSize, parseSize } from "../core/size.ts";
 
 /**
  * Parsers for single settings. `named` is the setting as the user wrote it (`--http`,
@@ -36,15 +39,24 @@ export function readAddress(text: string, named: string): { host: string; port: 
   );
 }
 
-/** Resolves the path against `directory`. */
+/** Resolves the path against `directory`. No shell has seen it, so this expands `~` and `$HOME`. */
 export function readPath(text: string, named: string, directory: string): string {
-  if (text !== "" && !text.includes("\0")) return resolve(directory, text);
-  throw invalid(named, "not a valid path; give a file or directory, or omit the setting");
+  if (text === "" || text.includes("\0")) {
+    throw invalid(named, "not a valid path; give a file or directory, or omit the setting");
+  }
+  const home = /^(?:~|\$HOME|\$\{HOME\})(?=\/|$)/.exec(text)?.[0];
+  if (home !== undefined) return resolve(homedir(), `.${text.slice(home.length)}`);
+  const path = resolve(directory, text);
+  if (!/^(?:[~$]|%\w+%)/.test(text) || existsSync(path)) return path;
+  throw invalid(
+    named,
+    `${shown(text)}, but only ~/ and $HOME/ are expanded; write the full path, or start a relative one with ./`,
+  );
 }
 
-/** Resolves a relative path, and leaves a package name unchanged. */
-export function readStoreModule(name: string, directory: string): string {
-  return /^\.{1,2}\//.test(name) ? resolve(directory, name) : name;
+/** Resolves a path, and leaves a package name unchanged. */
+export function readStoreModule(name: string, named: string, directory: string): string {
+  return /^(?:\.\.?|~)\//.test(name) ? readPath(name, named, directory) : name;
 }
 
 export function readSlots(text: string, named: string): number {
@@ -56,14 +68,17 @@ export function readSlots(text: string, named: string): number {
   );
 }
 
-export function readBytes(text: string, named: string): number {
-  const bytes = Number(text);
-  if (/^\d+$/.test(text.trim()) && bytes > 0 && Number.isSafeInteger(bytes)) return bytes;
-  throw invalid(named, `${shown(text)}; use a positive integer (bytes)`);
+export function readSize(text: string, named: string): number {
+  const bytes = parseSize(text);
+  if (bytes !== undefined && bytes > 0) return bytes;
+  throw invalid(
+    named,
+    `${shown(text)}; ${bytes === 0 ? "use a positive size" : adviseOnSize(text)}`,
+  );
 }
 
 export function readLogBytes(text: string, named: string): number {
-  const bytes = readBytes(text, named);
+  const bytes = readSize(text, named);
   if (bytes >= limits.logBytesMaxMin) return bytes;
   throw invalid(named, `${shown(text)}; use at least ${limits.logBytesMaxMin} bytes`);
 }
@@ -89,9 +104,8 @@ export function readNames(text: string): readonly string[] {
 }
 
 export function readSwitch(text: string, named: string): boolean {
-  const word = text.trim().toLowerCase();
-  if (["1", "true", "yes", "on"].includes(word)) return true;
-  if (["0", "false", "no", "off"].includes(word)) return false;
+  const value = parseSwitch(text);
+  if (value !== undefined) return value;
   throw invalid(named, `${shown(text)}; use true or false`);
 }
 

@@ -1,19 +1,30 @@
-import { readFileSync } from "node:fs";
+import { closeSync, openSync, readSync } from "node:fs";
 
+import { decodeText } from "../contract/text/decode-text.ts";
 import { BlanketError } from "../core/errors.ts";
+import { limits } from "../core/limits.ts";
 
-/**
- * Reads a file named in the configuration. `sentence` builds the error message from a phrase such
- * as "does not exist".
- * @throws CONFIG_INVALID
- */
-export function readText(
-  path: string,
-  sentence: (why: string) => string,
-  details: Readonly<Record<string, string>> = {},
-): string {
+/** Builds an error message from a phrase such as "does not exist". */
+type Sentence = (why: string) => string;
+type Details = Readonly<Record<string, string>>;
+
+/** Reads a text file that the configuration names. @throws CONFIG_INVALID */
+export function readText(path: string, sentence: Sentence, details: Details = {}): string {
+  const { text, problem } = decodeText(readBytes(path, sentence, details));
+  if (problem === undefined) return text;
+  const { line, message } = problem;
+  const why = message.replace(/:.*/, ` (line ${line})`);
+  throw new BlanketError("CONFIG_INVALID", sentence(why), { ...details, file: path, line });
+}
+
+/** The path may also be a pipe or a device that never ends. @throws CONFIG_INVALID */
+export function readBytes(path: string, sentence: Sentence, details: Details = {}): Uint8Array {
+  const { configFileBytesMax } = limits;
+  let bytes: Uint8Array | undefined;
+  let descriptor: number | undefined;
   try {
-    return readFileSync(path, "utf8");
+    descriptor = openSync(path, "r");
+    bytes = readBounded(descriptor, configFileBytesMax);
   } catch (cause) {
     const code = cause instanceof Error && "code" in cause ? String(cause.code) : "error";
     const why = code === "ENOENT" ? "does not exist" : `cannot be read (${code})`;
@@ -23,5 +34,22 @@ export function readText(
       { ...details, file: path, code },
       cause,
     );
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
   }
+  if (bytes !== undefined) return bytes;
+  const why = `is larger than the limit of ${configFileBytesMax / 1_024} KiB`;
+  throw new BlanketError("CONFIG_INVALID", sentence(why), { ...details, file: path });
+}
+
+/** Reads to the end. Returns undefined if there are more than `bytesMax` bytes. */
+export function readBounded(descriptor: number, bytesMax: number): Uint8Array | undefined {
+  const buffer = new Uint8Array(bytesMax + 1);
+  let size = 0;
+  while (size < buffer.length) {
+    const read = readSync(descriptor, buffer, size, buffer.length - size, null);
+    if (read === 0) return buffer.slice(0, size);
+    size += read;
+  }
+  return undefined;
 }

@@ -124,6 +124,12 @@ export const limits = {
    */
   logBytesMax: 50 * 1024 * 1024,
   logBytesMaxMin: 4 * 1024 * 1024,
+  /** A configuration file, or a file that it names. The path may be a device that never ends. */
+  configFileBytesMax: 1024 * 1024,
+  /** Nesting in a TOML file. Valid files need four levels, and documents are walked recursively. */
+  tomlDepthMax: 32,
+  /** Problems reported for one file. More would not be read, and they travel in API responses. */
+  fileProblemsMax: 50,
   /** A task type file. */
   typeFileBytesMax: 256 * 1024,
   /** Task type files per node. Any more, in name order, are skipped and reported. */

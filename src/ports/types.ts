@@ -2,6 +2,8 @@ import type { TypeEntry } from "../core/task-type/type-entry.ts";
 
 /** This node's task types: TOML files in a list of directories. The first with a name wins. */
 export interface Types {
+  /** Absolute paths, in search order. */
+  readonly directories: readonly string[];
   /** The current file, or undefined if there is none. Costs one stat if it is unchanged. */
   lookup(name: string): TypeEntry | undefined;
   /** Rescans the directories and returns all types, sorted by name. */

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { loadType } from "../../src/adapters/types-toml/load-type.ts";
+import { loadType } from "../../src/config/task-type/load-type.ts";
 
 const runs = Number(process.env["BLANKET_RUNS"] ?? 1_000);
 const directory = join(import.meta.dirname, "../../task-types");

@@ -50,6 +50,7 @@ export function createSimTypes(names: readonly SimType[]): Types {
   const here = new Map(names.map((name) => [name as string, entries.get(name)]));
   const all = [...here.values()].filter((entry) => entry !== undefined);
   return {
+    directories: [],
     lookup: (name) => here.get(name),
     all: () => all,
     names: () => names,

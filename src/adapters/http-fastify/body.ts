@@ -1,8 +1,7 @@
-import { isUtf8 } from "node:buffer";
-
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { parseJson } from "../../contract/rest/json-text.ts";
+import { decodeText } from "../../contract/text/decode-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 
 /**
@@ -31,7 +30,7 @@ function isMultipart(contentType: string): boolean {
 /** Returns undefined if the request has no body. @throws BODY_MALFORMED */
 export function readJsonBody(request: FastifyRequest, example: string): unknown {
   const { body } = request;
-  if (body instanceof Uint8Array && body.length > 0) return parseJson(decodeUtf8(body), example);
+  if (body instanceof Uint8Array && body.length > 0) return parseJson(decodeBody(body), example);
   if (!request.isMultipart()) return undefined;
   throw new BlanketError(
     "BODY_MALFORMED",
@@ -39,10 +38,9 @@ export function readJsonBody(request: FastifyRequest, example: string): unknown 
   );
 }
 
-/** Rejects invalid UTF-8 instead of replacing it. @throws BODY_MALFORMED */
-export function decodeUtf8(bytes: Uint8Array): string {
-  if (!isUtf8(bytes)) {
-    throw new BlanketError("BODY_MALFORMED", "the body is not UTF-8; encode the JSON as UTF-8.");
-  }
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
+/** Rejects invalid bytes instead of replacing them. @throws BODY_MALFORMED */
+export function decodeBody(bytes: Uint8Array): string {
+  const { text, problem } = decodeText(bytes);
+  if (problem === undefined) return text;
+  throw new BlanketError("BODY_MALFORMED", `line ${problem.line} of the body ${problem.message}`);
 }

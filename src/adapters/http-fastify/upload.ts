@@ -6,7 +6,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { FileReference } from "../../core/task/spec.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
-import { decodeUtf8 } from "./body.ts";
+import { decodeBody } from "./body.ts";
 import { acceptForms, type MultipartFile, type MultipartValue } from "./incoming/form-parts.ts";
 
 /** A multipart submission whose files have been stored. */
@@ -100,7 +100,7 @@ async function readData(part: MultipartFile | MultipartValue): Promise<unknown> 
     for await (const chunk of bounded(part.file, limits.bodyBytesMax, dataTooLarge)) {
       chunks.push(chunk);
     }
-    return parseJson(decodeUtf8(Buffer.concat(chunks)), dataExample);
+    return parseJson(decodeBody(Buffer.concat(chunks)), dataExample);
   }
   if (part.valueTruncated) throw dataTooLarge();
   return parseJson(part.value, dataExample);

@@ -1,13 +1,13 @@
+import { loadTypeFile, unreadableType, type LoadedType } from "../../config/task-type/load-type.ts";
+import { stampOf } from "../../config/task-type/read-type-file.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
-import { loadType, unreadableType, type LoadedType } from "./load-type.ts";
-import { readTypeFile, stampOf } from "./read-type-file.ts";
 
 /**
- * A file that changed this short before it was read may change again without a new stamp: file
- * systems keep times in ticks of up to two seconds. Until then each look reads it again.
+ * File systems keep times in ticks of up to two seconds, so a file that changed this recently can
+ * change again without a new stamp. It is read on every lookup until then.
  */
 const settledAfterMs = 2_000;
 
@@ -17,10 +17,10 @@ interface Cached {
   readonly entry: TypeEntry;
 }
 
-/** What a look at a path gave. */
+/** The result of checking a path. */
 export type Look =
   | { readonly kind: "entry"; readonly entry: TypeEntry }
-  /** The system does not even say whether there is a file. */
+  /** It is unknown whether the file exists, because stat failed. */
   | { readonly kind: "hidden"; readonly entry: TypeEntry }
   | { readonly kind: "absent" };
 
@@ -29,7 +29,7 @@ export interface TypeCache {
   lookAt(path: string, name: string): Look;
 }
 
-/** A cache whose size is that of the directories: it keeps files that are there, and no others. */
+/** Only existing files are cached, so the directories bound its size. */
 export function createTypeCache(clock: Clock, log: Log): TypeCache {
   const cache = new Map<string, Cached>();
 
@@ -55,7 +55,7 @@ export function createTypeCache(clock: Clock, log: Log): TypeCache {
       if (stamp.kind === "stamp" && cached?.settled === true && cached.stamp === stamp.text) {
         return { kind: "entry", entry: cached.entry };
       }
-      const loaded = stamp.kind === "absent" ? undefined : load(path, name);
+      const loaded = stamp.kind === "absent" ? undefined : loadTypeFile(path, name);
       if (stamp.kind === "stamp" && loaded !== undefined) {
         return { kind: "entry", entry: keep(path, stamp, loaded) };
       }
@@ -63,18 +63,6 @@ export function createTypeCache(clock: Clock, log: Log): TypeCache {
       return { kind: "absent" };
     },
   };
-}
-
-function load(path: string, name: string): LoadedType | undefined {
-  const file = readTypeFile(path);
-  switch (file.kind) {
-    case "bytes":
-      return loadType(name, file.bytes);
-    case "unreadable":
-      return unreadableType(name, file.message);
-    case "absent":
-      return undefined;
-  }
 }
 
 function isSame(entry: TypeEntry, loaded: LoadedType): boolean {

@@ -1,19 +1,15 @@
 import { readdirSync } from "node:fs";
+import { join } from "node:path";
 
+import { errorCode, unreadableMessage } from "../../config/task-type/file-errors.ts";
+import { isMisnamed, typeNameOf } from "../../config/task-type/type-file-name.ts";
 import { limits } from "../../core/limits.ts";
 import type { Log } from "../../ports/log.ts";
-import { errorCode, unreadableMessage } from "./file-errors.ts";
 
-const extension = ".toml";
-
-/** A type file's name without `.toml`, and the first directory that contains it. */
+/** A type file's name without its extension, and its path in the first directory that has it. */
 export interface ListedFile {
   readonly stem: string;
-  readonly directory: string;
-}
-
-export function typeFileName(stem: string): string {
-  return stem + extension;
+  readonly path: string;
 }
 
 /**
@@ -31,11 +27,16 @@ export function createTypeDirectories(
     told.set(about, trouble);
   };
 
-  const stemsOf = (directory: string): readonly string[] => {
+  const filesOf = (directory: string): readonly string[] => {
     try {
-      const stems = readdirSync(directory).flatMap(stemOf).toSorted();
-      tell(directory, "");
-      return stems;
+      const files = readdirSync(directory).toSorted();
+      const misnamed = files.find(isMisnamed);
+      const why = "because the name of a task type file must end in .toml.";
+      tell(
+        directory,
+        misnamed === undefined ? "" : `ignoring ${join(directory, misnamed)}, ${why}`,
+      );
+      return files;
     } catch (error) {
       const code = errorCode(error);
       const why = code === "ENOENT" ? "" : unreadableMessage(code);
@@ -47,9 +48,12 @@ export function createTypeDirectories(
   return () => {
     const first = new Map<string, string>();
     for (const directory of directories) {
-      for (const stem of stemsOf(directory)) if (!first.has(stem)) first.set(stem, directory);
+      for (const file of filesOf(directory)) {
+        const stem = typeNameOf(file);
+        if (stem !== undefined && !first.has(stem)) first.set(stem, join(directory, file));
+      }
     }
-    const files = [...first].map(([stem, directory]) => ({ stem, directory }));
+    const files = [...first].map(([stem, path]) => ({ stem, path }));
     const tooMany = files.length > limits.typeFilesMax;
     tell(
       "number",
@@ -59,11 +63,4 @@ export function createTypeDirectories(
     );
     return tooMany ? files.slice(0, limits.typeFilesMax) : files;
   };
-}
-
-/** Skips dotfiles, which are usually editors' temporary files. */
-function stemOf(file: string): string[] {
-  return file.endsWith(extension) && !file.startsWith(".")
-    ? [file.slice(0, -extension.length)]
-    : [];
 }

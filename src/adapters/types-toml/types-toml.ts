@@ -1,13 +1,14 @@
 import { join, resolve } from "node:path";
 
+import { unreadableType } from "../../config/task-type/load-type.ts";
+import { typeExtensions } from "../../config/task-type/type-file-name.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Types } from "../../ports/types.ts";
-import { unreadableType } from "./load-type.ts";
 import { createTypeCache } from "./type-cache.ts";
-import { createTypeDirectories, typeFileName } from "./type-directories.ts";
+import { createTypeDirectories } from "./type-directories.ts";
 
 export interface TomlTypesDeps {
   readonly clock: Clock;
@@ -32,25 +33,28 @@ export function createTomlTypes({ clock, log }: TomlTypesDeps, options: TomlType
     if (!isTypeName(name)) return undefined;
     let hidden: TypeEntry | undefined;
     for (const directory of directories) {
-      const look = cache.lookAt(join(directory, typeFileName(name)), name);
-      if (look.kind === "entry") return look.entry;
-      if (look.kind === "hidden") hidden ??= look.entry;
+      const stem = join(directory, name);
+      for (const extension of typeExtensions) {
+        const look = cache.lookAt(stem + extension, name);
+        if (look.kind === "entry") return look.entry;
+        if (look.kind === "hidden") hidden ??= look.entry;
+      }
     }
     return hidden;
   };
 
-  const entryOf = (stem: string, directory: string): TypeEntry | undefined => {
+  const entryOf = (stem: string, configFile: string): TypeEntry | undefined => {
     if (isTypeName(stem)) return lookup(stem);
     const message = `the file name is not a valid task type name: ${typeNameAdvice}.`;
-    const configFile = join(directory, typeFileName(stem));
     return { ...unreadableType(stem, message), configFile, loadedAt: clock.now() };
   };
 
   return {
+    directories,
     lookup,
     all: () =>
       list()
-        .flatMap(({ stem, directory }) => entryOf(stem, directory) ?? [])
+        .flatMap(({ stem, path }) => entryOf(stem, path) ?? [])
         .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
     names: () => {
       const now = clock.monotonic();

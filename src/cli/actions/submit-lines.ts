@@ -1,14 +1,14 @@
-import { createReadStream } from "node:fs";
-
 import type { Client } from "../../client/client.ts";
 import type { ListOutcome } from "../../client/submit-list.ts";
 import type { NewTask } from "../../client/submit.ts";
-import { createLineSplitter } from "../../contract/keeper/line-splitter.ts";
+import { isTable } from "../../contract/schema/relax.ts";
+import type { JsonPiece } from "../../contract/text/split-json.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { submittedSentence } from "../present/sentence.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { outliveReaders, print, say } from "../terminal/terminal.ts";
+import { placeIn, readTaskList, tooLarge } from "./read-task-list.ts";
 import { asJson } from "./submit.ts";
 
 export interface LinesOptions {
@@ -20,90 +20,64 @@ export interface LinesOptions {
   readonly json: boolean;
 }
 
-/** `place` is the 1-based position among the non-blank lines. */
 interface Line {
-  readonly place: number;
+  /** Such as `tasks.jsonl:4`. */
+  readonly place: string;
   readonly task: NewTask;
   readonly bytes: number;
 }
 
 /**
- * Submits one task per JSON line, in batches as the input arrives. A rejected task is reported and
+ * Submits one task per JSON object, in batches as the input arrives. A rejected task is reported and
  * does not stop the others. The first failure sets the exit code.
  */
 export async function submitLines(client: Client, options: LinesOptions): Promise<void> {
   outliveReaders();
-  let place = 0;
-  let waiting: Line[] = [];
-  const split = createLineSplitter(
-    (text) => {
-      if (text.trim() === "") return;
-      place += 1;
-      const task = readLine(text, place, options.defaults);
-      if (task !== undefined) waiting.push(task);
-    },
-    () => {
-      throw new BlanketError(
-        "COMMAND_INVALID",
-        `task ${place + 1} of the list is larger than ${limits.bodyBytesMax / 1_024} KiB; upload large content as a file.`,
-      );
-    },
-    limits.bodyBytesMax,
-  );
-  const submitWaiting = async (): Promise<void> => {
-    const lists = listsOf(waiting);
-    waiting = [];
-    for (const list of lists) await submitList(client, list, options);
-  };
-  for await (const chunk of openText(options.from)) {
-    split(chunk);
-    await submitWaiting();
-  }
-  // The last line may lack a newline.
-  split("\n");
-  await submitWaiting();
-}
-
-/** @throws COMMAND_INVALID if the file cannot be read */
-async function* openText(from: string): AsyncGenerator<string> {
-  const source =
-    from === "-" ? process.stdin : createReadStream(from, { highWaterMark: 256 * 1_024 });
-  source.setEncoding("utf8");
-  try {
-    for await (const chunk of source) yield chunk as string;
-  } catch (cause) {
-    const why = cause instanceof Error ? cause.message : "unknown error";
-    const sentence = `cannot read the --from file (${why}); pass a readable file, or - for stdin.`;
-    throw new BlanketError("COMMAND_INVALID", sentence, {}, cause);
+  let isFirst = true;
+  for await (const pieces of readTaskList(options.from)) {
+    for (const list of listsOf(pieces.flatMap((piece) => readLine(piece, options) ?? []))) {
+      await submitList(client, list, options, isFirst);
+      isFirst = false;
+    }
   }
 }
 
-/** Reports the error and returns undefined if the line is not a JSON object. */
-function readLine(text: string, place: number, defaults: Partial<NewTask>): Line | undefined {
-  const given = parseJson(text);
-  if (!isObject(given)) {
-    const sentence =
-      'the line is not a JSON object; expected one object per line, such as {"type": "bash_task"}.';
-    fail(place, new BlanketError("COMMAND_INVALID", sentence));
-    return undefined;
-  }
+/** Reports the error and returns undefined if the text is not a JSON object. */
+function readLine(piece: JsonPiece, { from, defaults }: LinesOptions): Line | undefined {
+  const place = placeIn(from, piece.line, piece.item);
+  const given = parseObject(piece);
+  if (typeof given === "string")
+    return void fail(place, new BlanketError("COMMAND_INVALID", given));
   const own = given["environment"] ?? {};
   // A non-object is passed on for the node to reject.
-  const environment = isObject(own) ? { ...defaults.environment, ...own } : own;
+  const environment = isTable(own) ? { ...defaults.environment, ...own } : own;
   const task = { ...defaults, ...given, environment } as NewTask;
-  return { place, task, bytes: Buffer.byteLength(JSON.stringify(task)) + 1 };
+  const bytes = Buffer.byteLength(JSON.stringify(task)) + 1;
+  if (bytes < limits.bodyBytesMax) return { place, task, bytes };
+  return void fail(place, new BlanketError("COMMAND_INVALID", tooLarge));
 }
 
-function parseJson(text: string): unknown {
+/** Returns the error message if the text is not a JSON object. */
+function parseObject({ text, line }: JsonPiece): Readonly<Record<string, unknown>> | string {
+  let why = "";
   try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
+    const value: unknown = JSON.parse(text, rejectInfinity);
+    if (isTable(value)) return value;
+  } catch (error) {
+    // The parser counts from the start of the piece.
+    const message = (error instanceof Error ? error.message : "parse error").replace(
+      /(?: in JSON)? at position \d+ \(line (\d+) column \d+\)/,
+      (_all, within: string) => ` on line ${line + Number(within) - 1}`,
+    );
+    if (text.startsWith("{")) why = ` (${message.replaceAll(/\s+/g, " ")})`;
   }
+  return `not a JSON object${why}; write each task as one, such as {"type": "bash_task"}.`;
 }
 
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+/** `1e999` would be sent to the node as null. */
+function rejectInfinity(_key: string, value: unknown): unknown {
+  if (value === Infinity || value === -Infinity) throw new RangeError("a number is too large");
+  return value;
 }
 
 /** Splits lines into batches that fit the node's count and body size limits. */
@@ -126,12 +100,13 @@ async function submitList(
   client: Client,
   lines: readonly Line[],
   { quiet, json }: LinesOptions,
+  isFirst: boolean,
 ): Promise<void> {
-  const outcomes = await sendList(client, lines);
+  const outcomes = await sendList(client, lines, isFirst);
   let text = "";
   for (const [index, outcome] of outcomes.entries()) {
     if (outcome.kind === "refused") {
-      fail(lines[index]?.place ?? 0, outcome.error);
+      fail(lines[index]?.place ?? "", outcome.error);
       continue;
     }
     const { task, created, warnings } = outcome;
@@ -141,18 +116,21 @@ async function submitList(
   await print(text);
 }
 
-async function sendList(client: Client, lines: readonly Line[]): Promise<readonly ListOutcome[]> {
+async function sendList(
+  client: Client,
+  lines: readonly Line[],
+  isFirst: boolean,
+): Promise<readonly ListOutcome[]> {
   try {
     return await client.submitAll(lines.map(({ task }) => task));
   } catch (error) {
-    const place = lines[0]?.place ?? 0;
-    if (place > 1) say(`blanket: no response for task ${place} of the list or any later task`);
+    if (!isFirst) say(`blanket: no response for the task at ${lines[0]?.place} or any later task`);
     throw error;
   }
 }
 
-function fail(place: number, { code, message, details }: BlanketError): void {
-  const sentence = `task ${place} of the list: ${message}`;
+function fail(place: string, { code, message, details }: BlanketError): void {
+  const sentence = `${place}: ${message}`;
   const exit = reportFailure(new BlanketError(code, sentence, details));
   process.exitCode ??= exit;
 }

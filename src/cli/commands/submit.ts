@@ -26,7 +26,8 @@ const submitFlags = {
   from: {
     kind: "text",
     value: "FILE",
-    summary: "Submit many tasks from a file with one JSON object per line; - reads stdin.",
+    summary:
+      "Submit many tasks from a file of JSON objects, one per line or in an array; - reads stdin.",
   },
   ...reportFlags,
   ...connectionFlags,
@@ -36,7 +37,7 @@ const submitFlags = {
 export class Submit extends Command {
   static override summary = "Submit a task of a given type.";
   static override description = [
-    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its position and does not stop the others. You cannot combine --from with --key, --file, --stdin, --wait, --follow or --get.",
+    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its line and does not stop the others. You cannot combine --from with --key, --file, --stdin, --wait, --follow or --get.",
     '    seq 1000 | sed \'s/.*/{"environment": {"FRAME": &}}/\' | blanket submit render --from - -q | blanket wait -',
   ].join("\n\n");
   static override examples = [

@@ -1,8 +1,8 @@
 import { Command } from "@oclif/core/command";
 
 import { placedProblem } from "../../core/task-type/task-type.ts";
-import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { asJson } from "../actions/submit.ts";
+import type { TypeReport } from "../actions/validate-files.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -13,18 +13,28 @@ import { print } from "../terminal/terminal.ts";
 export class Validate extends Command {
   static override summary = "Check task types for errors.";
   static override description =
-    "Prints each problem as FILE:LINE:COLUMN: MESSAGE. Exits with code 1 if any type is invalid. `blanket task-validate` is an alias.";
+    "Prints each problem as FILE:LINE:COLUMN: MESSAGE. Exits with code 1 if any type is invalid. Checking a path needs no node. `blanket task-validate` is an alias.";
   static override examples = ["blanket validate", "blanket validate bash_task"];
   static override args = {
-    type: wordArgument({ description: "Task type to check. Default: all types." }),
+    type: wordArgument({
+      multiple: true,
+      description:
+        "A task type's name, a .toml file, or a directory such as task-types/. A path must contain a slash or end in .toml. Default: all of the node's types.",
+    }),
   };
   static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Validate);
-    const client = connect(flags);
-    const types =
-      args.type === undefined ? await client.taskTypes() : [await client.taskType(args.type)];
+    const types: TypeReport[] =
+      args.type === undefined ? [...(await connect(flags).taskTypes())] : [];
+    for (const word of args.type ?? []) {
+      if (isPath(word)) {
+        // The schema takes long to load, and a node has already checked the types that it names.
+        const { validateFiles } = await import("../actions/validate-files.ts");
+        types.push(...validateFiles(word));
+      } else types.push(await connect(flags).taskType(word));
+    }
     const answers = types.map(({ name, configFile, valid, problems }) => ({
       name,
       configFile,
@@ -38,9 +48,11 @@ export class Validate extends Command {
   }
 }
 
-type Report = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems">;
+function isPath(word: string): boolean {
+  return /\/|^\.\.?$|\.toml$/i.test(word);
+}
 
-function reportType({ name, configFile, valid, problems }: Report): string {
+function reportType({ name, configFile, valid, problems }: TypeReport): string {
   const lines = problems.map((problem) => placedProblem(configFile, problem));
   if (valid) lines.unshift(`${name} is valid`);
   return lines.map((line) => `${harmless(line)}\n`).join("");

@@ -40,9 +40,10 @@ function findFile(environment: Environment): ConfigText | undefined {
 /** A file in the working directory is untrusted. It must not send the token to another host. */
 function addressIn(file: ConfigText | undefined): PeerAddress | undefined {
   const http = file?.values["http"];
-  if (file === undefined || typeof http !== "string") return undefined;
+  if (file === undefined || (typeof http !== "string" && typeof http !== "number"))
+    return undefined;
   const { path } = file;
-  const address = reachable(readAddress(http, `http in ${path}`));
+  const address = reachable(readAddress(String(http), `http in ${path}`));
   const wasFoundHere = !isAbsolute(path);
   if (!wasFoundHere || isLoopback(address.host) || address.host === "localhost") return address;
   throw new BlanketError(

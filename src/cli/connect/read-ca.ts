@@ -1,5 +1,5 @@
-import { readFileSync } from "node:fs";
-
+import { readPath } from "../../config/read-setting.ts";
+import { readText } from "../../config/read-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 
 /**
@@ -10,7 +10,7 @@ import { BlanketError } from "../../core/errors.ts";
 export function readCa(path: string | undefined): string | undefined {
   if (path === undefined) return undefined;
   try {
-    return readFileSync(path, "utf8");
+    return readText(readPath(path, "--ca", "."), (why) => why);
   } catch (cause) {
     throw new BlanketError(
       "COMMAND_INVALID",

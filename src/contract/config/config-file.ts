@@ -3,11 +3,14 @@ import { Compile } from "typebox/compile";
 
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { placedProblem } from "../../core/task-type/task-type.ts";
+import { relax, type SchemaNode } from "../schema/relax.ts";
 import { nodeRetentionSchema } from "../schema/retention.ts";
-import { schemaProblems, type KeyWords } from "../schema/schema-problems.ts";
+import { firstProblems, schemaProblems, type KeyWords } from "../schema/schema-problems.ts";
+import { placeProblem, type KeyPlaces } from "../text/locate-keys.ts";
 
 /** The text of a key's row in docs/config.md. */
-interface KeyNotes {
+interface KeyNotes extends Pick<SchemaNode, "holds"> {
   readonly description: string;
   /** The default value. */
   readonly unset: string;
@@ -15,6 +18,8 @@ interface KeyNotes {
 
 const text = (notes: KeyNotes) => Type.Optional(Type.String({ ...notes }));
 const texts = (notes: KeyNotes) => Type.Optional(Type.Array(Type.String(), { ...notes }));
+const paths = (notes: KeyNotes) =>
+  Type.Optional(Type.Array(Type.String({ holds: "path" }), { ...notes }));
 const truth = (notes: KeyNotes) => Type.Optional(Type.Boolean({ ...notes }));
 const whole = (notes: KeyNotes, bounds: { readonly minimum: number; readonly maximum?: number }) =>
   Type.Optional(Type.Integer({ ...notes, ...bounds }));
@@ -31,6 +36,7 @@ export const configFileSchema = Type.Object(
       unset: "`$XDG_DATA_HOME/blanket`, else `~/.local/share/blanket`",
     }),
     http: text({
+      holds: "address",
       description:
         "`HOST:PORT` of the REST API. A bare port means 127.0.0.1, and port 0 picks a free port. Requests from other machines need an [access token](security.md#access-tokens).",
       unset: "`127.0.0.1:8773` (this machine only)",
@@ -70,7 +76,7 @@ export const configFileSchema = Type.Object(
       description: "Tags to add to the automatically detected ones.",
       unset: "none",
     }),
-    types: texts({
+    types: paths({
       description:
         "Directories to search for task types, before `./task-types` and the built-in types. The first file with a given name wins. Separate directories with colons in `BLANKET_TYPES`.",
       unset: "none",
@@ -91,15 +97,17 @@ export const configFileSchema = Type.Object(
     }),
     upload_bytes_max: whole(
       {
-        description: "Maximum size of one uploaded file, in bytes.",
+        holds: "size",
+        description: "Maximum size of one uploaded file.",
         unset: `\`${limits.uploadBytesMax}\` (1 GiB)`,
       },
       { minimum: 1 },
     ),
     log_bytes_max: whole(
       {
+        holds: "size",
         description:
-          "Maximum combined size of an attempt's stdout and stderr, in bytes. Beyond it, the middle of the logs is dropped as they grow.",
+          "Maximum combined size of an attempt's stdout and stderr. Beyond it, the middle of the logs is dropped as they grow.",
         unset: `\`${limits.logBytesMax}\` (50 MiB)`,
       },
       { minimum: limits.logBytesMaxMin },
@@ -141,23 +149,25 @@ export type ConfigFile = Static<typeof configFileSchema>;
 
 const validator = Compile(configFileSchema);
 
-const words: KeyWords = {
-  keysAt: (path) => (path === "" ? Object.keys(configFileSchema.properties) : undefined),
-  unknown: () => undefined,
-  misfit: () => undefined,
-};
+const words: KeyWords = { unknown: () => undefined, misfit: () => undefined };
 
 /**
- * Validates a parsed TOML document. `path` is used only in the error message.
+ * Validates a parsed TOML document. `path` and `places` are used only in the error message.
  *
- * @throws CONFIG_INVALID naming the file and key
+ * @throws CONFIG_INVALID naming the file, line and key
  */
-export function parseConfigFile(path: string, document: unknown): ConfigFile {
+export function parseConfigFile(path: string, given: unknown, places: KeyPlaces): ConfigFile {
+  const document = relax(configFileSchema, given);
   if (validator.Check(document)) return document;
-  const problems = schemaProblems(validator.Errors(document), words);
-  const [first, ...others] = problems.map(({ message }) => message);
-  const more = others.length === 0 ? "" : ` (and ${others.length} more: ${others.join(" ")})`;
-  throw new BlanketError("CONFIG_INVALID", `${path}: ${first ?? "it is not valid."}${more}`, {
+  const problems = firstProblems(schemaProblems(validator, document, words)).map((problem) =>
+    placeProblem(problem, places),
+  );
+  const [first = { message: "it is not valid." }, ...others] = problems;
+  const rest = others.map(({ line, message }) =>
+    line === undefined ? message : `line ${line}: ${message}`,
+  );
+  const more = rest.length === 0 ? "" : ` (and ${rest.length} more: ${rest.join(" ")})`;
+  throw new BlanketError("CONFIG_INVALID", placedProblem(path, first) + more, {
     file: path,
     problems,
   });

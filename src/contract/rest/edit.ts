@@ -4,6 +4,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { environmentError, readEnvironment } from "../../core/task-type/environment.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
 import { EditBody } from "../routes/edit.ts";
+import { relaxChoices } from "../schema/relax.ts";
 import { invalid, parseTags } from "../schema/text-checks.ts";
 import { parseUserFieldChanges } from "./user-fields.ts";
 import { describeValidationError } from "./validation-error.ts";
@@ -20,7 +21,8 @@ const shape = Compile(EditBody);
  * @throws FIELD_INVALID if a field is unknown or invalid
  * @throws ENVIRONMENT_INVALID for a nested value, a NUL byte or an invalid variable name
  */
-export function parseEdit(body: unknown): ParsedEdit {
+export function parseEdit(given: unknown): ParsedEdit {
+  const body = relaxChoices(EditBody, given);
   const environment = environmentOf(body);
   if (!shape.Check(body)) throw shapeError(body);
   const { tags, files } = body;

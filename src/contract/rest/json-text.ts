@@ -10,7 +10,8 @@ export function parseJson(text: string, example: string): unknown {
     throw emptyBody(example);
   }
   try {
-    return JSON.parse(text);
+    // A form field arrives already decoded, with the byte order mark of the file it came from.
+    return JSON.parse(text.replace(/^\uFEFF/, ""));
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : "parse error";
     throw new BlanketError(

@@ -6,6 +6,7 @@ import { environmentError, readEnvironment } from "../../core/task-type/environm
 import type { Submission } from "../../core/task/submission.ts";
 import { canNeverStart } from "../../core/task/user-fields.ts";
 import { SubmitBody } from "../routes/submit.ts";
+import { relaxChoices } from "../schema/relax.ts";
 import { exceedsBytes, hasControlCharacter, invalid, parseTags } from "../schema/text-checks.ts";
 import { parseUserFields } from "./user-fields.ts";
 import { describeValidationError } from "./validation-error.ts";
@@ -24,7 +25,7 @@ const shape = Compile(SubmitBody);
  * @throws ENVIRONMENT_INVALID for a nested value, a NUL byte or an invalid variable name
  */
 export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmission {
-  const given = withoutNulls(body);
+  const given = relaxChoices(SubmitBody, withoutNulls(body));
   const environment = environmentOf(given);
   if (!shape.Check(given)) throw shapeError(given);
   const { type } = given;

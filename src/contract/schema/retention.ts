@@ -1,6 +1,6 @@
 import Type, { type Static } from "typebox";
 
-import { formatDuration, parseDuration } from "../../core/duration.ts";
+import { adviseOnDuration, formatDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import type { RetentionRule } from "../../core/task/retention.ts";
 
@@ -29,8 +29,9 @@ export const retentionSchema = Type.Object(
     max_bytes: Type.Optional(
       Type.Integer({
         minimum: 1,
+        holds: "size",
         description:
-          "Limit, in bytes per node, on the files of ended tasks. The oldest tasks' files are deleted first.",
+          "Limit, per node, on the files of ended tasks. The oldest tasks' files are deleted first.",
         unset: "half of the disk, shared by all types",
       }),
     ),
@@ -48,8 +49,8 @@ export const nodeRetentionSchema = Type.Object(
     archive_max_bytes: Type.Optional(
       Type.Integer({
         minimum: 1,
-        description:
-          "Limit, in bytes, on the tasks archived on this node. The oldest are deleted first.",
+        holds: "size",
+        description: "Limit on the tasks archived on this node. The oldest are deleted first.",
         unset: "a quarter of the disk",
       }),
     ),
@@ -84,6 +85,7 @@ function readStay(
   const ms = given === undefined ? undefined : parseDuration(given);
   if (given === undefined || (ms !== undefined && ms >= limits.retentionMsMin)) return ms;
   const least = formatDuration(limits.retentionMsMin);
-  note(key, `${key} must be a duration of at least ${least}, such as "30d".`);
+  const advice = ms === undefined ? `: ${adviseOnDuration(given)}` : ', such as "30d"';
+  note(key, `${key} must be a duration of at least ${least}${advice}.`);
   return undefined;
 }

@@ -1,8 +1,11 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
+import { limits } from "../../core/limits.ts";
+import { adviseOnSize } from "../../core/size.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
+import { isTable, propertyOf, type SchemaNode } from "./relax.ts";
 
 /** A validation error from a compiled TypeBox schema. */
-export interface SchemaError {
+interface SchemaError {
   readonly keyword: string;
   /** JSON pointer into the value. */
   readonly instancePath: string;
@@ -11,37 +14,74 @@ export interface SchemaError {
 
 /** Schema-specific wording. All paths are without array indexes, such as `environment.default`. */
 export interface KeyWords {
-  /** The valid keys of the table at `path`. */
-  keysAt(path: string): readonly string[] | undefined;
   /** A custom message for an unknown key. */
   unknown(path: string): string | undefined;
   /** A custom message for an invalid value. */
   misfit(path: string): string | undefined;
 }
 
-/** Converts schema errors to messages, each with the path of its key. */
-export function schemaProblems(errors: readonly SchemaError[], words: KeyWords): TypeProblem[] {
-  return errors.flatMap((error) => {
-    const path = keyPath(error.instancePath);
-    const params = error.params as Readonly<Record<string, unknown>>;
-    switch (error.keyword) {
-      // TypeBox reports an unknown key twice: here and as `additionalProperties`.
-      case "boolean":
-        return [];
-      case "additionalProperties":
-        return strings(params["additionalProperties"]).map((key) => unknownKey(path, key, words));
-      case "required":
-        return strings(params["requiredProperties"]).map((key) => ({
-          message: `${join(path, key)} is missing: add it.`,
-          key: join(path, key),
-        }));
-      default: {
-        const message =
-          words.misfit(bare(path)) ?? `${path || "the file"} ${misfit(error.keyword, params)}.`;
-        return [path === "" ? { message } : { message, key: path }];
-      }
+interface Validator {
+  Type(): object;
+  Errors(value: unknown): readonly SchemaError[];
+}
+
+/** Describes what is wrong with an invalid document. Each problem has the path of its key. */
+export function schemaProblems(
+  validator: Validator,
+  document: unknown,
+  words: KeyWords,
+): readonly TypeProblem[] {
+  const problems: TypeProblem[] = [];
+  const unreadSizes = new Map<string, string>();
+
+  /** TypeBox stops after eight errors, so unknown keys are reported here and removed. */
+  function known(schema: SchemaNode, value: unknown, path: string): unknown {
+    const { items, properties, holds } = schema;
+    if (holds === "size" && typeof value === "string") unreadSizes.set(path, value);
+    if (items !== undefined && Array.isArray(value)) {
+      return value.map((item, index) => known(items, item, `${path}[${index}]`));
     }
-  });
+    if (properties === undefined || !isTable(value)) return value;
+    const entries = Object.entries(value).flatMap(([key, child]) => {
+      const property = propertyOf(schema, key);
+      if (property !== undefined) return [[key, known(property, child, join(path, key))]];
+      problems.push(unknownKey(path, key, Object.keys(properties), words));
+      return [];
+    });
+    return Object.fromEntries(entries);
+  }
+
+  for (const error of validator.Errors(known(validator.Type(), document, ""))) {
+    const path = keyPath(error.instancePath);
+    const size = unreadSizes.get(path);
+    if (size === undefined) problems.push(...describe(error, path, words));
+    else
+      problems.push({ key: path, message: `${path} is not a valid size: ${adviseOnSize(size)}.` });
+  }
+  return problems;
+}
+
+/** Keeps the first problems, and says how many more there are. */
+export function firstProblems(problems: readonly TypeProblem[]): readonly TypeProblem[] {
+  const more = problems.length - limits.fileProblemsMax;
+  if (more <= 1) return problems;
+  return [
+    ...problems.slice(0, limits.fileProblemsMax),
+    { message: `there are ${more} more problems.` },
+  ];
+}
+
+function describe(error: SchemaError, path: string, words: KeyWords): readonly TypeProblem[] {
+  const params = error.params as Readonly<Record<string, unknown>>;
+  if (error.keyword === "required") {
+    return strings(params["requiredProperties"]).map((key) => ({
+      message: `${join(path, key)} is missing: add it.`,
+      key: join(path, key),
+    }));
+  }
+  const message =
+    words.misfit(bare(path)) ?? `${path || "the file"} ${misfit(error.keyword, params)}.`;
+  return [path === "" ? { message } : { message, key: path }];
 }
 
 function strings(value: unknown): readonly string[] {
@@ -68,13 +108,18 @@ function bare(path: string): string {
   return path.replaceAll(/\[\d+\]/g, "");
 }
 
-function unknownKey(path: string, key: string, words: KeyWords): TypeProblem {
+function unknownKey(
+  path: string,
+  given: string,
+  known: readonly string[],
+  words: KeyWords,
+): TypeProblem {
+  const key = given.slice(0, limits.valueCharactersMax);
   const whole = join(path, key);
-  return { message: words.unknown(bare(whole)) ?? unknownMessage(path, key, words), key: whole };
+  return { message: words.unknown(bare(whole)) ?? unknownMessage(path, key, known), key: whole };
 }
 
-function unknownMessage(path: string, key: string, words: KeyWords): string {
-  const known = words.keysAt(bare(path)) ?? [];
+function unknownMessage(path: string, key: string, known: readonly string[]): string {
   const close = didYouMean(key, known);
   const where = path === "" ? "" : ` in ${path}`;
   if (close !== undefined) return `unknown key ${key}${where}: did you mean ${close}?`;

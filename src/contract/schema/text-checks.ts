@@ -25,6 +25,13 @@ export function splitCommas(text: string): readonly string[] {
     .filter((part) => part !== "");
 }
 
+/** Parses the usual spellings of true and false, in any case. */
+export function parseSwitch(text: string): boolean | undefined {
+  const word = text.trim().toLowerCase();
+  if (["1", "true", "yes", "on"].includes(word)) return true;
+  return ["0", "false", "no", "off"].includes(word) ? false : undefined;
+}
+
 /**
  * Parses an array or a comma-separated string of tags. Removes duplicates and keeps the order.
  *

@@ -1,11 +1,12 @@
 import { Compile } from "typebox/compile";
 
-import { durationAdvice, parseDuration } from "../../core/duration.ts";
+import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskType, TypeProblem } from "../../core/task-type/task-type.ts";
 import type { RetryPolicy } from "../../core/task/spec.ts";
+import { relax } from "../schema/relax.ts";
 import { readRetention } from "../schema/retention.ts";
-import { schemaProblems } from "../schema/schema-problems.ts";
+import { firstProblems, schemaProblems } from "../schema/schema-problems.ts";
 import { readCommand } from "./command.ts";
 import { taskTypeWords } from "./messages.ts";
 import { taskTypeSchema, typeDefaults, type TaskTypeDocument } from "./schema.ts";
@@ -17,6 +18,13 @@ export type TaskTypeReading =
 
 const validator = Compile(taskTypeSchema);
 
+type Table = Readonly<Record<string, unknown>>;
+
+/** Converts forms such as `tags = "a,b"` to the ones that {@link parseTaskType} expects. */
+export function relaxTaskType(document: Table): Table {
+  return relax(taskTypeSchema, document) as Table;
+}
+
 /**
  * Validates a parsed TOML document as the task type `name`. Each problem has the path of its key.
  * For `command`, line and column are relative to that string, because only the caller knows its
@@ -26,15 +34,16 @@ export function parseTaskType(name: string, document: unknown): TaskTypeReading 
   if (!validator.Check(document)) {
     return {
       kind: "problems",
-      problems: schemaProblems(validator.Errors(document), taskTypeWords),
+      problems: firstProblems(schemaProblems(validator, document, taskTypeWords)),
     };
   }
   const problems: TypeProblem[] = [];
   const note: Note = (key, message) => void problems.push({ key, message });
   const type = readType(name, document, note);
   const command = readCommand(document.command, type.executor);
-  if (command.kind === "problems") problems.push(...command.problems);
-  if (command.kind === "problems" || problems.length > 0) return { kind: "problems", problems };
+  if (command.kind === "problems") for (const problem of command.problems) problems.push(problem);
+  if (command.kind === "problems" || problems.length > 0)
+    return { kind: "problems", problems: firstProblems(problems) };
   return { kind: "type", type: { ...type, command: command.command } };
 }
 
@@ -71,7 +80,7 @@ function readDuration(
 ): number {
   if (given === undefined) return fallbackMs;
   const ms = parseDuration(given);
-  if (ms === undefined) note(key, `${key} is not a valid duration: ${durationAdvice}.`);
+  if (ms === undefined) note(key, `${key} is not a valid duration: ${adviseOnDuration(given)}.`);
   return ms ?? fallbackMs;
 }
 

@@ -1,6 +1,5 @@
 import { durationAdvice } from "../../core/duration.ts";
 import type { KeyWords } from "../schema/schema-problems.ts";
-import { taskTypeSchema } from "./schema.ts";
 
 /** Reserved for later versions. Rejected, because ignoring them would silently drop a setting. */
 export const laterKeys: readonly string[] = [
@@ -24,21 +23,7 @@ const durations: readonly string[] = [
 ];
 const variableLists = ["environment.default", "environment.required", "environment.optional"];
 
-export const taskTypeWords: KeyWords = { keysAt, unknown, misfit };
-
-interface SchemaNode {
-  readonly properties?: Readonly<Record<string, SchemaNode>>;
-  readonly items?: SchemaNode;
-}
-
-function keysAt(path: string): readonly string[] | undefined {
-  let node: SchemaNode | undefined = taskTypeSchema as SchemaNode;
-  for (const key of path === "" ? [] : path.split(".")) {
-    node = node?.properties?.[key];
-    node = node?.items ?? node;
-  }
-  return node?.properties === undefined ? undefined : Object.keys(node.properties);
-}
+export const taskTypeWords: KeyWords = { unknown, misfit };
 
 function unknown(path: string): string | undefined {
   if (laterKeys.includes(path)) {
@@ -63,7 +48,7 @@ function misfit(path: string): string | undefined {
   if (path === "retry") return "retry must be a table: start it with [retry].";
   if (path === "retention") return "retention must be a table: start it with [retention].";
   if (path === "retention.max_bytes")
-    return "retention.max_bytes must be an integer number of bytes.";
+    return 'retention.max_bytes must be a positive number of bytes, or a size such as "10GB".';
   if (path === "retry.jitter") return "retry.jitter is a percentage: use an integer from 0 to 100.";
   if (path === "retry.on_exit")
     return "retry.on_exit must be an array of exit codes from 1 to 255.";

@@ -1,3 +1,4 @@
+import { didYouMean } from "../did-you-mean.ts";
 import { limits } from "../limits.ts";
 
 const namePattern = /^[A-Za-z0-9_][A-Za-z0-9_.-]*$/;
@@ -11,4 +12,19 @@ export const typeNameAdvice = `use at most ${limits.typeNameBytesMax} letters, d
  */
 export function isTypeName(text: string): boolean {
   return text.length <= limits.typeNameBytesMax && namePattern.test(text);
+}
+
+/** The error message for a type that is not among a node's `names`. */
+export function noSuchType(
+  name: string,
+  names: readonly string[],
+  directories: readonly string[],
+): string {
+  const suggestion = didYouMean(name, names);
+  const end = suggestion === undefined ? "." : `; did you mean ${suggestion}?`;
+  const searched =
+    directories.length === 0
+      ? ""
+      : ` The node looked for ${name}.toml in ${directories.join(", ")}.`;
+  return `there is no task type ${name}${end}${searched} \`blanket ls types\` lists all types.`;
 }

@@ -1,6 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import { noSuchType } from "../../core/task-type/type-name.ts";
 import type { ClusterType, TypeControl } from "../../ports/control/task-types.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { callNode } from "../membership/call-node.ts";
@@ -69,11 +70,9 @@ export function createTypeApi(deps: TypeApiDeps): TypeControl {
       const entry = ports.types.lookup(name);
       const found = entry === undefined ? await fetchFromPeer(name) : view(entry, true);
       if (found !== undefined) return found;
-      throw new BlanketError(
-        "TYPE_NOT_FOUND",
-        `there is no task type ${name}; \`blanket ls types\` lists the types.`,
-        { type: name },
-      );
+      const { directories } = ports.types;
+      const sentence = noSuchType(name, ports.types.names(), directories);
+      throw new BlanketError("TYPE_NOT_FOUND", sentence, { type: name, directories });
     },
   };
 }

@@ -1,11 +1,11 @@
 import { canonicalBytes } from "../../core/canonical.ts";
-import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import { noSuchType } from "../../core/task-type/type-name.ts";
 import type { RetentionRule } from "../../core/task/retention.ts";
 import {
   featuresOfFiles,
@@ -65,13 +65,9 @@ function retentionOf(node: RetentionRule, type: RetentionRule): Pick<TaskSpec, "
 function checkedType({ types }: EnginePorts, submission: Submission): TaskType {
   const entry = types.lookup(submission.type);
   if (entry === undefined) {
-    const suggestion = didYouMean(submission.type, types.names());
-    const advice = suggestion === undefined ? "" : `; did you mean ${suggestion}?`;
-    throw new BlanketError(
-      "TYPE_UNKNOWN",
-      `there is no task type ${submission.type}${advice === "" ? "." : advice} \`blanket ls types\` lists all types.`,
-      { type: submission.type },
-    );
+    const { directories } = types;
+    const sentence = noSuchType(submission.type, types.names(), directories);
+    throw new BlanketError("TYPE_UNKNOWN", sentence, { type: submission.type, directories });
   }
   if (entry.type === undefined) {
     throw typeInvalid(entry);

@@ -1,5 +1,3 @@
-import { resolve } from "node:path";
-
 import type { ConfigText } from "../../config/read-config-file.ts";
 import {
   readAddress,
@@ -10,43 +8,49 @@ import {
 } from "../../config/read-setting.ts";
 import { parseConfigFile, type ConfigFile } from "../../contract/config/config-file.ts";
 import { readRetention } from "../../contract/schema/retention.ts";
+import { locateKeys, placeProblem, type KeyPlaces } from "../../contract/text/locate-keys.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { placedProblem } from "../../core/task-type/task-type.ts";
 import { given, present, type Layer, type Settings } from "./layer.ts";
+import { readDataPath, type Note } from "./read-data-path.ts";
 import { readJoin, readSecretFile } from "./read-join.ts";
 import { readAdvertised, readListenAddresses } from "./read-peer-address.ts";
 
-/** Paths in a file are relative to it, so that a node means the same wherever it is started. */
-export function fileLayer({ path, directory, values }: ConfigText): Layer {
-  const file = parseConfigFile(path, values);
+/** Paths are relative to the file, so that they do not depend on where the node is started. */
+export function fileLayer({ path, directory, values, text }: ConfigText, note: Note): Layer {
+  const places = locateKeys(text);
+  const file = parseConfigFile(path, values, places);
+  const named = (key: keyof ConfigFile): string => {
+    const line = places.get(key)?.line;
+    return `${key} in ${path}${line === undefined ? "" : `:${line}`}`;
+  };
+  const pathAt = (key: "secret_file" | "tls_cert" | "tls_key") =>
+    given(file[key], (value) => readPath(value, named(key), directory));
   return present({
-    name: given(file.name, (text) => readName(text, `name in ${path}`)),
-    dataDirectory: given(file.data, (text) => readPath(text, `data in ${path}`, directory)),
-    http: given(file.http, (text) => readAddress(text, `http in ${path}`)),
-    join: given(file.join, (words) => readJoin(words, `join in ${path}`, directory)),
-    secret: given(file.secret_file, (text) =>
-      readSecretFile(resolve(directory, text), `secret_file in ${path}`),
-    ),
-    listen: given(file.listen, (texts) => readListenAddresses(texts, `listen in ${path}`)),
-    advertise: given(file.advertise, (texts) => readAdvertised(texts, `advertise in ${path}`)),
+    name: given(file.name, (value) => readName(value, named("name"))),
+    dataDirectory: given(file.data, (value) => readDataPath(value, named("data"), directory, note)),
+    http: given(file.http, (value) => readAddress(value, named("http"))),
+    join: given(file.join, (words) => readJoin(words, named("join"), directory)),
+    secret: given(pathAt("secret_file"), (value) => readSecretFile(value, named("secret_file"))),
+    listen: given(file.listen, (texts) => readListenAddresses(texts, named("listen"))),
+    advertise: given(file.advertise, (texts) => readAdvertised(texts, named("advertise"))),
     mdns: file.mdns,
     slots: file.slots,
-    tags: given(file.tags, (tags) => readTags(tags, `tags in ${path}`)),
-    typeDirectories: given(file.types, (paths) =>
-      paths.map((text) => readPath(text, `types in ${path}`, directory)),
+    tags: given(file.tags, (tags) => readTags(tags, named("tags"))),
+    typeDirectories: file.types?.map((value) => readPath(value, named("types"), directory)),
+    storeModule: given(file.store_module, (name) =>
+      readStoreModule(name, named("store_module"), directory),
     ),
-    storeModule: given(file.store_module, (name) => readStoreModule(name, directory)),
     hostNames: file.host_names,
     passEnvironment: file.pass_environment,
     uploadBytesMax: file.upload_bytes_max,
     logBytesMax: file.log_bytes_max,
-    retention: given(file.retention, (table) => readRetentionTable(table, path)),
+    retention: given(file.retention, (table) => readRetentionTable(table, path, places)),
     insecure: file.insecure,
     readOnly: file.read_only,
     requestsPerSecondMax: file.requests_per_second_max,
-    tlsCertificate: given(file.tls_cert, (text) =>
-      readPath(text, `tls_cert in ${path}`, directory),
-    ),
-    tlsKey: given(file.tls_key, (text) => readPath(text, `tls_key in ${path}`, directory)),
+    tlsCertificate: pathAt("tls_cert"),
+    tlsKey: pathAt("tls_key"),
     stopTasks: file.stop_tasks,
   });
 }
@@ -54,9 +58,11 @@ export function fileLayer({ path, directory, values }: ConfigText): Layer {
 function readRetentionTable(
   table: NonNullable<ConfigFile["retention"]>,
   path: string,
+  places: KeyPlaces,
 ): Settings["retention"] {
-  const rule = readRetention(table, (key, sentence) => {
-    throw new BlanketError("CONFIG_INVALID", `${path}: ${sentence}`, { file: path, key });
+  const rule = readRetention(table, (key, message) => {
+    const sentence = placedProblem(path, placeProblem({ key, message }, places));
+    throw new BlanketError("CONFIG_INVALID", sentence, { file: path, key });
   });
   const { archive_max_bytes: archiveBytesMax } = table;
   return archiveBytesMax === undefined ? rule : { ...rule, archiveBytesMax };

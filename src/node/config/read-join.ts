@@ -1,5 +1,4 @@
-import { resolve } from "node:path";
-
+import { readPath } from "../../config/read-setting.ts";
 import { readText } from "../../config/read-text.ts";
 import { parseSecret } from "../../contract/config/cluster.ts";
 import type { JoinOptions } from "../../contract/config/config.ts";
@@ -20,7 +19,9 @@ import { parsePeerAddress } from "./read-peer-address.ts";
  */
 export function readJoin(given: readonly string[], named: string, directory: string): JoinOptions {
   const words = given.flatMap((word) =>
-    word.startsWith("@") ? wordsOf(readNamed(resolve(directory, word.slice(1)), named)) : [word],
+    word.startsWith("@")
+      ? wordsOf(readNamed(readPath(word.slice(1), named, directory), named))
+      : [word],
   );
   if (words.length === 0)
     throw invalid(named, "is empty; use the join token that `blanket token` prints");

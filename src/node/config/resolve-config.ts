@@ -1,15 +1,14 @@
 import { availableParallelism, homedir, hostname } from "node:os";
-import { resolve } from "node:path";
 
 import { findConfigFile } from "../../config/find-config-file.ts";
 import {
   readAddress,
-  readBytes,
   readLogBytes,
   readName,
   readNames,
   readPath,
   readRate,
+  readSize,
   readSlots,
   readStoreModule,
   readSwitch,
@@ -20,6 +19,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { defaultLayer, type Machine } from "./default-layer.ts";
 import { fileLayer } from "./file-layer.ts";
 import { given, mergeLayers, present, type Layer } from "./layer.ts";
+import { readDataPath, type Note } from "./read-data-path.ts";
 import { readJoin, readSecret, readSecretFile } from "./read-join.ts";
 import { readAdvertised, readListenAddresses } from "./read-peer-address.ts";
 
@@ -36,11 +36,12 @@ export function resolveConfig(
 ): NodeConfig {
   const here = machine.currentDirectory;
   const notes: string[] = [];
-  const file = findConfigFile({ flags, environment }, machine, (note) => notes.push(note));
+  const note: Note = (sentence) => void notes.push(sentence);
+  const file = findConfigFile({ flags, environment }, machine, note);
   const settings = mergeLayers({
-    flag: flagLayer(flags, here),
-    environment: environmentLayer(environment, here),
-    file: file === undefined ? {} : fileLayer(file),
+    flag: flagLayer(flags, here, note),
+    environment: environmentLayer(environment, here, note),
+    file: file === undefined ? {} : fileLayer(file, note),
     default: defaultLayer(environment, machine),
   });
   const config = { ...settings, configFile: file?.path, notes: [...notes, ...(file?.notes ?? [])] };
@@ -62,17 +63,19 @@ function thisMachine(): Machine {
   };
 }
 
-function flagLayer(flags: NodeFlags, here: string): Layer {
+function flagLayer(flags: NodeFlags, here: string, note: Note): Layer {
   return present({
     name: given(flags.name, (text) => readName(text, "--name")),
-    dataDirectory: given(flags.data, (path) => readPath(path, "--data", here)),
+    dataDirectory: given(flags.data, (path) => readDataPath(path, "--data", here, note)),
     http: given(flags.http, (text) => readAddress(text, "--http")),
-    join: given(flags.join, (words) => readJoin(words, "--join", here)),
+    join: given(flags.join, (words) => readJoin(words.flatMap(itemsOf), "--join", here)),
     secret: given(flags.secretFile, (path) =>
       readSecretFile(readPath(path, "--secret-file", here), "--secret-file"),
     ),
-    listen: given(flags.listen, (texts) => readListenAddresses(texts, "--listen")),
-    advertise: given(flags.advertise, (texts) => readAdvertised(texts, "--advertise")),
+    listen: given(flags.listen, (texts) => readListenAddresses(texts.flatMap(itemsOf), "--listen")),
+    advertise: given(flags.advertise, (texts) =>
+      readAdvertised(texts.flatMap(itemsOf), "--advertise"),
+    ),
     mdns: flags.mdns,
     slots: given(flags.slots, (text) => readSlots(text, "--slots")),
     tags: given(flags.tags, (text) => readTags(text, "--tags")),
@@ -87,33 +90,40 @@ function flagLayer(flags: NodeFlags, here: string): Layer {
   });
 }
 
+/** Splits one value of a repeatable flag at commas, unless it names a file. */
+function itemsOf(text: string): readonly string[] {
+  return text.includes(",") && !text.startsWith("@") ? readNames(text) : [text];
+}
+
 /** An empty variable counts as unset. */
-function environmentLayer(environment: Environment, here: string): Layer {
+function environmentLayer(environment: Environment, here: string, note: Note): Layer {
   const read = <T>(name: string, reader: (text: string, named: string) => T) =>
     given(environment[name] === "" ? undefined : environment[name], (text) => reader(text, name));
   return present({
     name: read("BLANKET_NAME", readName),
-    dataDirectory: read("BLANKET_DATA", (text, named) => readPath(text, named, here)),
+    dataDirectory: read("BLANKET_DATA", (text, named) => readDataPath(text, named, here, note)),
     http: read("BLANKET_HTTP", readAddress),
     join: read("BLANKET_JOIN", (text, named) => readJoin(readNames(text), named, here)),
     secret:
       read("BLANKET_SECRET", readSecret) ??
-      read("BLANKET_SECRET_FILE", (path, named) => readSecretFile(resolve(here, path), named)),
+      read("BLANKET_SECRET_FILE", (path, named) =>
+        readSecretFile(readPath(path, named, here), named),
+      ),
     listen: read("BLANKET_LISTEN", (text, named) => readListenAddresses(readNames(text), named)),
     advertise: read("BLANKET_ADVERTISE", (text, named) => readAdvertised(readNames(text), named)),
     mdns: read("BLANKET_MDNS", readSwitch),
     slots: read("BLANKET_SLOTS", readSlots),
     tags: read("BLANKET_TAGS", readTags),
-    typeDirectories: read("BLANKET_TYPES", (text) =>
+    typeDirectories: read("BLANKET_TYPES", (text, named) =>
       text
         .split(":")
         .filter((path) => path !== "")
-        .map((path) => resolve(here, path)),
+        .map((path) => readPath(path, named, here)),
     ),
-    storeModule: read("BLANKET_STORE_MODULE", (text) => readStoreModule(text, here)),
+    storeModule: read("BLANKET_STORE_MODULE", (text, named) => readStoreModule(text, named, here)),
     hostNames: read("BLANKET_HOST_NAMES", readNames),
     passEnvironment: read("BLANKET_PASS_ENVIRONMENT", readNames),
-    uploadBytesMax: read("BLANKET_UPLOAD_BYTES_MAX", readBytes),
+    uploadBytesMax: read("BLANKET_UPLOAD_BYTES_MAX", readSize),
     logBytesMax: read("BLANKET_LOG_BYTES_MAX", readLogBytes),
     insecure: read("BLANKET_INSECURE", readSwitch),
     readOnly: read("BLANKET_READ_ONLY", readSwitch),

@@ -196,6 +196,29 @@ describe("a wrong body", () => {
     expect(error.error).toMatch(/[.?]$/);
   });
 
+  it.each(["utf8", "utf16le"] as const)("may be %s with a byte order mark", async (encoding) => {
+    const body = Buffer.from(
+      '\uFEFF{"type": "a", "name": "é", "notBefore": 0, "expires": "2027-01-05"}',
+      encoding,
+    );
+    expect((await rest.ask("POST", "/task/", { body })).status).toBe(201);
+    expect(rest.control.submissions.at(-1)).toMatchObject({
+      name: "é",
+      expires: Date.UTC(2027, 0, 5),
+    });
+  });
+
+  it.each([{ expires: 3_600 }, { notBefore: 600 }, { expires: 0 }])(
+    "rejects %j, a time in 1970",
+    async (time) => {
+      const answer = await submit(JSON.stringify({ type: "a", ...time }));
+      expect(answer.json()).toMatchObject({
+        code: "FIELD_INVALID",
+        error: expect.stringMatching(/from now|use null/),
+      });
+    },
+  );
+
   it("that is not UTF-8 is refused, not mended", async () => {
     const body = Buffer.from('{"type": "b\xffsh"}', "latin1");
     const answer = await rest.ask("POST", "/task/", { body });

@@ -90,6 +90,17 @@ describe("GET /task/", () => {
   });
 
   it.each([
+    ["states=failed", "states=ERROR,TIMEDOUT,LOST"],
+    ["types=a&types=b", "types=a,b"],
+    ["createdAfter=2026-11-24", "createdAfter=2026-11-24T01:00:00+0100"],
+  ])("reads ?%s as ?%s", async (query, plain) => {
+    expect((await rest.ask("GET", `/task/?${query}`)).status).toBe(200);
+    expect((await rest.ask("GET", `/task/?${plain}`)).status).toBe(200);
+    const [first, second] = rest.control.lists.slice(-2);
+    expect(first).toEqual(second);
+  });
+
+  it.each([
     ["limt=1", 'unknown query parameter "limt"; did you mean limit?'],
     ["colour=x", /^unknown query parameter "colour"; valid query parameters are states, types/],
     ["limit=abc", 'the query parameter limit must be an integer from 0 to 10000, not "abc".'],
@@ -103,7 +114,7 @@ describe("GET /task/", () => {
     ["states=RUNING", 'unknown state "RUNING"; did you mean RUNNING?'],
     ["states=zzzzzzzzz", /unknown state "zzzzzzzzz"; use one of SCHEDULED, /],
     ["createdAfter=yesterday", /valid time; use RFC 3339/],
-    ["createdAfter=20261124", /valid time; use RFC 3339/],
+    ["createdAfter=20261124", /write "2026-11-24"/],
     ["createdAfter=1764000000000", /valid time/],
     ["__proto__=1", /unknown query parameter "__proto__"/],
     ["%00=1", /unknown query parameter/],

@@ -217,7 +217,7 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
   validate: {
     right: ["blanket validate", 0],
     wrong: ["blanket validate bash_taks", 4],
-    boundary: ["blanket validate bash_task echo_task", 2],
+    boundary: ["blanket validate bash_task echo_task", 0],
   },
   version: {
     right: ["blanket version", 0],

@@ -41,14 +41,36 @@ describe("submit --from", () => {
   });
 
   test("reports what is refused by its place, and goes on", async () => {
-    const lines = `printf '{"type": "echo_task"}\\n[]\\n{"type": "nope"}\\n{"type": "echo_task"}'`;
+    const lines = `printf '{"type": "echo_task"}\\n7\\n\\n{"type": "nope"}\\n{"type": "echo_task"}'`;
     const { code, out, err } = await shell(`${lines} | blanket submit --from - -q`, {
       BLANKET_URL: node.url,
     });
     expect(out).toMatch(/^[0-9a-f-]{36}\n[0-9a-f-]{36}\n$/);
-    expect(err).toMatch(/^blanket: task 2 of the list: the line is not a JSON object; .*$/m);
-    expect(err).toMatch(/^blanket: task 3 of the list: there is no task type nope/m);
+    expect(err).toMatch(/^blanket: stdin:2: not a JSON object; .*$/m);
+    expect(err).toMatch(/^blanket: stdin:4: there is no task type nope.* in \/.*task-types/m);
     expect(code).toBe(2);
+  });
+
+  test("reads a pretty-printed array that PowerShell saved", async () => {
+    const file = join(await tempDirectory(), "tasks.json");
+    const task = { type: "bash_task", onLost: "Rerun", environment: { DEFAULT_COMMAND: "café" } };
+    const json = JSON.stringify([task, task], undefined, 2).replaceAll("\n", "\r\n");
+    writeFileSync(file, `\uFEFF${json}`, "utf16le");
+    const ids = (await cli.output("submit", "--from", file, "-q")).trim().split("\n");
+    const expected = { onLost: "rerun", defaultEnv: task.environment };
+    expect(await Promise.all(ids.map((id) => node.task(id)))).toMatchObject([expected, expected]);
+  });
+
+  test("submits nothing from a file in Latin-1", async () => {
+    const file = join(await tempDirectory(), "tasks.jsonl");
+    writeFileSync(file, '{}\n{"name": "café"}\n', "latin1");
+    expect(
+      await shell(`blanket submit echo_task --from ${file}`, { BLANKET_URL: node.url }),
+    ).toMatchObject({
+      code: 2,
+      out: "",
+      err: expect.stringMatching(/tasks\.jsonl:2: .*Latin-1/),
+    });
   });
 
   test("takes more than a node takes at once", async () => {

@@ -17,6 +17,7 @@ describe("types per turn", () => {
         asked.push(name);
         return undefined;
       },
+      directories: [],
       all: () => [],
       names: () => ["plain"],
     };

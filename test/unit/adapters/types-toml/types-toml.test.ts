@@ -55,6 +55,52 @@ function warnings(): readonly string[] {
   return log.entries.filter(({ level }) => level === "warn").map(({ message }) => message);
 }
 
+describe("ordinary and hostile files", () => {
+  it("reads lists, choices, durations and sizes as people write them", () => {
+    const toml = `command = "true"\r\ntags = "b,a"\r\non_lost = "Rerun"\r\ntimeout = "1 hour"\r\nretry.on_exit = 3\r\nretention.max_bytes = "100MB"`;
+    write("own/Upper.TOML", Buffer.from(`\uFEFF${toml}`, "utf16le"));
+    expect(types.names()).toEqual(["Upper"]);
+    expect(types.lookup("Upper")).toMatchObject({
+      document: { tags: ["b", "a"] },
+      type: {
+        tags: ["a", "b"],
+        onLost: "rerun",
+        timeoutMs: 3_600_000,
+        retry: { onExit: [3] },
+        retention: { bytesMax: 1e8 },
+      },
+    });
+  });
+
+  it("reports a file that an editor renamed", () => {
+    write("own/notes.toml.txt", 'command = "true"');
+    expect(types.all()).toEqual([]);
+    expect(warnings()).toEqual([expect.stringContaining("notes.toml.txt")]);
+  });
+
+  it.each([8, 20])("names each of %i unknown keys", (length) => {
+    const keys = Array.from({ length }, (_, index) => `k${index}`);
+    write("own/a.toml", ['command = "true"', ...keys.map((key) => `${key} = 1`)].join("\n"));
+    expect(types.lookup("a")?.problems).toMatchObject(
+      keys.map((key, index) => ({ key, line: index + 2 })),
+    );
+  });
+
+  it.each([
+    ["a bracket in a key", 'retry={"a[b"=1}', "unknown key a[b"],
+    ["a deep key", `${"a.".repeat(10_000)}a = 1`, "limit of 32 levels"],
+    ["a deep table", `[${"a.".repeat(10_000)}a]`, "limit of 32 levels"],
+    ["deep arrays", `a = ${"[".repeat(10_000)}`, "limit is 32 levels"],
+  ])("reports %s, and loads the other types", (_what, line, message) => {
+    write("own/a.toml", `command = "true"\n${line}`);
+    write("own/b.toml", 'command = "true"');
+    expect(types.all().map(({ problems }) => problems)).toMatchObject([
+      [{ line: 2, message: expect.stringContaining(message) }],
+      [],
+    ]);
+  });
+});
+
 describe("lookup", () => {
   it("gives the type, its document, and the digest of the bytes", () => {
     const content = '# comment\r\ncommand = "echo hello"\r\n';

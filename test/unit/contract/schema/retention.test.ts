@@ -22,7 +22,7 @@ it.each([
   [{ error: "soon" }, "retention.error must be a duration of at least 1h"],
   [{ error: true }, "retention.error is not a valid duration"],
   [{ keep: "all" }, "retention.keep"],
-  [{ max_bytes: "much" }, "retention.max_bytes must be an integer number of bytes"],
+  [{ max_bytes: "much" }, "retention.max_bytes is not a valid size"],
   [{ sucess: "1d" }, "sucess"],
 ])("%j is refused", (retention, says) => {
   const reading = parseTaskType("any", { command: "true", retention });

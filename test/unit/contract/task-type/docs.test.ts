@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 
 import { describe, expect, it } from "vitest";
 
-import { loadType } from "../../../../src/adapters/types-toml/load-type.ts";
+import { loadType } from "../../../../src/config/task-type/load-type.ts";
 import { laterKeys } from "../../../../src/contract/task-type/messages.ts";
 import { taskTypeSchema, typeDefaults } from "../../../../src/contract/task-type/schema.ts";
 import { parseDuration } from "../../../../src/core/duration.ts";

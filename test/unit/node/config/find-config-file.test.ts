@@ -89,7 +89,7 @@ describe("blanket.toml", () => {
 
   test("with a mistake stops the node, wherever it lies", () => {
     const path = write("system", "blanket.toml", "slot = 1\n");
-    expect(() => resolved()).toThrow(`${path}: unknown key slot: did you mean slots?`);
+    expect(() => resolved()).toThrow(`${path}:1:1: unknown key slot: did you mean slots?`);
     expect(() => resolved({}, { BLANKET_CONFIG: "gone.toml" })).toThrow("gone.toml does not exist");
   });
 });

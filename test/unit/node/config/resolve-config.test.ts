@@ -247,7 +247,11 @@ describe("mistakes", () => {
     [{ tags: "a b" }, {}, '--tags: the tag "a b" is invalid'],
     [{ data: "" }, {}, "--data is not a valid path"],
     [{}, { BLANKET_SLOTS: "-1" }, 'BLANKET_SLOTS is "-1"'],
-    [{}, { BLANKET_UPLOAD_BYTES_MAX: "1G" }, 'BLANKET_UPLOAD_BYTES_MAX is "1G"; use a positive'],
+    [
+      {},
+      { BLANKET_UPLOAD_BYTES_MAX: "1G" },
+      'BLANKET_UPLOAD_BYTES_MAX is "1G"; the unit is ambiguous',
+    ],
     [{}, { BLANKET_INSECURE: "maybe" }, 'BLANKET_INSECURE is "maybe"; use true or false.'],
   ])("%j %j is refused", (flags, environment, sentence) => {
     const error = refusal(flags, environment);
@@ -257,11 +261,13 @@ describe("mistakes", () => {
 
   test("an unknown key is named, with the one that was meant", () => {
     const config = file("slot = 3\n");
-    expect(refusal({ config }).message).toBe(`${config}: unknown key slot: did you mean slots?`);
+    expect(refusal({ config }).message).toBe(
+      `${config}:1:1: unknown key slot: did you mean slots?`,
+    );
   });
 
   test("a wrong type is named with its key", () => {
-    const config = file('slots = "3"\n');
+    const config = file('slots = "three"\n');
     expect(refusal({ config }).message).toContain("slots must be an integer");
   });
 

@@ -1,6 +1,7 @@
-import { closeSync, constants, fstatSync, openSync, readSync, statSync } from "node:fs";
+import { closeSync, constants, fstatSync, openSync, statSync } from "node:fs";
 
 import { limits } from "../../core/limits.ts";
+import { readBounded } from "../read-text.ts";
 import { errorCode, unreadableMessage } from "./file-errors.ts";
 
 /** File metadata that changes whenever the content may have changed. */
@@ -32,7 +33,7 @@ export function readTypeFile(path: string): TypeFile {
   try {
     // Without O_NONBLOCK, opening a named pipe would wait for a writer.
     descriptor = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
-    if (fstatSync(descriptor).isFile()) return readBounded(descriptor);
+    if (fstatSync(descriptor).isFile()) return readContent(descriptor);
     return {
       kind: "unreadable",
       message: "it is not a regular file: replace it with a TOML file.",
@@ -44,14 +45,9 @@ export function readTypeFile(path: string): TypeFile {
   }
 }
 
-function readBounded(descriptor: number): TypeFile {
-  const buffer = new Uint8Array(limits.typeFileBytesMax + 1);
-  let size = 0;
-  while (size < buffer.length) {
-    const read = readSync(descriptor, buffer, size, buffer.length - size, size);
-    if (read === 0) return { kind: "bytes", bytes: buffer.slice(0, size) };
-    size += read;
-  }
+function readContent(descriptor: number): TypeFile {
+  const bytes = readBounded(descriptor, limits.typeFileBytesMax);
+  if (bytes !== undefined) return { kind: "bytes", bytes };
   const message = `it is larger than ${limits.typeFileBytesMax / 1024} KiB: move long commands into scripts and list them in files_to_include.`;
   return { kind: "unreadable", message };
 }

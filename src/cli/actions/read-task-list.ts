@@ -1,0 +1,69 @@
+import { createReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
+
+import { createChunkDecoder, type DecodedText } from "../../contract/text/decode-text.ts";
+import { createJsonSplitter, type JsonPiece } from "../../contract/text/split-json.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+
+/** Names a place in the `--from` input, such as `tasks.jsonl:4` or `stdin:1: item 3`. */
+export function placeIn(from: string, line: number, item?: number): string {
+  return `${from === "-" ? "stdin" : from}:${line}${item === undefined ? "" : `: item ${item}`}`;
+}
+
+/**
+ * Yields the JSON values of a file, or of stdin for `-`, in batches as they arrive.
+ *
+ * @throws COMMAND_INVALID if the rest of the input cannot be read
+ */
+export async function* readTaskList(from: string): AsyncGenerator<readonly JsonPiece[]> {
+  await checkEncoding(from);
+  const splitter = createJsonSplitter();
+  const rest = "Nothing from there on was submitted.";
+  for await (const { text, problem } of decodeInput(from)) {
+    yield splitter.push(text);
+    if (problem !== undefined)
+      throw invalid(from, problem.line, `the input ${problem.message} ${rest}`);
+    const pending = splitter.pending();
+    if (pending !== undefined && pending.text.length > limits.bodyBytesMax) {
+      throw invalid(from, pending.line, `${tooLarge} ${rest}`);
+    }
+  }
+  const { pieces, unclosedLine } = splitter.end();
+  yield pieces;
+  if (unclosedLine === undefined) return;
+  throw invalid(from, unclosedLine, "the array has no closing ], so the input may be incomplete.");
+}
+
+export const tooLarge = `the task is larger than ${limits.bodyBytesMax / 1_024} KiB; upload large content as a file.`;
+
+/** Rejects a regular file as a whole, so that it can be submitted again without duplicates. */
+async function checkEncoding(from: string): Promise<void> {
+  const stats = from === "-" ? undefined : await stat(from).catch(() => undefined);
+  if (stats?.isFile() !== true) return;
+  for await (const { problem } of decodeInput(from)) {
+    if (problem === undefined) continue;
+    throw invalid(from, problem.line, `the file ${problem.message} Nothing was submitted.`);
+  }
+}
+
+async function* decodeInput(from: string): AsyncGenerator<DecodedText> {
+  const decode = createChunkDecoder();
+  const source =
+    from === "-" ? process.stdin : createReadStream(from, { highWaterMark: 256 * 1_024 });
+  try {
+    for await (const chunk of source) yield decode(chunk as Uint8Array, false);
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : "unknown error";
+    const sentence = `cannot read the --from file (${why}); pass a readable file, or - for stdin.`;
+    throw new BlanketError("COMMAND_INVALID", sentence, {}, cause);
+  }
+  yield decode(new Uint8Array(), true);
+}
+
+function invalid(from: string, line: number, sentence: string): BlanketError {
+  return new BlanketError("COMMAND_INVALID", `${placeIn(from, line)}: ${sentence}`, {
+    file: from,
+    line,
+  });
+}

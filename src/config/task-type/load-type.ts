@@ -1,0 +1,40 @@
+import { createHash } from "node:crypto";
+
+import { parseTaskType, relaxTaskType } from "../../contract/task-type/file.ts";
+import { locateKeys, placeProblem } from "../../contract/text/locate-keys.ts";
+import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import { parseToml } from "../parse-toml.ts";
+import { readTypeFile } from "./read-type-file.ts";
+
+export type LoadedType = Omit<TypeEntry, "configFile" | "loadedAt">;
+
+export function unreadableType(name: string, message: string): LoadedType {
+  return { name, digest: "", document: null, problems: [{ message }] };
+}
+
+/** Returns undefined if there is no such file. */
+export function loadTypeFile(path: string, name: string): LoadedType | undefined {
+  const file = readTypeFile(path);
+  switch (file.kind) {
+    case "bytes":
+      return loadType(name, file.bytes);
+    case "unreadable":
+      return unreadableType(name, file.message);
+    case "absent":
+      return undefined;
+  }
+}
+
+/** Parses a type file. Errors are returned as problems with line numbers, not thrown. */
+export function loadType(name: string, bytes: Uint8Array): LoadedType {
+  const digest = createHash("sha256").update(bytes).digest("hex");
+  const parsed = parseToml(bytes);
+  if (parsed.kind === "problem")
+    return { name, digest, document: null, problems: [parsed.problem] };
+  const document = relaxTaskType(parsed.document);
+  const reading = parseTaskType(name, document);
+  if (reading.kind === "type") return { name, digest, document, type: reading.type, problems: [] };
+  const places = locateKeys(parsed.text);
+  const problems = reading.problems.map((problem) => placeProblem(problem, places));
+  return { name, digest, document, problems };
+}
