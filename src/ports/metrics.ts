@@ -35,7 +35,7 @@ export type GaugeName =
   | "tasks_running"
   | "tasks_known"
   | "tasks_voted_on"
-  | "slots_total"
+  | "slots"
   | "slots_free"
   | "streams_open"
   | "loop_delay_seconds";

@@ -61,7 +61,7 @@ export const gauges: Readonly<Record<GaugeName, string>> = {
   tasks_running: "Tasks running on this node.",
   tasks_known: "Tasks in this node's replica.",
   tasks_voted_on: "Tasks for which this node holds voter state in memory.",
-  slots_total: "Task slots on this node.",
+  slots: "Task slots on this node.",
   slots_free: "Free task slots on this node.",
   streams_open: "Open log and event streams.",
   loop_delay_seconds: "Event loop delay, 99th percentile.",
@@ -76,8 +76,11 @@ export const peerGauges: Readonly<Record<PeerGaugeName, string>> = {
 };
 
 /** Names from version 0.1.0, still exported with the same values because dashboards use them. */
-export const deprecatedAliases: Readonly<Partial<Record<CounterName | PeerGaugeName, string>>> = {
+export const deprecatedAliases: Readonly<
+  Partial<Record<CounterName | GaugeName | PeerGaugeName, string>>
+> = {
   broadcast_frames_missed_total: "news_missed_total",
   peer_last_in_sync_seconds: "peer_equal_seconds",
   peer_missed_frames: "peer_gaps",
+  slots: "slots_total",
 };

@@ -23,14 +23,15 @@ export function createPrometheusMetrics(): Metrics {
     const isKnown = reads.has(name);
     reads.set(name, read);
     if (isKnown) return;
-    const made: Gauge = new Gauge({
-      name: prefixed(name),
-      help: gauges[name],
-      registers,
-      collect() {
-        made.set(reads.get(name)?.() ?? Number.NaN);
-      },
-    });
+    for (const names of exportedNames(name, gauges[name])) {
+      const made: Gauge = new Gauge({
+        ...names,
+        registers,
+        collect() {
+          made.set(reads.get(name)?.() ?? Number.NaN);
+        },
+      });
+    }
   }
 
   function peerGauge(name: PeerGaugeName, read: () => ReadonlyMap<string, number>): void {
@@ -68,7 +69,7 @@ export function createPrometheusMetrics(): Metrics {
 
 /** The metric's name and help text, followed by those of its deprecated alias if it has one. */
 function exportedNames(
-  name: CounterName | PeerGaugeName,
+  name: CounterName | GaugeName | PeerGaugeName,
   help: string,
 ): readonly { name: string; help: string }[] {
   const current = { name: prefixed(name), help };

@@ -1,13 +1,19 @@
-import { Gauge, type Registry } from "@prometheus-io/client";
+import { Counter, Gauge, type Registry } from "@prometheus-io/client";
 
 /**
  * Process metrics under their standard Prometheus names. The library's default collector is not
  * used because it runs a 10 ms timer and a garbage collection observer between scrapes.
  */
 export function registerProcessMetrics(register: Registry): void {
-  add(register, "process_cpu_seconds_total", "CPU time used by the node process.", () => {
-    const { user, system } = process.cpuUsage();
-    return (user + system) / 1e6;
+  const cpu = new Counter({
+    name: "process_cpu_seconds_total",
+    help: "CPU time used by the node process.",
+    registers: [register],
+    collect() {
+      const { user, system } = process.cpuUsage();
+      cpu.reset();
+      cpu.inc((user + system) / 1e6);
+    },
   });
   add(register, "process_resident_memory_bytes", "Resident memory of the node process.", () =>
     process.memoryUsage.rss(),

@@ -27,7 +27,7 @@ export function declareGauges({ ports, replica, votes, workers, runs }: GaugesDe
   metrics.gauge("tasks_running", () => runs.count());
   metrics.gauge("tasks_known", () => replica.rows.size());
   metrics.gauge("tasks_voted_on", () => votes.count());
-  metrics.gauge("slots_total", () => workers.total());
+  metrics.gauge("slots", () => workers.total());
   metrics.gauge("slots_free", () => workers.free());
   metrics.gauge("loop_delay_seconds", () => host().loopDelayMs.p99 / 1_000);
 }

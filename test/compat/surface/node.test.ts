@@ -54,7 +54,9 @@ test("metric names, types and labels", async () => {
   const before = await eventually("every old metric has a sample", readComplete, withinMs);
   expect(before).toContain("blanket_peer_rtt_seconds{node}");
   const missing = async () => removed(before, await read(newNode));
-  await expect.poll(missing, { timeout: withinMs }).toEqual([]);
+  // The release declared this counter as a gauge. Its name and values are the same.
+  const corrected = ["TYPE process_cpu_seconds_total gauge"];
+  await expect.poll(missing, { timeout: withinMs }).toEqual(corrected);
 });
 
 test("the release's task type files are still valid", async () => {

@@ -150,7 +150,7 @@ describe("its status", () => {
     await world.submit({ type: "gpu" });
     await settle();
     const { gaugeValue } = world.metrics;
-    const names = ["tasks_open", "tasks_running", "tasks_known", "slots_total", "slots_free"];
+    const names = ["tasks_open", "tasks_running", "tasks_known", "slots", "slots_free"];
     expect(names.map((name) => gaugeValue(name as never))).toEqual([1, 1, 2, 2, 1]);
   });
 });

@@ -1,0 +1,48 @@
+#!/bin/sh
+# Usage: test-tools.sh nginx|promtool|python|typescript...
+# Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
+# are there. Debian packages are only unpacked, because installing them would enable their services.
+set -eu
+tools=$(cd "$(dirname "$0")/.." && pwd)/node_modules/.test-tools
+
+# debian PATH PACKAGE...: takes one program from the first package that exists.
+debian() {
+  path=$1 program=${1##*/}
+  shift
+  if found=$(PATH=$PATH:/usr/sbin command -v "$program"); then
+    ln -s "$found" "$program"
+    return
+  fi
+  download "$@" || { apt-get update -qq && download "$@"; }
+  dpkg-deb --fsys-tarfile ./*.deb | tar -xO "./$path" >"$program"
+  test -s "$program"
+  chmod +x "$program"
+  rm ./*.deb
+}
+
+download() {
+  for package; do apt-get download -qq "$package" && return; done
+}
+
+for name; do
+  [ -e "$tools/$name/done" ] && continue
+  rm -rf "${tools:?}/$name"
+  mkdir -p "$tools/$name"
+  cd "$tools/$name"
+  case $name in
+  nginx) debian usr/sbin/nginx nginx ;;
+  promtool) debian usr/bin/promtool promtool prometheus ;;
+  python)
+    python3 -m venv .
+    bin/pip install --quiet openapi-python-client==0.29.1 httpx==0.28.1
+    ;;
+  typescript)
+    # openapi-typescript needs the compiler API of TypeScript 5.
+    echo '{"private": true}' >package.json
+    npm install --prefix . --no-audit --no-fund --ignore-scripts \
+      openapi-typescript@7.13.0 openapi-fetch@0.17.0 typescript@5.9.3
+    ;;
+  *) echo "unknown test tool: $name" >&2 && exit 2 ;;
+  esac
+  touch done
+done
