@@ -5,7 +5,7 @@ import type { TaskTypeView } from "../core/task-type/type-view.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import type { WorkerView } from "../core/worker.ts";
 import { accessRequests, type AccessRequests } from "./access.ts";
-import { parseBaseUrl } from "./base-url.ts";
+import { authorizationFor, parseBaseUrl } from "./base-url.ts";
 import { blobRequests, type BlobRequests } from "./blobs.ts";
 import { editTask, type EditOptions, type TaskChanges } from "./edit.ts";
 import { followEvents } from "./events.ts";
@@ -34,9 +34,11 @@ import { explainOldNode, taskListPath, taskPath, type TaskQuery } from "./task-q
 import { attachWorkers, type AttachedWorkers, type NewWorkers } from "./workers.ts";
 
 export interface ClientOptions {
-  /** Any node's address: `http://HOST:PORT`. */
+  /** Any node's address: `http://HOST:PORT`. Credentials in it are sent if there is no token. */
   readonly url: string;
   readonly token?: string | undefined;
+  /** The URL of a forward proxy. */
+  readonly proxy?: string | undefined;
   /** CA certificates (PEM) to trust instead of those built into Node.js. */
   readonly ca?: string | undefined;
   /** Idle timeout, 30 s by default. It does not apply to requests that wait for a task. */
@@ -135,7 +137,8 @@ export interface Client extends BlobRequests, NodeRequests, AccessRequests {
 export function createClient(options: ClientOptions): Client {
   const http = createHttp({
     url: parseBaseUrl(options.url),
-    token: options.token,
+    authorization: authorizationFor(options.url, options.token),
+    proxy: options.proxy,
     ca: options.ca,
     timeoutMs: options.timeoutMs ?? 30_000,
   });
@@ -182,7 +185,7 @@ function taskRequests(http: Http) {
     resumeTask: (id: string) => change<TaskView>("PUT", `${taskPath(id)}/resume`),
     retryTask: (id: string, isForced = false) =>
       change<TaskView>("PUT", `${taskPath(id)}/retry${force(isForced)}`).catch((error) => {
-        throw perhapsTaken(http.url, error);
+        throw perhapsTaken(error);
       }),
     tellProgress: (id: string, progress: ProgressReport) =>
       http.json<TaskView>({

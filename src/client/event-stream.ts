@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { readEvents, type ServerEvent } from "./event-reader.ts";
-import { mayPass, unreachable } from "./failures.ts";
+import { mayPass, notBlanket, unreachable } from "./failures.ts";
 import type { Http } from "./http.ts";
 
 /** An event stream that can resume from `Last-Event-ID`. */
@@ -77,6 +77,11 @@ async function open(
     headers: lastId === undefined ? {} : { "last-event-id": lastId },
     signal,
   });
+  // A proxy's login page would otherwise look like a stream that keeps ending without events.
+  if (answer.headers["content-type"]?.startsWith("text/html") === true) {
+    answer.destroy();
+    throw notBlanket(http.url);
+  }
   answer.setEncoding("utf8");
   return answer;
 }

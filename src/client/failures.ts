@@ -1,22 +1,22 @@
 import { BlanketError, errorKinds, type ErrorCode, type ErrorDetails } from "../core/errors.ts";
 
+/** Ends the message of every failure after which the node may have received the request. */
 const askAgain = "try again, or choose another node with -u or BLANKET_URL";
 const lookFirst = "the node may have accepted the task, so check `blanket ps` before you try again";
 
-/** `cause` is the socket error. `advice` is shown if the node may have received the request. */
-export function unreachable(url: string, cause: unknown, advice = askAgain): BlanketError {
+/** `cause` is the socket error. */
+export function unreachable(url: string, cause: unknown): BlanketError {
   const code = systemCode(cause);
   const details = { url, reason: code };
-  return new BlanketError("NODE_UNREACHABLE", sentence(url, code, advice), details, cause);
+  return new BlanketError("NODE_UNREACHABLE", sentence(url, code), details, cause);
 }
 
 /** For a request that creates a task: warns that a retry could create a duplicate. */
-export function perhapsTaken(url: string, error: unknown): unknown {
-  const isUnheard =
-    error instanceof BlanketError &&
-    error.code === "NODE_UNREACHABLE" &&
-    error.details["reason"] !== "NOT_BLANKET";
-  return isUnheard ? unreachable(url, error.cause, lookFirst) : error;
+export function perhapsTaken(error: unknown): unknown {
+  if (!(error instanceof BlanketError) || error.code !== "NODE_UNREACHABLE") return error;
+  if (!error.message.endsWith(`${askAgain}.`)) return error;
+  const message = `${error.message.slice(0, -askAgain.length - 1)}${lookFirst}.`;
+  return new BlanketError(error.code, message, error.details, error.cause);
 }
 
 export function notBlanket(url: string, cause?: unknown): BlanketError {
@@ -28,14 +28,90 @@ export function notBlanket(url: string, cause?: unknown): BlanketError {
   );
 }
 
-/** Converts an HTTP error response. */
-export function answeredError(url: string, status: number, text: string): BlanketError {
+/** Converts an HTTP error response. `location` is the target of a redirect. */
+export function answeredError(
+  url: string,
+  status: number,
+  text: string,
+  location?: string,
+): BlanketError {
   const answer = parseAnswer(text);
-  if (answer === undefined) {
-    return notBlanket(url, new Error(`status ${status}: ${text.slice(0, 200)}`));
-  }
+  if (answer === undefined) return foreignStatus(url, status, location);
   const { error, code, details } = answer;
   return new BlanketError(isKnown(code) ? code : codeOfStatus(status), error, details);
+}
+
+/** Explains a status that came without a node's error body, usually from a proxy. */
+function foreignStatus(url: string, status: number, location?: string): BlanketError {
+  const phrase = process.getBuiltinModule("node:http").STATUS_CODES[status];
+  const named = phrase === undefined ? `${status}` : `${status} ${phrase}`;
+  const isGateway = status >= 502 && status <= 504;
+  const details = { url, status, reason: isGateway ? "BAD_GATEWAY" : "NOT_BLANKET" };
+  if (isGateway) {
+    const message = `a proxy returned ${named} because the node at ${url} is not responding; ${askAgain}.`;
+    return new BlanketError("NODE_UNREACHABLE", message, details);
+  }
+  const [code, advice] = adviceFor(url, status, location);
+  return new BlanketError(code, `the server at ${url} returned ${named}${advice}.`, details);
+}
+
+function adviceFor(url: string, status: number, location = ""): readonly [ErrorCode, string] {
+  const target = location === "" ? null : URL.parse(location, `${url}/`);
+  if (status >= 300 && status < 400 && target !== null) {
+    const shown = `${target.protocol}//${target.host}${target.pathname}`;
+    const advice = ` and redirects to ${shown}; Blanket does not follow redirects, so set the node's final address with -u or BLANKET_URL`;
+    return ["NODE_UNREACHABLE", advice];
+  }
+  if (status >= 500) {
+    return [
+      "NODE_UNREACHABLE",
+      `, which is not from a Blanket node (see the proxy's error log); ${askAgain}`,
+    ];
+  }
+  return (
+    proxyRefusals[status] ?? [
+      "NODE_UNREACHABLE",
+      ", so it is not a Blanket node; check the address and its path in -u or BLANKET_URL",
+    ]
+  );
+}
+
+const proxyRefusals: Readonly<Record<number, readonly [ErrorCode, string]>> = {
+  401: [
+    "TOKEN_REQUIRED",
+    " because a proxy wants its own login; put USER:PASSWORD@ before the host in BLANKET_URL, and pass no token, which would replace it",
+  ],
+  403: ["CALLER_FOREIGN", " because a proxy blocks this request; check the proxy's access rules"],
+  407: [
+    "TOKEN_REQUIRED",
+    " because your proxy wants a login; put USER:PASSWORD@ before the host in HTTP_PROXY or HTTPS_PROXY",
+  ],
+  413: [
+    "BODY_TOO_LARGE",
+    " because a proxy limits the size of requests; raise that limit (client_max_body_size in nginx)",
+  ],
+  429: ["REQUESTS_TOO_MANY", " because a proxy limits the request rate; try again later"],
+};
+
+/** Converts a failure to get through a forward proxy. Returns undefined for any other error. */
+export function proxyError(url: string, proxy: string, error: Error): BlanketError | undefined {
+  const first: unknown = error instanceof AggregateError ? error.errors[0] : error;
+  const { syscall, statusCode } = first as {
+    readonly syscall?: string;
+    readonly statusCode?: number;
+  };
+  if (statusCode !== undefined) return foreignStatus(url, statusCode);
+  const reason = systemCode(error);
+  const isProxy =
+    syscall === "connect" || syscall === "getaddrinfo" || reason === "ERR_PROXY_TUNNEL";
+  if (!isProxy) return undefined;
+  const { origin } = new URL(proxy);
+  return new BlanketError(
+    "NODE_UNREACHABLE",
+    `cannot reach ${url} through the proxy ${origin} (${reason}); check HTTP_PROXY and HTTPS_PROXY, or add the node's host to NO_PROXY.`,
+    { url, reason, proxy: origin },
+    error,
+  );
 }
 
 /** True for a transient error: the node is restarting, or its store or the network is down. */
@@ -87,7 +163,7 @@ function codeOfStatus(status: number): ErrorCode {
   return status < 500 ? "FIELD_INVALID" : "INTERNAL";
 }
 
-function sentence(url: string, code: string, advice: string): string {
+function sentence(url: string, code: string): string {
   switch (code) {
     case "ECONNREFUSED":
       return `cannot connect to ${url}. Start a node with \`blanket node\`, or choose another with -u or BLANKET_URL.`;
@@ -96,10 +172,10 @@ function sentence(url: string, code: string, advice: string): string {
       return `cannot resolve the host name in ${url}; check -u or BLANKET_URL.`;
     case "TIMEOUT":
     case "ETIMEDOUT":
-      return `the request to ${url} timed out; ${advice}.`;
+      return `the request to ${url} timed out; ${askAgain}.`;
     case "ECONNRESET":
     case "EPIPE":
-      return `the connection to ${url} was lost; ${advice}.`;
+      return `the connection to ${url} was lost; ${askAgain}.`;
     case "DEPTH_ZERO_SELF_SIGNED_CERT":
     case "SELF_SIGNED_CERT_IN_CHAIN":
     case "UNABLE_TO_GET_ISSUER_CERT_LOCALLY":

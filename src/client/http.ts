@@ -3,7 +3,7 @@ import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { BlanketError } from "../core/errors.ts";
-import { answeredError, notBlanket, shortWaitMs, unreachable } from "./failures.ts";
+import { answeredError, notBlanket, proxyError, shortWaitMs, unreachable } from "./failures.ts";
 
 export interface HttpRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
@@ -33,9 +33,11 @@ export interface Http {
 }
 
 export interface HttpOptions {
-  /** No trailing slash. */
+  /** No trailing slash and no credentials. */
   readonly url: string;
-  readonly token?: string | undefined;
+  readonly authorization?: string | undefined;
+  /** The URL of a forward proxy. */
+  readonly proxy?: string | undefined;
   /** CA certificates (PEM) to trust instead of those built into Node.js. */
   readonly ca?: string | undefined;
   readonly timeoutMs: number;
@@ -52,11 +54,15 @@ export function createHttp(options: HttpOptions): Http {
   const { url } = options;
   const isPlain = url.startsWith("http:");
   const library = process.getBuiltinModule(isPlain ? "node:http" : "node:https");
-  const { ca } = options;
+  const { ca, proxy } = options;
   const agent = new library.Agent({
     keepAlive: true,
     maxSockets: socketsMax,
     ...(isPlain || ca === undefined ? {} : { ca }),
+    // The agent's timeout bounds the wait for a tunnel, before the request has a socket.
+    ...(proxy === undefined
+      ? {}
+      : { proxyEnv: { http_proxy: proxy, https_proxy: proxy }, timeout: options.timeoutMs }),
   });
   let isClosed = false;
 
@@ -77,7 +83,7 @@ export function createHttp(options: HttpOptions): Http {
     });
     sent.once("error", (error) => {
       const isStale = !isClosed && isFromStale(sent, error);
-      reject(isStale ? new StaleConnectionError() : failure(url, request, error));
+      reject(isStale ? new StaleConnectionError() : failure(options, request, error));
     });
     writeBody(sent, request.body);
     return promise;
@@ -88,7 +94,12 @@ export function createHttp(options: HttpOptions): Http {
       const answer = await untilLive(() => send(request));
       const status = answer.statusCode ?? 0;
       if (status >= 200 && status < 300) return answer;
-      const error = answeredError(url, status, await readText(url, answer));
+      const error = answeredError(
+        url,
+        status,
+        await readText(url, answer),
+        answer.headers.location,
+      );
       const waitMs = shortWaitMs(error);
       if (waitMs === undefined) throw error;
       await sleep(waitMs, undefined, { signal: request.signal });
@@ -179,17 +190,22 @@ async function untilLive(send: () => Promise<IncomingMessage>): Promise<Incoming
   }
 }
 
-function failure(url: string, request: HttpRequest, error: Error): unknown {
+function failure({ url, proxy }: HttpOptions, request: HttpRequest, error: Error): unknown {
   if (request.signal?.aborted === true || error instanceof BlanketError) return error;
   const code = "code" in error ? error.code : undefined;
   if (typeof code === "string" && code.startsWith("HPE_")) return notBlanket(url, error);
-  return unreachable(url, error);
+  return (
+    (proxy === undefined ? undefined : proxyError(url, proxy, error)) ?? unreachable(url, error)
+  );
 }
 
-function headersOf({ token }: HttpOptions, { headers, body }: HttpRequest): OutgoingHttpHeaders {
+function headersOf(
+  { authorization }: HttpOptions,
+  { headers, body }: HttpRequest,
+): OutgoingHttpHeaders {
   return {
     accept: "application/json, text/event-stream, */*",
-    ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
+    ...(authorization === undefined ? {} : { authorization }),
     ...(body?.kind === "text"
       ? { "content-type": "application/json", "content-length": Buffer.byteLength(body.text) }
       : {}),

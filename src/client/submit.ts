@@ -49,7 +49,7 @@ export async function sendKeyed(
   if (isKeyed) return withRetries(() => http.text(request));
   // The node may have accepted the task before the failure, so a retry needs a key.
   return http.text(request).catch((error: unknown) => {
-    throw perhapsTaken(http.url, error);
+    throw perhapsTaken(error);
   });
 }
 

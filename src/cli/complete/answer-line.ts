@@ -1,5 +1,6 @@
-import { parseBaseUrl } from "../../client/base-url.ts";
+import { authorizationFor, parseBaseUrl } from "../../client/base-url.ts";
 import { createHttp } from "../../client/http.ts";
+import { proxyFor } from "../../client/proxy.ts";
 import { taskListPath } from "../../client/task-query.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
@@ -49,9 +50,16 @@ export async function answerLine(
 /** Prefers a raw socket, which takes half the time. */
 function reach(connection: Connection): GetJson {
   const { url, token, caFile } = connection;
-  const quick = callNode(connection);
+  const quick = callNode(connection, process.env);
   if (quick !== undefined) return quick;
-  const http = createHttp({ url: parseBaseUrl(url), token, ca: readCa(caFile), timeoutMs: 0 });
+  const base = parseBaseUrl(url);
+  const http = createHttp({
+    url: base,
+    authorization: authorizationFor(url, token),
+    proxy: proxyFor(new URL(base), process.env),
+    ca: readCa(caFile),
+    timeoutMs: 0,
+  });
   return (path) => http.json({ method: "GET", path });
 }
 

@@ -24,7 +24,7 @@ export async function fastPs(
   if (!isNamed && mayBeConfigured(environment)) return undefined;
   try {
     const options = readPsOptions(given, leaveToFullCommand);
-    const source = sourceOf(readConnection(given, environment));
+    const source = sourceOf(readConnection(given, environment), environment);
     if (source === undefined) return undefined;
     const screen = { ...readScreen(environment), now: Date.now() };
     let text = "";
@@ -48,8 +48,11 @@ function mayBeConfigured(environment: Readonly<Record<string, string | undefined
   );
 }
 
-function sourceOf(connection: Connection): PsSource | undefined {
-  const get = callNode(connection);
+function sourceOf(
+  connection: Connection,
+  environment: Readonly<Record<string, string | undefined>>,
+): PsSource | undefined {
+  const get = callNode(connection, environment);
   if (get === undefined) return undefined;
   return {
     tasks(query) {

@@ -21,7 +21,7 @@ test("connections that have lived are no failed tries", async () => {
   }
   const open = async () => {
     opened += 1;
-    return Readable.from(silence()) as IncomingMessage;
+    return Object.assign(Readable.from(silence()), { headers: {} }) as IncomingMessage;
   };
   const http: Pick<Http, "open"> = { open };
   const items = followLog(http as Http, "0e", { stream: "both" });
