@@ -29,6 +29,8 @@ export interface ResultFile {
   readonly kind: "file";
   readonly sizeBytes: number;
   readonly modifiedAt: number;
+  /** Identifies the content if `modifiedAt` does not change with it. */
+  readonly version?: string;
   /** Reads from `start` up to the size that the file had when it was opened. */
   read(start?: number): AsyncIterable<Uint8Array>;
 }

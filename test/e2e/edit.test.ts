@@ -50,6 +50,20 @@ test("edits through several nodes add up, and run on yet another one", async () 
   expect(await file.text()).toBe("a;b\n");
 });
 
+test("a conditional cancel and an edit through different nodes never both apply", async () => {
+  const tasks = await Promise.all(
+    Array.from({ length: 8 }, () => rabbit.submit(bashTask("true", { tags: ["nobody"] }))),
+  );
+  const headers = { "if-match": '"0"' };
+  for (const { id } of tasks) {
+    const [edit, cancel] = await Promise.all([
+      fetch(`${otter.url}/task/${id}`, { method: "PATCH", headers, body: '{"priority": 1}' }),
+      fetch(`${badger.url}/task/${id}/cancel`, { method: "PUT", headers }),
+    ]);
+    expect(["200 412", "409 200"]).toContain(`${edit.status} ${cancel.status}`);
+  }
+});
+
 test("why tells the edit that lets a task run, and it does", async () => {
   const cli = createCli(rabbit.url);
   const id = await cli.submitted("bash_task", "-e", "DEFAULT_COMMAND=true", "--tags", "gold");

@@ -7,7 +7,7 @@ import { BlanketError, type ErrorCode } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
-import { discardRest } from "./unread.ts";
+import { discardRest } from "./incoming/unread.ts";
 
 /** The default `Retry-After` for 429 and 503 responses. */
 const retryAfterSeconds = 1;
@@ -60,6 +60,8 @@ const bodyHeaders = [
   "content-disposition",
   "content-range",
   "accept-ranges",
+  "etag",
+  "last-modified",
 ];
 
 /**

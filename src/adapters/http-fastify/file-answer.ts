@@ -54,7 +54,9 @@ export function sendFile(
   reply.type(type);
   reply.header("content-disposition", disposition(isDownload, name));
   reply.header("accept-ranges", "bytes");
-  const part = partOf(reply, node.sizeBytes, file.offset);
+  const isSame = validate(reply, node);
+  const range = isSame ? reply.request.headers.range : undefined;
+  const part = partOf(reply, node.sizeBytes, file.offset, range);
   reply.header("content-length", part.end - part.start);
   if (reply.request.method === "HEAD") return reply.send(Readable.from([]));
   return reply.send(Readable.from(bytesOf(node, part.start, part.end), { objectMode: false }));
@@ -65,14 +67,34 @@ function disposition(isDownload: boolean, name: string): string {
   return `${isDownload ? "attachment" : "inline"}; filename*=UTF-8''${encoded}`;
 }
 
+/**
+ * Sets the file's validators. Returns false if `If-Range` names another version, whose bytes must
+ * not be continued with this one's (RFC 9110, 13.1.5).
+ *
+ * @throws TASK_CHANGED if `If-Match` names only other versions
+ */
+function validate(reply: FastifyReply, { version, sizeBytes, modifiedAt }: ResultFile): boolean {
+  const etag = `"${version ?? `${sizeBytes}@${modifiedAt}`}"`;
+  const date = version === undefined ? new Date(modifiedAt).toUTCString() : undefined;
+  reply.header("etag", etag);
+  if (date !== undefined) reply.header("last-modified", date);
+  const { "if-match": ifMatch = "*", "if-range": ifRange } = reply.request.headers;
+  if (!ifMatch.split(",").some((tag) => ["*", etag].includes(tag.trim()))) {
+    const sentence = "the file has changed since you read it; download it again without If-Match.";
+    throw new BlanketError("TASK_CHANGED", sentence, { etag });
+  }
+  return ifRange === undefined || ifRange === etag || ifRange === date;
+}
+
 /** Resolves the byte range, and sets the status and headers for it. @throws RANGE_OUTSIDE */
 function partOf(
   reply: FastifyReply,
   sizeBytes: number,
   offset: number | undefined,
+  range: string | undefined,
 ): { readonly start: number; readonly end: number } {
   if (offset !== undefined) return { start: Math.min(offset, sizeBytes), end: sizeBytes };
-  const match = /^bytes=(\d{0,15})-(\d{0,15})$/.exec(reply.request.headers.range ?? "");
+  const match = /^bytes=(\d{0,15})-(\d{0,15})$/.exec(range ?? "");
   // For multiple ranges or another unit, HTTP allows returning the whole file.
   if (match === null || (match[1] === "" && match[2] === "")) return { start: 0, end: sizeBytes };
   const [, first = "", last = ""] = match;

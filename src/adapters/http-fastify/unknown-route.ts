@@ -33,7 +33,7 @@ export function collectPaths(app: FastifyInstance): ServedPaths {
  * so a preflight always fails.
  */
 export function answerUnknownRoutes(app: FastifyInstance, paths: ServedPaths): void {
-  app.setNotFoundHandler((request: FastifyRequest, reply: FastifyReply) => {
+  function answer(request: FastifyRequest, reply: FastifyReply): FastifyReply {
     const { method, url } = request;
     const methods = paths.methodsOf(url);
     if (methods.length > 0) reply.header("allow", methods.join(", "));
@@ -44,5 +44,12 @@ export function answerUnknownRoutes(app: FastifyInstance, paths: ServedPaths): v
         ? `unknown route ${named}; this path accepts ${methods.join(", ")}.`
         : `unknown route ${named}; see /docs for all routes.`;
     throw new BlanketError("ROUTE_UNKNOWN", sentence, { allow: methods });
+  }
+
+  app.setNotFoundHandler(answer);
+  // fastify would read the whole body before it calls that handler.
+  app.addHook("preParsing", (request, reply, _payload, done) => {
+    if (request.is404) answer(request, reply);
+    else done();
   });
 }

@@ -135,14 +135,22 @@ export async function storeUpload(
   chunks: AsyncIterable<Uint8Array>,
   { control, uploadBytesMax }: UploadDeps,
 ): Promise<FileReference> {
-  const tooLarge = () =>
-    new BlanketError(
-      "UPLOAD_TOO_LARGE",
-      `the file ${path} is larger than ${sizeText(uploadBytesMax)}; have the task download it instead.`,
-      { path, bytesMax: uploadBytesMax },
-    );
+  const tooLarge = () => fileTooLarge(path, uploadBytesMax);
   const blob = await control.upload(bounded(chunks, uploadBytesMax, tooLarge));
   return { path, ...blob };
+}
+
+/** Rejects a file that is the whole body before it is read. @throws UPLOAD_TOO_LARGE */
+export function checkLength({ headers }: FastifyRequest, path: string, bytesMax: number): void {
+  if (Number(headers["content-length"]) > bytesMax) throw fileTooLarge(path, bytesMax);
+}
+
+function fileTooLarge(path: string, bytesMax: number): BlanketError {
+  return new BlanketError(
+    "UPLOAD_TOO_LARGE",
+    `the file ${path} is larger than ${sizeText(bytesMax)}; have the task download it instead.`,
+    { path, bytesMax },
+  );
 }
 
 /** Converts the multipart parser's errors that have no code to UPLOAD_INVALID. */

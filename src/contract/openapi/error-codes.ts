@@ -35,7 +35,13 @@ export function errorCodesOf(route: Route): readonly ErrorCode[] {
     ...(body === undefined || "contentMediaType" in body ? [] : (["FIELD_INVALID"] as const)),
     ...(searches[subject] ?? []),
     ...errors,
+    ...(isConditional(route, subject) ? (["TASK_CHANGED"] as const) : []),
     ...everywhere,
   ];
   return [...new Set(codes)];
+}
+
+/** `If-Match` applies to every change of a task, and to downloads of single files. */
+function isConditional({ method, answers }: Route, subject: string): boolean {
+  return method === "GET" ? 206 in answers : subject === "/task/:id" || subject === "/results/:id";
 }

@@ -64,12 +64,12 @@ function shapeError(body: unknown): BlanketError {
 
 /**
  * Returns the revisions listed in `If-Match`, or undefined if any revision matches. Weak ETags are
- * accepted, because a compressing proxy weakens ours.
+ * accepted, because a compressing proxy weakens ours. So is an uploaded file's ETag.
  */
 export function parseIfMatch(header: string | undefined): readonly number[] | undefined {
   if (header === undefined || header.trim() === "*") return undefined;
   return header.split(",").flatMap((tag) => {
-    const revision = /^\s*(?:W\/)?"?(\d{1,15})"?\s*$/.exec(tag)?.[1];
+    const revision = /^\s*(?:W\/)?"?(\d{1,15})(?:-[0-9a-f]{16})?"?\s*$/.exec(tag)?.[1];
     return revision === undefined ? [] : [Number(revision)];
   });
 }

@@ -3,7 +3,15 @@ import { Type } from "typebox";
 import { editProperties } from "../rest/user-fields.ts";
 import { Uploads } from "./blobs.ts";
 import type { Route } from "./route.ts";
-import { IdParams, partAnswer, plainBody, RangeHeader, revisionTag, taskFaults } from "./shared.ts";
+import {
+  IdParams,
+  IfMatchHeader,
+  partAnswer,
+  plainBody,
+  RangeHeader,
+  revisionTag,
+  taskFaults,
+} from "./shared.ts";
 import { Task } from "./task.ts";
 
 const Scalar = Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Null()]);
@@ -52,14 +60,7 @@ const FileParams = Type.Object({
 
 const edits = {
   scope: "submit",
-  headers: Type.Object({
-    "If-Match": Type.Optional(
-      Type.String({
-        description: "Apply the edit only if the task still has this `ETag`.",
-        examples: ['"0"'],
-      }),
-    ),
-  }),
+  headers: IfMatchHeader,
   answers: { 200: Task },
   answerHeaders: revisionTag,
   errors: [

@@ -68,7 +68,22 @@ export const RangeHeader = Type.Object({
   Range: Type.Optional(
     Type.String({ description: "The byte range to return.", examples: ["bytes=0-99"] }),
   ),
+  "If-Range": Type.Optional(
+    Type.String({
+      description: "Apply `Range` only if the file still has this `ETag` or `Last-Modified`.",
+      examples: ['"120@1795514400000"'],
+    }),
+  ),
 });
 export const partAnswer = plainBody("*/*", "The requested range of the file.");
 
-export const revisionTag = { ETag: "The task's `revision`. Send it as `If-Match` with an edit." };
+export const IfMatchHeader = Type.Object({
+  "If-Match": Type.Optional(
+    Type.String({
+      description: "Apply the change only if the task still has one of these `ETag` values.",
+      examples: ['"0", "1"'],
+    }),
+  ),
+});
+
+export const revisionTag = { ETag: "The task's `revision`. Send it as `If-Match` with a change." };

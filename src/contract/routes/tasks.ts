@@ -8,6 +8,7 @@ import {
   exampleId,
   IdAnswer,
   IdParams,
+  IfMatchHeader,
   revisionTag,
   Rfc3339,
   TimeText,
@@ -171,6 +172,7 @@ export const removeTask = {
   summary: "Remove a task and its results, cancelling it first if necessary.",
   params: IdParams,
   query: force("Remove the task even if it is HELD and cannot be cancelled."),
+  headers: IfMatchHeader,
   answers: { 200: IdAnswer },
   errors: ["TRANSITION_ILLEGAL", "TASK_UNDECIDED"],
 } as const satisfies Route;
@@ -182,7 +184,9 @@ const changesTask = <Action extends string>(action: Action, summary: string) =>
     scope: "submit",
     summary,
     params: IdParams,
+    headers: IfMatchHeader,
     answers: { 200: Task },
+    answerHeaders: revisionTag,
     errors: ["TRANSITION_ILLEGAL", "TASK_UNDECIDED"],
   }) as const satisfies Route;
 
@@ -196,7 +200,9 @@ export const cancelTask = {
   query: force(
     "Abandon the task if its node is unreachable. The command may still be running there.",
   ),
+  headers: IfMatchHeader,
   answers: { 200: Task, 202: Task },
+  answerHeaders: revisionTag,
   errors: ["TRANSITION_ILLEGAL", "TASK_UNDECIDED"],
 } as const satisfies Route;
 export const pauseTask = changesTask("pause", "Pause a waiting task so that it does not start.");
@@ -209,6 +215,7 @@ export const retryTask = {
   summary: "Retry an ended task as a new task.",
   params: IdParams,
   query: force("Retry the task even if it is HELD. The command may then run twice."),
+  headers: IfMatchHeader,
   answers: { 201: Task },
   answerHeaders: { Location: "The new task's path." },
   errors: [

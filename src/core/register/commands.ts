@@ -1,5 +1,6 @@
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
+import { acceptsRevision, type Revisions } from "../task/revision.ts";
 import {
   initialValue,
   type ClaimedValue,
@@ -44,7 +45,7 @@ export type Command =
       readonly notBefore?: number;
     }
   /** `at` is the request time. It is only displayed, and only if the task closes immediately. */
-  | { readonly kind: "cancel"; readonly at?: number }
+  | { readonly kind: "cancel"; readonly at?: number; readonly revisions?: Revisions }
   /** Pause and resume are edits too, because a toggle could be applied twice. */
   | {
       readonly kind: "edit";
@@ -83,6 +84,7 @@ export function apply(value: Value | undefined, command: Command): Value | undef
   if (value === undefined) {
     return command.kind === "create" ? initialValue(command.specHash) : undefined;
   }
+  if (command.kind === "cancel" && !acceptsRevision(command.revisions, value.rev)) return undefined;
   switch (value.phase) {
     case "OPEN":
       return applyToOpen(value, command);

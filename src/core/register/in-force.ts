@@ -1,5 +1,6 @@
 import { sameData } from "../compare.ts";
 import type { NodeId } from "../ids.ts";
+import { acceptsRevision } from "../task/revision.ts";
 import type { Command } from "./commands.ts";
 import { isClaimedBy, type Value } from "./value.ts";
 
@@ -20,7 +21,7 @@ export function isInForce(command: Command, value: Value, before: Value): boolea
     case "finish":
       return value.phase === "CLOSED" && sameData(value.outcome, command.outcome);
     case "cancel":
-      return isCancelled(value);
+      return isCancelled(value) && acceptsRevision(command.revisions, value.rev);
     case "expire":
       return isClosedAs(value, "expired");
     case "giveup":

@@ -17,6 +17,7 @@ import type { Listing } from "../query/listing.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Lookup } from "../replication/lookup.ts";
 import type { Submitter } from "../submission/submit.ts";
+import { assertRevisionOf } from "../tasks/change-task.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { Editor } from "../tasks/edit.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
@@ -65,28 +66,33 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       assertLoaded(deps);
       return presenter.show(await taskActions.closed(id, signal));
     },
-    cancel: async (idOrPrefix, isForced) =>
-      change(idOrPrefix, (id) => taskActions.cancel(id, isForced)),
-    remove: async (idOrPrefix, isForced) =>
-      change(idOrPrefix, (id) => taskActions.remove(id, isForced)),
+    cancel: async (idOrPrefix, isForced, revisions) =>
+      change(idOrPrefix, (id) => taskActions.cancel(id, isForced, revisions)),
+    remove: async (idOrPrefix, isForced, revisions) =>
+      change(idOrPrefix, (id) => taskActions.remove(id, isForced, revisions)),
     edit: async (idOrPrefix, edit, revisions) =>
       change(idOrPrefix, (id) => editor.edit(id, edit, revisions)),
     taskFile: async (idOrPrefix, path) =>
       openUpload(deps, await deps.lookup.record(idOrPrefix), path),
-    pause: async (idOrPrefix) => change(idOrPrefix, (id) => editor.setPaused(id, true)),
-    resume: async (idOrPrefix) => change(idOrPrefix, (id) => editor.setPaused(id, false)),
-    async retry(idOrPrefix, submittedBy, isForced = false) {
+    pause: async (idOrPrefix, revisions) =>
+      change(idOrPrefix, (id) => editor.setPaused(id, true, revisions)),
+    resume: async (idOrPrefix, revisions) =>
+      change(idOrPrefix, (id) => editor.setPaused(id, false, revisions)),
+    async retry(idOrPrefix, submittedBy, isForced, revisions) {
       assertReady(deps);
       const found = await deps.lookup.record(idOrPrefix);
       const isFinished = found.decided.value.phase === "CLOSED" || found.forced;
       const resubmit = async (original: TaskRecord) =>
         presenter.show((await deps.submitter.retry(original, submittedBy)).record);
-      if (isFinished) return resubmit(found);
-      if (!isForced)
+      if (isFinished) {
+        assertRevisionOf(found, revisions);
+        return resubmit(found);
+      }
+      if (isForced !== true)
         throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
       // Checked before the task is given up, which cannot be undone.
       assertClusterSupports(deps, found.decided.spec);
-      return taskActions.replace(found.id, resubmit);
+      return taskActions.replace(found.id, resubmit, revisions);
     },
     async progress(idOrPrefix, percent, note, attempt) {
       const record = await deps.lookup.record(idOrPrefix);

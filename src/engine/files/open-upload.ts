@@ -29,7 +29,10 @@ export async function openUpload(
     const found = await openIn(deps, record, upload, path);
     if (found === undefined) continue;
     const read = (start = 0) => skipBytes(found.read(), start);
-    return { kind: "file", sizeBytes: found.sizeBytes, modifiedAt: record.createdAt, read };
+    // Starts with the revision, so that it also works as `If-Match` when the file is replaced.
+    const version = `${record.decided.value.rev}-${upload.sha256.slice(0, 16)}`;
+    const { sizeBytes } = found;
+    return { kind: "file", sizeBytes, modifiedAt: record.createdAt, version, read };
   }
   throw fileUnknown(path, uploads);
 }

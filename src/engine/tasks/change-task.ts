@@ -2,6 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { Command } from "../../core/register/commands.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import { assertRevision, type Revisions } from "../../core/task/revision.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { ChangeResult, ChangeRequest, Decisions } from "../consensus/decisions.ts";
 import type { Picker } from "../dispatch/picker.ts";
@@ -65,6 +66,7 @@ export async function decideChange(
   const decided = decide(deps, task, { command, ...timeCondition }, action);
   if (task.working.decided.value.phase !== "OPEN") picker.withdraw(task.id);
   const { applied, record } = await decided;
+  if (!applied && command.kind === "cancel") assertRevisionOf(record, command.revisions);
   if (!applied) throw illegal(record, action);
   picker.withdraw(task.id);
 }
@@ -110,6 +112,11 @@ export async function recordOf(
   const record = await replica.fetch(id);
   if (record !== undefined) return record;
   throw gone(id);
+}
+
+/** @throws TASK_CHANGED */
+export function assertRevisionOf({ id, decided }: TaskRecord, revisions: Revisions): void {
+  assertRevision(id, decided.value.rev, revisions);
 }
 
 export function gone(id: TaskId): BlanketError {

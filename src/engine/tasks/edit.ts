@@ -5,6 +5,7 @@ import type { Content, OpenValue } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { editSpec, type TaskEdit } from "../../core/task/edit.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { Revisions } from "../../core/task/revision.ts";
 import { specHash, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -18,7 +19,7 @@ import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
-import { decide, illegal, liveTask, type Action } from "./change-task.ts";
+import { assertRevisionOf, decide, illegal, liveTask, type Action } from "./change-task.ts";
 
 interface EditorDeps {
   readonly ports: EnginePorts;
@@ -41,8 +42,8 @@ export interface Editor {
    * @throws TASK_CHANGED if the task is at another revision
    */
   edit(id: TaskId, edit: TaskEdit, revisions?: readonly number[]): Promise<TaskRecord>;
-  /** @throws TRANSITION_ILLEGAL */
-  setPaused(id: TaskId, paused: boolean): Promise<TaskRecord>;
+  /** @throws TRANSITION_ILLEGAL, TASK_CHANGED */
+  setPaused(id: TaskId, paused: boolean, revisions?: Revisions): Promise<TaskRecord>;
 }
 
 /** The proposed content and pause flag, and the register value that they are based on. */
@@ -69,7 +70,8 @@ const triesMax = 8;
 export function createEditor(deps: EditorDeps): Editor {
   return {
     edit: async (id, edit, revisions) => applyChange(deps, id, editChange(deps, edit, revisions)),
-    setPaused: async (id, paused) => applyChange(deps, id, pauseChange(paused)),
+    setPaused: async (id, paused, revisions) =>
+      applyChange(deps, id, pauseChange(paused, revisions)),
   };
 }
 
@@ -93,7 +95,7 @@ async function applyChange(deps: EditorDeps, id: TaskId, change: Change): Promis
       picker.reconsider(id);
     }
   }
-  throw editConflict(task.working, "keeps being changed by other requests");
+  throw editConflict(task.working);
 }
 
 /** The local record may be stale, so a rejected draft is retried after a quorum read. */
@@ -108,7 +110,7 @@ async function draftWithRefresh(deps: EditorDeps, task: LiveTask, change: Change
   }
 }
 
-function pauseChange(paused: boolean): Change {
+function pauseChange(paused: boolean, revisions: Revisions): Change {
   const action = paused ? "paused" : "resumed";
   const tooLate = (record: TaskRecord): BlanketError => illegal(record, action);
   return {
@@ -116,7 +118,9 @@ function pauseChange(paused: boolean): Change {
     tooLate,
     draft(record) {
       const { value, spec } = record.decided;
-      if (value.phase !== "OPEN" || value.paused === paused) throw tooLate(record);
+      if (value.phase !== "OPEN") throw tooLate(record);
+      assertRevisionOf(record, revisions);
+      if (value.paused === paused) throw tooLate(record);
       return { value, content: { hash: value.specHash, spec }, paused };
     },
   };
@@ -134,9 +138,7 @@ function editChange(
     draft(record) {
       const { value } = record.decided;
       if (value.phase !== "OPEN") throw tooLate(record);
-      if (revisions?.includes(value.rev) === false) {
-        throw editConflict(record, "has changed since you read it");
-      }
+      assertRevisionOf(record, revisions);
       const before = record.decided.spec;
       assertNodeSupports(deps, before);
       const spec = editSpec(before, edit);
@@ -187,11 +189,11 @@ function alreadyClaimed({ members }: EditorDeps, record: TaskRecord): BlanketErr
   );
 }
 
-function editConflict({ id, decided }: TaskRecord, problem: string): BlanketError {
+function editConflict({ id, decided }: TaskRecord): BlanketError {
   const revision = decided.value.rev;
   return new BlanketError(
     "TASK_CHANGED",
-    `${id} ${problem}, so this edit was not applied; review revision ${revision} and edit it again.`,
+    `${id} keeps being changed by other requests, so this edit was not applied; review revision ${revision} and edit it again.`,
     { id, revision },
   );
 }

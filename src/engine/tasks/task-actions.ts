@@ -2,6 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import { acceptsRevision, type Revisions } from "../../core/task/revision.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import type { Picker } from "../dispatch/picker.ts";
@@ -18,6 +19,7 @@ import {
   liveTask,
   recordOf,
   assertNotPending,
+  assertRevisionOf,
 } from "./change-task.ts";
 
 interface TaskActionsDeps {
@@ -33,26 +35,33 @@ interface TaskActionsDeps {
   readonly keyedSubmitter: KeyedSubmitter;
 }
 
-/** User actions on existing tasks. Each promise resolves once the change is decided and stored. */
+/**
+ * User actions on existing tasks. Each promise resolves once the change is decided and stored.
+ * Each action throws TASK_CHANGED, and changes nothing, if the task is at none of `revisions`.
+ */
 export interface TaskActions {
   /**
    * Cancels a task. For a running task, resolves after its processes have exited, or with the
    * unfinished record if its owner is unreachable. `isForced` gives up a HELD task instead.
    * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED
    */
-  cancel(id: TaskId, isForced?: boolean): Promise<TaskRecord>;
+  cancel(id: TaskId, isForced?: boolean, revisions?: Revisions): Promise<TaskRecord>;
   /**
    * Gives up a HELD task as lost, although its owner may still be running it, and calls `create` to
    * submit a replacement. This is the only way that it can run twice. A finished task is not
    * changed.
    * @throws TRANSITION_ILLEGAL if the task is unfinished and not HELD
    */
-  replace<T extends object>(id: TaskId, create: (original: TaskRecord) => Promise<T>): Promise<T>;
+  replace<T extends object>(
+    id: TaskId,
+    create: (original: TaskRecord) => Promise<T>,
+    revisions?: Revisions,
+  ): Promise<T>;
   /**
    * Cancels the task if necessary and removes it. `isForced` also removes a HELD task.
    * @throws TRANSITION_ILLEGAL if the task is HELD and `isForced` is not set
    */
-  remove(id: TaskId, isForced?: boolean): Promise<TaskRecord>;
+  remove(id: TaskId, isForced?: boolean, revisions?: Revisions): Promise<TaskRecord>;
   expire(task: LiveTask): void;
   /**
    * Resolves with the record once the task is closed or given up, or at once when `signal` aborts.
@@ -65,10 +74,12 @@ const givenUpGraceMs = 10_000;
 
 export function createTaskActions(deps: TaskActionsDeps): TaskActions {
   return {
-    cancel: async (id, isForced = false) =>
-      isForced && isHeld(deps, id) ? giveUp(deps, id) : cancel(deps, id),
-    replace: (id, create) => replace(deps, id, create),
-    remove: (id, isForced = false) => remove(deps, id, isForced),
+    cancel: async (id, isForced, revisions) =>
+      isForced === true && isHeld(deps, id)
+        ? giveUp(deps, id, revisions)
+        : cancel(deps, id, revisions),
+    replace: (id, create, revisions) => replace(deps, id, create, revisions),
+    remove: (id, isForced, revisions) => remove(deps, id, isForced ?? false, revisions),
     expire: (task) => expire(deps, task),
     closed: (id, signal) => closed(deps, id, signal),
   };
@@ -77,6 +88,7 @@ export function createTaskActions(deps: TaskActionsDeps): TaskActions {
 async function cancel(
   deps: TaskActionsDeps,
   id: TaskId,
+  revisions: Revisions,
   action: "cancelled" | "removed" = "cancelled",
 ): Promise<TaskRecord> {
   const task = await liveTask(deps, id, action);
@@ -85,8 +97,8 @@ async function cancel(
   const isHeldHere = isHeld(deps, id);
   if (before.phase !== "CLAIMED" || !before.stop || isHeldHere) {
     const at = deps.ports.clock.now();
-    await decideChange(deps, task, { kind: "cancel", at }, action);
-  }
+    await decideChange(deps, task, { kind: "cancel", at, revisions }, action);
+  } else assertRevisionOf(task.working, revisions);
   const { value } = task.working.decided;
   if (value.phase !== "CLAIMED") return closed(deps, id);
   if (value.owner === deps.options.nodeId) deps.runs.stop(id, value.n);
@@ -129,27 +141,37 @@ async function replace<T extends object>(
   deps: TaskActionsDeps,
   id: TaskId,
   create: (original: TaskRecord) => Promise<T>,
+  revisions: Revisions,
 ): Promise<T> {
-  const replacement = await withPending(deps, id, async (draft) => {
+  const replacement = await withPending(deps, id, revisions, async (draft) => {
     // Only this node has the submission, so keep it until the replacement exists.
     const created = await create(draft);
     await dropPending(deps, draft);
     return created;
   });
-  return replacement ?? create(await giveUp(deps, id));
+  return replacement ?? create(await giveUp(deps, id, revisions));
 }
 
 /**
  * Gives up a HELD task through its voters if they can decide. Otherwise this node sets `forced` on
  * the record, and all other nodes adopt that flag when they merge it.
  */
-async function giveUp(deps: TaskActionsDeps, id: TaskId): Promise<TaskRecord> {
+async function giveUp(
+  deps: TaskActionsDeps,
+  id: TaskId,
+  revisions: Revisions,
+): Promise<TaskRecord> {
   const { replica, decisions, ports } = deps;
-  const pending = await withPending(deps, id, (draft) => dropPending(deps, draft));
+  const pending = await withPending(deps, id, revisions, (draft) => dropPending(deps, draft));
   if (pending !== undefined) return pending;
   const task = replica.live(id);
-  if (task === undefined) return recordOf(deps, id);
+  if (task === undefined) {
+    const ended = await recordOf(deps, id);
+    assertRevisionOf(ended, revisions);
+    return ended;
+  }
   if (!isHeld(deps, id)) throw illegal(task.working, "given up");
+  assertRevisionOf(task.working, revisions);
   stopLocalProcesses(deps, task);
   const { value } = task.working.decided;
   const outcome = { kind: "lost", at: ports.clock.now(), reason: givenUpReason } as const;
@@ -167,18 +189,29 @@ async function giveUp(deps: TaskActionsDeps, id: TaskId): Promise<TaskRecord> {
   return record;
 }
 
-async function remove(deps: TaskActionsDeps, id: TaskId, isForced: boolean): Promise<TaskRecord> {
+async function remove(
+  deps: TaskActionsDeps,
+  id: TaskId,
+  isForced: boolean,
+  revisions: Revisions,
+): Promise<TaskRecord> {
   const { replica, ports, members } = deps;
   if (!isForced) assertNotPending(deps, id, "removed");
-  const pending = await withPending(deps, id, (draft) => dropPending(deps, draft));
+  const pending = await withPending(deps, id, revisions, (draft) => dropPending(deps, draft));
   if (pending !== undefined) return pending;
   const task = replica.live(id);
   const reason = task === undefined ? undefined : deps.startGate.heldReason(task.working);
-  if (task !== undefined && isForced && reason !== undefined) stopLocalProcesses(deps, task);
-  else if (task !== undefined) await cancelUnlessClosed(deps, id);
+  if (task !== undefined && isForced && reason !== undefined) {
+    assertRevisionOf(task.working, revisions);
+    stopLocalProcesses(deps, task);
+  } else if (task !== undefined) await cancelUnlessClosed(deps, id, revisions);
   const found = await replica.load(id);
   if (found === undefined) throw gone(id);
   const { value } = found.working.decided;
+  if (!acceptsRevision(revisions, value.rev)) {
+    replica.release(found);
+    assertRevisionOf(found.working, revisions);
+  }
   if (value.phase === "CLAIMED" && !isForced) {
     replica.release(found);
     const undecided = members.whyUndecided(votersOf(found.working));
@@ -201,13 +234,17 @@ async function remove(deps: TaskActionsDeps, id: TaskId, isForced: boolean): Pro
 async function withPending<T>(
   deps: TaskActionsDeps,
   id: TaskId,
+  revisions: Revisions,
   work: (draft: TaskRecord) => Promise<T>,
 ): Promise<T | undefined> {
   const { keyedSubmitter, pendingSubmissions } = deps;
   if (!pendingSubmissions.has(id)) return undefined;
-  return keyedSubmitter.withKeyLock(id, async () =>
-    pendingSubmissions.has(id) ? work(await recordOf(deps, id)) : undefined,
-  );
+  return keyedSubmitter.withKeyLock(id, async () => {
+    if (!pendingSubmissions.has(id)) return undefined;
+    const draft = await recordOf(deps, id);
+    assertRevisionOf(draft, revisions);
+    return work(draft);
+  });
 }
 
 async function dropPending(
@@ -257,9 +294,13 @@ function isFinished({ decided, forced }: TaskRecord): boolean {
   return decided.value.phase === "CLOSED" || forced;
 }
 
-async function cancelUnlessClosed(deps: TaskActionsDeps, id: TaskId): Promise<void> {
+async function cancelUnlessClosed(
+  deps: TaskActionsDeps,
+  id: TaskId,
+  revisions: Revisions,
+): Promise<void> {
   try {
-    await cancel(deps, id, "removed");
+    await cancel(deps, id, revisions, "removed");
   } catch (error) {
     const hasEnded = deps.replica.live(id) === undefined;
     if (!(error instanceof BlanketError && error.code === "TRANSITION_ILLEGAL" && hasEnded)) {

@@ -2,10 +2,14 @@ import type { TaskId } from "../../core/ids.ts";
 import type { Why } from "../../core/placement/explanation.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
+import type { Revisions } from "../../core/task/revision.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { ResultNode } from "../files.ts";
 
-/** Reads and changes existing tasks. */
+/**
+ * Reads and changes existing tasks. A change throws TASK_CHANGED if the task is at none of
+ * `revisions` when the change is decided.
+ */
 export interface TaskControl {
   list(filter: TaskFilter, page: TaskPage): Promise<readonly TaskView[]>;
   count(filter: TaskFilter): Promise<number>;
@@ -24,13 +28,13 @@ export interface TaskControl {
    * `isForced` it becomes LOST at once, although its command may still be running.
    * @throws TRANSITION_ILLEGAL
    */
-  cancel(idOrPrefix: string, isForced?: boolean): Promise<TaskView>;
+  cancel(idOrPrefix: string, isForced?: boolean, revisions?: Revisions): Promise<TaskView>;
   /**
    * Cancels the task if necessary, hides it from listings and deletes its results. Requires
    * `isForced` if the task's owner or a quorum of its voters is unreachable.
    * @throws TRANSITION_ILLEGAL with the name of the unreachable node
    */
-  remove(idOrPrefix: string, isForced?: boolean): Promise<TaskView>;
+  remove(idOrPrefix: string, isForced?: boolean, revisions?: Revisions): Promise<TaskView>;
   /**
    * Edits a task that has not been claimed. If `revisions` is given, the task's current revision
    * must be one of them.
@@ -42,16 +46,21 @@ export interface TaskControl {
   /** A file that was uploaded with the task. @throws TASK_UNKNOWN, FILE_UNKNOWN, NODE_AWAY */
   taskFile(idOrPrefix: string, path: string): Promise<Extract<ResultNode, { kind: "file" }>>;
   /** @throws TRANSITION_ILLEGAL unless the task is open and not paused */
-  pause(idOrPrefix: string): Promise<TaskView>;
+  pause(idOrPrefix: string, revisions?: Revisions): Promise<TaskView>;
   /** @throws TRANSITION_ILLEGAL unless the task is paused */
-  resume(idOrPrefix: string): Promise<TaskView>;
+  resume(idOrPrefix: string, revisions?: Revisions): Promise<TaskView>;
   /**
    * Creates a copy of an ended task. With `isForced` it also accepts a HELD task, and gives that
    * task up. This is the only way for work that is not declared `rerun` to run twice.
    * @throws TRANSITION_ILLEGAL
    * @throws NODE_AWAY if no reachable node has the task's files
    */
-  retry(idOrPrefix: string, submittedBy: string, isForced?: boolean): Promise<TaskView>;
+  retry(
+    idOrPrefix: string,
+    submittedBy: string,
+    isForced?: boolean,
+    revisions?: Revisions,
+  ): Promise<TaskView>;
   /**
    * Sets the task's progress (0 to 100), which is kept in memory only. If `attempt` is given, it
    * must be the running attempt, and the call also counts as an external worker's heartbeat.

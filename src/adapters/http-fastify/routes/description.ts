@@ -3,6 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { showOpenapi, showReference } from "../../../contract/routes/description.ts";
 import type { Route } from "../../../contract/routes/route.ts";
 import { version } from "../../../core/version.ts";
+import { pathPrefix } from "../incoming/path-prefix.ts";
 import { serve } from "../serve.ts";
 
 /**
@@ -12,12 +13,14 @@ import { serve } from "../serve.ts";
 export function serveDescription(app: FastifyInstance, routes: readonly Route[]): void {
   let kept: ReturnType<typeof describe> | undefined;
   const description = () => (kept ??= describe(routes));
-  serve(app, showOpenapi, async (_request, reply) =>
-    reply.type("application/json; charset=utf-8").send((await description()).document),
+  serve(app, showOpenapi, async (request, reply) =>
+    reply
+      .type("application/json; charset=utf-8")
+      .send((await description()).documentFor(pathPrefix(request))),
   );
   serve(app, showReference, async (request, reply) => {
     const { headers, pageFor } = await description();
-    return reply.headers(headers).send(pageFor(request.host));
+    return reply.headers(headers).send(pageFor(request.host + pathPrefix(request)));
   });
 }
 
@@ -25,8 +28,11 @@ async function describe(routes: readonly Route[]) {
   const { describeRoutes } = await import("../../../contract/openapi/document.ts");
   const { pageHeaders, renderPage } = await import("../reference/page.ts");
   const document = describeRoutes(routes, version);
+  const { servers, ...rest } = document;
+  const restText = JSON.stringify(rest).slice(0, -1);
   return {
-    document: JSON.stringify(document),
+    documentFor: (prefix: string) =>
+      `${restText},"servers":${JSON.stringify(prefix === "" ? servers : [{ url: prefix }])}}`,
     headers: pageHeaders,
     pageFor: renderPage(document),
   };

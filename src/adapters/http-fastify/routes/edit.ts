@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { parseEdit, parseIfMatch } from "../../../contract/rest/edit.ts";
+import { parseEdit } from "../../../contract/rest/edit.ts";
 import { emptyBody } from "../../../contract/rest/json-text.ts";
 import { checkUploadPath } from "../../../contract/rest/upload-path.ts";
 import {
@@ -18,9 +18,10 @@ import type { SubmitControl } from "../../../ports/control/submit.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
 import { sendFile } from "../file-answer.ts";
+import { revisionsOf } from "../incoming/preconditions.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
 import { serve, type RouteDeps } from "../serve.ts";
-import { readUpload, storeUpload } from "../upload.ts";
+import { checkLength, readUpload, storeUpload } from "../upload.ts";
 import { createBodyCheck } from "../validation.ts";
 import { allUploads } from "./blobs.ts";
 
@@ -37,10 +38,7 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
     id: string,
     wanted: TaskEdit,
   ): Promise<TaskView> {
-    return withRevision(
-      reply,
-      await control.edit(id, wanted, parseIfMatch(request.headers["if-match"])),
-    );
+    return withRevision(reply, await control.edit(id, wanted, revisionsOf(request)));
   }
 
   serve(app, editTask, async (request, reply) => {
@@ -68,6 +66,7 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
       // `forgetContentType` has removed every type except multipart.
       if (request.headers["content-type"] !== undefined) throw formInPlaceOfFile();
       const path = checkUploadPath(request.params["*"]);
+      checkLength(request, path, deps.uploadBytesMax);
       const file = await storeUpload(path, rawBody(request), deps);
       return edit(request, reply, request.params.id, { files: [file] });
     });

@@ -16,6 +16,7 @@ import { readJsonBody } from "../body.ts";
 import { checkNote } from "../note.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
 import { serve, type RouteDeps } from "../serve.ts";
+import { checkLength } from "../upload.ts";
 import { createBodyCheck } from "../validation.ts";
 import { parseWait } from "../wait.ts";
 
@@ -62,6 +63,7 @@ export async function serveExternalWorkers(
     serve(scope, addResult, async (request, reply) => {
       const { params, query } = request;
       const path = checkUploadPath(params["*"]);
+      checkLength(request, path, deps.uploadBytesMax);
       await control.addResult(params.id, query.attempt, path, rawBody(request));
       return reply.code(204).send();
     });

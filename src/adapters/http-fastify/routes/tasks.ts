@@ -21,6 +21,7 @@ import type { TaskView } from "../../../core/task/task-view.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
+import { revisionsOf } from "../incoming/preconditions.ts";
 import { checkNote } from "../note.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { createBodyCheck } from "../validation.ts";
@@ -41,21 +42,32 @@ export function serveTasks(app: FastifyInstance, { control }: RouteDeps<TaskCont
   serve(app, findTask, async ({ params }, reply) =>
     withRevision(reply, await control.find(params.id)),
   );
-  serve(app, removeTask, async ({ params, query }) => {
-    const { id } = await control.remove(params.id, query.force ?? false);
+  serve(app, removeTask, async (request) => {
+    const { params, query } = request;
+    const { id } = await control.remove(params.id, query.force ?? false, revisionsOf(request));
     return { id };
   });
   serve(app, explainTask, ({ params }) => control.why(params.id));
-  serve(app, cancelTask, async ({ params, query }, reply) => {
-    const task = await control.cancel(params.id, query.force ?? false);
+  serve(app, cancelTask, async (request, reply) => {
+    const { params, query } = request;
+    const task = await control.cancel(params.id, query.force ?? false, revisionsOf(request));
     // A task that is still HELD ends when its node is reachable again.
-    return reply.code(task.state === "HELD" ? 202 : 200).send(task);
+    return reply.code(task.state === "HELD" ? 202 : 200).send(withRevision(reply, task));
   });
-  serve(app, pauseTask, ({ params }) => control.pause(params.id));
-  serve(app, resumeTask, ({ params }) => control.resume(params.id));
+  serve(app, pauseTask, async (request, reply) =>
+    withRevision(reply, await control.pause(request.params.id, revisionsOf(request))),
+  );
+  serve(app, resumeTask, async (request, reply) =>
+    withRevision(reply, await control.resume(request.params.id, revisionsOf(request))),
+  );
   serve(app, retryTask, async (request, reply) => {
     const { params, query } = request;
-    const task = await control.retry(params.id, submitterOf(request), query.force ?? false);
+    const task = await control.retry(
+      params.id,
+      submitterOf(request),
+      query.force ?? false,
+      revisionsOf(request),
+    );
     return reply.code(201).header("location", `/task/${task.id}`).send(task);
   });
   const checkProgress = createBodyCheck(ProgressBody);

@@ -1,5 +1,7 @@
 import type { IncomingMessage } from "node:http";
 
+import { cancelContinue } from "./expect-continue.ts";
+
 /** The bytes of a rejected body to discard before the connection is closed. */
 const discardedBytesMax = 64 * 1024 * 1024;
 
@@ -8,6 +10,7 @@ const discardedBytesMax = 64 * 1024 * 1024;
  * connection, and the client might lose the error. Most clients stop sending when they see it.
  */
 export function discardRest(request: IncomingMessage): void {
+  cancelContinue(request);
   if (request.complete || request.destroyed) return;
   request.unpipe();
   let bytes = 0;
