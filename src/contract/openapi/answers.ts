@@ -84,12 +84,16 @@ function success(
 function contentOf(schema: JsonSchema, components: Components): Readonly<Record<string, Content>> {
   const isMixed = schema.anyOf?.some(({ contentMediaType }) => contentMediaType !== undefined);
   const parts = isMixed === true ? (schema.anyOf ?? []) : [schema];
-  return Object.fromEntries(
-    parts.map((part) => [
-      part.contentMediaType ?? "application/json",
-      { schema: components.refer(part), example: exampleOf(part) },
-    ]),
-  );
+  const entries = parts.map((part): [string, Content] => [
+    part.contentMediaType ?? "application/json",
+    { schema: components.refer(part), example: exampleOf(part) },
+  ]);
+  // openapi-python-client reads the first media type that it knows, and knows only this binary one.
+  const binary = entries.find(([, content]) => content.schema.format === "binary")?.[1];
+  return {
+    ...(binary === undefined ? {} : { "application/octet-stream": binary }),
+    ...Object.fromEntries(entries),
+  };
 }
 
 function refusal(status: number, codes: readonly ErrorCode[], components: Components): Answer {

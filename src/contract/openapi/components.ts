@@ -13,7 +13,7 @@ export function createComponents(): Components {
 
   function refer(schema: JsonSchema): JsonSchema {
     const { title } = schema;
-    const plain = mapSchemas(schema, refer);
+    const plain = mapSchemas(forGenerators(schema), refer);
     if (title === undefined) return plain;
     const known = (schemas[title] ??= plain);
     assert(
@@ -24,4 +24,14 @@ export function createComponents(): Components {
   }
 
   return { schemas, refer };
+}
+
+/** Rewrites a schema into an equivalent form that client generators understand. */
+function forGenerators(schema: JsonSchema): JsonSchema {
+  const { patternProperties = {}, ...rest } = schema;
+  // TypeBox writes a map as a pattern that matches every key.
+  const values = patternProperties["^.*$"];
+  if (values !== undefined) return { ...rest, additionalProperties: values };
+  const isBinary = schema.contentMediaType?.startsWith("text/") === false;
+  return isBinary ? { ...schema, format: "binary" } : schema;
 }

@@ -16,6 +16,7 @@ export interface JsonSchema {
   readonly additionalProperties?: boolean | JsonSchema;
   readonly items?: JsonSchema;
   readonly anyOf?: readonly JsonSchema[];
+  readonly allOf?: readonly JsonSchema[];
 }
 
 /** Returns a copy of `schema` with `change` applied to each direct subschema. */
@@ -23,7 +24,7 @@ export function mapSchemas(
   schema: JsonSchema,
   change: (inner: JsonSchema) => JsonSchema,
 ): JsonSchema {
-  const { properties, patternProperties, additionalProperties, items, anyOf } = schema;
+  const { properties, patternProperties, additionalProperties, items, anyOf, allOf } = schema;
   return {
     ...schema,
     ...(properties === undefined ? {} : { properties: mapValues(properties, change) }),
@@ -35,6 +36,7 @@ export function mapSchemas(
       : {}),
     ...(items === undefined ? {} : { items: change(items) }),
     ...(anyOf === undefined ? {} : { anyOf: anyOf.map(change) }),
+    ...(allOf === undefined ? {} : { allOf: allOf.map(change) }),
   };
 }
 

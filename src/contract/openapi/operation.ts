@@ -85,12 +85,23 @@ function parametersOf(
   }));
 }
 
+const bytesType = "application/octet-stream";
+
+/**
+ * Bytes in the notations of OpenAPI 3.0 and 3.1. openapi-python-client needs the first to generate
+ * a file, and openapi-typescript needs the second to accept a Blob.
+ */
+const rawBytes: JsonSchema = {
+  contentMediaType: bytesType,
+  anyOf: [{ type: "string", format: "binary" }, { contentMediaType: bytesType }],
+};
+
 function describeBody(
   { body, takesFiles, query }: Route,
   components: Components,
 ): Pick<Operation, "requestBody"> {
   if (body === undefined) return {};
-  const { anyOf, contentMediaType = "application/json" }: JsonSchema = body;
+  const { anyOf, description, contentMediaType = "application/json" }: JsonSchema = body;
   // A multipart body holds a single item, even if the JSON body may be an array.
   const one: JsonSchema = anyOf?.[0] ?? body;
   // The body is optional if the query can supply all of its required fields.
@@ -101,9 +112,12 @@ function describeBody(
     type: "object",
     required: ["data"],
     properties: { data: components.refer(one) },
+    // Restricts nothing. Without it, openapi-typescript demands that `data` is a file too.
+    patternProperties: { "^data$": {} },
     additionalProperties: {
       type: "string",
-      contentMediaType: "application/octet-stream",
+      format: "binary",
+      contentMediaType: bytesType,
       description: "A file. The part's name is its path in the task's directory.",
     },
   };
@@ -111,11 +125,29 @@ function describeBody(
     requestBody: {
       required,
       content: {
-        [contentMediaType]: { schema: components.refer(body), example },
+        [contentMediaType]: {
+          schema:
+            contentMediaType === bytesType
+              ? { ...rawBytes, description: description ?? "" }
+              : components.refer(takesFiles === true ? wrapArrays(body) : body),
+          example,
+        },
         ...(takesFiles === true
           ? { "multipart/form-data": { schema: form, example: { data: example } } }
           : {}),
       },
     },
+  };
+}
+
+/**
+ * openapi-python-client picks between a JSON and a multipart body with `isinstance`, which throws
+ * if the JSON may be a list. `allOf` accepts the same values, but generates a class.
+ */
+function wrapArrays(body: JsonSchema): JsonSchema {
+  if (body.anyOf === undefined) return body;
+  return {
+    ...body,
+    anyOf: body.anyOf.map((one) => (one.type === "array" ? { allOf: [one] } : one)),
   };
 }

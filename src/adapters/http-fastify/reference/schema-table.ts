@@ -49,6 +49,8 @@ export function typeText(schema: JsonSchema): Html {
     const name = $ref.slice($ref.lastIndexOf("/") + 1);
     return html`<a href="#${name}">${name}</a>`;
   }
+  if (schema.allOf?.[0] !== undefined) return typeText(schema.allOf[0]);
+  if (schema.contentMediaType === "application/octet-stream") return html`bytes`;
   if (schema.enum !== undefined) return html`${schema.enum.join(", ")}`;
   if (anyOf !== undefined) {
     return html`${anyOf.map((one, index) => html`${index === 0 ? "" : " or "}${typeText(one)}`)}`;
