@@ -114,10 +114,17 @@ export interface Client extends BlobRequests, NodeRequests, AccessRequests {
     path: string,
     attempt?: number,
   ): Promise<AsyncIterable<Uint8Array> | undefined>;
-  /** Streams ended tasks as JSON lines, with secrets unmasked. */
+  /** Streams tasks as JSON lines, with secrets unmasked. */
   exportTasks(options: ExportOptions): Promise<AsyncIterable<Uint8Array>>;
   /** Imports one line of an export with its tarballs. @throws TASK_GONE */
   importTask(line: string, archives: readonly UploadFile[]): Promise<ImportedTask>;
+  /** Downloads an upload that is listed in an unfinished task's export line. */
+  exportUpload(id: string, sha256: string): Promise<AsyncIterable<Uint8Array>>;
+  /**
+   * Imports an unfinished task's line, paused. Each upload's `destination` is its SHA-256.
+   * @throws TASK_GONE, or FILE_UNKNOWN with the `missing` hashes
+   */
+  importUnfinished(line: string, uploads: readonly UploadFile[]): Promise<ImportedTask>;
   /** Streams new events. `types` is a comma-separated list of names, or undefined for all. */
   events(types: string | undefined, signal: AbortSignal): AsyncGenerator<EventView>;
   taskTypes(): Promise<readonly TaskTypeView[]>;

@@ -1,3 +1,4 @@
+import { BlanketError } from "../core/errors.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
@@ -7,6 +8,8 @@ export interface ExportOptions {
   /** RFC 3339, or unix seconds. */
   readonly since?: string | undefined;
   readonly types?: readonly string[] | undefined;
+  /** Also export unfinished tasks, regardless of `since`. */
+  readonly all?: boolean | undefined;
 }
 
 /** `created` is false if the cluster already had the task. */
@@ -36,21 +39,49 @@ export function exportImportRequests(http: Http) {
       const path = taskListPath(query).replace("/task/", "/task/archived");
       return http.json<readonly TaskView[]>({ method: "GET", path }).catch(explainOldNode);
     },
-    exportTasks({ since, types }: ExportOptions) {
+    exportTasks({ since, types, all = false }: ExportOptions) {
       const query = new URLSearchParams({
         ...(since === undefined ? {} : { since }),
         ...(types === undefined ? {} : { types: types.join() }),
+        ...(all ? { all: "true" } : {}),
       });
-      return http.open({ method: "GET", path: `/task/export?${query.toString()}` });
+      return http
+        .open({ method: "GET", path: `/task/export?${query.toString()}` })
+        .catch(explainMissingAll);
     },
-    async importTask(line: string, archives: readonly UploadFile[]): Promise<ImportedTask> {
-      const post = { method: "POST", path: "/task/import", timeoutMs: 0 } as const;
-      const body =
-        archives.length === 0
-          ? { body: { kind: "text", text: line } as const }
-          : createMultipart(line, archives);
-      const { status, text } = await http.text({ ...post, ...body });
-      return { task: JSON.parse(text) as TaskView, created: status === 201 };
+    exportUpload(id: string, sha256: string) {
+      const path = `/task/${encodeURIComponent(id)}/uploads/${encodeURIComponent(sha256)}`;
+      // No timeout: the node is silent while it fetches the upload from a peer.
+      return http.open({ method: "GET", path, timeoutMs: 0 });
     },
+    importTask: (line: string, archives: readonly UploadFile[]) =>
+      postLine(http, "/task/import", line, archives),
+    importUnfinished: (line: string, uploads: readonly UploadFile[]) =>
+      postLine(http, "/task/import?all=true", line, uploads).catch(explainMissingAll),
   };
+}
+
+async function postLine(
+  http: Http,
+  path: string,
+  line: string,
+  files: readonly UploadFile[],
+): Promise<ImportedTask> {
+  const body =
+    files.length === 0
+      ? { body: { kind: "text", text: line } as const }
+      : createMultipart(line, files);
+  const { status, text } = await http.text({ method: "POST", path, timeoutMs: 0, ...body });
+  return { task: JSON.parse(text) as TaskView, created: status === 201 };
+}
+
+/** Version 0.1.0 rejects the parameter `all` as unknown. */
+function explainMissingAll(error: unknown): never {
+  const isOld =
+    error instanceof BlanketError &&
+    error.code === "QUERY_INVALID" &&
+    error.details["field"] === "all";
+  if (!isOld) throw error;
+  const sentence = "this node is too old to export or import unfinished tasks; upgrade it first.";
+  throw new BlanketError("FEATURE_UNSUPPORTED", sentence, {}, error);
 }

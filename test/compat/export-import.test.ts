@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
 import { tempDirectory } from "../support/temp-directory.ts";
-import { current, release, runCliJson, startNode, type Build } from "./support/builds.ts";
+import { current, release, runCli, runCliJson, startNode, type Build } from "./support/builds.ts";
 import { getText, sameTask, script, submitWithFiles } from "./support/requests.ts";
 
 async function start(build: Build) {
@@ -44,4 +44,31 @@ test.each([
   expect(await getText(target, `/results/${success.id}/in/data.txt`)).toBe("uploaded\n");
   expect(await getText(target, `/results/${success.id}/out/result.txt`)).toBe("uploaded\n");
   expect(await getText(target, `/task/${error.id}/log/raw`)).toBe("broken\n");
+});
+
+test("the release refuses unfinished tasks, as a CLI and as a node", async () => {
+  const [source, oldNode, newNode] = await Promise.all([current, release, current].map(start));
+  const ended = await source.submit(script("mkfifo pipe; echo kept > kept"));
+  await source.reaches(ended.id, "SUCCESS");
+  await source.submit(script("true", { tags: ["nobody"] }));
+  const directory = await tempDirectory();
+  const backup = join(directory, "backup");
+  await runCli(current, ["export", "--all", backup, "--url", source.url]);
+
+  for (const [cli, node, message] of [
+    [release, oldNode, /not an exported|no task|record/],
+    [release, newNode, /has not ended/],
+    [current, oldNode, /too old/],
+  ] as const) {
+    const { code, err } = await runCli(cli, ["import", backup, "--url", node.url]);
+    expect([code === 0, err]).toEqual([false, expect.stringMatching(message)]);
+    expect(JSON.parse(await getText(node, "/task/"))).toMatchObject([{ id: ended.id }]);
+    expect(await getText(node, `/results/${ended.id}/kept`)).toBe("kept\n");
+  }
+
+  const all = await runCli(current, ["export", "--all", "-", "--url", oldNode.url]);
+  expect(all.err).toContain("too old");
+  // This tarball has a list of omissions after its end.
+  const get = ["get", ended.id, join(directory, "files"), "--url", source.url];
+  expect(await runCliJson(release, get)).toMatchObject({ leftOut: 0 });
 });

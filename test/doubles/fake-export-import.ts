@@ -9,10 +9,12 @@ import { endedTask } from "../support/stored.ts";
 export function createFakeCarry(
   tasks: Map<string, TaskView>,
   keep: (name: string, bytes: Uint8Array) => void,
-): Pick<Control, "archived" | "export" | "import"> {
+): Pick<Control, "archived" | "export" | "import" | "exportUpload" | "importUnfinished"> {
   const ended = () => [...tasks.values()].filter(({ state }) => isFinal(state));
   return {
     archived: async () => ended(),
+    exportUpload: () => Promise.reject(new Error("the fake node has no uploads")),
+    importUnfinished: () => Promise.reject(new Error("the fake node imports only ended tasks")),
     async *export() {
       for (const task of ended()) {
         yield { ...task, record: endedTask(task.id as TaskId), nodes: {} };

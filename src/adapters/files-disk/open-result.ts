@@ -47,7 +47,7 @@ function denied(path: string, cause: unknown): BlanketError {
   return new BlanketError(
     "FILE_UNKNOWN",
     `the node's user has no permission to read ${shown}; change its owner or mode on the node.`,
-    { path: shown },
+    { path: shown, errno: "EACCES" },
     cause,
   );
 }

@@ -1,15 +1,18 @@
-import { open, rmdir } from "node:fs/promises";
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { mkdir, open, rmdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
 
 import { readLines } from "../../archive/read-lines.ts";
 import type { Client } from "../../client/client.ts";
 import type { ExportOptions } from "../../client/export-import.ts";
-import { archiveNameOf } from "../../contract/rest/exported-task.ts";
-import { BlanketError } from "../../core/errors.ts";
-import type { ExportedTask } from "../../core/task/exported-task.ts";
+import { archiveNameOf, isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
+import { assert, BlanketError } from "../../core/errors.ts";
+import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import { shortId } from "../present/short-id.ts";
+import { harmless } from "../present/width.ts";
 import { createProgress } from "../terminal/progress.ts";
+import { say } from "../terminal/terminal.ts";
 import { lossText, sayOmissions, watchOmissions } from "./omissions.ts";
 import { makeEmptyDirectory, saveFile } from "./save-archive.ts";
 import { reportTransferProgress } from "./transfer-progress.ts";
@@ -25,8 +28,9 @@ export interface Exported {
 }
 
 /**
- * Writes tasks.jsonl and one tarball per attempt into a new or empty directory. A task's line is
- * written after its tarballs, so an interrupted export can still be imported. The directory is
+ * Writes tasks.jsonl, one tarball per attempt of an ended task, and the uploads of unfinished tasks
+ * into a new or empty directory. A task's line is
+ * written after its files, so an interrupted export can still be imported. The directory is
  * checked before the request, because an unread response would keep the process alive.
  */
 export async function exportDirectory(
@@ -49,7 +53,9 @@ export async function exportDirectory(
   let reason: string | undefined;
   try {
     for await (const line of lines) {
-      const saved = await saveAttempts(client, JSON.parse(line) as ExportedTask, directory);
+      const task = JSON.parse(line) as ExportedTask;
+      const save = task.format === unfinishedFormat ? saveUploads : saveAttempts;
+      const saved = await save(client, task, directory);
       await list.appendFile(`${line}\n`);
       tasks += 1;
       archives += saved.archives;
@@ -65,15 +71,50 @@ export async function exportDirectory(
   return { tasks, archives, incomplete, ...(reason === undefined ? {} : { reason }) };
 }
 
-function countTasks(client: Client, { since, types }: ExportOptions): Promise<number> {
-  return client.countTasks({ states: taskStates.filter(isFinal), types, finishedAfter: since });
+async function countTasks(client: Client, options: ExportOptions): Promise<number> {
+  const { since, types, all = false } = options;
+  const states = taskStates.filter(isFinal);
+  const ended = await client.countTasks({ states, types, finishedAfter: since });
+  return all ? ended + (await countUnfinished(client, options)) : ended;
+}
+
+export function countUnfinished(client: Client, { types }: ExportOptions): Promise<number> {
+  return client.countTasks({ states: taskStates.filter((state) => !isFinal(state)), types });
+}
+
+/** `reason` is set if any of the task's files are missing. */
+interface Saved {
+  readonly archives: number;
+  readonly reason?: string;
+}
+
+async function saveUploads(
+  client: Client,
+  { id, record }: ExportedTask,
+  directory: string,
+): Promise<Saved> {
+  let reason: string | undefined;
+  for (const { path, sha256 } of record.decided.spec.files) {
+    assert(isSha256(sha256), `the upload ${path} of ${id} has an invalid hash`);
+    const place = join(directory, uploadPathOf(sha256));
+    if (existsSync(place)) continue;
+    await mkdir(dirname(place), { recursive: true });
+    try {
+      await saveFile(() => client.exportUpload(id, sha256), place);
+    } catch (error) {
+      if (!(error instanceof BlanketError)) throw error;
+      say(harmless(`${shortId(id)}: left out the upload ${path}: ${error.message}`));
+      reason ??= error.message;
+    }
+  }
+  return { archives: 0, ...(reason === undefined ? {} : { reason }) };
 }
 
 async function saveAttempts(
   client: Client,
   { id, attempt: newest, attempts }: ExportedTask,
   directory: string,
-): Promise<{ readonly archives: number; readonly reason?: string }> {
+): Promise<Saved> {
   let archives = 0;
   let reason: string | undefined;
   for (const { attempt } of attempts) {
@@ -89,8 +130,15 @@ async function saveAttempts(
     } catch (error) {
       if (!(error instanceof BlanketError)) throw error;
       // The task or its files were deleted after the listing. That is not an export failure.
-      if (error.code !== "FILE_UNKNOWN" && error.code !== "TASK_UNKNOWN") reason ??= error.message;
+      if (error.code === "TASK_UNKNOWN" || isDeleted(error)) continue;
+      say(harmless(`${shortId(id)}: left out ${name}: ${error.message}`));
+      reason ??= error.message;
     }
   }
   return { archives, ...(reason === undefined ? {} : { reason }) };
+}
+
+/** The same code is used for a directory that exists but is unreadable, which has an `errno`. */
+function isDeleted({ code, details }: BlanketError): boolean {
+  return code === "FILE_UNKNOWN" && details["errno"] === undefined;
 }

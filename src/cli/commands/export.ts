@@ -3,7 +3,7 @@ import { Command } from "@oclif/core/command";
 import type { StatusView } from "../../contract/routes/operations.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import { exportDirectory } from "../actions/export-directory.ts";
+import { countUnfinished, exportDirectory } from "../actions/export-directory.ts";
 import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
 import { connect } from "../connect/connect.ts";
@@ -13,9 +13,10 @@ import { readNames } from "../flags/read-flag.ts";
 import { resolveTimeFlag } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { countText } from "../present/count.ts";
-import { print } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 
 const exportFlags = {
+  all: { kind: "switch", summary: "Also export unfinished tasks and their uploads." },
   since: {
     kind: "text",
     value: "TIME",
@@ -33,13 +34,14 @@ const exportFlags = {
 } as const satisfies FlagTable;
 
 export class Export extends Command {
-  static override summary = "Export ended tasks and their files.";
+  static override summary = "Export tasks and their files.";
   static override description = [
-    "Writes the tasks to tasks.jsonl, one JSON object per line, and each task's files to ID.tar.gz. Earlier attempts go to ID@1.tar.gz, ID@2.tar.gz and so on. Exits with code 1 if some files cannot be downloaded or the node has damaged records. See docs/backup.md#export-and-import.",
+    "Writes the tasks to tasks.jsonl, one JSON object per line, and each task's files to ID.tar.gz. Earlier attempts go to ID@1.tar.gz, ID@2.tar.gz and so on. Unfinished tasks are counted on stderr, and exported only with --all. Exits with code 1 if some files cannot be downloaded or the node has damaged records. See docs/backup.md#export-and-import.",
     "An export contains unmasked environment variables, which may include secrets. You must run it on the node's machine or use an access token with the admin scope.",
   ].join("\n\n");
   static override examples = [
     "blanket export backup",
+    "blanket export --all everything",
     "blanket export --since 2026-11-24T00:00:00Z backup-monday",
     "blanket export - | jq .type",
   ];
@@ -56,15 +58,19 @@ export class Export extends Command {
     const { args, flags } = await this.parse(Export);
     const client = connect(flags);
     const types = flags.types === undefined ? undefined : readNames("--types", flags.types);
-    const options = { since: readSince(flags.since), types };
+    const options = { since: readSince(flags.since), types, all: flags.all };
+    // Counted first, so that a task that ends during the export is not missed by both.
+    const leftBehind = flags.all ? 0 : await countUnfinished(client, options);
     if (args.dir === "-") {
       for await (const chunk of await client.exportTasks(options)) await print(chunk);
+      sayLeftBehind(leftBehind);
       return refuseDamage(await client.status());
     }
     const exported = await exportDirectory(client, options, args.dir);
     const { archives, incomplete, reason } = exported;
     const sentence = `exported ${taskCount(exported.tasks)} and ${countText(archives)} ${archives === 1 ? "tarball" : "tarballs"} to ${args.dir}\n`;
-    await print(flags.json ? asJson(exported) : sentence);
+    await print(flags.json ? asJson({ ...exported, leftBehind }) : sentence);
+    sayLeftBehind(leftBehind);
     if (incomplete === 0) return refuseDamage(await client.status());
     throw new BlanketError(
       "DOWNLOAD_FAILED",
@@ -87,4 +93,10 @@ function refuseDamage({ store }: StatusView): void {
     "the node has damaged records, so the export may be missing tasks; export from another node, and keep your older exports.",
     { damaged: store.damaged },
   );
+}
+
+function sayLeftBehind(count: number): void {
+  if (count === 0) return;
+  const tasks = count === 1 ? "task stays" : "tasks stay";
+  say(`${countText(count)} unfinished ${tasks} behind; use --all to export unfinished tasks too`);
 }

@@ -5,9 +5,10 @@ import { Command } from "@oclif/core/command";
 
 import { readLines, readLinesOf } from "../../archive/read-lines.ts";
 import type { Client } from "../../client/client.ts";
-import { archiveNameOf, keptArchiveOf } from "../../contract/rest/exported-task.ts";
-import { BlanketError } from "../../core/errors.ts";
-import type { ExportedTask } from "../../core/task/exported-task.ts";
+import type { ImportedTask } from "../../client/export-import.ts";
+import { archiveNameOf, keptArchiveOf, uploadPathOf } from "../../contract/rest/exported-task.ts";
+import { BlanketError, type ErrorCode } from "../../core/errors.ts";
+import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
 import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
 import { reportTransferProgress } from "../actions/transfer-progress.ts";
@@ -16,13 +17,16 @@ import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { countText } from "../present/count.ts";
+import { shortId } from "../present/short-id.ts";
+import { harmless } from "../present/width.ts";
 import { createProgress } from "../terminal/progress.ts";
-import { print } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 
 export class Import extends Command {
-  static override summary = "Import ended tasks from an export.";
+  static override summary = "Import tasks from an export.";
   static override description =
-    "Accepts an export from any cluster, or a node's archive/ directory. The files are stored on the node that you connect to. Tasks that already exist are left unchanged.";
+    "Accepts an export from any cluster, or a node's archive/ directory. The files are stored on the node that you connect to. Tasks that already exist are left unchanged. Unfinished tasks from `blanket export --all` arrive paused. A task whose files cannot be imported whole is refused and named on stderr.";
   static override examples = ["blanket import backup", "blanket import - < backup/tasks.jsonl"];
   static override args = {
     dir: wordArgument({
@@ -36,18 +40,25 @@ export class Import extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Import);
     const { dir } = args;
-    const counts = { imported: 0, known: 0, removed: 0 };
+    const counts = { imported: 0, known: 0, removed: 0, paused: 0, refused: 0 };
+    let refusal: BlanketError | undefined;
     const progress = createProgress();
     const total = progress.isShown && dir !== "-" ? await countLines(dir) : undefined;
     const client = connect(flags);
     let tasks = 0;
     for await (const line of dir === "-" ? readLines(process.stdin) : linesIn(dir)) {
-      counts[await importLine(client, line, dir)] += 1;
+      const outcome = await importLine(client, line, dir);
+      if (typeof outcome !== "string") refusal ??= outcome;
+      counts[typeof outcome === "string" ? outcome : "refused"] += 1;
+      if (outcome === "paused") counts.imported += 1;
       tasks += 1;
       reportTransferProgress(progress, tasks, total);
     }
     progress.end();
     await print(flags.json ? asJson(counts) : `${summaryOf(counts)}\n`);
+    if (refusal === undefined) return;
+    const sentence = `${taskCount(counts.refused)} could not be imported; fix the causes above and import again.`;
+    throw new BlanketError(refusal.code, sentence, { refused: counts.refused }, refusal);
   }
 }
 
@@ -72,22 +83,73 @@ async function countLines(dir: string): Promise<number> {
   return count;
 }
 
-type Counts = Readonly<Record<"imported" | "known" | "removed", number>>;
+/** `imported` includes `paused`. */
+type Counts = Readonly<Record<"imported" | "paused" | "known" | "removed" | "refused", number>>;
 
-async function importLine(client: Client, line: string, dir: string): Promise<keyof Counts> {
+/** Errors that concern only one task, so the import continues with the next. */
+const refusals: ReadonlySet<ErrorCode> = new Set([
+  "UPLOAD_INVALID",
+  "UPLOAD_TOO_LARGE",
+  "FILE_UNKNOWN",
+  "KEY_REUSED",
+  "FEATURE_UNSUPPORTED",
+]);
+
+async function importLine(
+  client: Client,
+  line: string,
+  dir: string,
+): Promise<keyof Counts | BlanketError> {
+  const task = readTask(line);
   try {
-    const { created } = await client.importTask(line, dir === "-" ? [] : archivesOf(line, dir));
+    if (task.format === unfinishedFormat) {
+      const { task: copy, created } = await importUnfinished(client, line, task, dir);
+      if (created) warnIfStarted(task, copy.id);
+      return created ? "paused" : "known";
+    }
+    const { created } = await client.importTask(line, dir === "-" ? [] : archivesOf(task, dir));
     return created ? "imported" : "known";
   } catch (error) {
-    if (error instanceof BlanketError && error.code === "TASK_GONE") return "removed";
-    throw error;
+    if (!(error instanceof BlanketError)) throw error;
+    if (error.code === "TASK_GONE") return "removed";
+    if (!refusals.has(error.code)) throw error;
+    say(harmless(`${task.id} was refused: ${error.message}`));
+    return error;
   }
 }
 
+/** Sends only the uploads that the node lacks, because many tasks may share a large one. */
+async function importUnfinished(
+  client: Client,
+  line: string,
+  task: ExportedTask,
+  dir: string,
+): Promise<ImportedTask> {
+  try {
+    return await client.importUnfinished(line, []);
+  } catch (error) {
+    const missing = error instanceof BlanketError ? error.details["missing"] : undefined;
+    if (dir === "-" || !Array.isArray(missing)) throw error;
+    const uploads = [...new Set(task.record.decided.spec.files.map(({ sha256 }) => sha256))]
+      .filter((sha256) => missing.includes(sha256))
+      .map((sha256) => ({ path: join(dir, uploadPathOf(sha256)), destination: sha256 }));
+    return client.importUnfinished(line, uploads);
+  }
+}
+
+function warnIfStarted({ id, record }: ExportedTask, copyId: string): void {
+  const { value } = record.decided;
+  if ((value.phase === "MOVED" ? value.carry : value).phase !== "CLAIMED") return;
+  say(
+    `${shortId(id)} was running when it was exported, and is paused here as ${shortId(copyId)}; resuming it runs the command again, so check the original first`,
+  );
+}
+
 /** Earlier attempts go first, because the node creates their directories in this order. */
-function archivesOf(line: string, dir: string) {
-  const task = readTask(line);
-  return task.attempts.flatMap(({ attempt }) => {
+function archivesOf(task: ExportedTask, dir: string) {
+  // The node explains what is wrong with a line that is not a task.
+  const attempts: ExportedTask["attempts"] = Array.isArray(task.attempts) ? task.attempts : [];
+  return attempts.flatMap(({ attempt }) => {
     const destination = archiveNameOf(task.id, attempt === task.attempt ? undefined : attempt);
     const paths = [keptArchiveOf(task, attempt), destination].map((name) => join(dir, name));
     const path = paths.find((one) => existsSync(one));
@@ -97,7 +159,7 @@ function archivesOf(line: string, dir: string) {
 
 function readTask(line: string): ExportedTask {
   try {
-    return JSON.parse(line) as ExportedTask;
+    return { ...(JSON.parse(line) as ExportedTask) };
   } catch (cause) {
     const sentence =
       "the input contains a line that is not JSON; pass the output of `blanket export`.";
@@ -105,9 +167,9 @@ function readTask(line: string): ExportedTask {
   }
 }
 
-function summaryOf({ imported, known, removed }: Counts): string {
+function summaryOf({ imported, paused, known, removed }: Counts): string {
   return [
-    `${taskCount(imported)} imported`,
+    `${taskCount(imported)} imported${paused === 0 ? "" : ` (${countText(paused)} paused)`}`,
     ...(known === 0 ? [] : [`${taskCount(known)} already present`]),
     ...(removed === 0
       ? []

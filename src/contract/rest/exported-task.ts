@@ -1,26 +1,61 @@
 import { Compile } from "typebox/compile";
 
 import { BlanketError } from "../../core/errors.ts";
+import { hasNul } from "../../core/file-name.ts";
 import { isTaskId } from "../../core/ids.ts";
-import type { ImportedTaskBody, ExportedTask } from "../../core/task/exported-task.ts";
+import {
+  unfinishedFormat,
+  type ImportedTaskBody,
+  type ExportedTask,
+} from "../../core/task/exported-task.ts";
+import type { FileReference } from "../../core/task/spec.ts";
 import { taskRecord } from "../records/task-schemas.ts";
 import { ImportBody } from "../routes/export-import.ts";
 
 const shape = Compile(ImportBody);
 const recordShape = Compile(taskRecord);
 
-/** Parses the body of `POST /task/import`. @throws FIELD_INVALID */
-export function parseImportedTaskBody(body: unknown): ImportedTaskBody {
+/** Parses the body of `POST /task/import`. `isAll` admits an unfinished task. @throws FIELD_INVALID */
+export function parseImportedTaskBody(body: unknown, isAll = false): ImportedTaskBody {
   if (shape.Check(body) && recordShape.Check(body.record)) {
-    const { record, nodes } = body;
-    const isEnded = record.decided.value.phase === "CLOSED" && !record.removed;
-    if (isEnded && isTaskId(record.id) && record.decided.spec.type !== "") return { record, nodes };
+    const { record, nodes, format = 1 } = body;
+    const { value, spec } = record.decided;
+    const isValid = !record.removed && isTaskId(record.id) && spec.type !== "";
+    if (isValid && value.phase === "CLOSED" && format === 1) return { record, nodes };
+    if (
+      isValid &&
+      value.phase !== "CLOSED" &&
+      format === unfinishedFormat &&
+      spec.files.every(isSafe)
+    ) {
+      if (isAll) return { record, nodes };
+      throw invalid(
+        `task ${record.id} has not ended; use a newer \`blanket import\`, or add all=true to import it paused.`,
+      );
+    }
   }
-  throw new BlanketError(
-    "FIELD_INVALID",
-    "the body is not an exported, ended task; send one unmodified line of `GET /task/export`.",
-    { field: "record" },
+  throw invalid(
+    "the body is not an exported task that this version can read; send one unmodified line of `GET /task/export`.",
   );
+}
+
+/** The task may run later, and both fields then become parts of paths. */
+function isSafe({ path, sha256 }: FileReference): boolean {
+  const isInside = !path.startsWith("/") && !path.split("/").includes("..") && !hasNul(path);
+  return isInside && isSha256(sha256);
+}
+
+export function isSha256(text: string): boolean {
+  return /^[0-9a-f]{64}$/.test(text);
+}
+
+function invalid(sentence: string): BlanketError {
+  return new BlanketError("FIELD_INVALID", sentence, { field: "record" });
+}
+
+/** The path of an upload in an export. Tasks with the same content share it. */
+export function uploadPathOf(sha256: string): string {
+  return `uploads/${sha256}`;
 }
 
 const archiveName = /^([0-9a-f-]{36})(?:@(\d{1,7}))?\.tar\.gz$/;

@@ -2,7 +2,15 @@ import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import type { Route } from "./route.ts";
-import { CommaList, exampleId, plainBody, TimeText } from "./shared.ts";
+import {
+  CommaList,
+  exampleId,
+  IdParams,
+  partAnswer,
+  plainBody,
+  RangeHeader,
+  TimeText,
+} from "./shared.ts";
 import { Task } from "./task.ts";
 import { TaskQuery } from "./tasks.ts";
 
@@ -17,7 +25,7 @@ const types = Type.Optional({
 export const exportTasks = {
   method: "GET",
   path: "/task/export",
-  summary: "Export ended tasks as JSON Lines, including their secrets.",
+  summary: "Export tasks as JSON Lines, including their secrets.",
   query: Type.Object(
     {
       since: Type.Optional({
@@ -25,6 +33,9 @@ export const exportTasks = {
         description: "Only tasks that ended at or after this time.",
       }),
       types,
+      all: Type.Optional(
+        Type.Boolean({ description: "Also export unfinished tasks, regardless of `since`." }),
+      ),
     },
     { additionalProperties: false },
   ),
@@ -35,6 +46,23 @@ export const exportTasks = {
     ),
   },
   errors: ["CALLER_FOREIGN"],
+} as const satisfies Route;
+
+export const exportUpload = {
+  method: "GET",
+  path: "/task/:id/uploads/:sha256",
+  scope: "read",
+  summary: "Download one of a task's uploads as it is stored, for an export.",
+  params: Type.Object({
+    ...IdParams.properties,
+    sha256: Type.String({
+      description: "A hash from `record.decided.spec.files` in the task's export line.",
+      examples: ["e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"],
+    }),
+  }),
+  headers: RangeHeader,
+  answers: { 200: plainBody("*/*", "The stored bytes."), 206: partAnswer },
+  errors: ["FILE_UNKNOWN", "RANGE_OUTSIDE", "NODE_AWAY", "PEER_UNREACHABLE"],
 } as const satisfies Route;
 
 export const listArchived = {
@@ -123,6 +151,7 @@ const exampleRecord = {
 /** One line of an export: the body of `POST /task/import`, or its multipart `data` part. */
 export const ImportBody = Type.Object(
   {
+    format: Type.Optional(Type.Integer({ description: "2 for an unfinished task. Default: 1." })),
     record: Type.Unknown({ description: "The task record, exactly as exported." }),
     nodes: Type.Record(Type.String(), Type.String(), {
       description: "Maps the id of each node that ran the task to its name.",
@@ -138,10 +167,27 @@ export const ImportBody = Type.Object(
 export const importTask = {
   method: "POST",
   path: "/task/import",
-  summary: "Import an exported task, optionally with one tar.gz part per attempt.",
+  summary: "Import an exported task, optionally with its results or uploads.",
+  query: Type.Object(
+    {
+      all: Type.Optional(
+        Type.Boolean({ description: "Also accept an unfinished task, which is created paused." }),
+      ),
+    },
+    { additionalProperties: false },
+  ),
   body: ImportBody,
   takesFiles: true,
   answers: { 201: Task, 200: Task },
   answerHeaders: { Location: "The task's path." },
-  errors: ["UPLOAD_INVALID", "TASK_GONE"],
+  errors: [
+    "UPLOAD_INVALID",
+    "TASK_GONE",
+    "FILE_UNKNOWN",
+    "KEY_REUSED",
+    "FEATURE_UNSUPPORTED",
+    "TASK_UNDECIDED",
+    "QUEUE_FULL",
+    "SPEC_TOO_LARGE",
+  ],
 } as const satisfies Route;

@@ -15,7 +15,7 @@ import {
 /** A change to a register. Attempts (`n`) count from 1, and times are unix milliseconds. */
 export type Command =
   /** Turns EMPTY into OPEN. Used only in the key space, whose registers have no Create request. */
-  | { readonly kind: "create"; readonly specHash: string }
+  | { readonly kind: "create"; readonly specHash: string; readonly isPaused?: boolean }
   /**
    * Names the revision, so that an outdated spec never runs. If given, `n` must be the number of
    * the new attempt.
@@ -82,7 +82,7 @@ type AttemptCommand = Extract<Command, { kind: "release" | "finish" | "retry" | 
 export function apply(value: Value | undefined, command: Command): Value | undefined {
   if (command.kind === "read") return value;
   if (value === undefined) {
-    return command.kind === "create" ? initialValue(command.specHash) : undefined;
+    return command.kind === "create" ? initialValue(command.specHash, command.isPaused) : undefined;
   }
   if (command.kind === "cancel" && !acceptsRevision(command.revisions, value.rev)) return undefined;
   switch (value.phase) {

@@ -97,9 +97,9 @@ export interface MovedValue extends ValueBase {
   readonly carry: OpenValue | ClaimedValue;
 }
 
-/** The initial value of a task's register. It depends only on the spec. */
-export function initialValue(contentHash: string): OpenValue {
-  return { phase: "OPEN", paused: false, seq: 0, n: 0, rev: 0, specHash: contentHash, ops: [] };
+/** The initial value of a task's register. Only an imported task starts paused. */
+export function initialValue(contentHash: string, paused = false): OpenValue {
+  return { phase: "OPEN", paused, seq: 0, n: 0, rev: 0, specHash: contentHash, ops: [] };
 }
 
 /** A spec with its hash, as sent along with a register value. */

@@ -1,7 +1,7 @@
 import type { TaskRecord } from "./record.ts";
 import type { TaskView } from "./task-view.ts";
 
-/** Everything that another cluster needs to import a finished task, except its files. */
+/** Everything that another cluster needs to import a task, except its files. */
 export interface ImportedTaskBody {
   /** Includes the unmasked environment, so it may contain secrets. */
   readonly record: TaskRecord;
@@ -10,4 +10,8 @@ export interface ImportedTaskBody {
 }
 
 /** One line of an export: the task's REST view plus the fields that an import reads. */
-export type ExportedTask = TaskView & ImportedTaskBody;
+export type ExportedTask = TaskView &
+  ImportedTaskBody & { readonly format?: typeof unfinishedFormat };
+
+/** The `format` of an unfinished task's line. An ended task's line has none, which means 1. */
+export const unfinishedFormat = 2;

@@ -38,7 +38,10 @@ export interface LabelFilter {
 }
 
 /** Selects the finished tasks to export. An absent field matches every task. */
-export type ExportFilter = Pick<TaskFilter, "finishedAfter" | "types">;
+export interface ExportFilter extends Pick<TaskFilter, "finishedAfter" | "types"> {
+  /** Adds the unfinished tasks of these types, regardless of `finishedAfter`. */
+  readonly isAll?: boolean;
+}
 
 /** The sort key of every task list: creation time, then id. */
 export interface TaskPosition {

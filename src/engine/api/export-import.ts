@@ -1,6 +1,8 @@
+import { BlanketError } from "../../core/errors.ts";
 import type { ExportControl } from "../../ports/control/export-import.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
+import { openBlob } from "../files/open-upload.ts";
 import type { Members } from "../membership/members.ts";
 import { archivedTasks } from "../query/archived-tasks.ts";
 import { exportTasks } from "../query/export-tasks.ts";
@@ -10,6 +12,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
 import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
 import { importTask } from "../tasks/import-task.ts";
+import { importUnfinished } from "../tasks/import-unfinished.ts";
 
 interface ExportApiDeps {
   readonly ports: EnginePorts;
@@ -34,6 +37,19 @@ export function createExportApi(deps: ExportApiDeps): ExportControl {
     async import(task, archives) {
       assertReady(deps);
       const { record, created } = await importTask(deps, task, archives);
+      return { task: presenter.show(record), created, warnings: [] };
+    },
+    async exportUpload(idOrPrefix, sha256) {
+      const record = await deps.lookup.record(idOrPrefix);
+      const upload = record.decided.spec.files.find((file) => file.sha256 === sha256);
+      if (upload !== undefined) return openBlob(deps, record, upload);
+      const { id } = record;
+      const sentence = `${id} has no upload with that SHA-256; the task may have been edited, so export it again.`;
+      throw new BlanketError("FILE_UNKNOWN", sentence, { id });
+    },
+    async importUnfinished(task, uploads) {
+      assertReady(deps);
+      const { record, created } = await importUnfinished(deps, task.record, uploads);
       return { task: presenter.show(record), created, warnings: [] };
     },
   };

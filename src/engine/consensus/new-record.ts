@@ -20,6 +20,7 @@ export interface NewTask {
   /** The node that may claim the task with the fast ballot, if any. */
   readonly fast: NodeId | undefined;
   readonly retryOf?: TaskId;
+  readonly isPaused?: boolean;
 }
 
 /** A task as its origin creates it, before any other voter knows of it. */
@@ -44,7 +45,7 @@ export function newRecord(
   context: AcceptorContext,
 ): NewRecord {
   const { id, seq, createdAt, spec, voters, fast, retryOf } = task;
-  const init = initialValue(specHash(deps.hash, spec));
+  const init = initialValue(specHash(deps.hash, spec), task.isPaused);
   const claimed = isClaimed ? apply(init, { kind: "claim", by: deps.self, rev: 0 }) : undefined;
   const fresh: TaskRecord = {
     id,

@@ -52,6 +52,17 @@ async function openIn(
   return { sizeBytes, read: () => files.readBlob(sha256) };
 }
 
+/** Opens an upload as it is stored, so a part of a tree is a tar file. @throws NODE_AWAY */
+export async function openBlob(
+  deps: OpenUploadDeps,
+  record: TaskRecord,
+  upload: FileReference,
+): Promise<Extract<ResultNode, { kind: "file" }>> {
+  await fetchUploads(deps, record, [upload]);
+  const read = (start = 0) => skipBytes(deps.ports.files.readBlob(upload.sha256), start);
+  return { kind: "file", sizeBytes: upload.sizeBytes, modifiedAt: record.createdAt, read };
+}
+
 /** Ensures that these uploads are on this node. @throws NODE_AWAY */
 export async function fetchUploads(
   deps: OpenUploadDeps,

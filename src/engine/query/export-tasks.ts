@@ -1,4 +1,4 @@
-import type { ExportedTask } from "../../core/task/exported-task.ts";
+import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
 import type { ExportFilter } from "../../core/task/filter.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
@@ -18,7 +18,11 @@ interface ExportTasksDeps {
 /** Records per store read. */
 const chunkTasks = 100;
 
-/** Yields finished tasks, oldest first. Records are read in chunks, so this is not a snapshot. */
+/**
+ * Yields finished tasks, oldest first, and then unfinished ones if asked. An older importer therefore
+ * takes all that it can before it refuses a line. Records are read later than the list of tasks is
+ * made, so this is not a snapshot.
+ */
 export async function* exportTasks(
   deps: ExportTasksDeps,
   filter: ExportFilter,
@@ -28,15 +32,33 @@ export async function* exportTasks(
     .filter(isFinal)
     .flatMap((state) => replica.rows.bucket(state).filter((row) => matchesFilter(row, filter)))
     .toSorted((a, b) => a.createdAt - b.createdAt);
+  const unfinished = (filter.isAll === true ? (["open", "claimed"] as const) : [])
+    .flatMap((bucket) => replica.rows.bucket(bucket))
+    .filter(({ type }) => filter.types?.includes(type) ?? true)
+    .toSorted((a, b) => a.createdAt - b.createdAt);
   for (let next = 0; next < rows.length; next += chunkTasks) {
     const ids = rows.slice(next, next + chunkTasks).map(({ id }) => id);
     for (const record of await ports.store.getMany("task", ids)) {
       if (record !== undefined && !record.removed) yield exportedTask(deps, record);
     }
   }
+  for (const { id } of unfinished) {
+    const record = replica.live(id)?.published ?? (await replica.fetch(id));
+    if (record !== undefined && !record.removed) yield exportedUnfinished(deps, record);
+  }
 }
 
-/** A finished task with everything that another cluster needs to import it, except its files. */
+function exportedUnfinished(deps: ExportTasksDeps, record: TaskRecord): ExportedTask {
+  const { decided } = record;
+  if (decided.value.phase === "CLOSED") return exportedTask(deps, record);
+  if (!record.forced) return { format: unfinishedFormat, ...exportedTask(deps, record) };
+  // An operator gave the task up, so it must come back as LOST and not as a task to resume.
+  const { seq, n, rev, specHash, ops } = decided.value;
+  const value = { phase: "CLOSED", why: "lost", seq: seq + 1, n, rev, specHash, ops } as const;
+  return exportedTask(deps, { ...record, decided: { ...decided, value } });
+}
+
+/** A task with everything that another cluster needs to import it, except its files. */
 export function exportedTask(
   { members, presenter }: ExportTasksDeps,
   record: TaskRecord,

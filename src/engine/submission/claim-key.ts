@@ -105,6 +105,7 @@ function ballot(
   const { members, ports, options, session, decisions } = deps;
   const { id, decided } = draft;
   const { specHash } = decided.value;
+  const isPaused = decided.value.phase === "OPEN" && decided.value.paused;
 
   let winner: Promise<TaskRecord | undefined> | undefined;
   /**
@@ -139,7 +140,7 @@ function ballot(
       voters,
       self: options.nodeId,
       boot: session.boot,
-      command: { kind: "create", specHash },
+      command: { kind: "create", specHash, isPaused },
       roundSeen: round - 1,
       fastAllowed: false,
       contents: [{ hash: specHash, spec: decided.spec }],

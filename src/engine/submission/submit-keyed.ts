@@ -1,6 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { Checkpoint, TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
@@ -47,6 +47,12 @@ export interface KeyedSubmitter {
    * @throws KEY_REUSED if the earlier submission was different
    */
   submit(id: TaskId, keyed: KeyedSubmission): Promise<KeyedTask>;
+  /**
+   * Creates the key's task already paused, or returns the existing one, whatever its spec. It is
+   * never stored as pending, because an older version would then create it unpaused.
+   * @throws TASK_UNDECIDED
+   */
+  submitPaused(id: TaskId, spec: TaskSpec, checkpoint?: Checkpoint): Promise<KeyedTask>;
   /** Tries a pending submission again with the current voters; it may stay pending. */
   settlePending(pending: TaskRecord): Promise<void>;
   /** Runs `work` while no submission can create a task with this id. */
@@ -58,6 +64,8 @@ export function createKeyedSubmitter(deps: KeyedSubmitterDeps): KeyedSubmitter {
   const locks = createKeyedQueue<TaskId>();
   return {
     submit: (id, keyed) => locks.run(id, () => decideKey(deps, id, keyed)),
+    submitPaused: (id, spec, checkpoint) =>
+      locks.run(id, () => decidePaused(deps, id, spec, checkpoint)),
     settlePending: (pending) => locks.run(pending.id, () => settle(deps, pending)),
     withKeyLock: locks.run,
     reset: locks.clear,
@@ -99,6 +107,26 @@ async function decideKey(
   return { record: draft, created: true };
 }
 
+async function decidePaused(
+  deps: KeyedSubmitterDeps,
+  id: TaskId,
+  given: TaskSpec,
+  checkpoint: Checkpoint | undefined,
+): Promise<KeyedTask> {
+  const { replica, ports } = deps;
+  await replica.live(id)?.committed;
+  const existing = await replica.fetch(id);
+  if (existing !== undefined) return { record: existing, created: false };
+  assertReady(deps);
+  const spec = { ...given, nonce: hexOf(ports.random.bytes(8)) };
+  const keyVoters = deps.keySpace.voters();
+  if (keyVoters === undefined) throw keyUndecided(spec, votersUnknown);
+  const draft = draftFor(deps, keyVoters, id, spec, true);
+  const claim = await deps.claimKey(keyVoters, { ...draft, ...(checkpoint && { checkpoint }) });
+  if (claim.kind === "held") throw keyUndecided(spec, claim.reason);
+  return { record: claim.record, created: claim.record.decided.spec.nonce === spec.nonce };
+}
+
 const votersUnknown = "this node does not know the key's voters yet";
 
 function draftFor(
@@ -106,6 +134,7 @@ function draftFor(
   { voters }: KeyVoters,
   id: TaskId,
   spec: TaskSpec,
+  isPaused = false,
 ): TaskRecord {
   const { ports, options, session, votes } = deps;
   session.seq += 1;
@@ -113,7 +142,7 @@ function draftFor(
   const createdAt = ports.clock.now();
   return newRecord(
     { hash: ports.hash, self: options.nodeId, boot: session.boot },
-    { id, seq, createdAt, spec, voters, fast: undefined },
+    { id, seq, createdAt, spec, voters, fast: undefined, isPaused },
     false,
     votes.contextFor(id),
   ).record;

@@ -108,7 +108,11 @@ function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
   return [...unrunnable, `nodes have different versions of the task type ${spec.type} (${names})`];
 }
 
-function assertQueueNotFull({ replica, options }: SubmitterDeps): void {
+/** @throws QUEUE_FULL */
+export function assertQueueNotFull({
+  replica,
+  options,
+}: Pick<SubmitterDeps, "replica" | "options">): void {
   const { openTasksMax } = limits;
   if (replica.liveCount() < openTasksMax) return;
   throw new BlanketError(

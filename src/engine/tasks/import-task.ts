@@ -10,7 +10,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
 import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
 
-interface ImportTaskDeps {
+export interface ImportTaskDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
@@ -55,7 +55,8 @@ export function importTask(
   });
 }
 
-async function knownRecord(
+/** @throws TASK_GONE */
+export async function knownRecord(
   deps: ImportTaskDeps,
   { id, origin, boot, seq }: TaskRecord,
 ): Promise<TaskRecord | undefined> {
@@ -67,8 +68,15 @@ async function knownRecord(
       { id },
     );
   }
+  return findRecord(deps, id);
+}
+
+export async function findRecord(
+  { lookup }: ImportTaskDeps,
+  id: TaskId,
+): Promise<TaskRecord | undefined> {
   try {
-    return await deps.lookup.record(id);
+    return await lookup.record(id);
   } catch (error) {
     if (error instanceof BlanketError && error.code === "TASK_UNKNOWN") return undefined;
     throw error;

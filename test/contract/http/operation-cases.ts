@@ -98,6 +98,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/task/export?since=yesterday", "QUERY_INVALID"],
     boundary: ["/task/export?since=2999-01-01T00:00:00Z", 200],
   },
+  "GET /task/{id}/uploads/{sha256}": {
+    right: [`/task/WAITING/uploads/${frogs}`, 200],
+    wrong: [`/task/WAITING/uploads/${"0".repeat(64)}`, "FILE_UNKNOWN"],
+    boundary: ["/task/WAITING/uploads/..%2fnode.key", "FILE_UNKNOWN"],
+  },
   "POST /task/import": {
     right: ["/task/import", 201, exported],
     wrong: ["/task/import", "FIELD_INVALID", { ...exported, record: {} }],

@@ -5,6 +5,7 @@
  *
  * @module-tag smoke
  */
+import { execFileSync } from "node:child_process";
 import {
   copyFileSync,
   mkdirSync,
@@ -64,7 +65,11 @@ test("ended tasks come to another cluster as they were, once", async () => {
   for (const id of [failed, retried]) await old.blanket("wait", id);
 
   const backup = join(await tempDirectory(), "backup");
-  expect(await old.output("export", backup)).toMatch(/^exported 2 tasks and \d tarballs to /);
+  expect(await old.blanket("export", backup)).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/^exported 2 tasks and \d tarballs to /),
+    err: expect.stringMatching(/^1 unfinished task stays behind/),
+  });
   expect(readdirSync(backup)).toContain(`${failed}.tar.gz`);
   expect(await young.output("import", backup)).toBe("2 tasks imported\n");
   expect(await young.output("import", backup)).toBe("0 tasks imported, 2 tasks already present\n");
@@ -141,4 +146,69 @@ test("what a node has kept of tasks that left is listed, and comes into another 
   expect(await old.blanket("ls", "nodes", "--archived")).toMatchObject({ code: 2 });
   expect(await young.output("import", archive)).toBe("1 task imported\n");
   expect(await young.output("logs", id)).toBe("kept\n");
+});
+
+test("export counts unfinished tasks, and with --all they arrive paused, once", async () => {
+  const directory = await tempDirectory();
+  mkdirSync(join(directory, "data"));
+  writeFileSync(join(directory, "data/input"), "frogs\n");
+  const command = ["-e", "DEFAULT_COMMAND=cat data/input", "-f", join(directory, "data")];
+  const waiting = await old.submitted("bash_task", "--in", "1h", ...command);
+  const running = await old.sleeping();
+  await nodes[0]?.reaches(running, "RUNNING");
+  const since = ["--since", "2999-01-01T00:00:00Z"];
+  expect(await old.blanket("export", ...since, "-")).toMatchObject({
+    code: 0,
+    out: "",
+    err: expect.stringMatching(/^2 unfinished tasks stay behind.*--all/),
+  });
+
+  const backup = join(directory, "backup");
+  await old.output("export", "--all", ...since, backup);
+  expect(await old.output("import", backup)).toBe("0 tasks imported, 2 tasks already present\n");
+  const upload = join(backup, "uploads", readdirSync(join(backup, "uploads"))[0] ?? "");
+  const content = readFileSync(upload);
+  writeFileSync(upload, "toads\n");
+  const first = await young.blanket("import", backup);
+  expect(first.out).toBe("1 task imported (1 paused)\n");
+  expect(first.err).toMatch(new RegExp(`${waiting} was refused: .*damaged`));
+  expect(first.err).toContain(`${running.slice(0, 8)} was running`);
+  expect(first.code).not.toBe(0);
+  writeFileSync(upload, content);
+  expect(await young.output("import", backup)).toBe(
+    "1 task imported (1 paused), 1 task already present\n",
+  );
+
+  const paused = JSON.parse(await young.output("ps", "-s", "PAUSED", "--json")) as TaskView[];
+  expect(paused.map(({ key }) => key)).toEqual(
+    expect.arrayContaining([`import:${waiting}`, `import:${running}`]),
+  );
+  const copy = paused.find(({ key }) => key === `import:${waiting}`)?.id ?? "";
+  await nodes[1]?.request("PATCH", `/task/${copy}`, { notBefore: null });
+  await young.output("resume", copy);
+  await nodes[1]?.reaches(copy, "SUCCESS");
+  expect(await young.output("logs", copy)).toBe("frogs\n");
+  await old.output("cancel", waiting, running);
+});
+
+test("a tarball from GNU tar is imported whole, or refused by name", async () => {
+  const since = new Date().toISOString();
+  const id = await old.submitted("bash_task", "-e", "DEFAULT_COMMAND=true");
+  await nodes[0]?.reaches(id, "SUCCESS");
+  const cwd = await tempDirectory();
+  const backup = join(cwd, "backup");
+  await old.output("export", "--since", since, backup);
+  const repack = (script: string) =>
+    execFileSync("sh", ["-ec", `${script}; tar -Sczf backup/${id}.tar.gz --sort=name -C files .`], {
+      cwd,
+    });
+  // The node refuses the pipe while the rest of the tarball is still being sent.
+  repack("mkdir files; mkfifo files/a-pipe; head -c 8000000 /dev/urandom > files/large");
+  const refused = await young.blanket("import", backup);
+  expect(refused.err).toMatch(new RegExp(`${id} was refused: .*a-pipe: it is a named pipe`));
+  expect(refused.code).not.toBe(0);
+  repack("rm files/*; truncate -s 1M files/a; echo end >> files/a; ln files/a files/b");
+  expect(await young.output("import", backup)).toBe("1 task imported\n");
+  const linked = await nodes[1]?.request("GET", `/results/${id}/b`);
+  expect((await linked?.text()) === `${"\0".repeat(2 ** 20)}end\n`).toBe(true);
 });

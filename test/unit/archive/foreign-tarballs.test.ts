@@ -61,7 +61,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 const packers = [
   ["tar --format=gnu --sparse", "long"],
   ["tar --format=oldgnu --sparse", "long"],
-  ["tar --format=gnu --listed-incremental=/dev/null", "long"],
+  ["tar --format=gnu --incremental", "long"],
   ["tar --format=pax --sparse --sparse-version=0.0", "long"],
   ["tar --format=pax --sparse --sparse-version=0.1", "long"],
   ["tar --format=pax --sparse --sparse-version=1.0 --pax-option=comment=global", "long"],

@@ -4,11 +4,21 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { attemptOfArchive, parseImportedTaskBody } from "../../../contract/rest/exported-task.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
-import { exportTasks, importTask, listArchived } from "../../../contract/routes/export-import.ts";
+import {
+  exportTasks,
+  exportUpload,
+  importTask,
+  listArchived,
+} from "../../../contract/routes/export-import.ts";
 import type { ImportedTaskBody, ExportedTask } from "../../../core/task/exported-task.ts";
-import type { PackedAttempt, ExportControl } from "../../../ports/control/export-import.ts";
+import type {
+  PackedAttempt,
+  ExportControl,
+  ImportedUpload,
+} from "../../../ports/control/export-import.ts";
 import { readJsonBody } from "../body.ts";
 import { refuseAnybody } from "../callers.ts";
+import { sendFile } from "../file-answer.ts";
 import { refuseStopping } from "../hooks.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { dataFirst, type UploadPart } from "../upload.ts";
@@ -21,14 +31,20 @@ export function serveExportImport(
 ): void {
   serve(app, exportTasks, (request, reply) => {
     refuseAnybody(request);
-    const { since, types } = request.query;
+    const { since, types, all = false } = request.query;
     const { filter } = parseTaskQuery({
       ...(since === undefined ? {} : { finishedAfter: since }),
       ...(types === undefined ? {} : { types }),
     });
     reply.header("cache-control", "no-store").type("application/jsonl; charset=utf-8");
-    return reply.send(Readable.from(lines(control.export(filter)), { objectMode: false }));
+    return reply.send(
+      Readable.from(lines(control.export({ ...filter, isAll: all })), { objectMode: false }),
+    );
   });
+
+  serve(app, exportUpload, async ({ params: { id, sha256 } }, reply) =>
+    sendFile(reply, { node: await control.exportUpload(id, sha256), path: `${sha256}.bin` }),
+  );
 
   serve(app, listArchived, async ({ query }, reply) => {
     const { filter, page } = parseTaskQuery(query);
@@ -44,8 +60,12 @@ export function serveExportImport(
   });
 
   serve(app, importTask, async (request, reply) => {
-    const { task, archives } = await readTask(request);
-    const { task: taken, created } = await control.import(task, archives);
+    const { data, files } = await readParts(request);
+    const task = parseImportedTaskBody(data, request.query.all);
+    const { task: taken, created } =
+      task.record.decided.value.phase === "CLOSED"
+        ? await control.import(task, attempts(task, files))
+        : await control.importUnfinished(task, uploads(files));
     reply.header("location", `/task/${taken.id}`).code(created ? 201 : 200);
     return taken;
   });
@@ -55,16 +75,9 @@ async function* lines(tasks: AsyncIterable<ExportedTask>): AsyncGenerator<string
   for await (const task of tasks) yield `${JSON.stringify(task)}\n`;
 }
 
-async function readTask(request: FastifyRequest): Promise<{
-  readonly task: ImportedTaskBody;
-  readonly archives: AsyncIterable<PackedAttempt>;
-}> {
-  if (!request.isMultipart()) {
-    return { task: parseImportedTaskBody(readJsonBody(request, example)), archives: none() };
-  }
-  const { data, files } = await dataFirst(request);
-  const task = parseImportedTaskBody(data);
-  return { task, archives: attempts(task, files) };
+async function readParts(request: FastifyRequest): ReturnType<typeof dataFirst> {
+  if (request.isMultipart()) return dataFirst(request);
+  return { data: readJsonBody(request, example), files: none() };
 }
 
 async function* attempts(
@@ -74,4 +87,8 @@ async function* attempts(
   for await (const { name, bytes } of files) yield { attempt: attemptOfArchive(task, name), bytes };
 }
 
-async function* none(): AsyncGenerator<PackedAttempt> {}
+async function* uploads(files: AsyncIterable<UploadPart>): AsyncGenerator<ImportedUpload> {
+  for await (const { name, bytes } of files) yield { sha256: name, bytes };
+}
+
+async function* none(): AsyncGenerator<UploadPart> {}

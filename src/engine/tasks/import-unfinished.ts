@@ -1,0 +1,87 @@
+import { BlanketError } from "../../core/errors.ts";
+import { isTaskId, taskIdOf, type TaskId } from "../../core/ids.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import type { ImportedUpload } from "../../ports/control/export-import.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
+import type { Members } from "../membership/members.ts";
+import { assertSpecSize } from "../submission/submission-spec.ts";
+import { assertQueueNotFull } from "../submission/submit.ts";
+import { findRecord, knownRecord, type ImportResult, type ImportTaskDeps } from "./import-task.ts";
+
+interface ImportUnfinishedDeps extends ImportTaskDeps {
+  readonly members: Members;
+}
+
+/** A task without an idempotency key gets this prefix and its old id as its key. */
+const keyPrefix = "import:";
+
+/**
+ * Creates a paused copy of a task that had not ended when it was exported. Only its spec and
+ * checkpoint are kept: its voters and attempts belong to the other cluster. The copy always has an
+ * idempotency key, so concurrent and repeated imports create one task.
+ * @throws TASK_GONE, KEY_REUSED, FILE_UNKNOWN, UPLOAD_INVALID, FEATURE_UNSUPPORTED, TASK_UNDECIDED
+ */
+export async function importUnfinished(
+  deps: ImportUnfinishedDeps,
+  record: TaskRecord,
+  uploads: AsyncIterable<ImportedUpload>,
+): Promise<ImportResult> {
+  const key = record.decided.spec.key ?? keyPrefix + record.id;
+  const spec = { ...record.decided.spec, key };
+  const id = taskIdOf(deps.ports.hash, { kind: "key", namespace: "", key });
+  const known =
+    (await knownRecord(deps, record)) ??
+    (await knownRecord(deps, { ...record, id })) ??
+    (await originalOf(deps, key));
+  if (known !== undefined) return { record: requireSame(id, spec, known), created: false };
+  assertQueueNotFull(deps);
+  assertClusterSupports(deps, spec);
+  assertSpecSize(spec);
+  await storeUploads(deps, spec, uploads);
+  // Attempts are numbered from 1 again, and a checkpoint from any of them must supersede this one.
+  const checkpoint = record.checkpoint && { ...record.checkpoint, attempt: 0 };
+  const result = await deps.keyedSubmitter.submitPaused(id, spec, checkpoint);
+  return { record: requireSame(id, spec, result.record), created: result.created };
+}
+
+/** Finds the original when a copy is imported back into the cluster that it came from. */
+async function originalOf(deps: ImportTaskDeps, key: string): Promise<TaskRecord | undefined> {
+  const id = key.slice(keyPrefix.length);
+  return key.startsWith(keyPrefix) && isTaskId(id) ? findRecord(deps, id) : undefined;
+}
+
+/** This cluster may have used the same key for a different task. */
+function requireSame(id: TaskId, { key, givenHash }: TaskSpec, known: TaskRecord): TaskRecord {
+  if (known.id !== id || known.decided.spec.givenHash === givenHash) return known;
+  throw new BlanketError(
+    "KEY_REUSED",
+    `the key ${key ?? ""} belongs to a different task here, ${id}; remove that task, or import into another cluster.`,
+    { id, key },
+  );
+}
+
+async function storeUploads(
+  { ports: { files } }: ImportTaskDeps,
+  spec: TaskSpec,
+  uploads: AsyncIterable<ImportedUpload>,
+): Promise<void> {
+  const wanted = new Map(spec.files.map((file) => [file.sha256, file]));
+  for await (const { sha256, bytes } of uploads) {
+    const file = wanted.get(sha256);
+    const stored = file && (await files.storeBlob(bytes, file.sizeBytes));
+    if (stored?.sha256 === sha256) continue;
+    throw new BlanketError(
+      "UPLOAD_INVALID",
+      `the upload ${JSON.stringify(sha256.slice(0, 80))} is damaged or does not belong to the task; name each part after the SHA-256 of its content.`,
+    );
+  }
+  const missing = [];
+  for (const file of wanted.values()) if (!(await files.hasBlob(file.sha256))) missing.push(file);
+  if (missing.length === 0) return;
+  throw new BlanketError(
+    "FILE_UNKNOWN",
+    `the task's uploads are missing, starting with ${JSON.stringify(missing[0]?.path)}; import the whole directory that \`blanket export --all\` wrote.`,
+    { missing: missing.map(({ sha256 }) => sha256) },
+  );
+}
