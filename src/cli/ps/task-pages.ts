@@ -1,5 +1,4 @@
 import type { TaskQuery } from "../../client/task-query.ts";
-import { formatTaskCursor } from "../../contract/rest/task-cursor.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 
@@ -24,7 +23,8 @@ export async function* pagesOf(
     yield page;
     const last = page.at(-1);
     if (last === undefined || page.length < limit) return;
-    cursor = formatTaskCursor(last);
+    // The same as `formatTaskCursor`, whose time parser would slow down the start of `ps`.
+    cursor = `${Date.parse(last.createdAt)}-${last.id}`;
   }
 }
 

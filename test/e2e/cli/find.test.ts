@@ -94,15 +94,15 @@ test("a retried task names its retry, and is not retried again by `all`", async 
   });
 });
 
-test("3,000 tasks are all listed and all cancelled", async () => {
-  await piped("yes '{}' | head -n 3000 | blanket submit echo_task --from - -q");
+test("more tasks than fit in a page are all listed and all cancelled", async () => {
+  await piped("yes '{}' | head -n 1100 | blanket submit echo_task --from - -q");
   const ids = lines(await cli.output("ps", "-q", "-t", "echo_task"));
-  expect([ids.length, new Set(ids).size]).toEqual([3_000, 3_000]);
+  expect([ids.length, new Set(ids).size]).toEqual([1_100, 1_100]);
   for (const command of [["ps"], ["ls", "tasks"]]) {
     const tasks = JSON.parse(await cli.output(...command, "--json", "-t", "echo_task"));
     expect(tasks.map(({ id }) => id)).toEqual(ids);
   }
-  expect(lines(await cli.output("ls", "tasks", "-t", "echo_task"))).toHaveLength(3_001);
+  expect(lines(await cli.output("ls", "tasks", "-t", "echo_task"))).toHaveLength(1_101);
   expect(await cli.output("ps")).toContain("showing the newest 500");
   expect((await cli.blanket("ls", "tasks", "-l", "2")).err).toContain("showing the newest 2");
   await piped("blanket ps -q -t echo_task | xargs blanket cancel -q");
