@@ -88,7 +88,7 @@ async function entryAt(
     omit({ path, reason: `it is ${specialKind(found)}`, isLoss: false });
     return undefined;
   }
-  if (isHoleMark(root, path)) return undefined;
+  if (isHoleMark(path)) return undefined;
   const given = await asOwner(root, join(root, path), linkTarget);
   const target = innerLinkTarget(root, path, given);
   if (target !== undefined) return { kind: "link", path, target };

@@ -1,15 +1,16 @@
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
+import { logName } from "../../core/log/live.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { DirectoryPlan, Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import { createBlobs } from "./blobs.ts";
 import { diskFault } from "./fault.ts";
 import { createKeptTasks } from "./kept-tasks.ts";
+import { openWithLiveFiles } from "./live-results.ts";
 import { readHole, trimLogs } from "./log-holes.ts";
-import { appendPart, logPath, readPart, readProgressLine, sizeOf } from "./logs.ts";
-import { openResult } from "./open-result.ts";
+import { appendPart, logPlaces, logSize, readPart, readProgressLine } from "./logs.ts";
 import { createOrderNotes } from "./order-notes.ts";
 import { createPacking } from "./packing.ts";
 import { placeFiles, placeResult } from "./place-files.ts";
@@ -63,14 +64,13 @@ export function createDiskFiles(
     remove: directories.remove,
     ids: directories.ids,
     usedBytes: directories.usedBytes,
-    open: async (id, path, attempt) => openResult(directories.pathOf(id, attempt), path),
+    open: async (id, path, attempt) => openWithLiveFiles(directories.pathOf(id, attempt), path),
     ...packing,
     ...createKeptTasks(clock, join(dataDirectory, "archive"), packing.pack),
-    logSize: async (id, stream, attempt) =>
-      sizeOf(logPath(directories.pathOf(id, attempt), stream)),
+    logSize: async (id, stream, attempt) => logSize(directories.pathOf(id, attempt), stream),
     async readLog(id, stream, offset, bytesMax, attempt) {
       const directory = directories.pathOf(id, attempt);
-      const bytes = await readPart(logPath(directory, stream), offset, bytesMax);
+      const bytes = await readPart(logPlaces(directory, stream), offset, bytesMax);
       // Check for a hole after the read, because it may have been punched during the read.
       const hole = readHole(directory, stream);
       if (hole === undefined || offset >= hole.to) return bytes;
@@ -84,7 +84,7 @@ export function createDiskFiles(
     },
     noteLogOrder: (id) => noteOrder(directories.pathOf(id)),
     appendLog: async (id, stream, bytes, attempt) =>
-      appendPart(logPath(directories.pathOf(id, attempt), stream), bytes),
+      appendPart(`${directories.pathOf(id, attempt)}/${logName(stream)}`, bytes),
     placeResult: async (id, { path, sha256 }, attempt) =>
       placeResult(directories.pathOf(id, attempt), path, blobs.pathOf(sha256)),
     readProgress: (id, lastMark) => readProgressLine(directories.pathOf(id), lastMark),

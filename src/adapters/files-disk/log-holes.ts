@@ -1,22 +1,21 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { constants, lstatSync, readlinkSync } from "node:fs";
-import { open, rename, rm, symlink } from "node:fs/promises";
+import { closeSync, constants, readlinkSync } from "node:fs";
+import { rename, rm, symlink } from "node:fs/promises";
 
 import { holeFor, leftBytes, type LogHole } from "../../core/log/hole.ts";
+import { logName, logStreams } from "../../core/log/live.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { diskFault } from "./fault.ts";
-import { logPath, sizeOf } from "./logs.ts";
-
-const logStreams = ["stdout", "stderr"] as const;
+import { exists, holeMarkName, moveNotesIn, notePath, placesOf } from "./live-files.ts";
+import { logPlaces, logSize, openFirst } from "./logs.ts";
 
 /**
- * The byte range of a log's hole is stored as the target of a symbolic link next to the log. A link
- * is created atomically and moves with the directory. A task that tampers with it only damages its
- * own log.
+ * The byte range of a log's hole is stored as the target of a symbolic link next to the log, because
+ * a link is created atomically.
  */
 function markPath(directory: string, stream: LogStream): string {
-  return `${directory}/blanket.${stream}.hole`;
+  return notePath(directory, holeMarkName(stream));
 }
 
 export function readHole(directory: string, stream: LogStream): LogHole | undefined {
@@ -26,7 +25,7 @@ export function readHole(directory: string, stream: LogStream): LogHole | undefi
 
 /** Returns the hole if `path`, relative to the task's directory, is a log that has one. */
 export function holeAt(directory: string, path: string): LogHole | undefined {
-  const stream = logStreams.find((one) => logPath(directory, one) === `${directory}/${path}`);
+  const stream = logStreams.find((one) => logName(one) === path);
   return stream === undefined ? undefined : readHole(directory, stream);
 }
 
@@ -34,20 +33,20 @@ export function hasHole(directory: string): boolean {
   return logStreams.some((stream) => readHole(directory, stream) !== undefined);
 }
 
-export function isHoleMark(directory: string, path: string): boolean {
-  return logStreams.some((stream) => markPath(directory, stream) === `${directory}/${path}`);
+export function isHoleMark(path: string): boolean {
+  return logStreams.some((stream) => holeMarkName(stream) === path);
 }
 
 /** A hole that ends past the end of the log means that the task has truncated the log. */
 function isStale(directory: string, stream: LogStream, { to }: LogHole): boolean {
-  return to > sizeOf(logPath(directory, stream));
+  return to > logSize(directory, stream);
 }
 
 function readMark(directory: string, stream: LogStream): LogHole | undefined {
   try {
-    const path = markPath(directory, stream);
     // Most logs have no hole, and an lstat is cheaper than an exception.
-    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return undefined;
+    const path = placesOf(directory, holeMarkName(stream)).find(exists);
+    if (path === undefined) return undefined;
     const text = readlinkSync(path);
     const [, from, to] = /^(\d{1,15})-(\d{1,15})$/.exec(text) ?? [];
     return Number(from) < Number(to) ? { from: Number(from), to: Number(to) } : undefined;
@@ -63,9 +62,10 @@ function readMark(directory: string, stream: LogStream): LogHole | undefined {
  * @throws STORE_UNAVAILABLE if the file system cannot punch holes
  */
 export async function trimLogs(directory: string, bytesMax: number): Promise<void> {
+  moveNotesIn(directory);
   for (const stream of logStreams) await dropStaleMark(directory, stream);
   const [out, err] = logStreams.map((stream) =>
-    leftBytes(sizeOf(logPath(directory, stream)), readHole(directory, stream)),
+    leftBytes(logSize(directory, stream), readHole(directory, stream)),
   );
   if ((out ?? 0) + (err ?? 0) <= bytesMax) return;
   await trimLog(directory, "stdout", Math.max(bytesMax / 2, bytesMax - (err ?? 0)));
@@ -79,19 +79,18 @@ async function dropStaleMark(directory: string, stream: LogStream): Promise<void
 }
 
 async function trimLog(directory: string, stream: LogStream, bytesMax: number): Promise<void> {
-  const path = logPath(directory, stream);
   const before = readHole(directory, stream);
-  const hole = holeFor(sizeOf(path), before, bytesMax);
+  const hole = holeFor(logSize(directory, stream), before, bytesMax);
   if (hole === undefined) return;
+  const path = markPath(directory, stream);
+  const places = logPlaces(directory, stream);
   try {
     // Write the marker first, so a reader that sees zeros also sees the hole.
-    await mark(markPath(directory, stream), hole);
-    await free(path, { from: before?.to ?? hole.from, to: hole.to });
+    await mark(path, hole);
+    await free(places, { from: before?.to ?? hole.from, to: hole.to });
   } catch (error) {
-    await (before === undefined
-      ? rm(markPath(directory, stream), { force: true })
-      : mark(markPath(directory, stream), before));
-    throw diskFault(error, path);
+    await (before === undefined ? rm(path, { force: true }) : mark(path, before));
+    throw diskFault(error, places[1]);
   }
 }
 
@@ -105,16 +104,17 @@ async function mark(path: string, { from, to }: LogHole): Promise<void> {
  * Node has no fallocate binding, and this is rare enough to run the program instead. It receives
  * the open file, not the path, because a task can replace its log with a link at any time.
  */
-async function free(path: string, { from, to }: LogHole): Promise<void> {
-  const handle = await open(path, constants.O_RDWR | constants.O_NOFOLLOW);
+async function free(places: readonly string[], { from, to }: LogHole): Promise<void> {
+  const log = openFirst(places, constants.O_RDWR | constants.O_NOFOLLOW);
+  if (log === undefined) throw new Error("the log cannot be opened");
   try {
     const range = ["--offset", String(from), "--length", String(to - from)];
     const child = spawn("fallocate", ["--punch-hole", ...range, "/dev/stdin"], {
-      stdio: [handle.fd, "ignore", "ignore"],
+      stdio: [log.fd, "ignore", "ignore"],
     });
     const [code] = (await once(child, "exit")) as [number | null];
     if (code !== 0) throw new Error(`fallocate exited with code ${code}`);
   } finally {
-    await handle.close();
+    closeSync(log.fd);
   }
 }

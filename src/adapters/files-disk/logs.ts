@@ -11,9 +11,11 @@ import { open } from "node:fs/promises";
 import { promisify } from "node:util";
 
 import { limits } from "../../core/limits.ts";
+import { logName } from "../../core/log/live.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { ProgressLine } from "../../ports/files.ts";
 import { diskFault, isAbsence } from "./fault.ts";
+import { placesOf } from "./live-files.ts";
 
 const read = promisify(readCallback);
 
@@ -26,19 +28,21 @@ const none = new Uint8Array();
 /** The last line of a progress file with its number, and some room. */
 const progressBytesMax = limits.progressNoteBytesMax * 4 + 64;
 
-export function logPath(directory: string, stream: LogStream): string {
-  return `${directory}/blanket.${stream}.log`;
+/** The paths at which a log may be, in the order in which to try them. */
+export function logPlaces(directory: string, stream: LogStream): readonly [string, string] {
+  return placesOf(directory, logName(stream));
 }
 
 /**
- * Size of a file, 0 where there is none. Synchronous: followers ask for it ten times a second, and
- * the call costs some 3 µs against 40 through the pool.
+ * The size of a log, or 0 if there is none. Synchronous, because followers ask often and the call
+ * takes about 3 µs, against 40 through the thread pool.
  */
-export function sizeOf(path: string): number {
-  return fileAt(path)?.size ?? 0;
+export function logSize(directory: string, stream: LogStream): number {
+  const [live, ended] = logPlaces(directory, stream);
+  return (fileAt(live) ?? fileAt(ended))?.size ?? 0;
 }
 
-function fileAt(path: string): Stats | undefined {
+export function fileAt(path: string): Stats | undefined {
   try {
     const found = lstatSync(path, { throwIfNoEntry: false });
     return found?.isFile() === true ? found : undefined;
@@ -49,19 +53,22 @@ function fileAt(path: string): Stats | undefined {
 }
 
 /**
- * Up to `bytesMax` bytes from `offset`. The data comes through the pool, because a cold file may
- * take long and because a reader of a long log must let others have their turn.
+ * Reads up to `bytesMax` bytes from `offset` of the first of `places` that exists, and nothing if
+ * that is not the given `inode`. It uses the thread pool, because a cold file may be slow.
  */
 export async function readPart(
-  path: string,
+  places: readonly string[],
   offset: number,
   bytesMax: number,
+  inode?: number,
 ): Promise<Uint8Array> {
-  const fd = openFile(path);
-  if (fd === undefined) return none;
+  const opened = openFirst(places);
+  if (opened === undefined) return none;
+  const { fd, path } = opened;
   try {
     const there = fstatSync(fd);
-    const length = there.isFile() ? Math.min(bytesMax, there.size - offset) : 0;
+    const isWanted = there.isFile() && there.ino === (inode ?? there.ino);
+    const length = isWanted ? Math.min(bytesMax, there.size - offset) : 0;
     if (length <= 0) return none;
     const buffer = new Uint8Array(length);
     const { bytesRead } = await read(fd, buffer, 0, length, offset);
@@ -73,13 +80,19 @@ export async function readPart(
   }
 }
 
-function openFile(path: string): number | undefined {
-  try {
-    return openSync(path, openFlags);
-  } catch (error) {
-    if (isAbsence(error)) return undefined;
-    throw diskFault(error, path);
+export function openFirst(
+  places: readonly string[],
+  flags = openFlags,
+): { readonly fd: number; readonly path: string } | undefined {
+  for (const path of places) {
+    try {
+      // An lstat is cheaper than an exception.
+      if (fileAt(path) !== undefined) return { fd: openSync(path, flags), path };
+    } catch (error) {
+      if (!isAbsence(error)) throw diskFault(error, path);
+    }
   }
+  return undefined;
 }
 
 export async function appendPart(path: string, bytes: Uint8Array): Promise<void> {
@@ -106,7 +119,7 @@ export async function readProgressLine(
   const mark = `${found.ino} ${found.mtimeMs} ${found.size}`;
   if (mark === lastMark) return undefined;
   const from = Math.max(0, found.size - progressBytesMax);
-  const lines = new TextDecoder().decode(await readPart(path, from, progressBytesMax)).trim();
+  const lines = new TextDecoder().decode(await readPart([path], from, progressBytesMax)).trim();
   const text = lines.split("\n").at(-1)?.trim() ?? "";
   return text === "" ? undefined : { text, mark };
 }

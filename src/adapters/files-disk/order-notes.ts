@@ -20,7 +20,8 @@ import {
 } from "../../core/log/order.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
-import { logPath, sizeOf } from "./logs.ts";
+import { moveNotesIn, notePath } from "./live-files.ts";
+import { logSize } from "./logs.ts";
 
 interface Watched {
   readonly directory: string;
@@ -47,9 +48,9 @@ export function createOrderNotes(clock: Clock, log: Log): (directory: string) =>
   const all = new Set<Watched>();
   let isPlanned = false;
 
-  function tryLook(watched: Watched): void {
+  function tryLook(watched: Watched, act = look): void {
     try {
-      look(watched);
+      act(watched);
     } catch (error) {
       log.debug("failed to record the order of stdout and stderr", {
         directory: watched.directory,
@@ -72,22 +73,26 @@ export function createOrderNotes(clock: Clock, log: Log): (directory: string) =>
     all.add(watched);
     if (!isPlanned) plan();
     return () => {
-      if (all.delete(watched) && watched.isStderrLast) tryLook(watched);
+      if (all.delete(watched)) tryLook(watched, finish);
     };
   };
 }
 
+function finish(watched: Watched): void {
+  if (watched.isStderrLast) look(watched);
+  moveNotesIn(watched.directory);
+}
+
 function look(watched: Watched): void {
   const { directory, seen, isStderrLast } = watched;
-  const stderr = sizeOf(logPath(directory, "stderr"));
+  const stderr = logSize(directory, "stderr");
   if (stderr === 0 && seen.stderr === 0) return;
-  const now = { stdout: sizeOf(logPath(directory, "stdout")), stderr };
+  const now = { stdout: logSize(directory, "stdout"), stderr };
   const isDue = isStderrLast && now.stdout > seen.stdout;
   watched.seen = now;
   watched.isStderrLast = stderr !== seen.stderr || (isStderrLast && !isDue);
-  const path = `${directory}/${logOrderName}`;
-  if (hasShrunk(seen, now)) rmSync(path, { force: true });
-  else if (isDue) note(path, seen);
+  if (hasShrunk(seen, now)) rmSync(notePath(directory, logOrderName), { force: true });
+  else if (isDue) note(notePath(directory, logOrderName), seen);
 }
 
 /** Synchronous, so the last entry is written before the end is reported or the directory moved. */

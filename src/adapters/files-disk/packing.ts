@@ -7,6 +7,8 @@ import type { Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import { archiveEntries } from "./archive-entries.ts";
 import { diskFault, isAbsence } from "./fault.ts";
+import { hasLiveLog } from "./live-files.ts";
+import { withLiveEntries } from "./live-results.ts";
 import { tarBytesOf } from "./tar-bytes.ts";
 import type { TaskDirectories } from "./task-directories.ts";
 
@@ -18,10 +20,10 @@ export function createPacking(
   return {
     async pack(id, attempt) {
       const path = directories.pathOf(id, attempt);
-      if (!(await isDirectory(path))) return undefined;
+      if (!hasLiveLog(path) && !(await isDirectory(path))) return undefined;
       const { packArchive } = await import("../../archive/pack.ts");
       const omitted = createOmissionList();
-      return packArchive(archiveEntries(path, omitted.add), () =>
+      return packArchive(withLiveEntries(path, archiveEntries(path, omitted.add)), () =>
         logged(log, id, omitted.result()),
       );
     },

@@ -2,7 +2,10 @@ import { join, relative } from "node:path";
 
 import { blockBytes, padding } from "../../archive/tar-header.ts";
 import { leftBytes } from "../../core/log/hole.ts";
-import { holeAt } from "./log-holes.ts";
+import { logStreams } from "../../core/log/live.ts";
+import { hasLiveLog } from "./live-files.ts";
+import { holeAt, readHole } from "./log-holes.ts";
+import { logSize } from "./logs.ts";
 import { lstatBelow, namesBelow } from "./owner-access.ts";
 
 /**
@@ -11,7 +14,7 @@ import { lstatBelow, namesBelow } from "./owner-access.ts";
  */
 export async function tarBytesOf(root: string, isLate: () => boolean): Promise<number | undefined> {
   const directories = [root];
-  let bytes = 2 * blockBytes;
+  let bytes = 2 * blockBytes + liveLogBytes(root);
   for (const directory of directories) {
     for await (const name of namesBelow(root, directory)) {
       if (isLate()) return undefined;
@@ -26,4 +29,10 @@ export async function tarBytesOf(root: string, isLate: () => boolean): Promise<n
     }
   }
   return bytes;
+}
+
+function liveLogBytes(root: string): number {
+  if (!hasLiveLog(root)) return 0;
+  const sizes = logStreams.map((each) => leftBytes(logSize(root, each), readHole(root, each)));
+  return sizes.reduce((sum, size) => sum + blockBytes + size + padding(size).length, 0);
 }

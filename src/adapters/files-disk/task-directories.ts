@@ -13,9 +13,11 @@ import { promisify } from "node:util";
 
 import { assert, BlanketError } from "../../core/errors.ts";
 import { isTaskId, type TaskId } from "../../core/ids.ts";
+import { ownerOfLiveFile } from "../../core/log/live.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import { diskFault, errnoOf } from "./fault.ts";
-import { logPath } from "./logs.ts";
+import { liveFilesOf, removeLiveFiles, renameLiveFiles } from "./live-files.ts";
+import { logPlaces } from "./logs.ts";
 import { removeOrMove, removeTree } from "./remove-tree.ts";
 import { usedBelow } from "./used-below.ts";
 
@@ -91,13 +93,15 @@ export function createTaskDirectories(dataDirectory: string): TaskDirectories {
       }
     },
     async remake(id) {
+      await removeLiveFiles(presentPath(id));
       await removeTree(presentPath(id));
       await makeNew(presentPath(id));
     },
     ids: () => taskIdsIn(results),
     async usedBytes(id) {
       let bytes = 0;
-      for (const path of pathsOf(id)) bytes += await usedBelow(path);
+      const paths = pathsOf(id);
+      for (const path of [...paths.flatMap(liveFilesOf), ...paths]) bytes += await usedBelow(path);
       return bytes;
     },
     async remove(id) {
@@ -113,6 +117,7 @@ export function createTaskDirectories(dataDirectory: string): TaskDirectories {
 async function removeEach(paths: readonly string[]): Promise<readonly string[]> {
   const left: string[] = [];
   for (const path of paths) {
+    await removeLiveFiles(path);
     const aside = await removeOrMove(path);
     if (aside !== undefined) left.push(aside);
   }
@@ -127,9 +132,13 @@ function notDeleted(paths: readonly string[]): BlanketError {
 /** The directory of an attempt that never ran is deleted instead. */
 async function putAside(path: string, aside: string, isUnstarted: boolean): Promise<void> {
   // The node may have crashed before it stored the start, but the log file exists by then.
-  const hasRun = !isUnstarted || existsSync(logPath(path, "stdout"));
-  if (!hasRun) await removeTree(path);
-  else if (existsSync(path)) renameSync(path, aside);
+  const hasRun = !isUnstarted || logPlaces(path, "stdout").some((log) => existsSync(log));
+  if (!hasRun) {
+    await removeLiveFiles(path);
+    return removeTree(path);
+  }
+  renameLiveFiles(path, aside);
+  if (existsSync(path)) renameSync(path, aside);
 }
 
 async function taskIdsIn(results: string): Promise<readonly TaskId[]> {
@@ -137,7 +146,9 @@ async function taskIdsIn(results: string): Promise<readonly TaskId[]> {
     if (errnoOf(error) === "ENOENT") return [];
     throw diskFault(error, results);
   });
-  return names.filter((name) => isTaskId(name));
+  // A running task may have removed its directory.
+  const owners = new Set(names.map((name) => ownerOfLiveFile(name) ?? name));
+  return [...owners].filter((name) => isTaskId(name));
 }
 
 /** Asynchronous because even `mkdir` can block behind another thread's fsync. */

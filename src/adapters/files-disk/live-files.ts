@@ -1,0 +1,80 @@
+import { lstatSync, renameSync } from "node:fs";
+import { rm } from "node:fs/promises";
+
+import { livePath, logName, logStreams } from "../../core/log/live.ts";
+import { logOrderName } from "../../core/log/order.ts";
+import type { LogStream } from "../../core/task/results.ts";
+import { diskFault, isAbsence } from "./fault.ts";
+
+/**
+ * While an attempt runs, its logs and the notes about them are outside its directory (see
+ * `livePath`). The keeper moves the logs in when the attempt ends, and the daemon moves the notes.
+ * Keepers of version 0.1.0 and external workers write inside the directory from the start.
+ */
+
+export function holeMarkName(stream: LogStream): string {
+  return `blanket.${stream}.hole`;
+}
+
+const noteNames = [logOrderName, ...logStreams.map(holeMarkName)];
+const allNames = [...logStreams.map(logName), ...noteNames];
+
+/** The places of one of these files, in the order in which a reader must try them. */
+export function placesOf(directory: string, name: string): readonly [live: string, ended: string] {
+  return [livePath(directory, name), `${directory}/${name}`];
+}
+
+export function hasLiveLog(directory: string): boolean {
+  return logStreams.some((stream) => exists(livePath(directory, logName(stream))));
+}
+
+/** The path at which to write a note: live if it is there already, or if the logs are. */
+export function notePath(directory: string, name: string): string {
+  const [live, ended] = placesOf(directory, name);
+  return exists(live) || (hasLiveLog(directory) && !exists(ended)) ? live : ended;
+}
+
+/** Moves the notes into the directory if the logs are there. Readers also find a note that stays. */
+export function moveNotesIn(directory: string): void {
+  const left = noteNames.filter((name) => exists(livePath(directory, name)));
+  if (left.length === 0 || hasLiveLog(directory)) return;
+  for (const name of left) {
+    try {
+      renameSync(...placesOf(directory, name));
+    } catch {
+      // The task may have left its directory read-only.
+    }
+  }
+}
+
+/** Makes the live files follow a directory that is being renamed. */
+export function renameLiveFiles(from: string, to: string): void {
+  for (const name of allNames) {
+    try {
+      if (exists(livePath(from, name))) renameSync(livePath(from, name), livePath(to, name));
+    } catch (error) {
+      if (!isAbsence(error)) throw error;
+    }
+  }
+}
+
+export function liveFilesOf(directory: string): readonly string[] {
+  return allNames.map((name) => livePath(directory, name)).filter(exists);
+}
+
+export async function removeLiveFiles(directory: string): Promise<void> {
+  for (const path of liveFilesOf(directory)) {
+    await rm(path, { force: true }).catch((error: unknown) => {
+      throw diskFault(error, path);
+    });
+  }
+}
+
+export function exists(path: string): boolean {
+  try {
+    return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+  } catch (error) {
+    if (isAbsence(error)) return false;
+    throw diskFault(error, path);
+  }
+}

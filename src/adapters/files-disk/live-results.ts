@@ -1,0 +1,85 @@
+import { posix } from "node:path";
+
+import type { ArchiveEntry } from "../../archive/entry.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import { livePath, logName, logStreams } from "../../core/log/live.ts";
+import { logOrderName } from "../../core/log/order.ts";
+import { logRest } from "../../core/log/rest.ts";
+import type { DirectoryEntry } from "../../core/task/results.ts";
+import type { ResultFile, ResultNode } from "../../ports/files.ts";
+import { placesOf } from "./live-files.ts";
+import { hasHole, holeAt } from "./log-holes.ts";
+import { fileAt, readPart } from "./logs.ts";
+import { openResult } from "./open-result.ts";
+
+/** The live files that are served as if they were in the task's directory. */
+const servedNames = [logOrderName, ...logStreams.map(logName)].toSorted();
+
+/** Like `openResult`, but includes the live files of a running attempt. */
+export async function openWithLiveFiles(
+  directory: string,
+  path: string,
+): Promise<ResultNode | undefined> {
+  const name = path.split("/").includes("..") ? path : posix.normalize(path);
+  if (servedNames.includes(name)) return openLive(directory, name) ?? openResult(directory, path);
+  const live = name === "." || name === "./" ? openAllLive(directory) : undefined;
+  const node = await openResult(directory, path);
+  if (live === undefined || live.size === 0 || node?.kind === "file") return node;
+  const entries: DirectoryEntry[] = (node?.entries ?? []).filter((entry) => !live.has(entry.name));
+  for (const [each, { kind, sizeBytes, modifiedAt }] of live) {
+    entries.push({ name: each, kind, sizeBytes, modifiedAt });
+  }
+  entries.sort((left, right) => (left.name < right.name ? -1 : 1));
+  return { ...node, kind: "directory", entries };
+}
+
+/** Adds the live files of a running attempt to the entries of its directory. */
+export async function* withLiveEntries(
+  directory: string,
+  entries: AsyncIterable<ArchiveEntry>,
+): AsyncGenerator<ArchiveEntry> {
+  const live = openAllLive(directory);
+  for (const [path, file] of live) {
+    // Logs are packed without their holes, which invalidates the recorded offsets.
+    if (path === logOrderName && hasHole(directory)) continue;
+    const hole = holeAt(directory, path);
+    const isCut = hole !== undefined && hole.to <= file.sizeBytes;
+    const { sizeBytes, read } = isCut ? logRest(file, 0, hole) : file;
+    yield { kind: "file", path, sizeBytes, isExecutable: false, read };
+  }
+  for await (const entry of entries) {
+    if (!live.has(entry.path.split("/", 1)[0] ?? "")) yield entry;
+  }
+}
+
+function openAllLive(directory: string): ReadonlyMap<string, ResultFile> {
+  return new Map(
+    servedNames.flatMap((name) => {
+      const file = openLive(directory, name);
+      return file === undefined ? [] : [[name, file] as const];
+    }),
+  );
+}
+
+/** The file can still be read after it has moved into the directory. */
+function openLive(directory: string, name: string): ResultFile | undefined {
+  const found = fileAt(livePath(directory, name));
+  if (found === undefined) return undefined;
+  const { size, ino, mtimeMs } = found;
+  async function* read(start = 0): AsyncGenerator<Uint8Array> {
+    for (let offset = start; offset < size;) {
+      const length = Math.min(limits.logChunkBytes, size - offset);
+      const bytes = await readPart(placesOf(directory, name), offset, length, ino);
+      if (bytes.length === 0) throw changed(`${directory}/${name}`);
+      offset += bytes.length;
+      yield bytes;
+    }
+  }
+  return { kind: "file", sizeBytes: size, modifiedAt: Math.trunc(mtimeMs), read };
+}
+
+function changed(path: string): BlanketError {
+  const sentence = `${path} changed while it was being read; request it again.`;
+  return new BlanketError("FILE_UNKNOWN", sentence, { path });
+}
