@@ -166,6 +166,14 @@ export const limits = {
   keeperLineCharactersMax: 4 * 1024 * 1024,
   /** Attempts with an unacknowledged end that a keeper holds. Far more than `slotsMax`. */
   keeperRunsMax: 16_384,
+  /** How long leftover processes may run after the command exits: enough for a `tee` or `gzip`. */
+  leftoverGraceMs: 2_000,
+  /** Program names in the reason that reports killed leftovers, which must stay one line. */
+  leftoverNamesMax: 5,
+  /** Unused pairs of output pipes that a keeper keeps. Each has a sleeping shell of about 100 kB. */
+  keeperIdlePipesMax: 32,
+  /** How long a new keeper waits for the last output of an inherited run whose processes are gone. */
+  keeperStandbyWaitMs: 5_000,
   /** Tombstones of acknowledged attempts in the keeper, which make a repeated start a no-op. */
   keeperForgottenMax: 2_000,
   /** Lifetime of those tombstones: less than the minimum retention of a keyed task. */

@@ -26,6 +26,8 @@ export type JournalLine =
       readonly nonce: string;
       readonly timeoutMs: number;
       readonly killGraceMs: number;
+      /** Lets a later keeper move the logs there. Absent in journals of version 0.1.0. */
+      readonly directory?: string;
       readonly at: number;
     })
   /** It may live until then, in milliseconds since the kernel started; the last one counts. */
@@ -158,6 +160,7 @@ function lineOf(kind: string, fields: Fields): JournalLine | undefined {
         nonce: textOf(fields, "nonce"),
         timeoutMs: countOf(fields, "timeoutMs"),
         killGraceMs: countOf(fields, "killGraceMs"),
+        ...(fields["directory"] === undefined ? {} : { directory: textOf(fields, "directory") }),
         at: countOf(fields, "at"),
       };
     case "lease":

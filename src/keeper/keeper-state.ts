@@ -1,6 +1,7 @@
 import type { KeeperLine } from "../contract/keeper/protocol.ts";
 import type { Journal } from "./journal.ts";
 import type { Leases } from "./leases.ts";
+import type { Outputs } from "./output/outputs.ts";
 import type { Spawner } from "./process/spawner.ts";
 import type { RunTable } from "./run-table.ts";
 import type { Run } from "./run.ts";
@@ -12,17 +13,18 @@ export interface KeeperState {
   readonly table: RunTable;
   readonly tombstones: Tombstones;
   readonly spawner: Spawner;
+  readonly outputs: Outputs;
   readonly journal: Journal;
   readonly terminator: Terminator;
-  /** A text that nobody can guess, another one each time. */
+  /** Returns a new unguessable string. */
   readonly nonce: () => string;
-  /** Tells the daemon with the next turn; where there is none it will ask. */
+  /** Queues a message for the next turn. If no daemon is connected, the next one will ask. */
   readonly report: (line: KeeperLine) => void;
-  /** Writes and tells what has come about. */
+  /** Flushes the journal and sends the queued messages. */
   readonly turn: () => void;
-  /** Ends it when its time is over, daemon or not. */
+  /** Enforces the timeout, with or without a daemon. */
   readonly limitTime: (run: Run, leftMs: number) => void;
   readonly leases: Leases<Run>;
-  /** Tells of a started run after a moment: one that ends within it is told of once. */
+  /** Reports a start after a short delay, so that a brief run is reported only once. */
   readonly introduceSoon: (run: Run) => void;
 }

@@ -7,10 +7,18 @@ import type { Journal } from "./journal.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import { createLeases } from "./leases.ts";
 import { createNonces } from "./nonces.ts";
+import { createOutputs, type Pipes } from "./output/outputs.ts";
 import { msPerTick } from "./process/proc-stat.ts";
 import { createProcessScan } from "./process/process-scan.ts";
 import type { Spawner } from "./process/spawner.ts";
-import { createIntroductions, finish, forget, forgetOthers, introduce, repeat } from "./report.ts";
+import {
+  createIntroductions,
+  drainAndFinish,
+  forget,
+  forgetOthers,
+  introduce,
+  repeat,
+} from "./report.ts";
 import { restoreRuns } from "./restore.ts";
 import { createRunTable } from "./run-table.ts";
 import { factsOf, leaseLine, linesOf, type Run } from "./run.ts";
@@ -21,17 +29,16 @@ import { createTombstones } from "./tombstones.ts";
 /** Starts each attempt at most once, supervises it, and keeps its outcome until acknowledged. */
 export interface Keeper {
   /** Handles a daemon message. Any response is sent by the next `turn`. */
-  take(line: RunLine): void;
+  take(line: DaemonLine): void;
   /** Flushes the journal, then sends pending reports. Call it once per batch of events. */
   turn(): void;
   /** True if any run may still have live processes. */
   isBusy(): boolean;
 }
 
-export type RunLine = Exclude<DaemonLine, { kind: "hello" }>;
-
 export interface KeeperDeps {
   readonly spawner: Spawner;
+  readonly pipes: Pipes | undefined;
   /** The journal left by earlier keepers of this data directory. */
   readonly past: Past;
   readonly openJournal: (allLines: () => readonly JournalLine[]) => Journal;
@@ -47,10 +54,11 @@ export interface KeeperOptions {
 }
 
 export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
-  const { spawner, past, report, send } = deps;
+  const { spawner, pipes, past, report, send } = deps;
   const table = createRunTable();
   const tombstones = createTombstones(past.acknowledged);
-  restoreRuns(table, past, options.kernelBootId);
+  const outputs = createOutputs(pipes);
+  restoreRuns(table, outputs, past, options.kernelBootId);
 
   const allLines = (): JournalLine[] => [
     { kind: "keeper", ...options },
@@ -64,8 +72,9 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
     send();
   }
 
-  const scan = createProcessScan(table, options.pid, spawner.adoptsOrphans);
-  const terminator = createTerminator(scan, (run) => finish(state, run), turn);
+  const isStandby = (pid: number): boolean => pipes?.pool.isStandby(pid) ?? false;
+  const scan = createProcessScan(table, options.pid, spawner.adoptsOrphans, isStandby);
+  const terminator = createTerminator(scan, (run) => drainAndFinish(state, run), turn);
   const introduceSoon = createIntroductions((run) => introduce(state, run), turn);
   const limitTime = createDeadlines(
     () => table.liveByNonce.values(),
@@ -79,6 +88,7 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
     table,
     tombstones,
     spawner,
+    outputs,
     journal,
     terminator,
     nonce: createNonces(),
@@ -91,6 +101,7 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
 
   spawner.listen(
     (pid, exit) => {
+      if (pipes?.pool.childEnded(pid, exit.signal !== undefined) === true) return;
       const run = table.byPid.get(pid);
       if (run === undefined) return terminator.orphanEnded();
       table.byPid.delete(pid);
@@ -119,7 +130,8 @@ function ranMs({ startTicks }: Run, keeperStartTicks: number): number {
   return beforeTicks * msPerTick + performance.now();
 }
 
-function take(state: KeeperState, line: RunLine): void {
+function take(state: KeeperState, line: DaemonLine): void {
+  if (line.kind === "hello") return placeLogs(state, line.liveLogs === true);
   if (line.kind === "recovered") return forgetOthers(state, line.open);
   const { id, attempt } = line;
   const run = state.table.byKey.get(runKey(line));
@@ -141,6 +153,12 @@ function take(state: KeeperState, line: RunLine): void {
       else if (run !== undefined) run.isAcknowledged = true;
       return;
   }
+}
+
+/** After a rollback to 0.1.0, the daemon looks for logs only in the task's directory. */
+function placeLogs({ outputs, table }: KeeperState, isLive: boolean): void {
+  outputs.setLive(isLive);
+  if (!isLive) for (const run of table.liveByNonce.values()) run.output?.reveal();
 }
 
 /** Journals the lease, so that a later keeper does not kill the run too early. */

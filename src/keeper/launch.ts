@@ -1,13 +1,7 @@
-import { accessSync, closeSync, constants, mkdirSync, openSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { accessSync, constants, mkdirSync, statSync } from "node:fs";
 
-import {
-  type Command,
-  type Spawner,
-  type SpawnResult,
-  stderrLog,
-  stdoutLog,
-} from "./process/spawner.ts";
+import { codeOf, errorCode } from "./error-code.ts";
+import type { Command, Spawner, SpawnResult } from "./process/spawner.ts";
 
 export type LaunchResult =
   | Extract<SpawnResult, { kind: "spawned" }>
@@ -28,6 +22,7 @@ const diskShortages: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT", "EROFS"]
 export function launch(
   spawner: Spawner,
   command: Command,
+  openOutput: () => readonly number[],
   done: (result: LaunchResult) => void,
 ): void {
   const { argv, environment, directory } = command;
@@ -37,36 +32,36 @@ export function launch(
       "The command or environment contains a NUL byte, which cannot be passed to a program.";
     return done({ kind: "unstartable", exitCode: notRunnable, reason });
   }
-  spawner.start(command, (first) => {
-    if (first.kind === "spawned") return done(first);
-    if (isDirectory(directory)) return done(explain(command, first.code));
-    const code = makeDirectory(directory);
+  if (!isDirectory(directory)) {
+    const code = codeOf(() => mkdirSync(directory, { recursive: true }));
     if (code !== undefined) return done(explain(command, code));
-    spawner.start(command, (second) =>
-      done(second.kind === "spawned" ? second : explain(command, second.code)),
-    );
-  });
+  }
+  let output: readonly number[];
+  try {
+    output = openOutput();
+  } catch (error) {
+    const { path = "the task's output" } = error as NodeJS.ErrnoException;
+    return done(explain(command, errorCode(error), path));
+  }
+  spawner.start(command, output, (result) =>
+    done(result.kind === "spawned" ? result : explain(command, result.code)),
+  );
 }
 
 function isDirectory(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
-}
-
-function makeDirectory(path: string): string | undefined {
-  return codeOf(() => void mkdirSync(path, { recursive: true }));
-}
-
-function codeOf(act: () => void): string | undefined {
   try {
-    act();
-    return undefined;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code ?? "EIO";
+    return statSync(path).isDirectory();
+  } catch {
+    return false;
   }
 }
 
-/** The errno may come from the directory, a log file or the program, so check each in turn. */
-function explain({ argv, environment, directory }: Command, code: string): LaunchResult {
+/** The errno may come from the directory, the log at `logPath` or the program. */
+function explain(
+  { argv, environment, directory }: Command,
+  code: string,
+  logPath?: string,
+): LaunchResult {
   if (shortages.has(code)) {
     return {
       kind: "short",
@@ -80,11 +75,7 @@ function explain({ argv, environment, directory }: Command, code: string): Launc
   if (atDirectory !== undefined || !isDirectory(directory)) {
     return refused(notRunnable, `Cannot use the directory ${directory} (${atDirectory ?? code}).`);
   }
-  for (const name of [stdoutLog, stderrLog]) {
-    const path = join(directory, name);
-    const atLog = codeOf(() => closeSync(openSync(path, "a", 0o644)));
-    if (atLog !== undefined) return refused(notRunnable, `Cannot write to ${path} (${atLog}).`);
-  }
+  if (logPath !== undefined) return refused(notRunnable, `Cannot write to ${logPath} (${code}).`);
   const program = argv[0] ?? "";
   switch (code) {
     case "ENOENT":

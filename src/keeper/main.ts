@@ -41,7 +41,7 @@ async function main(directory: string): Promise<void> {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   process.chdir("/");
   closeInheritedFiles();
-  const { spawner, takeFile } = await loadNative(flags.fork ?? false, say);
+  const { spawner, pipes, takeFile } = await loadNative(flags.fork ?? false, say);
   if (!takeFile(openSync(join(directory, "lock"), "a", 0o600))) process.exit(anotherLives);
   const kernelBootId = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
   const past = readJournal(join(directory, "journal"));
@@ -77,6 +77,7 @@ async function main(directory: string): Promise<void> {
   const keeper = createKeeper(
     {
       spawner,
+      pipes,
       past,
       openJournal: (allLines) => openJournal(join(directory, "journal"), allLines),
       report: door.report,

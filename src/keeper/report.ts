@@ -5,7 +5,7 @@ import type { KeeperState } from "./keeper-state.ts";
 import { endOf, pidLine, startTicksOf, type Run } from "./run.ts";
 import { setLongTimeout } from "./timer.ts";
 
-/** Says again what is known of a run: the daemon that was told may be gone. */
+/** Reports a run's state again, because the daemon that first received it may be gone. */
 export function repeat({ report }: KeeperState, run: Run): void {
   const { id, attempt, pid, startedAt, end, voided } = run;
   if (voided !== undefined) return report({ kind: "voided", id, attempt, reason: voided });
@@ -13,7 +13,7 @@ export function repeat({ report }: KeeperState, run: Run): void {
   if (end !== undefined) report({ kind: "ended", id, attempt, end });
 }
 
-/** Writes down and tells that it runs, and as which process. */
+/** Journals and reports the run's pid. */
 export function introduce({ journal, report }: KeeperState, run: Run): void {
   const { id, attempt, pid, startedAt } = run;
   run.isIntroduced = true;
@@ -21,11 +21,24 @@ export function introduce({ journal, report }: KeeperState, run: Run): void {
   report({ kind: "started", id, attempt, pid, at: startedAt });
 }
 
-/** Writes down and tells that nothing of it is alive. From here on it is only remembered. */
-export function finish(state: KeeperState, run: Run, end: RunEnd = endOf(run, Date.now())): void {
+/** Finishes a run whose processes are gone, once all of its output is in the logs. */
+export function drainAndFinish(state: KeeperState, run: Run): void {
+  const { output } = run;
+  if (output === undefined) return finish(state, run, endOf(run, Date.now(), undefined));
+  let isLater = false;
+  output.close((loss) => {
+    finish(state, run, endOf(run, Date.now(), loss));
+    if (isLater) state.turn();
+  });
+  isLater = true;
+}
+
+/** Journals and reports the outcome. */
+export function finish(state: KeeperState, run: Run, end: RunEnd): void {
   const { table, journal, report } = state;
   const { id, attempt, pid, startedAt } = run;
   run.end = end;
+  run.output = undefined;
   run.phase = "over";
   table.liveByNonce.delete(run.nonce);
   journal.append({ kind: "exit", id, attempt, pid, startedAt, end });
@@ -34,7 +47,7 @@ export function finish(state: KeeperState, run: Run, end: RunEnd = endOf(run, Da
   if (run.isAcknowledged) forget(state, run);
 }
 
-/** Its end is stored elsewhere: all that needs to be known is that it does not start again. */
+/** The daemon has stored the outcome. Only a tombstone remains, to prevent a second start. */
 export function forget({ table, tombstones, journal }: KeeperState, run: Run): void {
   const { id, attempt, key } = run;
   table.byKey.delete(key);
@@ -42,7 +55,7 @@ export function forget({ table, tombstones, journal }: KeeperState, run: Run): v
   journal.append({ kind: "ack", id, attempt, at: Date.now() });
 }
 
-/** Their daemon stored these ends and died before it could say so; or it was never theirs. */
+/** Forgets ended runs whose acknowledgement was lost, or that belong to no daemon. */
 export function forgetOthers(state: KeeperState, open: readonly RunName[]): void {
   const wanted = new Set(open.map(runKey));
   for (const run of state.table.byKey.values()) {
@@ -50,10 +63,10 @@ export function forgetOthers(state: KeeperState, open: readonly RunName[]): void
   }
 }
 
-/** Runs that end sooner are told of, and looked up in `/proc`, only once. */
+/** Runs that end sooner are reported, and looked up in `/proc`, only once. */
 const introductionDelayMs = 20;
 
-/** Collects started runs for a moment, and tells of those that still run then. */
+/** Collects started runs for a moment, then reports those that are still running. */
 export function createIntroductions(
   introduceOne: (run: Run) => void,
   turn: () => void,

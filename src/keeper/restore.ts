@@ -1,4 +1,6 @@
 import type { Past } from "./journal-lines.ts";
+import { moveLogsIn } from "./output/log-files.ts";
+import type { Outputs } from "./output/outputs.ts";
 import { isLive } from "./process/proc-stat.ts";
 import { listProcesses, nonceOf } from "./process/processes.ts";
 import type { RunTable } from "./run-table.ts";
@@ -8,15 +10,22 @@ import { type Run, runFromPast } from "./run.ts";
  * Restores the runs of earlier keepers from the journal. Runs that may still be alive go into
  * `liveByNonce`. The keeper can detect when they end, but not their exit status.
  */
-export function restoreRuns({ byKey, liveByNonce }: RunTable, past: Past, bootId: string): void {
+export function restoreRuns(
+  { byKey, liveByNonce }: RunTable,
+  outputs: Outputs,
+  past: Past,
+  bootId: string,
+): void {
   for (const from of past.runs.values()) {
     const run = runFromPast(from);
     byKey.set(run.key, run);
     if (run.phase === "over") continue;
     if (from.kernelBootId === bootId) {
       if (run.pid === 0) findCommand(run);
+      if (run.directory !== undefined) run.output = outputs.inherit(run.directory);
       liveByNonce.set(run.nonce, run);
     } else {
+      if (run.directory !== undefined) moveLogsIn(run.directory);
       run.phase = "over";
       run.end = { cause: "lost", at: Date.now(), reason: "The machine was rebooted." };
     }

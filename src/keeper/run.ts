@@ -1,6 +1,9 @@
 import type { RunName } from "../contract/keeper/line-fields.ts";
 import type { RunEnd, RunFacts } from "../core/journal.ts";
+import { limits } from "../core/limits.ts";
 import { type JournalLine, type PastRun, runKey } from "./journal-lines.ts";
+import type { Output } from "./output/outputs.ts";
+import type { Loss } from "./output/pump.ts";
 import { readProcess } from "./process/processes.ts";
 import type { ChildExit } from "./process/spawner.ts";
 import { nothing } from "./timer.ts";
@@ -11,6 +14,8 @@ export interface Run extends RunName {
   readonly nonce: string;
   readonly timeoutMs: number;
   readonly killGraceMs: number;
+  /** Undefined if the attempt was voided, or was started by a keeper of version 0.1.0. */
+  readonly directory: string | undefined;
   /** When the start was requested, in Unix milliseconds. */
   readonly askedAt: number;
   /** True if this keeper started it and will see its exit status. False for an inherited run. */
@@ -27,6 +32,13 @@ export interface Run extends RunName {
   /** Set when the command's own process has exited. */
   exit: ChildExit | undefined;
   stopCause: "stopped" | "timedout" | "lapsed" | undefined;
+  /** A cancellation or timeout that came after the command had exited. */
+  lateStopCause: "stopped" | "timedout" | undefined;
+  /** The program names, by pid, of the processes that outlived the command and had to be killed. */
+  killedLeftovers: Map<number, string> | undefined;
+  /** All processes are gone. The run ends when its output is written. */
+  isGone: boolean;
+  output: Output | undefined;
   /** Deadline for SIGKILL, in `performance.now()` time. */
   killAtMs: number;
   /** Pids of other users' processes, which the keeper is not permitted to signal. */
@@ -45,7 +57,15 @@ export interface Run extends RunName {
 
 export type RunInit = Pick<
   Run,
-  "id" | "attempt" | "nonce" | "timeoutMs" | "killGraceMs" | "askedAt" | "isChild" | "leaseUntilMs"
+  | "id"
+  | "attempt"
+  | "nonce"
+  | "timeoutMs"
+  | "killGraceMs"
+  | "directory"
+  | "askedAt"
+  | "isChild"
+  | "leaseUntilMs"
 >;
 
 export function createRun(init: RunInit): Run {
@@ -60,6 +80,10 @@ export function createRun(init: RunInit): Run {
     isIntroduced: false,
     exit: undefined,
     stopCause: undefined,
+    lateStopCause: undefined,
+    killedLeftovers: undefined,
+    isGone: false,
+    output: undefined,
     killAtMs: Number.POSITIVE_INFINITY,
     beyondReach: new Set(),
     end: undefined,
@@ -79,6 +103,7 @@ export function runFromPast(past: PastRun): Run {
     nonce,
     timeoutMs,
     killGraceMs,
+    directory: start?.directory,
     askedAt,
     isChild: false,
     leaseUntilMs: lease?.untilMs,
@@ -119,17 +144,31 @@ export function factsOf({ pid, startedAt, end, voided }: Run): RunFacts {
 }
 
 /** The outcome. Call this only when all of the run's processes are gone. */
-export function endOf({ stopCause, isChild, exit, beyondReach }: Run, at: number): RunEnd {
-  const cause = stopCause ?? (isChild ? "exited" : "lost");
+export function endOf(run: Run, at: number, loss: Loss | undefined): RunEnd {
+  const { stopCause, lateStopCause, isChild, exit, beyondReach, killedLeftovers } = run;
+  // A stop that cut off the output counts, even though the command had exited by itself.
+  const stop = stopCause ?? (loss === undefined ? undefined : lateStopCause);
+  const cause = stop ?? (isChild ? "exited" : "lost");
   const reasons: string[] = [];
   if (cause === "lost") reasons.push("The keeper was killed, so the exit status is unknown.");
   if (cause === "lapsed")
     reasons.push("The attempt's lease expired because its node was cut off from the cluster.");
+  if (killedLeftovers !== undefined) reasons.push(leftoverText([...killedLeftovers.values()]));
+  if (loss !== undefined) {
+    const amount = loss.bytes > 0 ? `${loss.bytes} bytes` : "some";
+    reasons.push(`Could not write ${amount} of the output to the log (${loss.code}).`);
+  }
   if (beyondReach.size > 0) {
     const pids = [...beyondReach].join(", ");
     reasons.push(`Could not kill processes that belong to another user: ${pids}.`);
   }
   return { cause, at, ...exit, ...(reasons.length === 0 ? {} : { reason: reasons.join(" ") }) };
+}
+
+function leftoverText(names: readonly string[]): string {
+  const count = names.length === 1 ? "1 process" : `${names.length} processes`;
+  const programs = [...new Set(names)].slice(0, limits.leftoverNamesMax).join(", ");
+  return `Killed ${count} that the command left running (${programs}); end the command with "wait" to let background work finish.`;
 }
 
 /** The journal lines needed to restore this run. */
@@ -144,8 +183,9 @@ export function linesOf(run: Run): JournalLine[] {
 }
 
 function startLine(run: Run): JournalLine {
-  const { id, attempt, nonce, timeoutMs, killGraceMs, askedAt } = run;
-  return { kind: "start", id, attempt, nonce, timeoutMs, killGraceMs, at: askedAt };
+  const { id, attempt, nonce, timeoutMs, killGraceMs, directory, askedAt } = run;
+  const place = directory === undefined ? {} : { directory };
+  return { kind: "start", id, attempt, nonce, timeoutMs, killGraceMs, ...place, at: askedAt };
 }
 
 export function leaseLine({ id, attempt, leaseUntilMs = 0 }: Run): JournalLine {

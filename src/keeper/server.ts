@@ -22,7 +22,7 @@ export interface KeeperServer {
 }
 
 export interface ServerEvents {
-  take(line: Exclude<DaemonLine, { kind: "hello" }>): void;
+  take(line: DaemonLine): void;
   /** Called after each batch of messages. */
   turn(): void;
   /** A daemon connected or disconnected. */
@@ -46,7 +46,7 @@ export function createKeeperServer(hello: KeeperHello, events: ServerEvents): Ke
 
   function take(socket: Socket, text: string): void {
     const line = parseDaemonLine(text);
-    if (line.kind === "hello") return become(socket);
+    if (line.kind === "hello") become(socket);
     if (line.kind === "unknown") return ignore(`has the unknown kind ${line.name}`);
     if (line.kind === "malformed") return ignore(`is malformed: ${line.reason}`);
     if (socket === daemon) events.take(line);

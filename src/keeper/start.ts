@@ -7,10 +7,11 @@ import { launch, type LaunchResult } from "./launch.ts";
 import { nonceVariable } from "./process/processes.ts";
 import { finish, forget } from "./report.ts";
 import { createRun, linesOf, type Run } from "./run.ts";
+import { nothing } from "./timer.ts";
 
 /** Starts a new attempt. It is journaled first, so that it can never start twice. */
 export function start(state: KeeperState, line: StartLine): void {
-  const { table, journal, spawner, nonce, report, turn } = state;
+  const { table, journal, spawner, outputs, nonce, report, turn } = state;
   const { id, attempt, argv, environment, directory, leaseUntilMs } = line;
   if (state.tombstones.has(line)) {
     const reason = "The attempt already ran, and its outcome was acknowledged.";
@@ -30,6 +31,7 @@ export function start(state: KeeperState, line: StartLine): void {
     nonce: nonce(),
     timeoutMs: line.timeoutMs,
     killGraceMs: line.killGraceMs,
+    directory,
     askedAt: Date.now(),
     isChild: true,
     leaseUntilMs,
@@ -44,7 +46,9 @@ export function start(state: KeeperState, line: StartLine): void {
   }
   let isLater = false;
   const command = { argv, directory, environment: { ...environment, [nonceVariable]: run.nonce } };
-  launch(spawner, command, (result) => {
+  const isHurried = (): boolean => (run.stopCause ?? run.lateStopCause) !== undefined;
+  const openOutput = () => (run.output ??= outputs.open(directory, isHurried)).ends;
+  launch(spawner, command, openOutput, (result) => {
     settle(state, run, result);
     if (isLater) turn();
   });
@@ -63,6 +67,7 @@ export function voidRun(state: KeeperState, { id, attempt }: RunName, reason: st
       nonce: "",
       timeoutMs: 0,
       killGraceMs: 0,
+      directory: undefined,
       askedAt: Date.now(),
       isChild: true,
       leaseUntilMs: undefined,
@@ -85,10 +90,14 @@ function settle(state: KeeperState, run: Run, result: LaunchResult): void {
     case "spawned":
       return began(state, run, result);
     case "short":
+      run.output?.discard();
+      run.output = undefined;
       refuse(state, run, result.reason);
       return;
     case "unstartable": {
       const { exitCode, reason } = result;
+      // The pipes are empty, so this does not wait.
+      run.output?.close(nothing);
       return finish(state, run, { cause: "unstartable", at: Date.now(), exitCode, reason });
     }
   }

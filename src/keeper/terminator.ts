@@ -1,30 +1,31 @@
+import { limits } from "../core/limits.ts";
 import { isLive, type ProcessStat } from "./process/proc-stat.ts";
-import type { ProcessScan } from "./process/process-scan.ts";
-import { readProcess, signal } from "./process/processes.ts";
+import { isInGroup, type ProcessScan } from "./process/process-scan.ts";
+import { nameOf, readProcess, signal } from "./process/processes.ts";
 import { startTicksOf, type Run } from "./run.ts";
 import { setLongTimeout } from "./timer.ts";
 
-/** Sees to it that nothing of a run is alive when it is said to have ended. */
+/** Ensures that none of a run's processes is alive when its end is reported. */
 export interface Terminator {
-  /** TERM to all of it, KILL to what is left after `graceMs`. */
+  /** Sends TERM to all of its processes, and KILL to those that are left after `graceMs`. */
   stop(run: Run, cause: "stopped" | "timedout", graceMs: number): void;
-  /** Their leases are over: KILL to all of them now, whatever grace they were given. */
+  /** Their leases have expired: sends KILL now, whatever grace they were given. */
   kill(runs: readonly Run[]): void;
-  /** The command has ended, and its pid is not free yet: what it left behind is ended too. */
+  /** The command has exited but is not reaped yet. Leftover processes get a short grace. */
   commandEnded(run: Run): void;
-  /** Something that was no command has ended. */
+  /** A child that is not a command has ended. */
   orphanEnded(): void;
-  /** All that ended at once has been told. */
+  /** Call it after each batch of ended children. */
   turn(): void;
-  /** Watches a run whose command is nobody's child any more. */
+  /** Watches an inherited run, whose command is not a child of this keeper. */
   watch(run: Run): void;
 }
 
-/** Between looks at what has been told to end: soon at first, since most obey at once. */
+/** The interval between scans starts short, because most processes end at once. */
 const firstLookMs = 2;
 const lastLookMs = 200;
 
-/** `finished` is called once for each run, when nothing of it is alive; `after` after a timer. */
+/** Calls `finished` once for each run, when its processes are gone, and `after` after each timer. */
 export function createTerminator(
   scan: ProcessScan,
   finished: (run: Run) => void,
@@ -45,41 +46,35 @@ export function createTerminator(
   function finish(run: Run): void {
     sweeping.delete(run);
     run.cancelSweep();
+    run.isGone = true;
     finished(run);
   }
 
-  /** One look: finish, or end what is left if it is time, and look again. */
+  /** Scans once. Finishes the run, or kills the rest if it is time and schedules the next scan. */
   function sweep(run: Run, nextLookMs = firstLookMs): void {
-    const untilKill = run.killAtMs - performance.now();
-    if (!Number.isFinite(untilKill) && isStrayAlive(run)) return lookAgain(run, lastLookMs);
+    if (!Number.isFinite(run.killAtMs) && isStrayAlive(run)) return lookAgain(run, lastLookMs);
     const { processes, areAll } = scan.survivors(run);
     const alive = processes.filter(({ pid }) => !run.beyondReach.has(pid));
     const isCommandAlive = isCommandAmong(run, alive);
     if (!isCommandAlive && alive.length === 0 && areAll) return finish(run);
-    if (!isCommandAlive && run.stopCause === undefined) run.killAtMs = 0;
-    if (run.killAtMs <= performance.now()) {
-      signalAll(run, alive, "SIGKILL");
-      return lookAgain(run, nextLookMs);
-    }
-    // A child that lives is seen to end: until then, or until its grace is over, there is no news.
+    const areLeftovers = !isCommandAlive && run.stopCause === undefined;
+    const leftMs = killIfDue(run, alive, areLeftovers);
+    if (leftMs <= 0) return lookAgain(run, nextLookMs);
+    // A child's exit raises SIGCHLD, so there is no need to poll before its grace is over.
     const isNewsTold = run.isChild && isCommandAlive;
-    lookAgain(run, Math.max(1, isNewsTold ? untilKill : Math.min(untilKill, nextLookMs)));
+    lookAgain(run, Math.max(1, isNewsTold ? leftMs : Math.min(leftMs, nextLookMs)));
   }
 
   return {
     stop(run, cause, graceMs) {
-      if (run.phase !== "running" || run.exit !== undefined) return;
-      const isFirst = run.stopCause === undefined;
-      run.stopCause ??= cause;
-      run.killAtMs = Math.min(run.killAtMs, performance.now() + graceMs);
-      if (isFirst && graceMs > 0) terminate(run, scan.survivors(run).processes);
-      sweep(run);
+      if (beginStop(run, cause, graceMs, scan)) sweep(run);
     },
     kill: (runs) => killNow(runs, scan, lookAgain),
     commandEnded(run) {
       if (run.stopCause === undefined) {
         if (!scan.mayHaveLeftBehind(run)) return finish(run);
-        beginKilling(run);
+        // A run this short may not have been looked up yet, and cannot be once it is reaped.
+        startTicksOf(run);
       }
       sweep(run);
     },
@@ -95,7 +90,7 @@ export function createTerminator(
   };
 }
 
-/** A child is seen to end, whatever else is seen of it. */
+/** For a child, only its exit status counts, not the scan. */
 function isCommandAmong({ isChild, exit, pid }: Run, alive: readonly ProcessStat[]): boolean {
   return isChild ? exit === undefined : alive.some((process) => process.pid === pid);
 }
@@ -108,8 +103,8 @@ function isStrayAlive({ isChild, pid, startTicks }: Run): boolean {
 }
 
 /**
- * When a node is cut off, all its leases end at a time: all groups die first, then what carries a
- * mark of any of these runs, and only then is each of them searched for the rest.
+ * When a node is cut off, all its leases expire together. Kill all groups first, then every process
+ * with one of the nonces, and only then scan each run for the rest.
  */
 function killNow(
   runs: readonly Run[],
@@ -117,38 +112,72 @@ function killNow(
   lookAgain: (run: Run, delayMs: number) => void,
 ): void {
   const now = performance.now();
-  const lapsed = runs.filter((run) => run.phase === "running" && run.killAtMs > now);
+  const lapsed = runs.filter((run) => run.phase === "running" && !run.isGone && run.killAtMs > now);
   for (const run of lapsed) {
     const isCommandAlive = run.isChild ? run.exit === undefined : isStrayAlive(run);
     if (isCommandAlive) signal(-run.pid, "SIGKILL");
     if (run.exit === undefined) run.stopCause ??= "lapsed";
     run.killAtMs = 0;
   }
-  for (const pid of scan.marked(lapsed)) signal(pid, "SIGKILL");
+  // Leftovers of a command that has exited are killed by the scan, which also reports them.
+  const stopped = lapsed.filter(({ stopCause }) => stopCause !== undefined);
+  for (const pid of scan.marked(stopped)) signal(pid, "SIGKILL");
   for (const run of lapsed) lookAgain(run, firstLookMs);
 }
 
-/** While the ended command keeps its pid, its group can't be another one's. */
-function beginKilling(run: Run): void {
-  signal(-run.pid, "SIGKILL");
-  // A run this short may not have been looked up yet, and soon can't be.
-  startTicksOf(run);
+/** Returns whether the run needs a scan. */
+function beginStop(
+  run: Run,
+  cause: "stopped" | "timedout",
+  graceMs: number,
+  scan: ProcessScan,
+): boolean {
+  if (run.phase !== "running") return false;
+  if (run.exit !== undefined || run.isGone) {
+    run.lateStopCause ??= cause;
+    if (run.isGone || run.stopCause !== undefined) return false;
+    // The command's own outcome stands, but its leftovers get no more time.
+    run.killAtMs = 0;
+    return true;
+  }
+  const isFirst = run.stopCause === undefined;
+  run.stopCause ??= cause;
+  run.killAtMs = Math.min(run.killAtMs, performance.now() + graceMs);
+  if (isFirst && graceMs > 0) terminate(run, scan.survivors(run).processes);
+  return true;
 }
 
-/** TERM to all of it. What is stopped does not see that before it goes on. */
+/** Returns the time that is left of the grace. Kills the processes if there is none. */
+function killIfDue(run: Run, alive: readonly ProcessStat[], areLeftovers: boolean): number {
+  const now = performance.now();
+  if (areLeftovers) run.killAtMs = Math.min(run.killAtMs, now + limits.leftoverGraceMs);
+  if (run.killAtMs <= now) {
+    if (areLeftovers) noteLeftovers(run, alive);
+    signalAll(run, alive, "SIGKILL");
+  }
+  return run.killAtMs - now;
+}
+
+function noteLeftovers(run: Run, alive: readonly ProcessStat[]): void {
+  for (const { pid } of alive) {
+    const name = nameOf(pid);
+    if (name !== undefined) (run.killedLeftovers ??= new Map()).set(pid, name);
+  }
+}
+
+/** A stopped process handles TERM only after CONT. */
 function terminate(run: Run, alive: readonly ProcessStat[]): void {
   signalAll(run, alive, "SIGTERM");
   signalAll(run, alive, "SIGCONT");
 }
 
-/**
- * To the group at once, so that a shell does not see its child die first; then to those outside.
- */
+/** Signals the group first, so that a shell does not see its child die, and then the others. */
 function signalAll(run: Run, alive: readonly ProcessStat[], name: NodeJS.Signals): void {
-  const hasLeader = alive.some(({ pid }) => pid === run.pid);
-  if (hasLeader) signal(-run.pid, name);
+  // A group's number cannot be reused while it has a member.
+  const hasGroup = alive.some((process) => process.pid === run.pid || isInGroup(run, process));
+  if (hasGroup) signal(-run.pid, name);
   for (const { pid, group } of alive) {
-    const isReached = hasLeader && group === run.pid && name !== "SIGKILL";
+    const isReached = hasGroup && group === run.pid && name !== "SIGKILL";
     if (!isReached && signal(pid, name) === "denied") run.beyondReach.add(pid);
   }
 }

@@ -9,7 +9,7 @@ export interface RunRequest {
   readonly argv: readonly string[];
   /** The command's complete environment. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Absolute working directory, created if missing. The log files in it are appended to. */
+  /** Absolute working directory, created if missing. The logs are in it once the run has ended. */
   readonly directory: string;
   /** 0 means none. */
   readonly timeoutMs: number;

@@ -23,7 +23,7 @@ test("the middle of a long log is freed while its task runs", async () => {
   try {
     const { id } = await node.submit(bashTask(chatter));
     await node.reaches(id, "RUNNING");
-    const path = `${node.dataDirectory}/results/${id}/blanket.stdout.log`;
+    const path = `${node.dataDirectory}/results/.${id}.blanket.stdout.log`;
     await eventually("the log takes no more than it may", () => {
       const { size, blocks } = statSync(path);
       return size > 5 * bytesMax && blocks * 512 <= bytesMax;

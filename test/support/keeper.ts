@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -7,6 +7,7 @@ import { createSystemClock } from "../../src/adapters/clock-system/clock-system.
 import { createKeeperRunner } from "../../src/adapters/runner-keeper/runner-keeper.ts";
 import type { TaskId } from "../../src/core/ids.ts";
 import type { RunEnd, RunFacts } from "../../src/core/journal.ts";
+import { livePath, logName } from "../../src/core/log/live.ts";
 import type { Runner, RunRequest } from "../../src/ports/runner.ts";
 import { createSilentLog } from "../doubles/silent-log.ts";
 import { eventually } from "./eventually.ts";
@@ -104,8 +105,11 @@ export function createTestKeeper({ spawner, below = "" }: TestKeeperOptions = {}
       ...more,
     }),
     directoryOf: (id) => join(dataDirectory, "results", id),
-    output: (id, stream = "stdout") =>
-      readFileSync(join(dataDirectory, "results", id, `blanket.${stream}.log`), "utf8"),
+    output(id, stream = "stdout") {
+      const directory = join(dataDirectory, "results", id);
+      const live = livePath(directory, logName(stream));
+      return readFileSync(existsSync(live) ? live : join(directory, logName(stream)), "utf8");
+    },
     keeperPid,
     killKeeper,
     async dispose() {

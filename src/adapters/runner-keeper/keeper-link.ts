@@ -189,7 +189,7 @@ async function greet(
       throw new Error("a keeper of another version has exited");
     }
     if (state.isClosed) throw new Error("the node is disconnecting");
-    session.say({ kind: "hello", protocol: keeperProtocol, version });
+    session.say({ kind: "hello", protocol: keeperProtocol, version, liveLogs: true });
     enter(state, session, hello);
     return { kind: "open" };
   } finally {

@@ -18,6 +18,7 @@ export function renderTask(
     ["id", task.id],
     ["type", task.type],
     ["state", stateText(task, now, colour)],
+    ...reasonRows(task, now),
     ...placeRows(task),
     ...timeRows(task, now),
     ...optionRows(task),
@@ -45,6 +46,13 @@ function stateText(task: TaskView, now: number, colour: boolean): string {
   const detail = harmless(taskDetail(task, now));
   const state = paint(task.state, colourOf(task.state), colour);
   return detail === "" ? state : `${state}: ${detail}`;
+}
+
+/** For a failed task the state shows the exit code instead of the reason. */
+function reasonRows(task: TaskView, now: number): readonly Row[] {
+  const { reason, finishedAt } = task;
+  if (!reason || finishedAt === null || taskDetail(task, now).includes(reason)) return [];
+  return [["note", harmless(reason)]];
 }
 
 function placeRows({ node, workerId, pid }: TaskView): readonly Row[] {

@@ -20,7 +20,7 @@ export const keeperProtocol = 1;
 
 /** Messages from the daemon. The keeper treats a connection as its daemon only after `hello`. */
 export type DaemonLine =
-  | { readonly kind: "hello"; readonly protocol: number; readonly version: string }
+  | DaemonHello
   | StartLine
   | (RunName & { readonly kind: "stop"; readonly graceMs: number })
   /** Extends the run's lease; see {@link extendedLease}. */
@@ -31,6 +31,14 @@ export type DaemonLine =
   | (RunName & { readonly kind: "acknowledge" })
   /** Recovery is complete: the keeper may forget every ended run that is not in `open`. */
   | { readonly kind: "recovered"; readonly open: readonly RunName[] };
+
+export interface DaemonHello {
+  readonly kind: "hello";
+  readonly protocol: number;
+  readonly version: string;
+  /** The daemon finds a running attempt's logs outside its directory. Version 0.1.0 does not. */
+  readonly liveLogs?: true;
+}
 
 /** Starts an attempt. Idempotent: a repeat returns the attempt's known state. */
 export interface StartLine extends RunName {
@@ -92,6 +100,7 @@ export function parseDaemonLine(line: string): DaemonLine | IgnoredLine {
           kind,
           protocol: countOf(fields, "protocol"),
           version: textOf(fields, "version"),
+          ...(fields["liveLogs"] === true ? { liveLogs: true } : {}),
         };
       case "start":
         return startOf(fields);

@@ -1,24 +1,16 @@
 import { spawn } from "node:child_process";
-import { closeSync, openSync } from "node:fs";
-import { join } from "node:path";
 
-import {
-  type ChildExit,
-  type Command,
-  type Spawner,
-  type SpawnResult,
-  stderrLog,
-  stdoutLog,
-} from "./spawner.ts";
+import { errorCode } from "../error-code.ts";
+import type { ChildExit, Command, Spawner, SpawnResult } from "./spawner.ts";
 
 /**
- * Starts commands with Node's own means, where koffi does not load. Slower, and it can't become the
- * parent of orphans: those are found by their environment alone.
+ * Starts commands with `child_process` if koffi does not load. It is slower and cannot adopt
+ * orphans, so those are found only by their environment.
  */
 export function createForkSpawner(): Spawner {
   let listener: Listener | undefined;
 
-  function launch(command: Command, files: readonly [number, number], done: Done): void {
+  function launch(command: Command, files: readonly number[], done: Done): void {
     const [program = "", ...rest] = command.argv;
     const child = spawn(program, rest, {
       cwd: command.directory,
@@ -28,7 +20,7 @@ export function createForkSpawner(): Spawner {
     });
     const { pid } = child;
     child.on("error", (error) => {
-      if (pid === undefined) done({ kind: "failed", code: codeOf(error) });
+      if (pid === undefined) done({ kind: "failed", code: errorCode(error) });
     });
     if (pid === undefined) return;
     child.on("exit", (exitCode, signal) => {
@@ -41,17 +33,11 @@ export function createForkSpawner(): Spawner {
   return {
     kind: "fork",
     adoptsOrphans: false,
-    start(command, done) {
-      const files: number[] = [];
+    start(command, output, done) {
       try {
-        for (const name of [stdoutLog, stderrLog]) {
-          files.push(openSync(join(command.directory, name), "a", 0o644));
-        }
-        launch(command, files as [number, number], done);
+        launch(command, output, done);
       } catch (error) {
-        done({ kind: "failed", code: codeOf(error) });
-      } finally {
-        for (const file of files) closeSync(file);
+        done({ kind: "failed", code: errorCode(error) });
       }
     },
     listen(ended, turn) {
@@ -66,7 +52,3 @@ interface Listener {
 }
 
 type Done = (result: SpawnResult) => void;
-
-function codeOf(error: unknown): string {
-  return (error as NodeJS.ErrnoException).code ?? "EIO";
-}

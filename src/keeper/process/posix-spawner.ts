@@ -4,20 +4,14 @@ import process from "node:process";
 
 import type * as koffiModule from "koffi";
 
+import { codeOf } from "../error-code.ts";
 import { readProcess } from "./processes.ts";
-import {
-  type ChildExit,
-  type Command,
-  type Spawner,
-  type SpawnResult,
-  stderrLog,
-  stdoutLog,
-} from "./spawner.ts";
+import type { ChildExit, Command, HelperStarter, Spawner, SpawnResult } from "./spawner.ts";
 
 export type Koffi = typeof koffiModule;
 type Library = ReturnType<Koffi["load"]>;
 
-/** glibc and musl need at most 336 bytes for either; they are never looked into. */
+/** glibc and musl need at most 336 bytes for either; both are opaque. */
 const attributesBytes = 512;
 const actionsBytes = 256;
 const signalSetBytes = 128;
@@ -45,11 +39,11 @@ const signalNames = namesOf(constants.signals);
 const errorNames = namesOf(constants.errno);
 
 /**
- * Starts commands with the C library's `posix_spawn`. The child borrows the keeper's memory until
- * its program runs, where `fork` would first copy the page tables of a whole Node process.
- * @throws whatever koffi throws where the C library lacks a function
+ * Starts commands with the C library's `posix_spawn`. The child shares the keeper's memory until its
+ * program runs, whereas `fork` would first copy the page tables of a whole Node process.
+ * @throws whatever koffi throws if the C library lacks a function
  */
-export function createPosixSpawner(koffi: Koffi): Spawner {
+export function createPosixSpawner(koffi: Koffi): Spawner & { startHelper: HelperStarter } {
   const library = koffi.load(null);
   const spawn = library.func(
     "int posix_spawnp(void *pid, const char *file, void *actions, void *attributes, " +
@@ -57,14 +51,16 @@ export function createPosixSpawner(koffi: Koffi): Spawner {
   );
   const setPath = pathSetter(library);
   const attributes = leaderAttributes(library);
-  const actions = outputToFiles(library);
+  const actionsFor = fileActions(library);
   const prctl = library.func("int prctl(int option, ulong a, ulong b, ulong c, ulong d)");
   const session = readProcess(process.pid)?.session ?? 0;
   const pid = Buffer.alloc(4);
 
-  function start({ argv, environment, directory }: Command): SpawnResult {
-    const code = enter(directory);
+  function start({ argv, environment, directory }: Command, files: ChildFiles): SpawnResult {
+    // The child inherits the keeper's working directory, which is cheaper than changing its own.
+    const code = codeOf(() => process.chdir(directory));
     if (code !== undefined) return { kind: "failed", code };
+    const actions = actionsFor(files);
     setPath(environment["PATH"]);
     const variables: (string | null)[] = [];
     for (const name in environment) variables.push(`${name}=${environment[name]}`);
@@ -78,21 +74,17 @@ export function createPosixSpawner(koffi: Koffi): Spawner {
   return {
     kind: "posix_spawn",
     adoptsOrphans: prctl(setChildSubreaper, 1, 0, 0, 0) === 0,
-    start: (command, done) => done(start(command)),
+    start: (command, output, done) => done(start(command, [undefined, ...output])),
+    startHelper(argv, input, files) {
+      const command = { argv, environment: {}, directory: "/" };
+      const result = start(command, [input, undefined, undefined, ...files]);
+      if (result.kind === "spawned") return result.pid;
+      throw Object.assign(new Error(`Cannot start ${argv[0]}.`), { code: result.code });
+    },
     listen(ended, turn) {
       process.on("SIGCHLD", createReaper(library, ended, turn));
     },
   };
-}
-
-/** The child takes over the keeper's working directory: cheaper than having it change its own. */
-function enter(directory: string): string | undefined {
-  try {
-    process.chdir(directory);
-    return undefined;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code ?? "EIO";
-  }
 }
 
 /** `posix_spawnp` searches the caller's PATH, and each command has one of its own. */
@@ -108,7 +100,7 @@ function pathSetter(library: Library): (path: string | undefined) => void {
   };
 }
 
-/** A group of its own, and no signal that is blocked or ignored because Node wants it so. */
+/** A new process group, without the signals that Node blocks or ignores. */
 function leaderAttributes(library: Library): Buffer {
   const attributes = Buffer.alloc(attributesBytes);
   // Not `sigfillset`, which leaves out two of the C library's own: those would stay ignored.
@@ -125,22 +117,44 @@ function leaderAttributes(library: Library): Buffer {
   return attributes;
 }
 
-/** Input from nowhere, output to the two files in the directory that the child starts in. */
-function outputToFiles(library: Library): Buffer {
-  const { O_RDONLY, O_WRONLY, O_CREAT, O_APPEND } = fileConstants;
+/** The keeper's descriptors that become a child's 0, 1, 2 and so on. Undefined is `/dev/null`. */
+type ChildFiles = readonly (number | undefined)[];
+
+/** Each result is valid until the next call. */
+function fileActions(library: Library): (files: ChildFiles) => Buffer {
+  const { O_RDONLY, O_WRONLY } = fileConstants;
   const actions = Buffer.alloc(actionsBytes);
-  library.func("int posix_spawn_file_actions_init(void *actions)")(actions);
+  const init = library.func("int posix_spawn_file_actions_init(void *actions)");
+  const destroy = library.func("int posix_spawn_file_actions_destroy(void *actions)");
+  const copy = library.func("int posix_spawn_file_actions_adddup2(void *actions, int fd, int to)");
   const open = library.func(
     "int posix_spawn_file_actions_addopen(void *actions, int fd, const char *path, int flags, uint mode)",
   );
-  const append = O_WRONLY | O_CREAT | O_APPEND;
-  open(actions, 0, "/dev/null", O_RDONLY, 0);
-  open(actions, 1, stdoutLog, append, 0o644);
-  open(actions, 2, stderrLog, append, 0o644);
-  return actions;
+  const close = library.func("int posix_spawn_file_actions_addclose(void *actions, int fd)");
+  init(actions);
+  return (files) => {
+    destroy(actions);
+    init(actions);
+    // A source whose number is also a target is first copied out of the way.
+    const highest = Math.max(files.length, ...files.map((file) => file ?? 0));
+    const spares: number[] = [];
+    const sources = files.map((file) => {
+      if (file === undefined || file >= files.length) return file;
+      const spare = highest + spares.length + 1;
+      spares.push(spare);
+      copy(actions, file, spare);
+      return spare;
+    });
+    for (const [to, file] of sources.entries()) {
+      if (file === undefined) open(actions, to, "/dev/null", to === 0 ? O_RDONLY : O_WRONLY, 0);
+      else copy(actions, file, to);
+    }
+    for (const spare of spares) close(actions, spare);
+    return actions;
+  };
 }
 
-/** Looks at each child that has ended before it reaps it: until then its pid stays taken. */
+/** Reports each ended child before reaping it, so that its pid cannot be reused yet. */
 function createReaper(
   library: Library,
   ended: (pid: number, exit: ChildExit) => void,
@@ -169,7 +183,7 @@ function signalName(number: number): string {
   return signalNames.get(number) ?? `signal ${number}`;
 }
 
-/** Numbers with their names; the first one where a number has two. */
+/** Maps numbers to names. If a number has two names, the first one wins. */
 function namesOf(numbers: object): ReadonlyMap<number, string> {
   return new Map(
     Object.entries(numbers)

@@ -1,7 +1,7 @@
 import type { RunTable } from "../run-table.ts";
 import { startTicksOf, type Run } from "../run.ts";
 import { isLive, type ProcessStat } from "./proc-stat.ts";
-import { createChildrenReader, listProcesses, nonceOf, readProcess } from "./processes.ts";
+import { createChildrenReader, isStill, listProcesses, nonceOf, readProcess } from "./processes.ts";
 
 /** Finds the processes of a run, wherever they went. */
 export interface ProcessScan {
@@ -27,6 +27,7 @@ export function createProcessScan(
   { byPid, liveByNonce }: RunTable,
   keeperPid: number,
   adoptsOrphans: boolean,
+  isStandby: (pid: number) => boolean,
 ): ProcessScan {
   const readChildren = adoptsOrphans ? createChildrenReader(keeperPid) : undefined;
 
@@ -36,6 +37,7 @@ export function createProcessScan(
       return run.isChild ? run.exit === undefined : process.startTicks === run.startTicks;
     }
     if (byPid.has(process.pid) || process.startTicks < (run.startTicks ?? 0)) return false;
+    if (isStandby(process.pid)) return false;
     if (isInGroup(run, process)) return true;
     const nonce = nonceOf(process.pid);
     if (nonce !== undefined && nonce === run.nonce) return true;
@@ -52,7 +54,7 @@ export function createProcessScan(
     for (let before = -1; dead.size > before;) {
       before = dead.size;
       for (const pid of readChildren()) {
-        if (pid === run.pid || byPid.has(pid) || dead.has(pid)) continue;
+        if (pid === run.pid || byPid.has(pid) || isStandby(pid) || dead.has(pid)) continue;
         const nonce = nonceOf(pid);
         const orphan = readProcess(pid);
         if (orphan === undefined || !isLive(orphan)) dead.add(pid);
@@ -109,11 +111,6 @@ function isOrphanOf(
   return true;
 }
 
-function isStill({ pid, startTicks }: ProcessStat): boolean {
-  const now = readProcess(pid);
-  return now !== undefined && isLive(now) && now.startTicks === startTicks;
-}
-
 /**
  * Whether one of them may have lost its parent, which else answers for it: what a run started is
  * the run's, and what another process started is not. Orphans go to the keeper, which is not among
@@ -125,7 +122,7 @@ function mayBeOrphans(untold: readonly ProcessStat[], living: readonly ProcessSt
 }
 
 /** Group numbers are pids, so they come back; a session keeps the groups of two keepers apart. */
-function isInGroup(run: Run, { group, session }: ProcessStat): boolean {
+export function isInGroup(run: Run, { group, session }: ProcessStat): boolean {
   return run.pid > 0 && group === run.pid && session === run.session;
 }
 

@@ -1,6 +1,6 @@
 import { openSync, readdirSync, readFileSync, readSync } from "node:fs";
 
-import { parseProcessStat, type ProcessStat } from "./proc-stat.ts";
+import { isLive, parseProcessStat, type ProcessStat } from "./proc-stat.ts";
 
 /** The variable by which a process is known to belong to a run, wherever it went. */
 export const nonceVariable = "BLANKET_RUN_NONCE";
@@ -9,6 +9,19 @@ export const nonceVariable = "BLANKET_RUN_NONCE";
 export function readProcess(pid: number): ProcessStat | undefined {
   const text = readProc(`/proc/${pid}/stat`);
   return text === undefined ? undefined : parseProcessStat(text);
+}
+
+/** Whether the process is still alive, and its pid has not been reused. */
+export function isStill({ pid, startTicks }: ProcessStat): boolean {
+  const now = readProcess(pid);
+  return now !== undefined && isLive(now) && now.startTicks === startTicks;
+}
+
+/** The name of a process's program, with unprintable characters replaced. */
+export function nameOf(pid: number): string | undefined {
+  return readProc(`/proc/${pid}/comm`)
+    ?.trimEnd()
+    .replaceAll(/[^ -~]/g, "?");
 }
 
 export interface ProcessList {

@@ -2,11 +2,11 @@
 export interface Command {
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
-  /** Absolute, and there. Output is appended to the two log files in it. */
+  /** An absolute path. */
   readonly directory: string;
 }
 
-/** What became of a start; `code` is a name of errno, such as `ENOENT`. */
+/** The result of a start. `code` is an errno name, such as `ENOENT`. */
 export type SpawnResult =
   | { readonly kind: "spawned"; readonly pid: number; readonly session: number }
   | { readonly kind: "failed"; readonly code: string };
@@ -17,20 +17,29 @@ export interface ChildExit {
   readonly signal?: string;
 }
 
-/** Starts commands, each as the leader of a process group of its own. */
+/** Starts commands, each as the leader of its own process group. */
 export interface Spawner {
   readonly kind: "posix_spawn" | "fork";
   /** Whether processes that lose their parent become children of the keeper. */
   readonly adoptsOrphans: boolean;
-  /** Calls `done` once, before this returns or soon after. */
-  start(command: Command, done: (result: SpawnResult) => void): void;
   /**
-   * From now on `ended` is called for each child that ends, with as little delay as can be, and
-   * `turn` after all that ended at once. While `ended` runs, the pid is not free for another
-   * process.
+   * `output` holds the descriptors for stdout and stderr. Calls `done` once, before this returns or
+   * soon after.
+   */
+  start(command: Command, output: readonly number[], done: (result: SpawnResult) => void): void;
+  /**
+   * Calls `ended` as soon as a child ends, and `turn` after each batch of them. The pid cannot be
+   * reused while `ended` runs.
    */
   listen(ended: (pid: number, exit: ChildExit) => void, turn: () => void): void;
 }
 
-export const stdoutLog = "blanket.stdout.log";
-export const stderrLog = "blanket.stderr.log";
+/**
+ * Starts a process for the keeper's own use, with `files` as its descriptors from 3 up, and returns
+ * its pid. @throws an error with an errno `code`
+ */
+export type HelperStarter = (
+  argv: readonly string[],
+  input: number,
+  files: readonly number[],
+) => number;

@@ -9,6 +9,7 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 
+import { livePath } from "../../../src/core/log/live.ts";
 import { canMount } from "../../support/can-mount.ts";
 import { createTestKeeper, type TestDaemon, type TestKeeper } from "../../support/keeper.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
@@ -67,13 +68,10 @@ describe.each(["posix_spawn", "fork"] as const)("commands by %s", (spawner) => {
     expect(names.toSorted()).toEqual(["BLANKET_RUN_NONCE", "EMPTY", "NAME", "PATH", "PWD"]);
   });
 
-  it("write both outputs to files that are appended to, and read nothing", async () => {
+  it("write both outputs to their logs, and read nothing", async () => {
     await open();
-    const directory = keeper.directoryOf("logs");
-    mkdirSync(directory, { recursive: true });
-    writeFileSync(join(directory, "blanket.stdout.log"), "before\n");
     await run("logs", "echo out; echo error >&2; cat; echo end");
-    expect(keeper.output("logs")).toBe("before\nout\nend\n");
+    expect(keeper.output("logs")).toBe("out\nend\n");
     expect(keeper.output("logs", "stderr")).toBe("error\n");
   });
 
@@ -124,7 +122,7 @@ describe.each(["posix_spawn", "fork"] as const)("commands by %s", (spawner) => {
     expect(nowhere).toMatchObject({ cause: "unstartable", exitCode: 126 });
     expect(nowhere.reason).toMatch(/Cannot use the directory .*file\/below \(ENOTDIR\)/);
     const directory = keeper.directoryOf("log");
-    mkdirSync(join(directory, "blanket.stdout.log"), { recursive: true });
+    mkdirSync(livePath(directory, "blanket.stdout.log"), { recursive: true });
     const noLog = await run("log", "true");
     expect(noLog.reason).toMatch(/Cannot write to .*blanket\.stdout\.log \(EISDIR\)/);
     const nul = await run("nul", "", { argv: ["echo", "a\0b"] });

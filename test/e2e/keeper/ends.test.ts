@@ -56,22 +56,19 @@ describe.each(["posix_spawn", "fork"] as const)("runs by %s", (spawner) => {
     daemon = await keeper.daemon();
   }
 
-  it("leave nothing in the background when their command ends", async () => {
-    await open();
-    launch("group", `${sleeper("background")} & exit 5`);
-    expect(await daemon.endOf("group")).toMatchObject({ cause: "exited", exitCode: 5 });
-    expect(alive("background")).toBe(0);
-  });
-
-  it("leave no daemon of another session, one that forked twice included", async () => {
+  it("leave nothing in the background, nor a daemon that forked twice", async () => {
     await open();
     const ready = join(keeper.dataDirectory, "ready");
     const daemonize = `(setsid sh -c '(${sleeper("hidden")}) & exit' &)`;
+    launch("group", `${sleeper("background")} & exit 5`);
     launch("daemons", `${daemonize}; until [ -e ${ready} ]; do sleep 0.05; done; exit 6`);
     await appears("hidden");
     writeFileSync(ready, "");
     expect(await daemon.endOf("daemons")).toMatchObject({ cause: "exited", exitCode: 6 });
     expect(alive("hidden")).toBe(0);
+    const killed = expect.stringMatching(/^Killed /);
+    expect(await daemon.endOf("group")).toMatchObject({ exitCode: 5, reason: killed });
+    expect(alive("background")).toBe(0);
   });
 
   it("do not take along what belongs to a run beside them", async () => {

@@ -8,7 +8,7 @@
  */
 
 import { spawn } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { uptime } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -34,7 +34,7 @@ const hourMs = 3_600_000;
 
 /** Names its test's directory, by which what is left of it is found. */
 function ticking(): string {
-  return `: ${keeper.dataDirectory}; while :; do echo tick; sleep 0.1; done`;
+  return `: ${keeper.dataDirectory}; while :; do echo tick; echo tick >> ticks; sleep 0.1; done`;
 }
 
 /** A keeper that is up: what is launched then starts at once. */
@@ -54,8 +54,10 @@ function extend(id: string, leaseMs: number): void {
   daemon.runner.extend(id as TaskId, 1, leaseMs);
 }
 
+/** Read from a file, because nothing reaches the log while the keeper is stopped. */
 function ticks(id: string): number {
-  return keeper.output(id).split("tick").length - 1;
+  const path = `${keeper.directoryOf(id)}/ticks`;
+  return (existsSync(path) ? readFileSync(path, "utf8") : "").split("tick").length - 1;
 }
 
 /** As often as the command ticks, so many tenths of a second have gone by at least. */

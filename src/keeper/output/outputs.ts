@@ -1,0 +1,143 @@
+import { closeSync, rmSync } from "node:fs";
+
+import { limits } from "../../core/limits.ts";
+import { codeOf, errorCode } from "../error-code.ts";
+import type { ProcessStat } from "../process/proc-stat.ts";
+import { isStill } from "../process/processes.ts";
+import { logPaths, moveLogsIn, openLogs } from "./log-files.ts";
+import type { PipeCalls } from "./pipe-calls.ts";
+import type { PipePair, PipePool } from "./pipe-pool.ts";
+import type { Loss } from "./pump.ts";
+import { findStandbys, standbyNote } from "./standby.ts";
+
+/** One run's stdout and stderr, on their way to its logs. */
+export interface Output {
+  /** The descriptors that become the command's 1 and 2. */
+  readonly ends: readonly number[];
+  /** Moves the logs into the directory now, for a daemon that looks nowhere else. */
+  reveal(): void;
+  /**
+   * Call it when the run's processes are gone. Writes the rest, moves the logs into the directory
+   * and calls `done`, at once if there is nothing to wait for.
+   */
+  close(done: (loss: Loss | undefined) => void): void;
+  /** Closes and deletes the logs of a command that did not start. */
+  discard(): void;
+}
+
+export interface Outputs {
+  /** @throws an error with an errno `code`, and a `path` if a log cannot be opened */
+  open(directory: string, isHurried: () => boolean): Output;
+  /** The output of a run that an earlier keeper started, which its standby now writes. */
+  inherit(directory: string): Output;
+  /** Whether the daemon finds logs outside the directory. Version 0.1.0 does not. */
+  setLive(isLive: boolean): void;
+}
+
+/** Without these, commands write directly to their log files. */
+export interface Pipes {
+  readonly calls: PipeCalls;
+  readonly pool: PipePool;
+}
+
+export function createOutputs(pipes: Pipes | undefined): Outputs {
+  let isLive = false;
+  let standbys: ReturnType<typeof findStandbys> | undefined;
+  return {
+    open: (directory, isHurried) => open(pipes, { directory, isLive, isHurried }),
+    inherit(directory) {
+      standbys ??= findStandbys();
+      const notes = [true, false].map((live) => standbyNote(logPaths(directory, live)));
+      return inherited(
+        directory,
+        notes.flatMap((note) => standbys?.get(note) ?? []),
+      );
+    },
+    setLive(value) {
+      isLive = value;
+    },
+  };
+}
+
+interface Opening {
+  readonly directory: string;
+  readonly isLive: boolean;
+  readonly isHurried: () => boolean;
+}
+
+function open(pipes: Pipes | undefined, { directory, isLive, isHurried }: Opening): Output {
+  const paths = logPaths(directory, isLive);
+  const pair = pipes?.pool.take();
+  let files: readonly number[];
+  try {
+    pair?.note(paths);
+    files = openLogs(paths, pair === undefined);
+  } catch (error) {
+    pair?.release();
+    if (isLive && errorCode(error) !== "ENOENT") remove(paths);
+    throw error;
+  }
+  for (const [index, file] of files.entries()) {
+    pipes?.calls.seekToEnd(file);
+    pair?.pipes[index]?.pump.attach(file, isHurried);
+  }
+
+  function release(done: (loss: Loss | undefined) => void): void {
+    drain(pair?.pipes ?? [], undefined, (loss) => {
+      // A network file system may report a failed write only now.
+      const [code] = files.flatMap((file) => codeOf(() => closeSync(file)) ?? []);
+      pair?.release();
+      done(loss ?? (code === undefined ? undefined : { bytes: 0, code }));
+    });
+  }
+
+  return {
+    ends: pair?.pipes.map(({ writeEnd }) => writeEnd ?? -1) ?? files,
+    reveal() {
+      if (isLive && moveLogsIn(directory)) codeOf(() => pair?.note(logPaths(directory, false)));
+    },
+    close: (done) =>
+      release((loss) => {
+        if (isLive) moveLogsIn(directory);
+        done(loss);
+      }),
+    discard: () => release(() => isLive && remove(paths)),
+  };
+}
+
+function remove(paths: readonly string[]): void {
+  for (const path of paths) codeOf(() => rmSync(path));
+}
+
+function drain(
+  [pipe, ...rest]: PipePair["pipes"],
+  before: Loss | undefined,
+  done: (loss: Loss | undefined) => void,
+): void {
+  if (pipe === undefined) return done(before);
+  pipe.pump.drain((loss) => {
+    const sum = loss && { code: loss.code, bytes: loss.bytes + (before?.bytes ?? 0) };
+    drain(rest, sum ?? before, done);
+  });
+}
+
+const standbyCheckMs = 10;
+
+function inherited(directory: string, standbys: readonly ProcessStat[]): Output {
+  return {
+    ends: [],
+    reveal: () => void moveLogsIn(directory),
+    close(done) {
+      const untilMs = performance.now() + limits.keeperStandbyWaitMs;
+      (function check(): void {
+        if (standbys.some(isStill) && performance.now() < untilMs) {
+          setTimeout(check, standbyCheckMs);
+          return;
+        }
+        moveLogsIn(directory);
+        done(undefined);
+      })();
+    },
+    discard: () => undefined,
+  };
+}

@@ -1,0 +1,89 @@
+import { constants } from "node:os";
+
+import type { Koffi } from "../process/posix-spawner.ts";
+
+/** The system calls for pipes that Node lacks. Those that return a descriptor throw on failure. */
+export interface PipeCalls {
+  /** A real pipe: Node only makes socket pairs, on which `/dev/stdout` cannot be opened. */
+  pipe(): readonly [readEnd: number, writeEnd: number];
+  /** A file in memory, which needs no disk space and disappears with its last descriptor. */
+  memoryFile(name: string): number;
+  seekToEnd(file: number): void;
+  unreadBytes(pipe: number): number;
+  /**
+   * Moves what the pipe holds to the file, and returns the byte count or an errno name. Bytes that
+   * were not written stay in the pipe, so neither a full disk nor a SIGKILL can lose any.
+   */
+  splice(pipe: number, file: number): number | string;
+  /** The same on another thread. A failure counts as 0 bytes. */
+  spliceInBackground(pipe: number, file: number, done: (bytes: number) => void): void;
+  /** Calls `readable` in every turn of the event loop in which the pipe has data. */
+  watch(pipe: number, readable: () => void): PipeWatch;
+}
+
+export interface PipeWatch {
+  pause(): void;
+  resume(): void;
+  close(): void;
+}
+
+/** From fcntl.h, sys/mman.h, sys/ioctl.h and unistd.h. */
+const pipeFlags = 0o2_000_000 | 0o4_000; // O_CLOEXEC | O_NONBLOCK
+const memoryFileCloseOnExec = 1;
+const spliceWithoutWaiting = 2;
+const unreadBytesRequest = 0x54_1b; // FIONREAD
+const fromEnd = 2;
+
+/** Linux's default limit on the size of a pipe. */
+const spliceBytesMax = 1024 * 1024;
+
+/** @throws whatever koffi throws if the C library lacks a function */
+export function createPipeCalls(koffi: Koffi): PipeCalls {
+  const library = koffi.load(null);
+  const pipe2 = library.func("int pipe2(void *ends, int flags)");
+  const memfd = library.func("int memfd_create(const char *name, uint flags)");
+  const lseek = library.func("long lseek(int fd, long offset, int whence)");
+  const ioctl = library.func("int ioctl(int fd, ulong request, void *result)");
+  const splice = library.func(
+    "long splice(int from, void *fromOffset, int to, void *toOffset, size_t bytes, uint flags)",
+  );
+  const numbers = Buffer.alloc(8);
+
+  function errorName(): string {
+    const errno = koffi.errno();
+    return Object.entries(constants.errno).find(([, number]) => number === errno)?.[0] ?? "EIO";
+  }
+
+  function checked(result: number): number {
+    if (result >= 0) return result;
+    const code = errorName();
+    throw Object.assign(new Error(code), { code });
+  }
+
+  return {
+    pipe() {
+      checked(pipe2(numbers, pipeFlags));
+      return [numbers.readInt32LE(0), numbers.readInt32LE(4)];
+    },
+    memoryFile: (name) => checked(memfd(name, memoryFileCloseOnExec)),
+    seekToEnd: (file) => void lseek(file, 0, fromEnd),
+    unreadBytes: (pipe) =>
+      ioctl(pipe, unreadBytesRequest, numbers) === 0 ? numbers.readInt32LE(0) : 0,
+    splice(pipe, file) {
+      const bytes: number = splice(pipe, null, file, null, spliceBytesMax, spliceWithoutWaiting);
+      return bytes < 0 ? errorName() : bytes;
+    },
+    spliceInBackground(pipe, file, done) {
+      const finished = (_error: unknown, bytes = 0): void => done(Math.max(0, bytes));
+      splice.async(pipe, null, file, null, spliceBytesMax, spliceWithoutWaiting, finished);
+    },
+    watch(pipe, readable) {
+      const handle = koffi.node.poll(pipe, { readable: true }, readable);
+      return {
+        pause: () => handle.stop(),
+        resume: () => handle.start({ readable: true }, readable),
+        close: () => handle.close(),
+      };
+    },
+  };
+}

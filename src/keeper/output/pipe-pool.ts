@@ -1,0 +1,173 @@
+import { closeSync, constants, ftruncateSync, openSync, readSync, writeSync } from "node:fs";
+
+import { limits } from "../../core/limits.ts";
+import { codeOf } from "../error-code.ts";
+import { signal } from "../process/processes.ts";
+import type { HelperStarter } from "../process/spawner.ts";
+import type { PipeCalls } from "./pipe-calls.ts";
+import { createPumps, type Pump } from "./pump.ts";
+import { standbyArgv, standbyName, standbyNote } from "./standby.ts";
+
+/** The pipes for one run's stdout and stderr, with their standby. */
+export interface PipePair {
+  readonly pipes: readonly Pipe[];
+  /** Sets the logs that the standby would write to. */
+  note(paths: readonly string[]): void;
+  /** Returns the pair to the pool. Its pumps must be drained. */
+  release(): void;
+}
+
+interface Pipe {
+  readonly readEnd: number;
+  /** The keeper keeps it open, so that the pipe is only ever readable if it has data. */
+  writeEnd: number | undefined;
+  readonly pump: Pump;
+}
+
+/** Reuses pipes, because starting a standby for every run would double the cost of a start. */
+export interface PipePool {
+  /** @throws an error with an errno `code` */
+  take(): PipePair;
+  /** Whether this child of the keeper is a standby, and so belongs to no run. */
+  isStandby(pid: number): boolean;
+  /** Replaces a standby that was killed. Returns false if the child was not a standby. */
+  childEnded(pid: number, wasKilled: boolean): boolean;
+}
+
+interface Pair extends PipePair {
+  readonly pipes: Pipe[];
+  noteFile: number | undefined;
+  standby: number | undefined;
+  /** When another process was first seen to hold a write end, in `performance.now()` time. */
+  heldSinceMs: number | undefined;
+}
+
+/** A command that is being started holds all of the keeper's descriptors for a moment. */
+const heldMsMax = 1_000;
+
+export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): PipePool {
+  const createPump = createPumps(calls);
+  const [lifeline] = calls.pipe();
+  // Reopened without O_NONBLOCK. The write end stays open until the keeper exits.
+  const standbyInput = openSync(`/proc/self/fd/${lifeline}`, constants.O_RDONLY);
+  const idle = new Set<Pair>();
+  /** A retired standby stays here, without a pair, until it has ended. */
+  const standbys = new Map<number, Pair | undefined>();
+
+  function startStandby(pair: Pair): void {
+    const files = [...pair.pipes.map(({ readEnd }) => readEnd), pair.noteFile ?? -1];
+    pair.standby = startHelper(standbyArgv, standbyInput, files);
+    standbys.set(pair.standby, pair);
+  }
+
+  function retire(pair: Pair): void {
+    idle.delete(pair);
+    if (pair.standby !== undefined) {
+      standbys.set(pair.standby, undefined);
+      signal(pair.standby, "SIGKILL");
+    }
+    closePair(pair);
+  }
+
+  function create(): Pair {
+    const pair = emptyPair(() => {
+      if (idle.size < limits.keeperIdlePipesMax) idle.add(pair);
+      else retire(pair);
+    });
+    try {
+      pair.noteFile = calls.memoryFile(standbyName);
+      const stray = (pipe: Pipe) => (idle.has(pair) ? retire(pair) : reopen(pipe));
+      while (pair.pipes.length < 2) addPipe(pair, calls.pipe(), createPump, stray);
+      startStandby(pair);
+      return pair;
+    } catch (error) {
+      retire(pair);
+      throw error;
+    }
+  }
+
+  return {
+    take() {
+      for (const pair of idle) {
+        const isClean = pair.pipes.every(reopen);
+        const isBroken = pair.pipes.some(({ writeEnd }) => writeEnd === undefined);
+        pair.heldSinceMs = isClean ? undefined : (pair.heldSinceMs ?? performance.now());
+        const isStuck = performance.now() - (pair.heldSinceMs ?? Infinity) > heldMsMax;
+        if (isBroken || isStuck || pair.standby === undefined) retire(pair);
+        else if (isClean && idle.delete(pair)) return pair;
+      }
+      return create();
+    },
+    isStandby: (pid) => standbys.has(pid),
+    childEnded(pid, wasKilled) {
+      const pair = standbys.get(pid);
+      if (pair !== undefined) {
+        pair.standby = undefined;
+        if (wasKilled) codeOf(() => startStandby(pair));
+      }
+      return standbys.delete(pid);
+    },
+  };
+}
+
+function emptyPair(released: () => void): Pair {
+  const pair: Pair = {
+    pipes: [],
+    noteFile: undefined,
+    standby: undefined,
+    heldSinceMs: undefined,
+    note(paths) {
+      const bytes = writeSync(pair.noteFile ?? -1, standbyNote(paths), 0);
+      if (bytes < noteBytes) ftruncateSync(pair.noteFile ?? -1, bytes);
+      noteBytes = bytes;
+    },
+    release() {
+      codeOf(() => pair.note([]));
+      released();
+    },
+  };
+  let noteBytes = 0;
+  return pair;
+}
+
+function addPipe(
+  { pipes }: Pair,
+  [readEnd, firstWriteEnd]: readonly [number, number],
+  createPump: ReturnType<typeof createPumps>,
+  stray: (pipe: Pipe) => unknown,
+): void {
+  // That one is non-blocking, which commands do not expect.
+  closeSync(firstWriteEnd);
+  const pipe: Pipe = { readEnd, writeEnd: undefined, pump: createPump(readEnd, () => stray(pipe)) };
+  pipes.push(pipe);
+  pipe.writeEnd = openWriteEnd(readEnd);
+}
+
+function closePair({ pipes, noteFile }: Pair): void {
+  for (const { pump, readEnd, writeEnd } of pipes) {
+    pump.close();
+    closeSync(readEnd);
+    if (writeEnd !== undefined) closeSync(writeEnd);
+  }
+  if (noteFile !== undefined) closeSync(noteFile);
+}
+
+function openWriteEnd(readEnd: number): number {
+  return openSync(`/proc/self/fd/${readEnd}`, constants.O_WRONLY);
+}
+
+const probe = Buffer.allocUnsafeSlow(4_096);
+
+/**
+ * Replaces the write end, because the last command may have made it non-blocking. Returns false if
+ * another process still holds one, such as a server that the last command passed its stdout to: its
+ * output must not reach the next task's log. A pipe reads as ended only if it has no writers.
+ */
+function reopen(pipe: Pipe): boolean {
+  if (pipe.writeEnd !== undefined) closeSync(pipe.writeEnd);
+  pipe.writeEnd = undefined;
+  let isEnded = false;
+  codeOf(() => (isEnded = readSync(pipe.readEnd, probe) === 0));
+  codeOf(() => (pipe.writeEnd = openWriteEnd(pipe.readEnd)));
+  return isEnded;
+}

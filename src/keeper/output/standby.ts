@@ -1,0 +1,55 @@
+import { readFileSync, readlinkSync, statSync } from "node:fs";
+
+import { codeOf } from "../error-code.ts";
+import type { ProcessStat } from "../process/proc-stat.ts";
+import { listProcesses } from "../process/processes.ts";
+
+/**
+ * A standby is a shell that holds the read ends of one pair of pipes, and sleeps until the keeper is
+ * gone. It then copies the pipes to the logs until the task closes them, so the task neither gets
+ * SIGPIPE nor blocks. Its descriptors:
+ *
+ * - 0: a pipe whose only writer is the keeper
+ * - 3 and 4: the task's stdout and stderr. They are reopened by name to make reads block.
+ * - 5: a note with the paths of the logs, which is empty while the pipes are not in use
+ *
+ * `cat` exits with 1 if it cannot write, and has consumed input by then, so the loop ends.
+ */
+const script = [
+  "read _",
+  ". /proc/self/fd/5",
+  '[ "$out" ] || exit',
+  "copy() { while command -p cat /proc/self/fd/$1; [ $? = 1 ]; do command -p sleep 1; done; }",
+  'copy 3 >>"$out" & copy 4 >>"$err"',
+  "wait",
+].join("; ");
+
+export const standbyName = "blanket-output";
+export const standbyArgv = ["/bin/sh", "-c", script, standbyName] as const;
+
+/** The note that makes a standby append to these two logs. */
+export function standbyNote([out = "", err = ""]: readonly string[]): string {
+  return `out=${quoted(out)} err=${quoted(err)}\n`;
+}
+
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+/** The standbys on this machine that have a task, and their children, by their note. */
+export function findStandbys(): ReadonlyMap<string, readonly ProcessStat[]> {
+  return Map.groupBy(listProcesses().processes, ({ pid }) => noteOf(pid));
+}
+
+/** Two paths of PATH_MAX, with every character escaped. */
+const noteBytesMax = 33 * 1024;
+
+function noteOf(pid: number): string {
+  const path = `/proc/${pid}/fd/5`;
+  let note = "";
+  codeOf(() => {
+    const isNote = readlinkSync(path).startsWith(`/memfd:${standbyName} `);
+    if (isNote && statSync(path).size <= noteBytesMax) note = readFileSync(path, "utf8");
+  });
+  return note;
+}

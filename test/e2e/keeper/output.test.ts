@@ -1,0 +1,224 @@
+/**
+ * Goal: a command's output reaches its logs whole, whatever happens to the keeper, its pipes or the
+ * disk.
+ * Method: a real keeper runs shell scripts that wait for files which the test creates.
+ *
+ * @module-tag smoke
+ */
+
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import * as fs from "node:fs";
+import { connect } from "node:net";
+import { join } from "node:path";
+
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
+
+import { encodeLine } from "../../../src/contract/keeper/protocol.ts";
+import type { TaskId } from "../../../src/core/ids.ts";
+import { canMount } from "../../support/can-mount.ts";
+import { eventually } from "../../support/eventually.ts";
+import {
+  createTestKeeper,
+  isAlive,
+  type TestDaemon,
+  type TestKeeper,
+  type TestKeeperOptions,
+} from "../../support/keeper.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
+
+let keeper: TestKeeper;
+let daemon: TestDaemon;
+
+afterEach(() => keeper.dispose());
+
+async function open(options: TestKeeperOptions = {}) {
+  keeper = createTestKeeper(options);
+  daemon = await keeper.daemon();
+}
+
+const untilGo = 'until [ -e "$HERE/go" ]; do sleep 0.02; done';
+const go = () => fs.writeFileSync(join(keeper.dataDirectory, "go"), "");
+const numbers = (count: number) => Array.from({ length: count }, (_, at) => `${at + 1}\n`).join("");
+
+function launch(id: string, script: string, more = {}) {
+  const request = keeper.request(id, script, more);
+  const environment = { ...request.environment, HERE: keeper.dataDirectory };
+  daemon.runner.launch({ ...request, environment });
+}
+
+async function launchUntilReady(id: string, script: string) {
+  launch(id, `echo ready; ${untilGo}; ${script}`);
+  const { pid } = await daemon.startOf(id);
+  await eventually("it is ready", () => keeper.output(id) === "ready\n");
+  return pid;
+}
+
+function standbys(): number[] {
+  const pid = keeper.keeperPid();
+  const children = fs.readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").trim().split(" ");
+  return children
+    .filter((child) => fs.readFileSync(`/proc/${child}/cmdline`, "utf8").includes("blanket-output"))
+    .map(Number);
+}
+
+const results = () => fs.readdirSync(join(keeper.dataDirectory, "results"));
+
+describe("if the keeper is killed", () => {
+  it("a command writes on without a daemon, and no process or file is left", async () => {
+    await open({ below: "it's a $dir\nname" });
+    const pid = await launchUntilReady("on", "seq 200000; seq 100000 >&2; echo end > /dev/stdout");
+    const [standby = 0] = standbys();
+    await daemon.runner.disconnect();
+    await keeper.killKeeper();
+    go();
+    await eventually("both have ended", () => !isAlive(pid) && !isAlive(standby));
+    daemon = await keeper.daemon();
+    expect(await daemon.lastFactsOf("on")).toMatchObject({ kind: "vanished" });
+    expect(keeper.output("on") === `ready\n${numbers(200_000)}end\n`).toBe(true);
+    expect(keeper.output("on", "stderr") === numbers(100_000)).toBe(true);
+    expect(results()).toEqual(["on"]);
+  });
+
+  it("no byte is lost in the middle of heavy output", async () => {
+    await open();
+    await launchUntilReady("heavy", "seq 3000000");
+    go();
+    await eventually("it writes", () => keeper.output("heavy").length > 6);
+    await keeper.killKeeper();
+    await daemon.endOf("heavy");
+    expect(keeper.output("heavy") === `ready\n${numbers(3_000_000)}`).toBe(true);
+    expect(results()).toEqual(["heavy"]);
+  });
+
+  it("unread output of an ended command is kept, also by a replacement standby", async () => {
+    await open();
+    const pid = await launchUntilReady("unread", "echo last");
+    const [first = 0] = standbys();
+    process.kill(first, "SIGKILL");
+    await eventually("it is replaced", () => standbys().some((other) => other !== first));
+    process.kill(keeper.keeperPid() ?? Number.NaN, "SIGSTOP");
+    go();
+    await eventually("the command has ended", () => !isAlive(pid));
+    await keeper.killKeeper();
+    await daemon.endOf("unread");
+    expect(keeper.output("unread")).toBe("ready\nlast\n");
+  });
+
+  it("unused standbys exit and write nothing", async () => {
+    await open();
+    launch("over", "echo once");
+    await daemon.endOf("over");
+    const unused = standbys();
+    expect(unused).toHaveLength(1);
+    await daemon.runner.disconnect();
+    await keeper.killKeeper();
+    await eventually("they are gone", () => !unused.some(isAlive));
+    expect(results()).toEqual(["over"]);
+  });
+});
+
+describe("a reused pipe", () => {
+  it("does not carry the output of a process that kept it open", async () => {
+    await open();
+    const pid = await launchUntilReady("first", "true");
+    const kept = fs.openSync(`/proc/${pid}/fd/1`, "w");
+    onTestFinished(() => fs.closeSync(kept));
+    go();
+    await daemon.endOf("first");
+    fs.rmSync(join(keeper.dataDirectory, "go"));
+    await launchUntilReady("second", "echo own");
+    fs.writeSync(kept, "stray\n");
+    go();
+    await daemon.endOf("second");
+    expect([keeper.output("first"), keeper.output("second")]).toEqual(["ready\n", "ready\nown\n"]);
+  });
+
+  it("blocks again after a command made it non-blocking", async () => {
+    await open();
+    const flags = "grep flags /proc/self/fdinfo/1";
+    launch("first", `${flags}; dd oflag=nonblock </dev/null 2>/dev/null; ${flags}`);
+    await daemon.endOf("first");
+    launch("second", flags);
+    await daemon.endOf("second");
+    const [before, after] = keeper.output("first").split("\n");
+    expect(after).not.toBe(before);
+    expect(keeper.output("second")).toBe(`${before}\n`);
+  });
+});
+
+it.each(["posix_spawn", "fork"] as const)(
+  "logs outlive their directory, and replace no file of the task (%s)",
+  async (spawner) => {
+    await open({ spawner });
+    launch("gone", 'echo before; rm -r "$PWD"; echo after');
+    launch("own", "echo log; echo own > blanket.stdout.log");
+    await Promise.all([daemon.endOf("gone"), daemon.endOf("own")]);
+    expect([keeper.output("gone"), keeper.output("own")]).toEqual(["before\nafter\n", "log\n"]);
+    const own = join(keeper.directoryOf("own"), "blanket.stdout.log.1");
+    expect(fs.readFileSync(own, "utf8")).toBe("own\n");
+    expect(results()).toEqual(["gone", "own"]);
+  },
+);
+
+it("a daemon of version 0.1.0 finds the logs of running commands in their directories", async () => {
+  await open();
+  await launchUntilReady("before", "true");
+  await daemon.runner.disconnect();
+  const old = connect(join(keeper.dataDirectory, "keeper", "socket")).resume();
+  onTestFinished(() => void old.destroy());
+  await once(old, "connect");
+  old.write(encodeLine({ kind: "hello", protocol: 1, version: "0.1.0" }));
+  old.write(encodeLine({ kind: "start", ...keeper.request("after", "echo ready; exec sleep 60") }));
+  for (const id of ["before", "after"]) {
+    const path = join(keeper.directoryOf(id), "blanket.stdout.log");
+    await eventually(`${id} has its log`, () => fs.readFileSync(path, "utf8") === "ready\n");
+  }
+  expect(results()).toEqual(["after", "before"]);
+});
+
+it("a cancellation does not wait for leftover processes, and keeps the exit code", async () => {
+  await open();
+  const pid = await launchUntilReady("left", "(sleep 1.5; echo late) & exit 3");
+  go();
+  await eventually("the command is reaped", () => !fs.existsSync(`/proc/${pid}`));
+  daemon.runner.stop("left" as TaskId, 1, 60_000);
+  expect(await daemon.endOf("left")).toMatchObject({ cause: "exited", exitCode: 3 });
+  expect(keeper.output("left")).toBe("ready\n");
+});
+
+describe.skipIf(!canMount())("on a full disk", () => {
+  async function smallDisk() {
+    const disk = await tempDirectory();
+    execFileSync("mount", ["-t", "tmpfs", "-o", "size=64k", "tmpfs", disk]);
+    onTestFinished(() => void execFileSync("umount", ["-l", disk]));
+    await open();
+    const directory = join(disk, "task");
+    const log = () => fs.readFileSync(join(directory, "blanket.stdout.log"), "utf8");
+    return { disk, directory, log };
+  }
+
+  it("the end is reported once there is room for all of the output", async () => {
+    const { disk, directory, log } = await smallDisk();
+    launch("waits", "seq 18000; sleep 0.1", { directory });
+    const { pid } = await daemon.startOf("waits");
+    await eventually("the command is reaped", () => !fs.existsSync(`/proc/${pid}`));
+    expect(await daemon.runner.inquire("waits" as TaskId, 1)).toMatchObject({ kind: "running" });
+    execFileSync("mount", ["-o", "remount,size=1m", disk]);
+    expect(await daemon.endOf("waits")).toEqual({
+      cause: "exited",
+      exitCode: 0,
+      at: expect.any(Number),
+    });
+    expect(log() === numbers(18_000)).toBe(true);
+  });
+
+  it("a timeout still ends the wait, and the outcome counts the missing bytes", async () => {
+    const { directory, log } = await smallDisk();
+    launch("cut", "seq 18000", { directory, timeoutMs: 1_000 });
+    const { cause, reason } = await daemon.endOf("cut");
+    expect(cause).toBe("timedout");
+    expect(reason).toContain(`${numbers(18_000).length - log().length} bytes`);
+    expect(reason).toContain("ENOSPC");
+  });
+});

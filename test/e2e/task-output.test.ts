@@ -1,0 +1,74 @@
+/**
+ * Goal: ordinary shell idioms lose no output.
+ * Method: one real node, used through the command line and REST.
+ */
+import { execFileSync } from "node:child_process";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+
+import { createCli } from "../support/cli.ts";
+import { eventually } from "../support/eventually.ts";
+import { startTestNode, type TestNode } from "../support/node.ts";
+import { bashTask } from "../support/tasks.ts";
+
+let node: TestNode;
+
+beforeAll(async () => {
+  node = await startTestNode({ environment: { BLANKET_SLOTS: "4" } });
+});
+afterAll(() => node.dispose());
+
+const text = async (path: string) => (await fetch(node.url + path)).text();
+const stdoutOf = (id: string) => text(`/results/${id}/blanket.stdout.log`);
+const resultsOf = (id: string) => join(node.dataDirectory, "results", id);
+
+async function run(script: string, state: "SUCCESS" | "ERROR" = "SUCCESS") {
+  const { id } = await node.submit(bashTask(script));
+  return node.reaches(id, state);
+}
+
+describe.concurrent("a task", () => {
+  test("says in `show` that leftover processes had to be killed", async () => {
+    const { id, reason } = await run("sleep 600 & exit 3", "ERROR");
+    expect(reason).toMatch(/^Killed 1 process .*\(sleep\)/);
+    expect(await createCli(node.url).output("show", id)).toContain(reason);
+  });
+
+  test("can open its stdout and stderr by name", async () => {
+    const { id } = await run(
+      "seq 1000; echo summary > /dev/stdout; echo a >&2; echo b | tee /dev/stderr > /proc/self/fd/1",
+    );
+    expect(await stdoutOf(id)).toBe(`${execFileSync("seq", ["1000"]).toString()}summary\nb\n`);
+    expect(await text(`/results/${id}/blanket.stderr.log`)).toBe("a\nb\n");
+  });
+
+  test("keeps the output of process substitutions", async () => {
+    const teed = await run(
+      "exec > >(sleep 0.1; tee run.txt) 2>&1; echo important; exit 1",
+      "ERROR",
+    );
+    expect([await stdoutOf(teed.id), teed.reason]).toEqual(["important\n", null]);
+    const { id, reason } = await run("seq 300000 | tee >(gzip > n.gz) | wc -l");
+    const lines = execFileSync("sh", ["-c", "gunzip < n.gz | wc -l"], { cwd: resultsOf(id) });
+    expect([lines.toString(), await stdoutOf(id), reason]).toEqual(["300000\n", "300000\n", null]);
+  });
+
+  test("can clean its directory, and its log is served during and after the run", async () => {
+    const clean = "echo x > own.log; gzip *.log; find . -mindepth 1 -delete";
+    const wait = "until [ -e go ]; do sleep 0.02; done";
+    const { id } = await node.submit(
+      bashTask(`echo one; ${clean}; echo two; ${wait}; rm -f *.log`),
+    );
+    await eventually("the log is served", async () => (await stdoutOf(id)) === "one\ntwo\n");
+    const fetched = join(node.dataDirectory, "fetched");
+    await createCli(node.url).output("get", id, fetched);
+    expect(readFileSync(join(fetched, "blanket.stdout.log"), "utf8")).toBe("one\ntwo\n");
+    expect(existsSync(join(resultsOf(id), "blanket.stdout.log"))).toBe(false);
+    writeFileSync(join(resultsOf(id), "go"), "");
+    await node.reaches(id, "SUCCESS");
+    expect(readdirSync(resultsOf(id))).toEqual(["blanket.stderr.log", "blanket.stdout.log", "go"]);
+    expect(await stdoutOf(id)).toBe("one\ntwo\n");
+  });
+});
