@@ -9,6 +9,7 @@ import { keeperStarts } from "./keeper-starts.ts";
 import { latency } from "./latency.ts";
 import { manyTasks } from "./many-tasks.ts";
 import { memory } from "./memory.ts";
+import { output } from "./output.ts";
 import { psStart } from "./ps-start.ts";
 import { runBench } from "./run-bench.ts";
 import { throughput } from "./throughput.ts";
@@ -19,6 +20,7 @@ await runBench([
   followLatency,
   accepted,
   keeperStarts,
+  output,
   psStart,
   memory,
   manyTasks,
