@@ -1,4 +1,5 @@
 import { fastPs } from "./fast/ps.ts";
+import { isUnderNohup } from "./terminal/hangup.ts";
 
 /**
  * Entry point. `ps` and shell completion take fast paths that load almost nothing, and every other
@@ -14,6 +15,8 @@ else if (argv[0] === "completion" && argv[1] === "--line") {
   // A pending request to an unresponsive node must not block the shell.
   process.exit();
 } else {
+  // As early as possible, because the terminal may close while the node is still loading.
+  if (isUnderNohup()) process.on("SIGHUP", () => undefined);
   keepCompiled();
   const { main } = await import("./main.ts");
   await main(argv);

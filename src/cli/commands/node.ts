@@ -1,9 +1,11 @@
 import { Command } from "@oclif/core/command";
 
 import type { RunningNode } from "../../contract/config/config.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { nodeFlags, readNodeFlags } from "../flags/node-flags.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { renderFarewell, renderGreeting } from "../present/greeting.ts";
+import { isUnderNohup } from "../terminal/hangup.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
@@ -15,8 +17,8 @@ export class Node extends Command {
     "`blanket` without a command does the same. No configuration is required. Flags override environment variables, which override the config file. Run `blanket config` to see the result, and see docs/config.md for all settings.",
     "To join a cluster, run `blanket token` on a member and pass the token to --join. Prefer @FILE or - (stdin): a token on the command line is hidden from the process list after startup, but it stays in your shell history. The node remembers its cluster, so later starts do not need --join. See docs/clusters.md#create-a-cluster.",
     "--join also accepts a member's address, as HOST:PORT or a multiaddr. In that case, provide the cluster secret (64 hex digits) with --secret-file, $BLANKET_SECRET or the config file.",
-    "Ctrl-C or SIGTERM shuts the node down gracefully. Its tasks keep running unless you pass --stop-tasks. A second signal exits immediately.",
-    "The node exits with code 2 if its port or data directory is in use, or if a live member of the cluster has the same name. It exits with code 5 if its data directory holds tasks from another cluster, or if the cluster already has 128 members.",
+    "Ctrl-C, SIGTERM or SIGHUP shuts the node down gracefully. Its tasks keep running unless you pass --stop-tasks. A second Ctrl-C or SIGTERM exits immediately. Under nohup, the node ignores SIGHUP.",
+    "The node exits with code 2 if its port or data directory is in use, or if a live member of the cluster has the same name. It exits with code 5 if its data directory holds tasks from another cluster, or if the cluster already has 128 members. If its disk is full, it exits with code 1.",
   ].join("\n\n");
   static override examples = [
     "blanket node",
@@ -28,6 +30,7 @@ export class Node extends Command {
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Node);
+    assertLinux();
     const given = await readNodeFlags(flags);
     const { startNode } = await import("../../node/start.ts");
     outliveReaders();
@@ -43,6 +46,16 @@ export class Node extends Command {
   }
 }
 
+/** Checked before any native module is loaded. The keeper depends on /proc and on prctl(2). */
+function assertLinux(): void {
+  if (process.platform === "linux") return;
+  const system = process.platform === "darwin" ? "macOS" : process.platform;
+  throw new BlanketError(
+    "COMMAND_INVALID",
+    `a node runs only on Linux, and this is ${system}; start it in a Linux VM or container, and use the other commands from here with --url.`,
+  );
+}
+
 /** The first signal starts a graceful shutdown. The second exits immediately. */
 function stopOnSignals(node: RunningNode): void {
   const stop = () => {
@@ -52,7 +65,9 @@ function stopOnSignals(node: RunningNode): void {
       (error: unknown) => process.exit(reportFailure(error)),
     );
   };
-  onStopSignals(["SIGINT", "SIGTERM"], stop, (signal) =>
-    process.exit(signal === "SIGINT" ? 130 : 143),
-  );
+  const hangup = isUnderNohup() ? [] : (["SIGHUP"] as const);
+  onStopSignals(["SIGINT", "SIGTERM", ...hangup], stop, (signal) => {
+    // A closing terminal and its shell each send SIGHUP, so a repeat is not a request to hurry.
+    if (signal !== "SIGHUP") process.exit(signal === "SIGINT" ? 130 : 143);
+  });
 }
