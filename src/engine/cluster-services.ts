@@ -8,6 +8,7 @@ import { createFailover } from "./recovery/failover.ts";
 import { createAntiEntropy } from "./replication/anti-entropy.ts";
 import { createBroadcast } from "./replication/broadcast.ts";
 import { createDraftResolver } from "./replication/drafts.ts";
+import { deleteFilesFirst } from "./retention/free-space.ts";
 import { createKeySpaceRepair } from "./submission/key-space-repair.ts";
 import type { TaskServices } from "./task-services.ts";
 
@@ -20,7 +21,14 @@ export function createClusterServices(tasks: TaskServices) {
   const antiEntropy = createAntiEntropy(tasks, localStatus.markSynced);
   const broadcast = createBroadcast(tasks, {
     missed: antiEntropy.scheduleSync,
-    storeFailed: () => endCancelled(tasks),
+    storeFailed(removed) {
+      endCancelled(tasks);
+      for (const id of removed) {
+        deleteFilesFirst(tasks, id).catch((error: unknown) =>
+          tasks.ports.log.warn("failed to delete a task's files", { task: id, error }),
+        );
+      }
+    },
     progress({ id, percent, note }) {
       // Ignore progress for a closed or unknown task: nothing would ever free the entry.
       const phase = replica.live(id)?.working.decided.value.phase;

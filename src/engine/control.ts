@@ -14,9 +14,10 @@ import { createStreamSlots } from "./base/stream-slots.ts";
 import type { ClusterServices } from "./cluster-services.ts";
 import { createExternalPoll } from "./dispatch/external-poll.ts";
 import { createListing } from "./query/listing.ts";
+import type { StoreGuard } from "./recovery/store-guard.ts";
 
 /** Builds the API that REST calls, one part for each resource. */
-export function createControl(services: ClusterServices): Control {
+export function createControl(services: ClusterServices, storeGuard: StoreGuard): Control {
   const { ports, replica, members, presenter } = services;
   const streaming = { ...services, streamSlots: createStreamSlots() };
   const nodeApi = createNodeApi(services);
@@ -30,7 +31,7 @@ export function createControl(services: ClusterServices): Control {
   });
   return {
     ...createSubmitApi(services),
-    ...createTaskApi({ ...services, listing, nodeApi }),
+    ...createTaskApi({ ...services, listing, nodeApi, storeGuard }),
     ...createLogApi(streaming),
     ...createExportApi(services),
     ...createEventApi(streaming),

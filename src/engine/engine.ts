@@ -46,7 +46,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
   const guard = createStoreGuard(services, ports.store, load);
 
   return {
-    control: createControl(services),
+    control: createControl(services, guard),
     over: over.promise,
     async start() {
       guard.start();

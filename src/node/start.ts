@@ -29,6 +29,7 @@ import { claimCluster, joinToken } from "./cluster.ts";
 import { resolveConfig } from "./config/resolve-config.ts";
 import { shownConfig } from "./config/shown-config.ts";
 import { makeDataDirectory } from "./data-directory.ts";
+import { withFullDisk } from "./full-disk.ts";
 import { createHostProbe } from "./host.ts";
 import { claimIdentity } from "./identity.ts";
 import { withSecondNode } from "./second-node.ts";
@@ -45,7 +46,8 @@ const stopDeadlineMs = 5_000;
 /**
  * Builds and starts one node, in order: data, store, identity, keeper, engine, REST. If a step
  * fails, the earlier ones are stopped. Nothing is started if a port is taken.
- * @throws CONFIG_INVALID, STORE_LOCKED, STORE_NEWER, STORE_UNREADABLE, PORT_TAKEN, CLUSTER_FOREIGN
+ * @throws CONFIG_INVALID, STORE_LOCKED, STORE_NEWER, STORE_UNREADABLE, PORT_TAKEN, CLUSTER_FOREIGN,
+ * STORE_UNAVAILABLE if the disk is full
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const config = resolveConfig(options);
@@ -58,7 +60,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     return await build(config, options, stops, stop);
   } catch (error) {
     await stop();
-    throw await withSecondNode(error, config);
+    throw await withSecondNode(await withFullDisk(error, config.dataDirectory), config);
   }
 }
 

@@ -7,7 +7,7 @@
  * @module-tag smoke
  */
 import { execFileSync } from "node:child_process";
-import { closeSync, existsSync, openSync, rmSync, writeSync } from "node:fs";
+import { closeSync, existsSync, openSync, rmSync, statfsSync, writeSync } from "node:fs";
 import { join } from "node:path";
 
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -15,7 +15,8 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { NodeStatus } from "../../src/ports/control/status.ts";
 import { canMount } from "../support/can-mount.ts";
-import { createCli } from "../support/cli.ts";
+import { createCli, short } from "../support/cli.ts";
+import { joinTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import { isAlive } from "../support/keeper.ts";
 import { startTestNode, type TestNode } from "../support/node.ts";
@@ -116,18 +117,66 @@ describe.skipIf(!canMount())("a node whose disk is full", () => {
     expect(all).toHaveLength(accepted.length + 4);
   });
 
+  it("names the largest results, and lets rm free their space", async () => {
+    const { node, disk } = await startOnSmallDisk(24);
+    onTestFinished(() => node.dispose());
+    const cli = createCli(node.url);
+    const small = await node.submit(bashTask("head -c 2000000 /dev/zero > out"));
+    await node.reaches(small.id, "SUCCESS");
+
+    // One that keeps running, one that has exited, and one whose end was stored in time.
+    const fills = "cat /dev/zero > big";
+    for (const script of [
+      `exec 3> big; cat /dev/zero >&3; sleep 600`,
+      fills,
+      "head -c 9000000 /dev/zero > big",
+    ]) {
+      const { id } = await node.submit(bashTask(script));
+      if (!script.includes("cat")) {
+        await node.reaches(id, "SUCCESS");
+        fill(disk);
+      }
+      await eventually("the disk is full", () => statfsSync(disk).bavail === 0);
+      await submitUntilRefused(node);
+      await eventually("the error names it", async () => {
+        const answer = await node.request("POST", "/task/", bashTask("exit 0"));
+        return new RegExp(`largest results are ${short(id)} .*${short(small.id)}`).test(
+          await answer.text(),
+        );
+      });
+      expect(await cli.output("rm", short(id))).toContain("removed");
+      expect((await node.request("GET", `/task/${id}`)).status).toBe(404);
+      expect(existsSync(join(node.dataDirectory, "results", id))).toBe(false);
+      await node.reaches((await node.submit(bashTask("exit 0"))).id, "SUCCESS");
+    }
+    expect(existsSync(join(node.dataDirectory, "results", small.id, "out"))).toBe(true);
+  });
+
+  it("frees the space of a task that is removed through another node", async () => {
+    const { node, disk } = await startOnSmallDisk(24);
+    onTestFinished(() => node.dispose());
+    const other = await joinTestCluster(node, { name: "other", args: ["--slots", "0"] });
+    onTestFinished(() => other.dispose());
+    const { id } = await other.submit(bashTask("head -c 9000000 /dev/zero > big"));
+    await other.reaches(id, "SUCCESS");
+    fill(disk);
+    await submitUntilRefused(node);
+    expect((await other.request("DELETE", `/task/${id}`)).status).toBe(200);
+    await eventually("the node is ready", async () => (await statusOf(node)).ready);
+  });
+
   it("is not started, and says so", async () => {
     const { node, disk } = await startOnSmallDisk(16);
     onTestFinished(() => node.dispose());
-    const { id } = await node.submit(bashTask("exit 0"));
+    const { id } = await node.submit(bashTask("echo result"));
     await node.reaches(id, "SUCCESS");
     await node.kill("SIGTERM");
     fill(disk);
     const args = ["node", "--data", node.dataDirectory, "--http", `127.0.0.1:${node.port}`];
-    expectFailed(await createCli(node.url).blanket(...args), 2, /full|space/);
+    expectFailed(await createCli(node.url).blanket(...args), 1, new RegExp(`full.*largest.*${id}`));
     expectFailed(
       await createCli(node.url).blanket("node", "--data", join(disk, "new"), ...args.slice(3)),
-      2,
+      1,
       /full|space/,
     );
     expect(existsSync(join(disk, "new", "node.key"))).toBe(false);

@@ -12,6 +12,7 @@ import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { removedSentence } from "../present/sentence.ts";
+import { shortId } from "../present/short-id.ts";
 import { confirm, outliveReaders } from "../terminal/terminal.ts";
 
 const rmFlags = {
@@ -85,9 +86,14 @@ async function taskRemoval(
   return {
     ids: await resolveIds(client, words, all),
     async remove(word) {
-      const before = await client.task(word);
-      const line = removedSentence(before, Date.now());
-      const { id } = await client.removeTask(before.id, flags.force);
+      // A node with a full disk cannot show an ended task, but it can remove it.
+      const before = await client.task(word).catch((error: unknown) => {
+        if (error instanceof BlanketError && error.code === "STORE_UNAVAILABLE") return undefined;
+        throw error;
+      });
+      const now = Date.now();
+      const { id } = await client.removeTask(before?.id ?? word, flags.force);
+      const line = before === undefined ? `${shortId(id)} removed` : removedSentence(before, now);
       return { id, line };
     },
   };

@@ -50,6 +50,7 @@ export function renderUnit(service: Service): string {
     "# Keep the node running when a task runs out of memory.",
     "OOMPolicy=continue",
     "Restart=on-failure",
+    "RestartSec=5",
     "# These exit codes mean a wrong setting, which a restart cannot fix.",
     "RestartPreventExitStatus=2 5",
     "LimitNOFILE=65536",

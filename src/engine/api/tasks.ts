@@ -15,6 +15,10 @@ import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Listing } from "../query/listing.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
+import {
+  removeEvenOnFullDisk,
+  type RemoveOnFullDiskDeps,
+} from "../recovery/remove-on-full-disk.ts";
 import type { Lookup } from "../replication/lookup.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { assertRevisionOf } from "../tasks/change-task.ts";
@@ -23,7 +27,7 @@ import type { Editor } from "../tasks/edit.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
 import { explainTask } from "./explain.ts";
 
-interface TaskApiDeps {
+interface TaskApiDeps extends RemoveOnFullDiskDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -68,8 +72,12 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     },
     cancel: async (idOrPrefix, isForced, revisions) =>
       change(idOrPrefix, (id) => taskActions.cancel(id, isForced, revisions)),
-    remove: async (idOrPrefix, isForced, revisions) =>
-      change(idOrPrefix, (id) => taskActions.remove(id, isForced, revisions)),
+    async remove(idOrPrefix, isForced, revisions) {
+      const remove = () => change(idOrPrefix, (id) => taskActions.remove(id, isForced, revisions));
+      // A precondition cannot be checked without the store, so no files may be deleted first.
+      if (revisions !== undefined) return remove();
+      return removeEvenOnFullDisk(deps, idOrPrefix, isForced === true, remove);
+    },
     edit: async (idOrPrefix, edit, revisions) =>
       change(idOrPrefix, (id) => editor.edit(id, edit, revisions)),
     taskFile: async (idOrPrefix, path) =>

@@ -1,9 +1,11 @@
+import { isDiskFull } from "../../core/disk-full.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { Store } from "../../ports/store.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import type { Announce } from "../membership/membership-loop.ts";
+import { largestResults } from "../retention/largest-results.ts";
 
 interface StoreGuardDeps {
   readonly ports: EnginePorts;
@@ -13,13 +15,23 @@ interface StoreGuardDeps {
 }
 
 /** Keeps the engine running through a store failure, such as a full disk or an I/O error. */
-export type StoreGuard = Loop;
+export interface StoreGuard extends Loop {
+  /** Whether the store is unavailable because the disk is full. */
+  isDiskFull(): boolean;
+  /** Resolves when no attempt to reopen the store is in progress. */
+  attemptDone(): Promise<void>;
+  /** Skips the backoff, because space was freed. Resolves when the attempt has ended. */
+  retryNow(): Promise<void>;
+}
 
 /** Exponential backoff between attempts to reopen the store. */
 const reopenDelayMs = { first: 500, max: 15_000 };
 
 /** The backoff is reset only if the store has worked for this long. */
 const stableMs = 60_000;
+
+/** Minimum interval between searches for the largest results, which walk all task directories. */
+const measureIntervalMs = 60_000;
 
 interface State {
   readonly deps: StoreGuardDeps;
@@ -31,6 +43,12 @@ interface State {
   recoveredAt: number;
   /** Interrupts the sleep before the next attempt. */
   wake: (() => void) | undefined;
+  /** The attempt to reopen the store that is in progress. Resolves with whether it succeeded. */
+  attempt: Promise<boolean> | undefined;
+  /** The latest failure. */
+  cause: unknown;
+  /** The largest results, and when they were measured, in monotonic milliseconds. */
+  largest: { text: string; readonly at: number } | undefined;
 }
 
 /**
@@ -54,11 +72,14 @@ export function createStoreGuard(
     delayMs: reopenDelayMs.first,
     recoveredAt: -Infinity,
     wake: undefined,
+    attempt: undefined,
+    cause: undefined,
+    largest: undefined,
   };
   let reopening: Promise<void> | undefined;
 
   function onFailure(cause: unknown): void {
-    session.storeProblem = errorMessage(cause);
+    noteProblem(state, cause);
     ports.metrics.count("store_failures_total");
     ports.log.error("the store failed; refusing changes until it recovers", { cause });
     if (session.phase === "stopping") return;
@@ -76,7 +97,42 @@ export function createStoreGuard(
       state.wake?.();
       await reopening;
     },
+    isDiskFull: () => session.storeProblem !== undefined && isDiskFull(state.cause),
+    async attemptDone() {
+      await state.attempt;
+    },
+    async retryNow() {
+      await state.attempt;
+      if (session.storeProblem === undefined || state.isStopped) return;
+      await measure(state);
+      await attemptReopen(state);
+      // Ends the loop if the store has recovered.
+      if (session.storeProblem === undefined) state.wake?.();
+    },
   };
+}
+
+function noteProblem(state: State, cause: unknown): void {
+  state.cause = cause;
+  describeProblem(state);
+  const ageMs = state.deps.ports.clock.monotonic() - (state.largest?.at ?? -Infinity);
+  if (isDiskFull(cause) && ageMs >= measureIntervalMs) void measure(state);
+}
+
+function describeProblem({ deps, cause, largest }: State): void {
+  const hint =
+    isDiskFull(cause) && largest?.text
+      ? ` The largest results are ${largest.text}; \`blanket rm ID\` deletes them.`
+      : "";
+  deps.session.storeProblem = errorMessage(cause) + hint;
+}
+
+async function measure(state: State): Promise<void> {
+  const { ports, session } = state.deps;
+  const largest = { text: "", at: ports.clock.monotonic() };
+  state.largest = largest;
+  largest.text = await largestResults(ports.files, (id) => id.slice(0, 8)).catch(() => "");
+  if (session.storeProblem !== undefined) describeProblem(state);
 }
 
 /**
@@ -90,19 +146,27 @@ async function reopenWithBackoff(state: State): Promise<void> {
   if (clock.monotonic() - state.recoveredAt >= stableMs) state.delayMs = reopenDelayMs.first;
   while (!state.isStopped) {
     await sleep(state, state.delayMs);
-    if (state.isStopped) return;
+    await state.attempt;
+    if (state.isStopped || session.storeProblem === undefined) return;
     state.delayMs = Math.min(state.delayMs * 2, reopenDelayMs.max);
-    try {
-      if (await tryReopen(state)) {
-        state.recoveredAt = clock.monotonic();
-        return;
-      }
-    } catch (error) {
-      session.storeProblem = errorMessage(error);
+    if (await attemptReopen(state)) return;
+  }
+}
+
+/** Concurrent calls share one attempt. */
+function attemptReopen(state: State): Promise<boolean> {
+  const { session, ports } = state.deps;
+  state.attempt ??= tryReopen(state)
+    .catch((error: unknown) => {
+      noteProblem(state, error);
       ports.log.warn("failed to reopen the store; will retry", { error });
       if (!state.isStopped) session.phase = "storeless";
-    }
-  }
+      return false;
+    })
+    .finally(() => {
+      state.attempt = undefined;
+    });
+  return state.attempt;
 }
 
 function sleep(state: State, ms: number): Promise<void> {
@@ -127,6 +191,8 @@ async function tryReopen(state: State): Promise<boolean> {
   await load();
   if (!session.isRecovered) return false;
   session.storeProblem = undefined;
+  state.recoveredAt = deps.ports.clock.monotonic();
+  state.largest = undefined;
   deps.ports.log.info("the store has recovered");
   deps.announce();
   return true;

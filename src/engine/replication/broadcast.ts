@@ -40,8 +40,8 @@ export interface Broadcast {
 export interface BroadcastCallbacks {
   /** A change sent by `from` was missed. */
   missed(from: NodeId): void;
-  /** A received change is in memory, but could not be stored. */
-  storeFailed(): void;
+  /** A received change is in memory, but could not be stored. It removed the tasks `removed`. */
+  storeFailed(removed: readonly TaskId[]): void;
   progress(delta: ProgressDelta): void;
 }
 
@@ -156,7 +156,9 @@ function receive(state: State, from: NodeId, number: number, deltas: readonly De
       from,
       reason: errorMessage(error),
     });
-    state.callbacks.storeFailed();
+    state.callbacks.storeFailed(
+      deltas.flatMap((delta) => (delta.kind === "change" && delta.removed ? delta.id : [])),
+    );
     state.callbacks.missed(from);
   });
 }

@@ -7,6 +7,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Votes } from "../consensus/votes.ts";
 import type { Runs } from "../execution/runs.ts";
+import { removeFiles } from "../files/remove-files.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Collector } from "./collect.ts";
@@ -42,6 +43,7 @@ export function createCleaner(deps: CleanerDeps): Cleaner {
   /** Each step runs even if an earlier one fails. */
   const steps: readonly (readonly [failure: string, step: () => Promise<void>])[] = [
     ["failed to delete expired tasks", () => deleteExpired(deps)],
+    ["failed to delete the files of expired tasks", () => deleteExpiredFiles(deps)],
     ["failed to delete unused uploads", () => pruneUploads(deps)],
     ["failed to enforce the results quota", createResultsQuota(deps)],
     ["failed to enforce the archive quota", enforceArchiveQuota],
@@ -75,6 +77,28 @@ async function deleteExpired(deps: CleanerDeps): Promise<void> {
     const ids = pastRetention(replica, now, (id) => isExpired(id) && canDelete(id));
     if (ids.length === 0) break;
     await deps.collector.collect(ids, isExpired);
+  }
+}
+
+/**
+ * Without a store, records cannot be deleted, but deleting their files may free the space that the
+ * store needs. Tasks whose type may ask for archiving are left for the next normal round.
+ */
+async function deleteExpiredFiles(deps: CleanerDeps): Promise<void> {
+  const { ports, session, replica, members, runs, collector } = deps;
+  if (session.phase !== "storeless") return;
+  const deletable = new Set<string>();
+  for (const { name, type } of ports.types.all()) {
+    if (type !== undefined && type.retention.keep !== "archive") deletable.add(name);
+  }
+  for (const id of await ports.files.ids()) {
+    await collector.withDeletionLock(id, async () => {
+      const type = replica.rows.get(id)?.type;
+      const isExpired =
+        type !== undefined && deletable.has(type) && replica.isOver(id, members.time());
+      if ((isExpired || replica.removed.has(id)) && runs.ofTask(id).length === 0)
+        await removeFiles(deps, id);
+    });
   }
 }
 

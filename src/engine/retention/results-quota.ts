@@ -7,6 +7,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/task-index.ts";
 import type { Collector } from "./collect.ts";
 import { diskShare } from "./disk-share.ts";
+import { unrecordedEnds } from "./unrecorded-ends.ts";
 
 interface ResultsQuotaDeps {
   readonly ports: EnginePorts;
@@ -24,36 +25,45 @@ export type ResultsQuota = () => Promise<void>;
  * Deletes the files of ended tasks, oldest first, if they exceed the quota of their type or of the
  * node. The records are kept. Sizes are cached, because an ended task's files do not change.
  * Nothing is measured if no type has a quota and the whole disk holds less than the node's.
+ * It also works while the store is unavailable, because these files may have filled the disk.
  */
 export function createResultsQuota(deps: ResultsQuotaDeps): ResultsQuota {
   const { ports, options, replica, session, collector, runs } = deps;
   const { files, types, host, log } = ports;
   let measured = new Map<TaskId, number>();
 
-  async function measure(): Promise<readonly (readonly [Row, number])[]> {
+  async function measure(
+    unrecorded: ReadonlySet<TaskId>,
+  ): Promise<readonly (readonly [Row, number])[]> {
     const found: (readonly [Row, number])[] = [];
     // An attempt that was given up counts as ended, but may still be running here.
     const running = new Set(runs.all().map(({ id }) => id));
     for (const id of await files.ids()) {
       const row = replica.rows.get(id);
-      if (row === undefined || row.finishedAt === 0 || running.has(id)) continue;
+      if (row === undefined) continue;
+      if (!unrecorded.has(id) && (row.finishedAt === 0 || running.has(id))) continue;
       found.push([row, measured.get(id) ?? (await files.usedBytes(id))]);
     }
-    measured = new Map(found.map(([{ id }, bytes]) => [id, bytes]));
-    return found.toSorted(([a], [b]) => b.finishedAt - a.finishedAt);
+    // A task whose end is not recorded may be retried, and then its files change.
+    const final = found.filter(([{ id }]) => !unrecorded.has(id));
+    measured = new Map(final.map(([{ id }, bytes]) => [id, bytes]));
+    return found.toSorted(([a], [b]) => endOf(b) - endOf(a));
   }
 
   /** Checks the task again, because its key may have created a new one during measuring. */
-  function removeEnded(id: TaskId): Promise<"removed" | "left"> {
+  function removeEnded(id: TaskId, isUnrecorded: boolean): Promise<"removed" | "left"> {
     return collector.withDeletionLock(id, async () => {
-      const hasEnded = (replica.rows.get(id)?.finishedAt ?? 0) > 0;
+      const hasEnded =
+        (replica.rows.get(id)?.finishedAt ?? 0) > 0 ||
+        (isUnrecorded && session.phase === "storeless");
       return hasEnded ? removeFiles(deps, id) : "left";
     });
   }
 
   return async () => {
-    // Only after recovery is it certain which tasks have ended.
-    if (session.phase !== "ready" || !session.isRecovered) return;
+    const isStoreless = session.phase === "storeless";
+    // During recovery it is not certain which tasks have ended.
+    if (!isStoreless && (session.phase !== "ready" || !session.isRecovered)) return;
     const status = host();
     const { totalBytes, freeBytes } = status.disk;
     const bytesMax = options.retention.bytesMax ?? diskShare(status, 1 / 2);
@@ -62,26 +72,32 @@ export function createResultsQuota(deps: ResultsQuotaDeps): ResultsQuota {
     );
     const hasTypeQuota = [...typeQuotas.values()].some(Number.isFinite);
     if (!hasTypeQuota && totalBytes - freeBytes <= bytesMax) return;
+    const unrecorded = isStoreless ? await unrecordedEnds(deps) : new Set<TaskId>();
     const bytesByType = new Map<string, number>();
     let keptBytes = 0;
-    for (const [{ id, type }, bytes] of await measure()) {
+    for (const [{ id, type }, bytes] of await measure(unrecorded)) {
       const typeBytes = (bytesByType.get(type) ?? 0) + bytes;
       if (keptBytes + bytes <= bytesMax && typeBytes <= (typeQuotas.get(type) ?? Infinity)) {
         keptBytes += bytes;
         bytesByType.set(type, typeBytes);
         continue;
       }
-      if ((await removeEnded(id)) === "removed") {
+      if ((await removeEnded(id, unrecorded.has(id))) === "removed") {
         log.info("deleted the files of an ended task to stay within the results quota", {
           task: id,
           type,
           bytes,
         });
         measured.delete(id);
-      } else {
+      } else if (!unrecorded.has(id)) {
         // Count it as empty, so that it is not retried and no other files are deleted for it.
         measured.set(id, 0);
       }
     }
   };
+}
+
+/** A task whose end is not recorded yet counts as the newest. */
+function endOf({ finishedAt }: Row): number {
+  return finishedAt === 0 ? Number.MAX_SAFE_INTEGER : finishedAt;
 }

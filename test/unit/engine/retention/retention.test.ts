@@ -10,6 +10,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
 import { limits } from "../../../../src/core/limits.ts";
+import { diskFull, endFaults, setFault } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
 
 const hourMs = 3_600_000;
@@ -50,7 +51,10 @@ beforeEach(async () => {
   addType("bulky", "[retention]\nmax_bytes = 100");
 });
 
-afterEach(() => world.dispose());
+afterEach(() => {
+  endFaults();
+  return world.dispose();
+});
 
 function addType(name: string, more: string): void {
   writeFileSync(join(world.types, `${name}.toml`), `command = "true"\n${more}\n`);
@@ -252,4 +256,38 @@ it("files of all types together take half of the disk at most", async () => {
   disk = { freeBytes: 80, totalBytes: 200 };
   await pass(0);
   expect(ids.map((id) => world.files.has(id))).toEqual([false, true]);
+});
+
+async function fillDisk(): Promise<void> {
+  setFault("batch", diskFull);
+  await expect(world.submit({})).rejects.toMatchObject({ code: "STORE_UNAVAILABLE" });
+}
+
+it("on a full disk, deletes the files of expired tasks and of those over the quota", async () => {
+  addType("archived", '[retention]\nsuccess = "1h"\nkeep = "archive"');
+  const expired = await ended("brief", 0, 10);
+  const kept = [await ended("plain", 0, 10), await ended("archived", 0, 10)];
+  const tooLarge = await ended("bulky", 0, 200);
+  const exited = (await world.submit({ type: "bulky" })).id as TaskId;
+  const running = (await world.submit({ type: "bulky" })).id as TaskId;
+  for (const id of [exited, running]) {
+    await world.reaches(id, "RUNNING");
+    world.files.write(id, "out", "x".repeat(200));
+  }
+  await fillDisk();
+  world.runner.end(exited, { exitCode: 1 });
+  // The store's retries can coincide with a round, which then skips the quota.
+  for (const ms of [2 * hourMs, 0]) await pass(ms);
+  expect(new Set(removals)).toEqual(new Set([expired, tooLarge, exited]));
+  expect(await world.files.ids()).toEqual(expect.arrayContaining([...kept, running]));
+});
+
+it("says that a removal deleted only the files if the disk stays full", async () => {
+  const id = await ended("plain", 0, 10);
+  await fillDisk();
+  await expect(world.engine.control.remove(id)).rejects.toMatchObject({
+    code: "STORE_UNAVAILABLE",
+    message: expect.stringMatching(/files on this node are deleted, but its record is not/),
+  });
+  expect(removals).toEqual([id]);
 });
