@@ -77,7 +77,7 @@ async function build(
   stop: () => Promise<void>,
 ): Promise<RunningNode> {
   const { name, slots } = config;
-  const { nodeId, cluster, ports } = await openPorts(config, stops);
+  const { nodeId, cluster, ports } = await openPorts(config, options, stops);
   const { network } = ports;
   const tags = [...new Set([...detectTags(name, options.environment), ...config.tags])];
   const engine = createEngine(ports, {
@@ -126,6 +126,7 @@ async function build(
 /** Opens the data directory and creates the adapters. */
 async function openPorts(
   config: NodeConfig,
+  { environment }: NodeOptions,
   stops: Stops,
 ): Promise<{
   readonly nodeId: NodeId;
@@ -147,7 +148,8 @@ async function openPorts(
   stops.push(() => store.close());
   const cluster = await claimCluster({ log }, config, store);
   const { nodeId, keyPath } = await claimIdentity({ log, store }, dataDirectory);
-  const runner = createKeeperRunner({ clock, log }, { dataDirectory, keeperEntry });
+  const libraryPath = environment["LD_LIBRARY_PATH"];
+  const runner = createKeeperRunner({ clock, log }, { dataDirectory, keeperEntry, libraryPath });
   await runner.start();
   stops.push(() => runner.disconnect());
   const types = createTomlTypes({ clock, log }, { directories: config.typeDirectories });

@@ -38,6 +38,7 @@ export interface KeeperProgram {
   /** Absolute path of `src/keeper/main.ts` or its compiled form. */
   readonly keeperEntry: string;
   readonly keeperFlags: readonly string[];
+  readonly libraryPath?: string | undefined;
 }
 
 /** Returns undefined if no keeper is listening. */
@@ -79,7 +80,7 @@ export interface StartedKeeper {
  * Starts a keeper in its own session, already connected to this daemon through file descriptor 3.
  */
 export function startKeeper(
-  { nodeBinary, keeperEntry, keeperFlags, dataDirectory }: KeeperProgram,
+  { nodeBinary, keeperEntry, keeperFlags, dataDirectory, libraryPath }: KeeperProgram,
   name: string,
 ): StartedKeeper {
   const logPath = join(dataDirectory, name, "log");
@@ -99,7 +100,7 @@ export function startKeeper(
       ],
       {
         cwd: "/",
-        env: keeperEnvironment(),
+        env: keeperEnvironment(libraryPath),
         detached: true,
         stdio: ["ignore", "ignore", log, "pipe"],
       },
@@ -132,8 +133,7 @@ export function startKeeper(
  * The keeper gets only what Node.js needs to start, so that it cannot leak the daemon's secrets. It
  * runs in `/`, so relative library directories are resolved.
  */
-function keeperEnvironment(): Record<string, string> {
-  const path = process.env["LD_LIBRARY_PATH"];
+function keeperEnvironment(path: string | undefined): Record<string, string> {
   if (!path) return {};
   // The loader expands tokens such as $ORIGIN itself: ld.so(8).
   const entries = path.split(":").map((each) => (each.startsWith("$") ? each : resolvePath(each)));

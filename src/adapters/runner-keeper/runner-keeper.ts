@@ -26,6 +26,8 @@ export interface KeeperRunnerOptions {
   readonly keeperEntry: string;
   /** The Node.js that runs the keeper. Defaults to the one that runs this process. */
   readonly nodeBinary?: string;
+  /** The daemon's LD_LIBRARY_PATH, which that Node.js may need to start. */
+  readonly libraryPath?: string | undefined;
   /** `--fork` disables koffi. */
   readonly keeperFlags?: readonly string[];
 }
