@@ -126,11 +126,7 @@ describe.skipIf(!canMount())("a node whose disk is full", () => {
 
     // One that keeps running, one that has exited, and one whose end was stored in time.
     const fills = "cat /dev/zero > big";
-    for (const script of [
-      `exec 3> big; cat /dev/zero >&3; sleep 600`,
-      fills,
-      "head -c 9000000 /dev/zero > big",
-    ]) {
+    for (const script of ["cat /dev/zero; sleep 600", fills, "head -c 9000000 /dev/zero > big"]) {
       const { id } = await node.submit(bashTask(script));
       if (!script.includes("cat")) {
         await node.reaches(id, "SUCCESS");
