@@ -31,7 +31,7 @@ describe("ps, ls and show", () => {
     const id = await cli.sleeping();
     await node.reaches(id, "RUNNING");
     const table = await cli.output("ps");
-    expect(table).toMatch(/^ID {8}TYPE {2,}STATE {2,}NODE {2,}AGE {2,}RAN\n/);
+    expect(table).toMatch(/^ID {8}TYPE {2,}STATE {2,}NODE {2,}AGE {2,}RAN {2,}NAME\n/);
     expect(table).toContain(`${short(id)}  bash_task`);
     expect(table).toMatch(/1 running.* · 1 of 2 slots free on 1 node\n$/);
     expect(await cli.output("ps", "-q", "-s", "RUNNING")).toBe(`${id}\n`);
