@@ -51,9 +51,9 @@ export function taskPath(id: string): string {
 
 /** A node rejects a parameter that it does not know. From this client, that means it is older. */
 export function explainOldNode(error: unknown): never {
-  const isUnknown =
-    error instanceof BlanketError && error.message.startsWith("unknown query param");
-  if (!isUnknown) throw error;
+  // The second wording is that of 0.1.0, which has no separate code for this case.
+  const unknownParameter = /^(?:unknown|there is no) query parameter/;
+  if (!(error instanceof BlanketError) || !unknownParameter.test(error.message)) throw error;
   const message = `the node is too old to list tasks by \`${String(error.details["field"])}\`; upgrade it, or use --url to ask a newer node.`;
   throw new BlanketError(error.code, message, error.details, error);
 }
