@@ -16,7 +16,7 @@ export const limits = {
   uploadBytesMax: 1024 * 1024 * 1024,
   /** Uploaded files per task. */
   uploadFilesMax: 100,
-  /** Files, directories and links in a task's uploaded trees. All their names are held in memory. */
+  /** Files, directories and links in a task's uploaded trees. Their names are held in memory. */
   treeEntriesMax: 500_000,
   /** A tree up to this size is one part. Smaller parts would save little time on any network. */
   treePartBytes: 8 * 1024 * 1024,

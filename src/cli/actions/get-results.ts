@@ -31,7 +31,7 @@ interface Merged extends Unpacked {
 
 type Tally = { backups: string[]; others: number };
 
-/** Checks the directory of `--get` before the task runs, without creating it. @throws COMMAND_INVALID */
+/** Checks the directory of `--get` without creating it. @throws COMMAND_INVALID */
 export function checkResultDirectory(directory: string): void {
   if (directory === "" || directory === "-" || isArchiveName(directory)) {
     throw invalidFlag("--get", directory, "name a directory; `blanket get` can save a tarball");

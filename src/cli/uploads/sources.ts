@@ -1,5 +1,5 @@
 import { existsSync, realpathSync, statSync, type Stats } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 
 import type { ArchiveEntry } from "../../archive/entry.ts";
 import { tarOf } from "../../archive/pack.ts";
@@ -39,8 +39,8 @@ export async function readSources(given: readonly UploadFile[], get?: string): P
     const { path, destination } = source;
     const stats = statOf(path);
     if (stats.isFile()) {
-      paths.add(destination);
-      files.push({ ...source, stats });
+      const name = paths.add(destination === "." ? basename(path) : destination);
+      files.push({ path, destination: name, stats });
       continue;
     }
     if (!stats.isDirectory()) throw cannotUpload(path, "it is not a regular file");

@@ -14,7 +14,7 @@ interface ReplicateBlobsDeps {
   readonly members: Members;
 }
 
-/** How long a voter may take to fetch the uploads of a task: a minute, plus their time at 5 MB/s. */
+/** How long a voter may take to fetch uploads: a minute, plus their time at 5 MB/s. */
 function fetchMsMax(files: readonly FileReference[]): number {
   return 60_000 + Math.floor(files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / 5_000);
 }

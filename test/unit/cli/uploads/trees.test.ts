@@ -90,6 +90,12 @@ describe("scanning", () => {
   });
 });
 
+it("puts a file with the destination . under its own name", async () => {
+  const path = join(await tree({ "a.csv": "" }), "a.csv");
+  const { files } = await readSources([{ path, destination: "." }]);
+  expect(files).toMatchObject([{ destination: "a.csv" }]);
+});
+
 describe("packing", () => {
   const partOf = async (path) =>
     contentsOf(await readSources([{ path, destination: "." }]), mib)[0];
