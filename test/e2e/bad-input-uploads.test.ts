@@ -7,7 +7,7 @@
  */
 import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 
@@ -134,19 +134,19 @@ describe("blanket submit -f", () => {
     ["small:/tmp/escaped", "is absolute"],
     ["small:blanket.stderr.log", "is reserved by Blanket; choose another name"],
     ["nowhere.txt", "nowhere.txt (no such file); pass a readable file"],
-    ["", "(it is not a regular file); pass a readable file"],
+    ["/dev/null", "(it is not a regular file); pass a readable file"],
   ])("%s exits with 2", async (file, says) => {
     const cli = createCli(node.url);
-    const ended = await cli.blanket("submit", "bash_task", "-f", join(place, file));
+    const ended = await cli.blanket("submit", "bash_task", "-f", resolve(place, file));
     expectFailed(ended, 2, says);
   });
 
-  it("with a file far over the limit exits with 2 and the node's own words", async () => {
+  it("with a file far over the limit exits with 2 and names the file", async () => {
     const big = join(place, "big.bin");
     writeFileSync(big, "");
     truncateSync(big, 40 * bytesMax);
     const ended = await createCli(node.url).blanket("submit", "bash_task", "-f", big);
-    expectFailed(ended, 2, "the file big.bin is larger than 1 MiB");
+    expectFailed(ended, 2, "big.bin does not fit in the node's upload limit");
   });
 });
 

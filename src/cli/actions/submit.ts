@@ -44,7 +44,7 @@ export async function submitAndReport(
 ): Promise<void> {
   const waits = tell.wait === true || tell.get !== undefined;
   if (!waits && tell.follow !== true) {
-    refuseFlags(tell, ["exit-code"], "requires --wait or --follow");
+    refuseFlags(tell, ["exit-code"], "requires --wait, --follow or --get");
   }
   if (tell.get !== undefined) (await import("./get-results.ts")).checkResultDirectory(tell.get);
   const submitted = await withUploads(client, tell, (fields, files) =>

@@ -123,7 +123,7 @@ test("wait --for RUNNING takes a task that has run since", async () => {
 
 test("run refuses --exit-code where it does not wait", async () => {
   const refused = await cli.blanket("run", "--exit-code", "--", "true");
-  expectFailed(refused, 2, "--exit-code requires --wait or --follow.");
+  expectFailed(refused, 2, "--exit-code requires --wait, --follow or --get.");
   expect(rest.control.submissions).toEqual([]);
 });
 
