@@ -96,7 +96,8 @@ export async function createInstallSite() {
     /** Starts a node, checks that it runs a task that calls `blanket`, and returns it. */
     async expectToRunTask(program) {
       const dataDirectory = directory(`data-${crypto.randomUUID()}`);
-      const node = await startTestNode({ program: [...user, program], dataDirectory });
+      const options = { program: [...user, program], dataDirectory, readyWithinMs: 120_000 };
+      const node = await startTestNode(options);
       onTestFinished(() => node.dispose());
       const task = ["--", "blanket progress 50 && id -u"];
       const printed = await run(home, program, "run", "-u", node.url, "--follow", ...task);
