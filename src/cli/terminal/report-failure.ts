@@ -6,8 +6,11 @@ import { exitCode } from "./exit-codes.ts";
 /** Prints a one-line error to stderr and returns its exit code. */
 export function reportFailure(error: unknown): number {
   const known = toBlanketError(error);
-  process.stderr.write(`blanket: ${harmless(known.message)}\n`);
-  if (process.env["DEBUG"]) process.stderr.write(`${stackOf(error)}\n`);
+  // A usage error quotes an argument, which may be a misplaced URL with a password.
+  const masked = (text: string) =>
+    known.code === "COMMAND_INVALID" ? text.replaceAll(/:\/\/[^\s/:]*:\S*@/g, "://***@") : text;
+  process.stderr.write(`blanket: ${harmless(masked(known.message))}\n`);
+  if (process.env["DEBUG"]) process.stderr.write(`${masked(stackOf(error))}\n`);
   return exitCode(known.code);
 }
 

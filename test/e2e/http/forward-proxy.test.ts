@@ -53,3 +53,10 @@ test("a proxy that is down is named without its password, and loopback does not 
   expect(out + err).not.toContain("s3cret");
   expect(await ps(`http://${proxy}`, variables)).toMatchObject({ code: 0 });
 });
+
+test("a usage error does not repeat a password", async () => {
+  const args = ["ps", `--urll=http://ada:s3cret@${proxy}`];
+  const { err } = await createCli(`http://${proxy}`).start(args, { DEBUG: "1" }).ended;
+  expect(err).toContain(`--urll=http://***@${proxy}`);
+  expect(err).not.toContain("s3cret");
+});
