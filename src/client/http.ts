@@ -1,4 +1,5 @@
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import type { AgentOptions } from "node:https";
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -52,18 +53,8 @@ const socketsMax = 64;
  */
 export function createHttp(options: HttpOptions): Http {
   const { url } = options;
-  const isPlain = url.startsWith("http:");
-  const library = process.getBuiltinModule(isPlain ? "node:http" : "node:https");
-  const { ca, proxy } = options;
-  const agent = new library.Agent({
-    keepAlive: true,
-    maxSockets: socketsMax,
-    ...(isPlain || ca === undefined ? {} : { ca }),
-    // The agent's timeout bounds the wait for a tunnel, before the request has a socket.
-    ...(proxy === undefined
-      ? {}
-      : { proxyEnv: { http_proxy: proxy, https_proxy: proxy }, timeout: options.timeoutMs }),
-  });
+  const library = process.getBuiltinModule(url.startsWith("http:") ? "node:http" : "node:https");
+  const agent = new library.Agent(agentOptions(options));
   let isClosed = false;
 
   function send(request: HttpRequest): Promise<IncomingMessage> {
@@ -123,6 +114,17 @@ export function createHttp(options: HttpOptions): Http {
       isClosed = true;
       agent.destroy();
     },
+  };
+}
+
+function agentOptions({ ca, proxy, timeoutMs }: HttpOptions): AgentOptions {
+  const proxyEnv = { http_proxy: proxy, https_proxy: proxy };
+  return {
+    keepAlive: true,
+    maxSockets: socketsMax,
+    ...(ca === undefined ? {} : { ca }),
+    // The agent's timeout bounds the wait for a tunnel, before the request has a socket.
+    ...(proxy === undefined ? {} : { proxyEnv, timeout: timeoutMs }),
   };
 }
 

@@ -1,6 +1,6 @@
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
-import { acceptsRevision, type Revisions } from "../task/revision.ts";
+import { acceptsRevision, type Revisions } from "./revision.ts";
 import {
   initialValue,
   type ClaimedValue,

@@ -1,7 +1,7 @@
 import { sameData } from "../compare.ts";
 import type { NodeId } from "../ids.ts";
-import { acceptsRevision } from "../task/revision.ts";
 import type { Command } from "./commands.ts";
+import { acceptsRevision, type Revisions } from "./revision.ts";
 import { isClaimedBy, type Value } from "./value.ts";
 
 /**
@@ -21,7 +21,7 @@ export function isInForce(command: Command, value: Value, before: Value): boolea
     case "finish":
       return value.phase === "CLOSED" && sameData(value.outcome, command.outcome);
     case "cancel":
-      return isCancelled(value) && acceptsRevision(command.revisions, value.rev);
+      return isCancelled(value, command.revisions);
     case "expire":
       return isClosedAs(value, "expired");
     case "giveup":
@@ -40,7 +40,8 @@ function isOpenAt(value: Value, n: number): boolean {
 }
 
 /** Includes a claimed task whose owner has yet to stop it. */
-function isCancelled(value: Value): boolean {
+function isCancelled(value: Value, revisions: Revisions): boolean {
+  if (!acceptsRevision(revisions, value.rev)) return false;
   return value.phase === "CLAIMED" ? value.stop : isClosedAs(value, "cancelled");
 }
 

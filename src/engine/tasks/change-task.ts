@@ -1,8 +1,8 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { Command } from "../../core/register/commands.ts";
+import { assertRevision, type Revisions } from "../../core/register/revision.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { assertRevision, type Revisions } from "../../core/task/revision.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { ChangeResult, ChangeRequest, Decisions } from "../consensus/decisions.ts";
 import type { Picker } from "../dispatch/picker.ts";

@@ -1,11 +1,11 @@
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures } from "../../core/features.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
+import type { Revisions } from "../../core/register/revision.ts";
 import type { Content, OpenValue } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { editSpec, type TaskEdit } from "../../core/task/edit.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { Revisions } from "../../core/task/revision.ts";
 import { specHash, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";

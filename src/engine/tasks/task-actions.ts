@@ -1,8 +1,8 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import { acceptsRevision, type Revisions } from "../../core/register/revision.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import { acceptsRevision, type Revisions } from "../../core/task/revision.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import type { Picker } from "../dispatch/picker.ts";

@@ -1,8 +1,8 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { Why } from "../../core/placement/explanation.ts";
+import type { Revisions } from "../../core/register/revision.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
 import type { TaskFilter, TaskPage } from "../../core/task/filter.ts";
-import type { Revisions } from "../../core/task/revision.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { ResultNode } from "../files.ts";
 

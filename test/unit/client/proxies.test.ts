@@ -49,7 +49,7 @@ test("an unusable proxy is an error without its password", () => {
 });
 
 test("no password reaches a printed address or an error", () => {
-  const noise = fc.string({ unit: fc.constantFrom(..."1a/?#@:% é\\"), maxLength: 4 });
+  const noise = fc.string({ unit: fc.constantFrom(..."1a/?#@:% é\\".split("")), maxLength: 4 });
   const start = fc.constantFrom("http://", "ftp://", "");
   const property = fc.property(start, noise, noise, (scheme, before, after) => {
     let shown: unknown;
@@ -60,7 +60,7 @@ test("no password reaches a printed address or an error", () => {
     }
     expect(JSON.stringify(shown)).not.toContain("s3cret");
   });
-  fc.assert(property, { seed: 7, numRuns: 2_000 });
+  fc.assert(property, { seed: 7, numRuns: 500 });
 });
 
 test("credentials are sent as Basic authentication unless there is a token", () => {

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { callbackify } from "node:util";
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
@@ -36,7 +37,7 @@ export function deferContinue(
   }
 
   app.addHook("preParsing", (request, _reply, _payload, done) => {
-    if (waiting.has(request.raw)) findTarget(request).then(() => done(), done);
+    if (waiting.has(request.raw)) callbackify(findTarget)(request, done);
     else done();
   });
 }

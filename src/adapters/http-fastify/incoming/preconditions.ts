@@ -1,7 +1,9 @@
+import { callbackify } from "node:util";
+
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { parseIfMatch } from "../../../contract/rest/edit.ts";
-import { assertRevision, type Revisions } from "../../../core/task/revision.ts";
+import { assertRevision, type Revisions } from "../../../core/register/revision.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 
 /** The revisions that the request's `If-Match` accepts. */
@@ -35,6 +37,6 @@ export function checkAttemptRevisions(
 
   app.addHook("preParsing", (request, _reply, _payload, done) => {
     if (request.headers["if-match"] === undefined) done();
-    else check(request).then(() => done(), done);
+    else callbackify(check)(request, done);
   });
 }

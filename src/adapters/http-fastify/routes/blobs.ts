@@ -10,7 +10,7 @@ import type { SubmitControl } from "../../../ports/control/submit.ts";
 import { readJsonBody } from "../body.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
 import { serve, type RouteDeps } from "../serve.ts";
-import { storeUpload } from "../upload.ts";
+import { checkLength, storeUpload } from "../upload.ts";
 import { createBodyCheck } from "../validation.ts";
 
 type Deps = RouteDeps<Pick<SubmitControl, "upload" | "findUploads">>;
@@ -29,6 +29,7 @@ export async function serveBlobs(app: FastifyInstance, deps: Deps): Promise<void
       if (!/^[0-9a-f]{64}$/.test(expected)) {
         throw invalid("the path must end in a SHA-256 of 64 lower-case hexadecimal digits.");
       }
+      checkLength(request, expected, deps.uploadBytesMax);
       // Wrong content is stored under its real hash, so it is harmless until it is pruned.
       const { sha256, sizeBytes } = await storeUpload(expected, rawBody(request), deps);
       if (sha256 === expected) return { sha256, sizeBytes };
