@@ -1,4 +1,5 @@
 import type { EventView } from "../core/events/event.ts";
+import { encodedName } from "../core/file-name.ts";
 import type { LogOrder } from "../core/log/order.ts";
 import type { Why } from "../core/placement/explanation.ts";
 import type { TaskTypeView } from "../core/task-type/type-view.ts";
@@ -221,7 +222,7 @@ function logRequests(http: Http) {
     },
     async resultFile(id: string, path: string, attempt?: number) {
       const query = attempt === undefined ? "" : `?attempt=${attempt}`;
-      const encoded = [id, ...path.split("/")].map(encodeURIComponent).join("/");
+      const encoded = [id, ...path.split("/")].map(encodedName).join("/");
       const answer = await http.open({ method: "GET", path: `/results/${encoded}${query}` });
       // A listing is JSON, but so are some files. Only files have this header.
       if (answer.headers["content-disposition"] !== undefined) return answer;

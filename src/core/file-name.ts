@@ -2,7 +2,6 @@
 // valid UTF-8 sequence is written as NUL and two hexadecimal digits. No real name contains NUL, so
 // this is unambiguous, and unlike a lone surrogate it survives MessagePack and JSON.
 
-// oxlint-disable-next-line no-control-regex
 const rawByte = /\0([89a-f][0-9a-f])/g;
 
 /** Alternates text (even indexes) and the hexadecimal digits of raw bytes (odd indexes). */
@@ -22,6 +21,11 @@ export function hasNul(name: string): boolean {
 /** For messages and listings: `caf\xe9`. */
 export function shownName(name: string): string {
   return name.replaceAll(rawByte, String.raw`\x$1`);
+}
+
+/** The inverse of `shownName`. A name that really contains `\xe9` is shown the same way. */
+export function unshownName(shown: string): string {
+  return shown.replaceAll(/\\x([89a-f][0-9a-f])/g, "\0$1");
 }
 
 /** Percent-encodes one name for a URL: `caf%E9`. */

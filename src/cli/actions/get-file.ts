@@ -3,6 +3,8 @@ import { writeFile } from "node:fs/promises";
 import { join, posix } from "node:path";
 
 import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { unshownName } from "../../core/file-name.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
 import { print } from "../terminal/terminal.ts";
@@ -29,7 +31,12 @@ export async function getFile(
     throw invalidFlag("--file", file, "use the path of a file inside the task's directory");
   }
   async function ask(): Promise<AsyncIterable<Uint8Array>> {
-    const bytes = await client.resultFile(id, path, attempt);
+    const bytes = await client.resultFile(id, path, attempt).catch((error: unknown) => {
+      // Arguments are decoded as UTF-8, so other names are given as a listing shows them.
+      const isUnknown = error instanceof BlanketError && error.code === "FILE_UNKNOWN";
+      if (!isUnknown || unshownName(path) === path) throw error;
+      return client.resultFile(id, unshownName(path), attempt);
+    });
     if (bytes !== undefined) return bytes;
     const advice = `that is a directory; download all files with \`blanket get ${shortId(id)}\``;
     throw invalidFlag("--file", file, advice);

@@ -48,8 +48,9 @@ export async function saveDirectory(ask: Ask, directory: string): Promise<Unpack
     return await unpackArchive(await ask(), directory);
   } catch (error) {
     // The directory was empty, so everything in it came from this download.
-    for (const name of await readdir(directory))
-      await rm(join(directory, name), { recursive: true });
+    for (const name of await readdir(directory, "buffer")) {
+      await rm(Buffer.concat([Buffer.from(`${directory}/`), name]), { recursive: true });
+    }
     if (!isThere) await rm(directory, { recursive: true });
     throw failed(directory, error);
   }

@@ -82,6 +82,9 @@ test("they are measured, exported and removed", async () => {
   const cli = createCli(nodes.other.url);
   const answer = await nodes.other.request("HEAD", `/task/${odd}/archive.tar.gz`);
   expect(Number(answer.headers.get("x-blanket-tar-bytes"))).toBeGreaterThanOrEqual(13 * 512);
+  expect(await cli.output("get", odd, "--file", String.raw`d\xff/caf\xe9`, "-o", "-")).toBe(
+    "one\n",
+  );
   const backup = join(await tempDirectory(), "backup");
   await cli.output("export", backup);
   const names = execFileSync("tar", ["--quoting-style=literal", "-tzf", `${backup}/${odd}.tar.gz`]);

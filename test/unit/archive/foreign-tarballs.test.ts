@@ -194,7 +194,7 @@ it("any input ends in a result or a refusal, inside the directory", async () => 
     path.map((one) => pax(`linkpath=${one}`)),
   );
   const invented = fc
-    .tuple(path, fc.constantFrom(..."0011222355SxgLKZ"), content, path)
+    .tuple(path, fc.constantFrom(..."0011222355SxgLKZ".split("")), content, path)
     .map(([name, type, data, target]) => entry(name, type, /[1-6]/.test(type) ? "" : data, target));
   const offset = fc.constantFrom(0, 3, 20, 100, 124, 134, 156, 157, 395, 409, 482, 493);
   const change = fc.tuple(fc.nat(), offset, fc.constantFrom(0, 0x80, 0xff, 10, 46, 47, 49, 55, 83));
