@@ -62,10 +62,13 @@ function readMark(directory: string, stream: LogStream): LogHole | undefined {
  * @throws STORE_UNAVAILABLE if the file system cannot punch holes
  */
 export async function trimLogs(directory: string, bytesMax: number): Promise<void> {
-  moveNotesIn(directory);
-  for (const stream of logStreams) await dropStaleMark(directory, stream);
-  const [out, err] = logStreams.map((stream) =>
-    leftBytes(logSize(directory, stream), readHole(directory, stream)),
+  // This runs once for every attempt, so the usual case makes as few system calls as possible.
+  const sizes = logStreams.map((stream) => logSize(directory, stream));
+  const hasMark = logStreams.some((stream) => readMark(directory, stream) !== undefined);
+  if (hasMark || sizes.every((size) => size > 0)) moveNotesIn(directory);
+  if (hasMark) for (const stream of logStreams) await dropStaleMark(directory, stream);
+  const [out, err] = logStreams.map((stream, index) =>
+    leftBytes(sizes[index] ?? 0, hasMark ? readHole(directory, stream) : undefined),
   );
   if ((out ?? 0) + (err ?? 0) <= bytesMax) return;
   await trimLog(directory, "stdout", Math.max(bytesMax / 2, bytesMax - (err ?? 0)));

@@ -80,7 +80,7 @@ export function createOrderNotes(clock: Clock, log: Log): (directory: string) =>
 
 function finish(watched: Watched): void {
   if (watched.isStderrLast) look(watched);
-  moveNotesIn(watched.directory);
+  if (watched.seen.stderr > 0) moveNotesIn(watched.directory);
 }
 
 function look(watched: Watched): void {

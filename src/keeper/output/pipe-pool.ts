@@ -6,7 +6,7 @@ import { signal } from "../process/processes.ts";
 import type { HelperStarter } from "../process/spawner.ts";
 import type { PipeCalls } from "./pipe-calls.ts";
 import { createPumps, type Pump } from "./pump.ts";
-import { standbyArgv, standbyName, standbyNote } from "./standby.ts";
+import { idleNote, standbyArgv, standbyName, standbyNote } from "./standby.ts";
 
 /** The pipes for one run's stdout and stderr, with their standby. */
 export interface PipePair {
@@ -122,7 +122,8 @@ function emptyPair(released: () => void): Pair {
       noteBytes = bytes;
     },
     release() {
-      codeOf(() => pair.note([]));
+      // Overwriting the start is cheaper than freeing the file's memory and allocating it again.
+      codeOf(() => writeSync(pair.noteFile ?? -1, idleNote, 0));
       released();
     },
   };

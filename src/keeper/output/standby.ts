@@ -11,7 +11,7 @@ import { listProcesses } from "../process/processes.ts";
  *
  * - 0: a pipe whose only writer is the keeper
  * - 3 and 4: the task's stdout and stderr. They are reopened by name to make reads block.
- * - 5: a note with the paths of the logs, which is empty while the pipes are not in use
+ * - 5: a note with the paths of the logs, which starts with `idleNote` while the pipes are unused
  *
  * `cat` exits with 1 if it cannot write, and has consumed input by then, so the loop ends.
  */
@@ -26,6 +26,9 @@ const script = [
 
 export const standbyName = "blanket-output";
 export const standbyArgv = ["/bin/sh", "-c", script, standbyName] as const;
+
+/** The shell exits before it parses the rest of the note. */
+export const idleNote = "exit\n";
 
 /** The note that makes a standby append to these two logs. */
 export function standbyNote([out = "", err = ""]: readonly string[]): string {
