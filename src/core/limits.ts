@@ -170,9 +170,9 @@ export const limits = {
   leftoverGraceMs: 2_000,
   /** Program names in the reason that reports killed leftovers, which must stay one line. */
   leftoverNamesMax: 5,
-  /** Unused pairs of output pipes that a keeper keeps. Each has a sleeping shell of about 100 kB. */
+  /** Unused pairs of output pipes that a keeper keeps. Each has a sleeping shell. */
   keeperIdlePipesMax: 32,
-  /** How long a new keeper waits for the last output of an inherited run whose processes are gone. */
+  /** How long a new keeper waits for the last output of an inherited run that has ended. */
   keeperStandbyWaitMs: 5_000,
   /** Tombstones of acknowledged attempts in the keeper, which make a repeated start a no-op. */
   keeperForgottenMax: 2_000,

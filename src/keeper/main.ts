@@ -18,8 +18,8 @@ import { setLongTimeout } from "./timer.ts";
 
 /**
  * The keeper's entry point: `main.ts [--connected] [--fork] [--directory NAME] DATA-DIRECTORY`.
- * With `--connected`, file descriptor 3 is a socket to the daemon that started it. `--fork` disables
- * koffi. `--directory` names the keeper's own directory in the data directory (default `keeper`).
+ * With `--connected`, file descriptor 3 is a socket to the daemon that started it. `--fork`
+ * disables koffi. `--directory` names the keeper's directory in the data directory (`keeper`).
  */
 
 /** Exit code when another keeper is running for this data directory. */

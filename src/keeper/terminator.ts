@@ -25,7 +25,7 @@ export interface Terminator {
 const firstLookMs = 2;
 const lastLookMs = 200;
 
-/** Calls `finished` once for each run, when its processes are gone, and `after` after each timer. */
+/** Calls `finished` once per run, when its processes are gone, and `after` after each timer. */
 export function createTerminator(
   scan: ProcessScan,
   finished: (run: Run) => void,

@@ -34,7 +34,7 @@ export function notePath(directory: string, name: string): string {
   return exists(live) || (hasLiveLog(directory) && !exists(ended)) ? live : ended;
 }
 
-/** Moves the notes into the directory if the logs are there. Readers also find a note that stays. */
+/** Moves the notes into the directory if the logs are there. Readers find one that stays. */
 export function moveNotesIn(directory: string): void {
   const left = noteNames.filter((name) => exists(livePath(directory, name)));
   if (left.length === 0 || hasLiveLog(directory)) return;

@@ -11,8 +11,8 @@ import { exists, holeMarkName, moveNotesIn, notePath, placesOf } from "./live-fi
 import { logPlaces, logSize, openFirst } from "./logs.ts";
 
 /**
- * The byte range of a log's hole is stored as the target of a symbolic link next to the log, because
- * a link is created atomically.
+ * The byte range of a log's hole is stored as the target of a symbolic link next to the log,
+ * because a link is created atomically.
  */
 function markPath(directory: string, stream: LogStream): string {
   return notePath(directory, holeMarkName(stream));

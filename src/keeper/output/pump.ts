@@ -27,7 +27,7 @@ interface Job {
   leftBytes: number;
 }
 
-/** After a write this slow, writes go to other threads, so that timeouts and leases stay on time. */
+/** After a write this slow, writes go to other threads, to keep timeouts and leases on time. */
 const slowWriteMs = 50;
 const backgroundMs = 1_000;
 /** The size of libuv's thread pool. */

@@ -5,9 +5,9 @@ import type { ProcessStat } from "../process/proc-stat.ts";
 import { listProcesses } from "../process/processes.ts";
 
 /**
- * A standby is a shell that holds the read ends of one pair of pipes, and sleeps until the keeper is
- * gone. It then copies the pipes to the logs until the task closes them, so the task neither gets
- * SIGPIPE nor blocks. Its descriptors:
+ * A standby is a shell that holds the read ends of one pair of pipes, and sleeps until the keeper
+ * is gone. It then copies the pipes to the logs until the task closes them, so the task neither
+ * gets SIGPIPE nor blocks. Its descriptors:
  *
  * - 0: a pipe whose only writer is the keeper
  * - 3 and 4: the task's stdout and stderr. They are reopened by name to make reads block.

@@ -39,8 +39,8 @@ const signalNames = namesOf(constants.signals);
 const errorNames = namesOf(constants.errno);
 
 /**
- * Starts commands with the C library's `posix_spawn`. The child shares the keeper's memory until its
- * program runs, whereas `fork` would first copy the page tables of a whole Node process.
+ * Starts commands with the C library's `posix_spawn`. The child shares the keeper's memory until
+ * its program runs, whereas `fork` would first copy the page tables of a whole Node process.
  * @throws whatever koffi throws if the C library lacks a function
  */
 export function createPosixSpawner(koffi: Koffi): Spawner & { startHelper: HelperStarter } {
