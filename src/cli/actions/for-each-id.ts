@@ -48,7 +48,7 @@ export async function forEachId(
   if (firstFailure !== undefined) process.exitCode = firstFailure;
 }
 
-/** A long list exceeds a node's rate limit. The rejected request had no effect, so it is repeated. */
+/** A long list exceeds a node's rate limit. A rejected request is safe to repeat. */
 async function outcomeOf(act: () => Promise<string>, triesLeft = triesMax): Promise<Outcome> {
   try {
     return { kind: "done", text: await act() };

@@ -17,7 +17,7 @@ export type Filter = Pick<
   | "limit"
 >;
 
-/** Returns unix milliseconds. A parameter, so that the fast path of `ps` need not load the parser. */
+/** Returns unix milliseconds. Injected, so that the fast path of `ps` need not load the parser. */
 export type TimeReader = (flag: string, text: string) => number;
 
 export const filterNames = Object.keys(filterFlags);
