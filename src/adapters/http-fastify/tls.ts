@@ -1,9 +1,11 @@
-import { readFile } from "node:fs/promises";
+import { createReadStream } from "node:fs";
 import type { RequestListener, Server, ServerOptions } from "node:http";
 import { createServer } from "node:https";
+import { buffer } from "node:stream/consumers";
 import { createSecureContext } from "node:tls";
 
 import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 
@@ -74,9 +76,16 @@ interface Pair {
   readonly key: Buffer;
 }
 
+/** Bounded, because the path may be a device that never ends. */
+async function readPem(path: string): Promise<Buffer> {
+  const bytes = await buffer(createReadStream(path, { end: limits.configFileBytesMax }));
+  if (bytes.length <= limits.configFileBytesMax) return bytes;
+  throw new Error(`${path} is larger than the limit of ${limits.configFileBytesMax / 1_024} KiB`);
+}
+
 async function readPair(files: TlsFiles): Promise<Pair> {
   try {
-    const [cert, key] = await Promise.all([readFile(files.certificate), readFile(files.key)]);
+    const [cert, key] = await Promise.all([readPem(files.certificate), readPem(files.key)]);
     createSecureContext({ cert, key });
     return { cert, key };
   } catch (cause) {

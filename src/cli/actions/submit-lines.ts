@@ -34,12 +34,15 @@ interface Line {
 export async function submitLines(client: Client, options: LinesOptions): Promise<void> {
   outliveReaders();
   let isFirst = true;
+  let count = 0;
   for await (const pieces of readTaskList(options.from)) {
+    count += pieces.length;
     for (const list of listsOf(pieces.flatMap((piece) => readLine(piece, options) ?? []))) {
       await submitList(client, list, options, isFirst);
       isFirst = false;
     }
   }
+  if (count === 0) say("blanket: warning: the --from input contains no tasks");
 }
 
 /** Reports the error and returns undefined if the text is not a JSON object. */

@@ -146,7 +146,7 @@ export const WhyAnswer = Type.Object({
   ),
   tagsToRun: Type.Union([Type.Array(Type.String()), Type.Null()], {
     description:
-      "A subset of the task's tags with which it could run; null if tags are not the problem.",
+      "A subset of the task's tags with which it could run, with their case corrected; null if tags are not the problem.",
   }),
 });
 

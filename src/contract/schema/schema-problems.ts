@@ -32,12 +32,14 @@ export function schemaProblems(
   words: KeyWords,
 ): readonly TypeProblem[] {
   const problems: TypeProblem[] = [];
-  const unreadSizes = new Map<string, string>();
+  /** Messages that quote the value. They are used only if validation rejects it. */
+  const messages = new Map<string, string>();
 
   /** TypeBox stops after eight errors, so unknown keys are reported here and removed. */
   function known(schema: SchemaNode, value: unknown, path: string): unknown {
-    const { items, properties, holds } = schema;
-    if (holds === "size" && typeof value === "string") unreadSizes.set(path, value);
+    const { items, properties } = schema;
+    const fault = typeof value === "string" ? faultOf(schema, value) : undefined;
+    if (fault !== undefined) messages.set(path, `${path} ${fault}.`);
     if (items !== undefined && Array.isArray(value)) {
       return value.map((item, index) => known(items, item, `${path}[${index}]`));
     }
@@ -53,10 +55,10 @@ export function schemaProblems(
 
   for (const error of validator.Errors(known(validator.Type(), document, ""))) {
     const path = keyPath(error.instancePath);
-    const size = unreadSizes.get(path);
-    if (size === undefined) problems.push(...describe(error, path, words));
-    else
-      problems.push({ key: path, message: `${path} is not a valid size: ${adviseOnSize(size)}.` });
+    const message = messages.get(path);
+    problems.push(
+      ...(message === undefined ? describe(error, path, words) : [{ message, key: path }]),
+    );
   }
   return problems;
 }
@@ -69,6 +71,12 @@ export function firstProblems(problems: readonly TypeProblem[]): readonly TypePr
     ...problems.slice(0, limits.fileProblemsMax),
     { message: `there are ${more} more problems.` },
   ];
+}
+
+function faultOf({ holds, enum: choices }: SchemaNode, text: string): string | undefined {
+  if (holds === "size") return `is not a valid size: ${adviseOnSize(text)}`;
+  const shown = JSON.stringify(text.slice(0, limits.valueCharactersMax));
+  return choices && `must be one of ${choices.join(", ")}, not ${shown}`;
 }
 
 function describe(error: SchemaError, path: string, words: KeyWords): readonly TypeProblem[] {

@@ -71,8 +71,8 @@ function cordoned(groups: readonly WorkerGroup[]): string {
 }
 
 /**
- * The largest subset of the task's tags that one live worker has. Undefined if tags are not what
- * blocks the task.
+ * The largest subset of the task's tags that one live worker has, in that worker's upper and lower
+ * case. Undefined if tags are not what blocks the task.
  */
 export function tagsToRun(
   needs: Needs,
@@ -84,9 +84,11 @@ export function tagsToRun(
     ({ total, lacksType, lacksKeeper }) =>
       (total > 0 || lacksKeeper === true) && lacksType !== true,
   );
-  const had = able.map((group) => needs.tags.filter((tag) => group.tags.has(tag)));
-  const [most] = had.toSorted((a, b) => b.length - a.length);
-  return most?.length === needs.tags.length ? undefined : most;
+  if (able.some((group) => missingTags(needs.tags, group.tags).length === 0)) return undefined;
+  const had = able.map((group) =>
+    needs.tags.flatMap((tag) => (group.tags.has(tag) ? tag : (otherCase(tag, [group]) ?? []))),
+  );
+  return had.toSorted((a, b) => b.length - a.length)[0];
 }
 
 function noTags(needs: Needs, groups: readonly WorkerGroup[]): string {
@@ -98,12 +100,13 @@ function noTags(needs: Needs, groups: readonly WorkerGroup[]): string {
 
 /** Tags are case-sensitive. Returns a question if workers have the missing tags in another case. */
 export function suggestTags(missing: readonly string[], groups: readonly WorkerGroup[]): string {
-  const meant = missing.flatMap((tag) => {
-    const folded = tag.toLowerCase();
-    const known = groups.flatMap((group) => [...group.tags]);
-    return known.find((other) => other !== tag && other.toLowerCase() === folded) ?? [];
-  });
+  const meant = missing.flatMap((tag) => otherCase(tag, groups) ?? []);
   return meant.length === 0 ? "" : ` (did you mean ${meant.join(", ")}?)`;
+}
+
+function otherCase(tag: string, groups: readonly WorkerGroup[]): string | undefined {
+  const known = groups.flatMap((group) => [...group.tags]);
+  return known.find((other) => other !== tag && other.toLowerCase() === tag.toLowerCase());
 }
 
 /** Some nodes have the type and others have the tags or the workers, but none has both. */

@@ -31,6 +31,7 @@ describe("why a task waits", () => {
     expect(whyWaiting(upper, undefined, groups)).toBe(
       "no live node has tag Linux (did you mean linux?)",
     );
+    expect(tagsToRun(upper, undefined, groups)).toEqual(["linux"]);
     expect(whyNotHere(upper, undefined, groups)).toBe("lacks Linux (did you mean linux?)");
   });
 
