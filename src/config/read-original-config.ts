@@ -17,9 +17,9 @@ const originalKeys = new Set(
 );
 
 /**
- * Reads the original Blanket's `blanket.json`. For any other file it returns the reason, as a phrase
- * that follows "it", and does not throw, because users upload files with that name with their tasks.
- * As in the original, paths are relative to the working directory.
+ * Reads the original Blanket's `blanket.json`. For any other file it returns the reason, as a
+ * phrase that follows "it", and does not throw, because users upload files with that name with
+ * their tasks. As in the original, paths are relative to the working directory.
  */
 export function readOriginalConfig(path: string, here: string): ConfigText | string {
   const document = parseTable(path);
@@ -65,11 +65,13 @@ function parseTable(path: string): Table | string {
 
 /** Blanks out comments and trailing commas. Strings and the positions of errors stay the same. */
 function strictJson(text: string): string {
-  const blank = (part: string): string =>
-    part.startsWith('"') ? part : part.replaceAll(/./g, " ");
   return text
     .replaceAll(/"(?:[^"\\]|\\.)*"?|(?:\/\/|#).*|\/\*[^]*?\*\//g, blank)
     .replaceAll(/"(?:[^"\\]|\\.)*"?|,(?=\s*[}\]])/g, blank);
+}
+
+function blank(part: string): string {
+  return part.startsWith('"') ? part : part.replaceAll(/./g, " ");
 }
 
 function valueAt(table: unknown, name: string): unknown {

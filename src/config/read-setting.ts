@@ -5,8 +5,8 @@ import { resolve } from "node:path";
 
 import { parseSwitch, parseTags, splitCommas } from "../contract/schema/text-checks.ts";
 import { BlanketError } from "../core/errors.ts";
+import { adviseOnSize, parseSize } from "../core/input/size.ts";
 import { limits } from "../core/limits.ts";
-import { adviseOnSize, parseSize } from "../core/size.ts";
 
 /**
  * Parsers for single settings. `named` is the setting as the user wrote it (`--http`,

@@ -44,7 +44,8 @@ export const timeAdvice =
 /**
  * Parses a time that means the same on every machine into unix milliseconds: unix seconds, a date
  * and time with a zone, or a date alone, which is midnight UTC. Returns undefined for anything
- * else, such as an impossible date, a missing zone, unix milliseconds or a small number other than 0.
+ * else, such as an impossible date, a missing zone, unix milliseconds or a small number other than
+ * 0.
  */
 export function parseTime(given: string | number): number | undefined {
   const seconds = secondsOf(given);

@@ -28,9 +28,9 @@ import { createJsonSplitter } from "../../src/contract/text/split-json.ts";
 import { readCredential } from "../../src/core/access/credential.ts";
 import { adviseOnDuration, parseDuration } from "../../src/core/duration.ts";
 import { BlanketError } from "../../src/core/errors.ts";
+import { adviseOnSize, parseSize } from "../../src/core/input/size.ts";
 import { parseLogOrder } from "../../src/core/log/order.ts";
 import { adviseOnTime, parseTime } from "../../src/core/parse-time.ts";
-import { adviseOnSize, parseSize } from "../../src/core/size.ts";
 import { parseTemplate } from "../../src/core/task-type/template.ts";
 import { parsePeerAddress } from "../../src/node/config/read-peer-address.ts";
 

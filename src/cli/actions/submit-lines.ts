@@ -28,8 +28,8 @@ interface Line {
 }
 
 /**
- * Submits one task per JSON object, in batches as the input arrives. A rejected task is reported and
- * does not stop the others. The first failure sets the exit code.
+ * Submits one task per JSON object, in batches as the input arrives. A rejected task is reported
+ * and does not stop the others. The first failure sets the exit code.
  */
 export async function submitLines(client: Client, options: LinesOptions): Promise<void> {
   outliveReaders();
@@ -49,15 +49,19 @@ export async function submitLines(client: Client, options: LinesOptions): Promis
 function readLine(piece: JsonPiece, { from, defaults }: LinesOptions): Line | undefined {
   const place = placeIn(from, piece.line, piece.item);
   const given = parseObject(piece);
-  if (typeof given === "string")
-    return void fail(place, new BlanketError("COMMAND_INVALID", given));
+  if (typeof given === "string") return reject(place, given);
   const own = given["environment"] ?? {};
   // A non-object is passed on for the node to reject.
   const environment = isTable(own) ? { ...defaults.environment, ...own } : own;
   const task = { ...defaults, ...given, environment } as NewTask;
   const bytes = Buffer.byteLength(JSON.stringify(task)) + 1;
   if (bytes < limits.bodyBytesMax) return { place, task, bytes };
-  return void fail(place, new BlanketError("COMMAND_INVALID", tooLarge));
+  return reject(place, tooLarge);
+}
+
+function reject(place: string, sentence: string): undefined {
+  fail(place, new BlanketError("COMMAND_INVALID", sentence));
+  return undefined;
 }
 
 /** Returns the error message if the text is not a JSON object. */

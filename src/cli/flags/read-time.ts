@@ -122,7 +122,8 @@ function relativeTime(given: string, { now, direction }: TimeContext): number | 
 
 /**
  * The instants that match: none if a clock change skips the time, and two if it repeats it.
- * Undefined if the parts name no day. A wall time below is a clock reading encoded as if it were UTC.
+ * Undefined if the parts name no day. A wall time below is a clock reading encoded as if it were
+ * UTC.
  */
 function instantsOf(
   parts: TimeParts,

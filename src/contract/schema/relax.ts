@@ -1,4 +1,4 @@
-import { parseSize } from "../../core/size.ts";
+import { parseSize } from "../../core/input/size.ts";
 import { parseSwitch, splitCommas } from "./text-checks.ts";
 
 /** The subset of JSON Schema that is needed to walk a document, and Blanket's annotations. */
@@ -7,7 +7,9 @@ export interface SchemaNode {
   readonly enum?: readonly unknown[];
   readonly properties?: Readonly<Record<string, object>>;
   readonly items?: SchemaNode;
-  /** A `size` may have a unit, an `address` may be a port number, and a `path` may contain commas. */
+  /**
+   * A `size` may have a unit, an `address` may be a port number, and a `path` may contain commas.
+   */
   readonly holds?: "size" | "address" | "path";
 }
 

@@ -1,6 +1,6 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
+import { adviseOnSize } from "../../core/input/size.ts";
 import { limits } from "../../core/limits.ts";
-import { adviseOnSize } from "../../core/size.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
 import { isTable, propertyOf, type SchemaNode } from "./relax.ts";
 

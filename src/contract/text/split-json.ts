@@ -36,7 +36,7 @@ interface Open {
  * of an array. A line with an unclosed object does not swallow the objects on the following lines.
  */
 export function createJsonSplitter(): JsonSplitter {
-  let pieces: JsonPiece[] = [];
+  const pieces: JsonPiece[] = [];
   let open: Open | undefined;
   let array: { readonly line: number; items: number } | undefined;
   let [line, indent, isLineStart, previous] = [1, 0, true, ""];
@@ -55,7 +55,8 @@ export function createJsonSplitter(): JsonSplitter {
       if (open !== undefined) open.text += character;
       return;
     }
-    if (open !== undefined && endsBefore(open, character)) finish();
+    const place = { isInArray: array !== undefined, indent: isLineStart ? indent : Infinity };
+    if (open !== undefined && endsBefore(open, character, place)) finish();
     isLineStart = false;
     open ??= between(character);
     if (open !== undefined) append(open, character);
@@ -71,14 +72,6 @@ export function createJsonSplitter(): JsonSplitter {
     else open.text += "\n";
   }
 
-  function endsBefore(value: Open, character: string): boolean {
-    if (value.depth <= 0 && array !== undefined && ",]".includes(character)) return true;
-    if (character !== "{") return false;
-    if (value.depth <= 0) return value.isObject && value.depth === 0 && "},".includes(value.last);
-    const isNested = value.isPretty && ":[,".includes(value.last);
-    return isLineStart && indent <= value.indent && !isNested;
-  }
-
   /** Handles a character outside any value, and returns the value that it starts. */
   function between(character: string): Open | undefined {
     if (character === ",") return undefined;
@@ -92,26 +85,33 @@ export function createJsonSplitter(): JsonSplitter {
     return { ...place, isObject, text: "", isPretty: false, depth: 0, quoting: "none", last: "" };
   }
 
-  function drain(): readonly JsonPiece[] {
-    const done = pieces;
-    pieces = [];
-    return done;
-  }
-
   return {
     push(chunk) {
       for (const character of chunk) {
         take(character);
         previous = character;
       }
-      return drain();
+      return pieces.splice(0);
     },
     end() {
       finish();
-      return { pieces: drain(), unclosedLine: array?.line };
+      return { pieces: pieces.splice(0), unclosedLine: array?.line };
     },
     pending: () => open && { text: open.text, line: open.line, item: open.item },
   };
+}
+
+/** `indent` is infinite unless the character is the first on its line. */
+function endsBefore(
+  value: Open,
+  character: string,
+  place: { readonly isInArray: boolean; readonly indent: number },
+): boolean {
+  if (value.depth <= 0 && place.isInArray && ",]".includes(character)) return true;
+  if (character !== "{") return false;
+  if (value.depth <= 0) return value.isObject && value.depth === 0 && "},".includes(value.last);
+  const isNested = value.isPretty && ":[,".includes(value.last);
+  return place.indent <= value.indent && !isNested;
 }
 
 function pieceOf({ text, line, item }: Open): JsonPiece {

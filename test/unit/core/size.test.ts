@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from "vitest";
 
-import { adviseOnSize, parseSize } from "../../../src/core/size.ts";
+import { adviseOnSize, parseSize } from "../../../src/core/input/size.ts";
 
 describe("parseSize", () => {
   it.each([

@@ -1,4 +1,4 @@
-import { limits } from "./limits.ts";
+import { limits } from "../limits.ts";
 
 const sizePattern = /^(\d+(?:_\d+)*(?:\.\d+)?)\s*(?:b|bytes?|([kmgtp])(b|ib?))?$/i;
 /** `Mb` is the symbol for megabits. */

@@ -1,5 +1,5 @@
 import { didYouMean } from "../did-you-mean.ts";
-import { isFinal, taskStates, type TaskState } from "./state.ts";
+import { isFinal, taskStates, type TaskState } from "../task/state.ts";
 
 /** Everyday words for states, and the states that each selects (docs/concepts.md). */
 const synonyms: readonly (readonly [words: string, states: readonly TaskState[]])[] = [
@@ -13,7 +13,9 @@ const synonyms: readonly (readonly [words: string, states: readonly TaskState[]]
   ["ended finished done", taskStates.filter(isFinal)],
 ];
 
-/** The states that a state's name or an everyday word selects. Ignores case, `_`, `-` and spaces. */
+/**
+ * The states that a state's name or an everyday word selects. Ignores case, `_`, `-` and spaces.
+ */
 export function statesNamed(word: string): readonly TaskState[] | undefined {
   const plain = word.toLowerCase().replaceAll(/[ _-]/g, "");
   const state = taskStates.find((known) => known.toLowerCase() === plain);
