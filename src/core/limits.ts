@@ -180,7 +180,7 @@ export const limits = {
   keeperForgottenMs: 6 * 24 * 3_600_000,
   /** The keeper's output buffer for a daemon that does not read. On overflow it must reconnect. */
   keeperUnreadBytesMax: 16 * 1024 * 1024,
-  /** Tasks named in the error about a full disk: enough to act on, and short enough for one line. */
+  /** Tasks named in the error about a full disk: enough to act on, and few enough for one line. */
   largestResultsMax: 3,
   /**
    * Task types that a node advertises, in name order, so that its description fits in a frame. It

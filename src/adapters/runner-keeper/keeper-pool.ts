@@ -21,8 +21,8 @@ import { createRunnerState, type RunnerState } from "./runner-state.ts";
  * The keepers of one data directory. Usually there is one, in `keeper/`.
  *
  * A running keeper cannot change its version, limits or groups, and only it can collect its
- * children's exit codes. So an outdated keeper finishes its runs while a second keeper, in a further
- * directory, takes new attempts. When the outdated one is done, a new keeper replaces it in
+ * children's exit codes. So an outdated keeper finishes its runs while a second keeper, in a
+ * further directory, takes new attempts. When the outdated one is done, a new keeper replaces it in
  * `keeper/`, and the further keeper finishes its runs in turn.
  */
 export interface KeeperPool {
@@ -196,7 +196,7 @@ function hasFinished(keeper: RunnerState): boolean {
   return false;
 }
 
-/** Ends a keeper without runs. Then starts another in the usual directory, or deletes a further one. */
+/** Ends an idle keeper. Replaces it in the usual directory, or deletes its further directory. */
 function retire(pool: KeeperPool, keeper: RunnerState): Promise<void> {
   const { usual, clock, log } = pool;
   const directory = directoryOf(keeper);

@@ -40,7 +40,7 @@ async function start({ runner, startOf }: TestDaemon, id: string): Promise<void>
   await eventually("it has written", () => readFileSync(pathOf(id, "starts"), "utf8"));
 }
 
-/** Disconnects the daemon, and leaves its keeper with another priority. Returns the keeper's pid. */
+/** Disconnects the daemon and changes its keeper's priority. Returns the keeper's pid. */
 async function outdate({ runner }: TestDaemon): Promise<number> {
   const pid = await eventually("the keeper is connected", () => runner.status().keeperPid ?? false);
   await runner.disconnect();
