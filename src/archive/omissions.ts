@@ -26,8 +26,8 @@ export interface OmissionList {
 }
 
 /**
- * A tarball lists its omissions in a JSON file of this name, placed after the end-of-archive marker.
- * Other programs stop at the marker, so they extract only the task's own files.
+ * A tarball lists its omissions in a JSON file of this name, placed after the end-of-archive
+ * marker. Other programs stop at the marker, so they extract only the task's own files.
  */
 export const omissionsFile = "blanket.omitted.json";
 

@@ -60,7 +60,9 @@ function repeatedRuns(records: readonly PaxRecord[]): readonly string[] {
     .map(([, value]) => value);
 }
 
-/** Version 1.0: the number of runs and then the map, one number per line, padded to whole blocks. */
+/**
+ * Version 1.0: the number of runs and then the map, one number per line, padded to whole blocks.
+ */
 async function mapInData(taker: Taker, storedBytes: number): Promise<Omit<Layout, "sizeBytes">> {
   const numbers: number[] = [];
   const isComplete = () => numbers.length > 2 * (numbers[0] ?? 0);

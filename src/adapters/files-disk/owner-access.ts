@@ -22,8 +22,8 @@ let lastUnlock: Promise<unknown> = Promise.resolve();
 
 /**
  * Calls `act` with the exact bytes of `path`, an absolute path at or below `root`. If permission is
- * denied, it adds the owner's read permission to the path, calls `act` again and restores the modes.
- * `act` must be short: a descriptor that it opens stays usable afterwards.
+ * denied, it adds the owner's read permission to the path, calls `act` again and restores the
+ * modes. `act` must be short: a descriptor that it opens stays usable afterwards.
  */
 export async function asOwner<T>(
   root: string,

@@ -15,7 +15,9 @@ import { ImportBody } from "../routes/export-import.ts";
 const shape = Compile(ImportBody);
 const recordShape = Compile(taskRecord);
 
-/** Parses the body of `POST /task/import`. `isAll` admits an unfinished task. @throws FIELD_INVALID */
+/**
+ * Parses the body of `POST /task/import`. `isAll` admits an unfinished task. @throws FIELD_INVALID
+ */
 export function parseImportedTaskBody(body: unknown, isAll = false): ImportedTaskBody {
   if (shape.Check(body) && recordShape.Check(body.record)) {
     const { record, nodes, format = 1 } = body;

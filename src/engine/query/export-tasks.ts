@@ -19,9 +19,9 @@ interface ExportTasksDeps {
 const chunkTasks = 100;
 
 /**
- * Yields finished tasks, oldest first, and then unfinished ones if asked. An older importer therefore
- * takes all that it can before it refuses a line. Records are read later than the list of tasks is
- * made, so this is not a snapshot.
+ * Yields finished tasks, oldest first, and then unfinished ones if asked. An older importer
+ * therefore takes all that it can before it refuses a line. Records are read later than the list of
+ * tasks is made, so this is not a snapshot.
  */
 export async function* exportTasks(
   deps: ExportTasksDeps,

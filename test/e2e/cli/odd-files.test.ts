@@ -19,7 +19,9 @@ import { treeOf } from "../../support/tarballs.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 
 const isRoot = process.getuid?.() === 0;
-/** Without its capabilities, root is bound by file modes like any user, and can still read dist/. */
+/**
+ * Without its capabilities, root is bound by file modes like any user, and can still read dist/.
+ */
 const program = isRoot
   ? ["setpriv", "--bounding-set=-all", "--inh-caps=-all", launcher]
   : [launcher];
