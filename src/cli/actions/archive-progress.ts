@@ -1,7 +1,7 @@
 import { createGunzip } from "node:zlib";
 
 import type { FetchedArchive } from "../../client/client.ts";
-import { bytesText } from "../present/bytes.ts";
+import { bytesText } from "../../core/bytes.ts";
 import { shareBar } from "../present/progress-bar.ts";
 import { createProgress } from "../terminal/progress.ts";
 

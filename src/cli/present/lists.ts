@@ -1,10 +1,10 @@
+import { bytesText } from "../../core/bytes.ts";
 import { formatDuration } from "../../core/duration.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { WorkerView } from "../../core/worker.ts";
-import { bytesText } from "./bytes.ts";
 import { colourOf } from "./colour.ts";
 import { countText } from "./count.ts";
 import { shortId, shortIds } from "./short-id.ts";

@@ -86,22 +86,7 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       change(idOrPrefix, (id) => editor.setPaused(id, true, revisions)),
     resume: async (idOrPrefix, revisions) =>
       change(idOrPrefix, (id) => editor.setPaused(id, false, revisions)),
-    async retry(idOrPrefix, submittedBy, isForced, revisions) {
-      assertReady(deps);
-      const found = await deps.lookup.record(idOrPrefix);
-      const isFinished = found.decided.value.phase === "CLOSED" || found.forced;
-      const resubmit = async (original: TaskRecord) =>
-        presenter.show((await deps.submitter.retry(original, submittedBy)).record);
-      if (isFinished) {
-        assertRevisionOf(found, revisions);
-        return resubmit(found);
-      }
-      if (isForced !== true)
-        throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
-      // Checked before the task is given up, which cannot be undone.
-      assertClusterSupports(deps, found.decided.spec);
-      return taskActions.replace(found.id, resubmit, revisions);
-    },
+    retry: (...request) => retry(deps, ...request),
     async progress(idOrPrefix, percent, note, attempt) {
       const record = await deps.lookup.record(idOrPrefix);
       if (attempt !== undefined) fence(deps, record, attempt);
@@ -118,6 +103,27 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       return presenter.show(await deps.checkpoints.save(record, text, attempt));
     },
   };
+}
+
+async function retry(
+  deps: TaskApiDeps,
+  ...[idOrPrefix, submittedBy, isForced, revisions]: Parameters<TaskControl["retry"]>
+): ReturnType<TaskControl["retry"]> {
+  const { presenter, taskActions } = deps;
+  assertReady(deps);
+  const found = await deps.lookup.record(idOrPrefix);
+  const isFinished = found.decided.value.phase === "CLOSED" || found.forced;
+  const resubmit = async (original: TaskRecord) =>
+    presenter.show((await deps.submitter.retry(original, submittedBy)).record);
+  if (isFinished) {
+    assertRevisionOf(found, revisions);
+    return resubmit(found);
+  }
+  if (isForced !== true)
+    throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
+  // Checked before the task is given up, which cannot be undone.
+  assertClusterSupports(deps, found.decided.spec);
+  return taskActions.replace(found.id, resubmit, revisions);
 }
 
 /** Rejects requests from a finished attempt, so that they do not affect the attempt after it. */

@@ -1,1 +1,0 @@
-export { bytesText } from "../../core/bytes.ts";
