@@ -64,6 +64,7 @@ describe("the environment of a command", () => {
       LC_TIME: "C",
       TZ: "Europe/Berlin",
       TMPDIR: "/tmp",
+      LD_LIBRARY_PATH: "/nowhere",
       DEFAULT_COMMAND: command,
       ...own,
       BLANKET_TASK_ID: task.id,

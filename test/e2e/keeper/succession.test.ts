@@ -27,7 +27,9 @@ beforeEach(() => {
 
 afterEach(() => keeper.dispose());
 
-const script = "nice >> starts; until [ -s exit ]; do sleep 0.02; done; exit $(cat exit)";
+/** Also ends when its directory is deleted, so that a failed test leaves no process behind. */
+const script =
+  "nice >> starts; until [ -s exit ] || [ ! -e starts ]; do sleep 0.02; done; exit $(cat exit)";
 const pathOf = (id: string, name: string) => join(keeper.directoryOf(id), name);
 const release = (id: string, code: number) => writeFileSync(pathOf(id, "exit"), `${code}`);
 const keeperDirectories = () =>

@@ -7,9 +7,9 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/submission/submit-keyed.ts",
-        text: "const keyVoters = deps.keySpace.voters();\n  if (keyVoters === undefined) throw",
+        text: "const keyVoters = deps.keySpace.voters();\n  if (keyVoters === undefined) throw keyUndecided(keyed",
         fault: `const keyVoters = { epoch: 0, voters: deps.members.votersFor(id, {}, new Set()) };
-  if (keyVoters === undefined) throw`,
+  if (keyVoters === undefined) throw keyUndecided(keyed`,
       },
       {
         file: "src/engine/consensus/key-space.ts",

@@ -22,7 +22,8 @@ const script = `
   }
   let said = "it was started";
   try {
-    startKeeper({ nodeBinary: "node", keeperEntry: "/nowhere", keeperFlags: [], dataDirectory: process.argv[1] }, "keeper");
+    const keeper = { nodeBinary: "node", keeperEntry: "/nowhere", keeperFlags: [] };
+    startKeeper({ ...keeper, dataDirectory: process.argv[1] }, "keeper");
   } catch (error) {
     said = error.message;
   }
