@@ -61,6 +61,8 @@ function hintFor(why: string, line: string): string {
   }
   if (/^[\w.-]+ *= *(?:True|False|TRUE|FALSE) *$/.test(line))
     return "; write true or false in lower case";
+  // The error is on an earlier line if this one has a valid number or boolean.
+  if (/= *(?:[+-]?\d+(?:\.\d+)?|true|false) *$/.test(line)) return "";
   return /^[\w.-]+ *= *[^\s"'[{][^"']*$/.test(line) ? "; put a string value in quotes" : "";
 }
 
