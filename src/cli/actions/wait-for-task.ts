@@ -130,8 +130,10 @@ export function reportEnd(task: TaskView, pass: boolean): void {
   if (task.state === "SUCCESS") return;
   const short = shortId(task.id);
   const log = task.startedAt === null ? "" : `; see its output with \`blanket logs ${short}\``;
+  // A reason may be a full sentence.
+  const sentence = taskSentence(task, Date.now()).replace(/\.$/, "");
   const code = reportFailure(
-    new BlanketError("TASK_FAILED", `${taskSentence(task, Date.now())}${log}.`, { id: task.id }),
+    new BlanketError("TASK_FAILED", `${sentence}${log}.`, { id: task.id }),
   );
   const hint = missingFilesHint(task);
   if (hint !== undefined) say(`${hint}.`);

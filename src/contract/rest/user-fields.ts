@@ -57,12 +57,12 @@ const restFields = {
   name: restField({
     field: "name",
     body: Type.String({ examples: ["nightly-build"] }),
-    description: "A name for people. It need not be unique.",
+    description: "A name for people. It need not be unique. `last` and `all` are reserved.",
     onNull: "clears it",
     view: Type.Union([Type.String(), Type.Null()], {
       description: "The name that the user gave it.",
     }),
-    parse: (given) => parseLine("name", given, limits.nameBytesMax),
+    parse: parseName,
   }),
   labels: restField({
     field: "labels",
@@ -218,6 +218,14 @@ function parseLabel([key, given]: [string, string | number | boolean | null]): [
     );
   }
   return [key, value];
+}
+
+/** The CLI would read these two words as other tasks than the one that has the name. */
+function parseName(given: string): string {
+  if (given === "last" || given === "all") {
+    throw invalid("name", `the name "${given}" is reserved for selecting tasks; choose another.`);
+  }
+  return parseLine("name", given, limits.nameBytesMax);
 }
 
 function parseLine(name: string, given: string, bytesMax: number): string {

@@ -127,6 +127,7 @@ describe("--cwd", () => {
   it("fails with the name of a directory that does not exist", async () => {
     const ended = await cli.blanket("run", "--cwd", "/no/such/place", "--wait", "--", "true");
     expect(ended).toMatchObject({ code: 1, err: expect.stringContaining("/no/such/place") });
+    expect(ended.err).not.toMatch(/\.[.;]/);
   });
 });
 
@@ -141,6 +142,8 @@ it.each([
   ["--label", "team"],
   ["--label", "a b=1"],
   ["--name", "two\nlines"],
+  ["--name", "last"],
+  ["--name", "all"],
   ["--on-lost", "retry"],
   ["--retries", "1000"],
   ["--timeout", "soon"],
