@@ -47,7 +47,7 @@ describe.skipIf(outside === undefined)("from another machine", () => {
 
   it("each does what the token is for, under its name, until it is removed", async () => {
     const reader = await tokenFor("read", "--name", "ann");
-    expectFailed(await there(reader, "submit", "echo_task"), 5, "ann has read");
+    expectFailed(await there(reader, "submit", "echo_task"), 5, "ann has scope read");
     const submitter = await tokenFor("submit", "--name", "ci", "--expires", "30d");
     const submitted = await there(submitter, "submit", "echo_task", "-q");
     const { submittedBy } = await node.task(submitted.out.trim());

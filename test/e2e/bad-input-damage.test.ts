@@ -176,7 +176,10 @@ describe("a flipped byte", () => {
     expect([exported.code, exported.err]).toEqual([1, expect.stringContaining("may be missing")]);
     await node.kill("SIGTERM");
     node = await node.restart();
-    await createCli(node.url).output("export", "-");
+    expect(await createCli(node.url).blanket("export", "-")).toMatchObject({
+      code: 0,
+      err: expect.not.stringContaining("may be missing"),
+    });
   });
 
   it("in what the database knows of its node: that is a new one, and keeps the history", async () => {

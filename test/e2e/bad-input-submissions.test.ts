@@ -77,7 +77,7 @@ const submissions: readonly (Refusal & {
     body: Buffer.from('{"type": "bash_task", "key": "\xff"}', "latin1"),
     status: 400,
     code: "BODY_MALFORMED",
-    says: "is not UTF-8",
+    says: "is not valid UTF-8",
   },
   {
     name: "a text",

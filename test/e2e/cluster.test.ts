@@ -61,8 +61,8 @@ test("each node lists all three as alive", async () => {
 
 test("both logs of a task that has ended are in their order at every node", async () => {
   // Once there is a note, the node has seen stdout go on after stderr.
-  const command =
-    "echo a >&2; until [ -s blanket.order ]; do sleep 0.2; echo b; done; echo c; echo d >&2";
+  const note = "../.$BLANKET_TASK_ID.blanket.order";
+  const command = `echo a >&2; until [ -s ${note} ]; do sleep 0.2; echo b; done; echo c; echo d >&2`;
   const { id } = await rabbit.submit(bashTask(command));
   for (const node of nodes) {
     await node.reaches(id, "SUCCESS");

@@ -157,12 +157,15 @@ describe("what a task leaves", () => {
       expect(await (await node.request("GET", path)).text()).not.toContain(hushed);
     }
     const got = join(await tempDirectory(), "got");
-    await cli.output("get", id, got);
+    expect(await cli.blanket("get", id, got)).toMatchObject({
+      code: 0,
+      err: expect.stringContaining(`left out up: it is a link to ${place}, outside the directory`),
+    });
     expect(["link", "up"].filter((name) => existsSync(join(got, name)))).toEqual([]);
   });
 });
 
-it("an archive that is imported stays in its directory", async () => {
+it("an import is refused if its archive has a path outside the directory", async () => {
   const line = (await curl("$URL/task/export")).split("\n").find((each) => each.includes(ended));
   const id = `${ended.slice(0, -4)}${ended.endsWith("0000") ? "0001" : "0000"}`;
   const made = await tempDirectory();
@@ -172,7 +175,10 @@ it("an archive that is imported stays in its directory", async () => {
   const answer = await curl(
     `-F 'data=<${made}/line' -F '${id}.tar.gz=@${made}/a.tar.gz' $URL/task/import`,
   );
-  expect(JSON.parse(answer)).toMatchObject({ id, state: "SUCCESS" });
-  expect(await (await node.request("GET", `/results/${id}/`)).json()).toEqual([]);
+  expect(JSON.parse(answer)).toMatchObject({
+    code: "UPLOAD_INVALID",
+    details: { path: "../../../up" },
+  });
+  expect((await node.request("GET", `/task/${id}`)).status).toBe(404);
   expect(readFileSync(join(place, "secret"), "utf8")).toBe(hushed);
 });

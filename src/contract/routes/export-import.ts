@@ -57,7 +57,7 @@ export const exportUpload = {
     ...IdParams.properties,
     sha256: Type.String({
       description: "A hash from `record.decided.spec.files` in the task's export line.",
-      examples: ["e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"],
+      examples: ["ef2d542423cd092ea3a1426607b42606d55bcc1751cb4734f957128323a42875"],
     }),
   }),
   headers: RangeHeader,

@@ -42,7 +42,7 @@ const installed = known.filter((_shell, index) => found[index]?.code === 0);
 test.each(installed)("$name completes a command, a flag, an id and a file", async (one) => {
   const home = await tempDirectory();
   writeFileSync(join(home, ".zshrc"), "");
-  writeFileSync(join(home, "tasks.jsonl"), "[]");
+  writeFileSync(join(home, "tasks.jsonl"), "[1]");
   const PATH = `${launcher.slice(0, launcher.lastIndexOf("/"))}:${process.env["PATH"] ?? ""}`;
   const environment = { PATH, BLANKET_URL: rest.url, HOME: home, ZDOTDIR: home };
   const terminal = startOnTerminal([one.name, ...one.args], environment);
@@ -55,7 +55,7 @@ test.each(installed)("$name completes a command, a flag, an id and a file", asyn
   await types("blanket vers\t", "(Node v");
   await types("blanket show aa\t--js\t", '"id": "aaaaaaaa-0000-8000-8000-000000000001"');
   await types("blanket ls tasks --states=WAI\t", "aaaaaaaa");
-  await types("blanket submit --from tas\t", "task 1 of the list: the line is not a JSON object");
+  await types("blanket submit --from tas\t", "not a JSON object");
   terminal.type("exit 0\r");
   expect(await terminal.ended).toBe(0);
 });

@@ -46,10 +46,17 @@ beforeAll(async () => {
 
 afterAll(() => node.dispose());
 
+const omissions = () =>
+  `${short(id)}: left out outside: it is a link to /etc/hostname, outside the directory\n` +
+  `${short(id)}: left out pipe: it is a named pipe\n`;
+
 test("a directory holds all that the task has written, and links where they lead to it", async () => {
   const directory = join(await tempDirectory(), "frogs");
-  const said = await cli.output("get", short(id), directory);
-  expect(said).toMatch(new RegExp(`^saved ${short(id)} to ${directory}: 4 files, \\d+ B\\n$`));
+  const { out: said, ...ended } = await cli.blanket("get", short(id), directory);
+  expect(ended).toEqual({ code: 0, err: omissions() });
+  expect(said).toMatch(
+    new RegExp(`^saved ${short(id)} to ${directory}: 4 files, \\d+ B; 2 skipped\\n$`),
+  );
   expect(readdirSync(directory).toSorted()).toEqual(
     ["blanket.stderr.log", "blanket.stdout.log", "inside", "latest", "out", "run.sh"].toSorted(),
   );
@@ -79,7 +86,7 @@ test("a place where nothing can be written is refused at once, with the reason",
 
 test("an archive is the same each time, in a file or on stdout", async () => {
   const file = join(await tempDirectory(), "frogs.tar.gz");
-  await cli.output("get", "last", file);
+  expect(await cli.blanket("get", "last", file)).toMatchObject({ code: 0, err: omissions() });
   const answer = await fetch(`${node.url}/task/${id}/archive.tar.gz`);
   expect(Buffer.from(await answer.arrayBuffer())).toEqual(readFileSync(file));
   expect(execFileSync("tar", ["-tzf", file], { encoding: "utf8" })).toContain("out/a.txt\n");
@@ -116,7 +123,9 @@ async function getsFrom(answer: (reply: ServerResponse) => void) {
 }
 
 test("a terminal shows how much of how much has come, and nothing of it stays", async () => {
-  const zipped = gzipSync(randomBytes(100_000));
+  const directory = await tempDirectory();
+  writeFileSync(join(directory, "noise"), randomBytes(98_000));
+  const zipped = gzipSync(execFileSync("tar", ["-b1", "-cC", directory, "noise"]), { level: 0 });
   let sent = 51_000;
   let reply: ServerResponse | undefined;
   const { terminal, said } = await getsFrom((begun) => {
@@ -134,9 +143,10 @@ test("a terminal shows how much of how much has come, and nothing of it stays", 
 });
 
 test("a terminal shows a count alone where the node does not know how much there is", async () => {
-  const { terminal, said } = await getsFrom((reply) => reply.end(Buffer.alloc(2_000)));
+  const emptyTarball = gzipSync(Buffer.alloc(1_024), { level: 0 });
+  const { terminal, said } = await getsFrom((reply) => reply.end(emptyTarball));
   expect(await terminal.ended).toBe(0);
-  expect(terminal.out()).toBe(`\r\u001B[K${short(id)}: 2.0 KB\r\u001B[K${said}`);
+  expect(terminal.out()).toBe(`\r\u001B[K${short(id)}: 1.0 KB\r\u001B[K${said}`);
 });
 
 /** Serves half of a task's files, and then nothing more. */

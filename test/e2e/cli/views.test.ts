@@ -97,7 +97,7 @@ describe("logs", () => {
     const id = await cli.submitted("bash_task", "-e", command, "--wait");
     expect(await cli.blanket("logs", id)).toEqual({ code: 0, out: "no end", err: "bad\n" });
     expect(await cli.output("logs", id, "--stream", "stderr")).toBe("bad\n");
-    expect(await cli.blanket("logs", "-f", id)).toEqual({ code: 0, out: "no end\n", err: "bad\n" });
+    expect(await cli.blanket("logs", "-f", id)).toEqual({ code: 0, out: "no end", err: "bad\n" });
     expect((await cli.blanket("logs", id, "--stream", "all")).code).toBe(2);
   });
 });

@@ -46,13 +46,15 @@ test("a page shows what a command takes, what each flag does, and how to use it"
   expect(page).toBe(`Download a task's files.
 
 Downloads the task's directory, including its logs, from the node that has it.
-If the download fails, the partial files are removed.
+If the download fails, the partial files are removed. Anything that is left out
+is named on stderr, and the exit code is 1 if that includes a file that the node
+cannot read.
 
 USAGE
   blanket get ID [DIR]
 
 ARGUMENTS
-  ID     Task id or unique prefix. \`last\` is the newest task.
+  ID     Task id, or a unique prefix, name or key. \`last\` is the newest task.
   [DIR]  A new or empty directory, a FILE.tar.gz, or - to write a tarball to
          stdout. Default: a directory named after the short task id.
 
@@ -61,5 +63,6 @@ EXAMPLES
   blanket get last results/frogs
   blanket get 0e4f frogs.tar.gz
   blanket get 0e4f - | tar tz
+  blanket get last --file out/report.csv -o -
 `);
 });
