@@ -119,9 +119,9 @@ test("an export is narrowed by time and type, and goes to stdout without files",
   const lines = (await old.output("export", "-", "--types", "echo_task")).trim().split("\n");
   expect(lines.map((line) => (JSON.parse(line) as TaskView).id)).toEqual([id]);
   expect(await old.output("export", "-", "--since", "2100-01-01T00:00:00Z")).toBe("");
-  expect(await old.blanket("export", "-", "--since", "tuesday")).toMatchObject({
+  expect(await old.blanket("export", "-", "--since", "someday")).toMatchObject({
     code: 2,
-    err: expect.stringContaining('--since is "tuesday"') as string,
+    err: expect.stringContaining('--since is "someday"') as string,
   });
   expect(await old.output("export", "-", "--since", "1h")).toContain(id);
   expect(await old.output("export", "-", "--since", "1ms")).not.toContain(id);
