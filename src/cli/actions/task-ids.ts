@@ -153,6 +153,10 @@ async function allIds(client: Client, all: AllOf | undefined): Promise<readonly 
   if (retried > 0) {
     say(`skipped ${taskCount(retried)} already retried; to retry one again, pass its id`);
   }
+  // These filters take free text, so an empty result may be a typo.
+  if (ids.length + retried === 0 && (query.name ?? query.label ?? query.search) !== undefined) {
+    say("no task matches the filter");
+  }
   if (ids.length > 0 && !all.yes) await confirm(`${all.verb} ${taskCount(ids.length)}?`);
   return ids.toReversed();
 }

@@ -37,7 +37,7 @@ const atOnceMax = 500;
 export class Wait extends Command {
   static override summary = "Wait for tasks to end.";
   static override description =
-    "Exits with code 1 if the wait times out or any task does not succeed. With --for, a task must reach that state instead. `all` selects every task that has not ended. For several tasks, a total is printed on stderr.";
+    "Exits with code 1 if the wait times out or any task does not succeed. With --for, a task must reach that state instead. `all` selects every task that has not ended; with --name or --label, it also selects those that have. For several tasks, a total is printed on stderr.";
   static override examples = [
     "blanket wait 0e4f 9ab0",
     "blanket wait last --for RUNNING --timeout 5m",
@@ -50,12 +50,18 @@ export class Wait extends Command {
     const wanted = readState(flags.for);
     const timeoutMs = readTimeout(flags.timeout);
     const client = connect(flags);
+    const filter = readAllFilter(args.id, flags);
+    // The result for a batch must not depend on whether a task failed before the wait began.
+    const isBatch = filter.name !== undefined || filter.label !== undefined;
     const ids = await resolveIds(client, args.id, {
       verb: "Wait for",
-      states: taskStates.filter((state) => !isFinal(state)),
-      filter: readAllFilter(args.id, flags),
+      states: taskStates.filter((state) => isBatch || !isFinal(state)),
+      filter,
       yes: true,
     });
+    if (isBatch && ids.length === 0) {
+      throw new BlanketError("TASK_UNKNOWN", "there is nothing to wait for; check the filter.");
+    }
     const deadline = Date.now() + (timeoutMs ?? Infinity);
     const atOnce = Math.min(ids.length, atOnceMax);
     const states: TaskState[] = [];

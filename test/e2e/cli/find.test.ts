@@ -94,6 +94,17 @@ test("a retried task names its retry, and is not retried again by `all`", async 
   });
 });
 
+test("waiting for a label counts tasks that have already ended, and a typo is reported", async () => {
+  await cancel(await submit({ labels: { batch: "1" } }));
+  expect(await cli.blanket("wait", "all", "--label", "batch=1")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("was stopped"),
+  });
+  const err = expect.stringContaining("no task matches the filter");
+  expect(await cli.blanket("wait", "all", "--label", "batch=2")).toMatchObject({ code: 4, err });
+  expect(await cli.blanket("rm", "all", "--label", "batch=2")).toMatchObject({ code: 0, err });
+});
+
 test("more tasks than fit in a page are all listed and all cancelled", async () => {
   await piped("yes '{}' | head -n 1100 | blanket submit echo_task --from - -q");
   const ids = lines(await cli.output("ps", "-q", "-t", "echo_task"));
