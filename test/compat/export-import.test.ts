@@ -56,7 +56,7 @@ test("the release refuses unfinished tasks, as a CLI and as a node", async () =>
   await runCli(current, ["export", "--all", backup, "--url", source.url]);
 
   for (const [cli, node, message] of [
-    [release, oldNode, /not an exported|no task|record/],
+    [release, oldNode, /no ended task of an export/],
     [release, newNode, /has not ended/],
     [current, oldNode, /too old/],
   ] as const) {
