@@ -13,7 +13,7 @@ export type JournalEntry =
 /** The attempt may have started. Holds everything needed to report the start after a crash. */
 export interface JournalStarting {
   readonly kind: "starting";
-  /** The kernel's boot id. If it has changed, the process is dead. */
+  /** The kernel's boot id, usually with a mark. If it has changed, the process is dead. */
   readonly kernelBootId: string;
   /** Unix milliseconds. */
   readonly startedAt: number;
@@ -26,6 +26,20 @@ export interface JournalStarting {
    * Set if an external worker runs the attempt. No local process exists, and no keeper knows it.
    */
   readonly external?: ExternalTerms;
+}
+
+/**
+ * The boot id as it is journaled. Version 0.1.0 asks only the keeper in `keeper/`, and reruns an
+ * attempt that this keeper does not know. The mark makes it assume a reboot instead, so after a
+ * rollback an attempt of another keeper is lost and does not start twice.
+ */
+export function markBootId(kernelBootId: string): string {
+  return `${kernelBootId}+pool`;
+}
+
+/** Entries written by 0.1.0 have no mark. */
+export function isOfBoot(entry: JournalStarting, kernelBootId: string): boolean {
+  return entry.kernelBootId === markBootId(kernelBootId) || entry.kernelBootId === kernelBootId;
 }
 
 /** The lease terms of an attempt that runs on an external worker. */

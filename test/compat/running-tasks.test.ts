@@ -24,6 +24,7 @@ async function startTask(node: TestNode, exitCode: number) {
 
   return {
     view,
+    starts: () => readFileSync(starts, "utf8"),
     finish: () => writeFileSync(gate, ""),
     async expectEnded(upgraded: TestNode) {
       const state = exitCode === 0 ? "SUCCESS" : "ERROR";
@@ -97,4 +98,21 @@ test("a new keeper reads the old keeper's journal", async () => {
   await killKeeper(old.dataDirectory);
 
   await task.expectEnded(await upgrade(old));
+});
+
+test("a rollback does not start a task of the second keeper again", async () => {
+  const old = await startRelease();
+  const first = await startTask(old, 0);
+  await old.kill("SIGTERM");
+  const node = await upgrade(old);
+  const second = await startTask(node, 0);
+  await node.kill("SIGKILL");
+
+  const rolledBack = await node.restart(undefined, [release.launcher]);
+  onTestFinished(() => rolledBack.dispose());
+  first.finish();
+  second.finish();
+  await first.expectEnded(rolledBack);
+  const { state } = await rolledBack.reaches(second.view.id, "SUCCESS", "LOST");
+  expect([state, second.starts()]).toEqual(["LOST", "start\n"]);
 });

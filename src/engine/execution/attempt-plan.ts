@@ -1,5 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { JournalStarting } from "../../core/journal.ts";
+import { markBootId, type JournalStarting } from "../../core/journal.ts";
 import type { TypeFault } from "../../core/placement/why.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
@@ -153,7 +153,7 @@ function startingEntry(
   const { external } = worker;
   return {
     kind: "starting",
-    kernelBootId: ports.runner.kernelBootId(),
+    kernelBootId: markBootId(ports.runner.kernelBootId()),
     startedAt: ports.clock.now(),
     worker: worker.id,
     typeDigest: entry.digest,

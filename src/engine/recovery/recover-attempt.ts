@@ -1,5 +1,10 @@
 import type { TaskId } from "../../core/ids.ts";
-import type { JournalEntry, JournalStarting, RunFacts } from "../../core/journal.ts";
+import {
+  isOfBoot,
+  type JournalEntry,
+  type JournalStarting,
+  type RunFacts,
+} from "../../core/journal.ts";
 import { decideRecovery, type Recovery, type RunSeen } from "../../core/recovery.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -122,14 +127,14 @@ function decide(
 ): Recovery {
   const { runner, clock, random } = ports;
   const { value, spec } = working.decided;
-  const kernel = entry?.kind === "starting" ? entry.kernelBootId : undefined;
+  const isThisBoot = entry?.kind === "starting" && isOfBoot(entry, runner.kernelBootId());
   const isExternal = entry?.kind === "starting" && entry.external !== undefined;
   return decideRecovery({
     attempt,
     entry,
     facts,
     // A running process proves that there was no reboot, and external attempts survive one.
-    isSameKernel: facts?.kind === "running" || isExternal || kernel === runner.kernelBootId(),
+    isSameKernel: facts?.kind === "running" || isExternal || isThisBoot,
     value,
     self: options.nodeId,
     onLost: spec.onLost,
