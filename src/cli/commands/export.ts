@@ -10,7 +10,7 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readNames } from "../flags/read-flag.ts";
-import { resolveTimeFlag } from "../flags/read-time.ts";
+import { readPastTime } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { countText } from "../present/count.ts";
 import { print, say } from "../terminal/terminal.ts";
@@ -82,7 +82,7 @@ export class Export extends Command {
 
 function readSince(text: string | undefined): string | undefined {
   if (text === undefined) return undefined;
-  return rfc3339(resolveTimeFlag("--since", text, { now: Date.now(), direction: "past" }));
+  return rfc3339(readPastTime("--since", text));
 }
 
 /** Damaged records appear in no listing, so the export would omit them silently. */
