@@ -26,7 +26,7 @@ import type { StoredWorker } from "./worker.ts";
  * - `lostCluster`: id of the cluster that they came from, if its secret was lost
  * - `name`: the name under which the node was admitted
  * - `workerNumber`: the last number assigned to a user's worker
- * - `cordoned`, `synced`: 0 or 1
+ * - `cordoned`, `leaving`, `synced`: 0 or 1
  * - `keysSealed`: the last key-space epoch that this node sealed
  * - `schema`: the layout version, written by the store itself
  * - `corrupted`: set to 1 by the store if synced records were lost

@@ -147,8 +147,10 @@ export function renderNodes(nodes: readonly NodeView[], screen: ListScreen): str
 }
 
 /** The membership state, plus any condition that keeps the node from accepting tasks. */
-export function nodeState({ state, cordoned, syncing }: NodeView): string {
-  return [state, ...(cordoned ? ["cordoned"] : []), ...(syncing ? ["syncing"] : [])].join(",");
+export function nodeState({ state, cordoned, leaving, syncing }: NodeView): string {
+  return [state, cordoned && "cordoned", leaving && "leaving", syncing && "syncing"]
+    .filter(Boolean)
+    .join(",");
 }
 
 function tagText(tags: readonly unknown[]): string {

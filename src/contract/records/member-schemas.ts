@@ -11,6 +11,7 @@ const member = Type.Object({
   groups: Type.Immutable(Type.Array(Type.Object({ tags: texts, slots: count }))),
   types: namedTexts,
   cordoned: Type.Boolean(),
+  leaving: Type.Optional(Type.Boolean()),
   syncing: Type.Boolean(),
   version: text,
   results: Type.Optional(text),

@@ -20,6 +20,9 @@ export const Node = Type.Object(
     }),
     syncing: Type.Boolean(),
     cordoned: Type.Boolean(),
+    leaving: Type.Optional(
+      Type.Literal(true, { description: "Present while the node is being evacuated." }),
+    ),
     keeperProblem: Type.Optional(
       Type.String({ description: "Why the node cannot start commands. Absent if it can." }),
     ),

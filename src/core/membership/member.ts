@@ -26,6 +26,8 @@ export interface Member {
   readonly types: Readonly<Record<string, string>>;
   /** An operator has told the node to accept no new tasks. */
   readonly cordoned: boolean;
+  /** The node is being evacuated: it is cordoned and hands over its votes and files. */
+  readonly leaving?: boolean;
   /** The node is still in its initial sync with its seed, so it does not claim tasks or vote. */
   readonly syncing: boolean;
   /** The Blanket version. */

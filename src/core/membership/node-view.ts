@@ -12,6 +12,8 @@ export interface NodeView {
   readonly evidence: Evidence;
   readonly syncing: boolean;
   readonly cordoned: boolean;
+  /** Present while the node is being evacuated. */
+  readonly leaving?: true;
   /** Why it cannot start commands. Absent if it can. */
   readonly keeperProblem?: string;
   /** Seconds for which its task records have been out of sync with this node's. */

@@ -44,7 +44,9 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
     const id = findNode(deps, nameOrId);
     if (id === options.nodeId) await deps.localStatus.cordon(isCordoned);
     else await callNode(deps, id, { kind: "cordon", isCordoned }, "done");
-    return { ...show(id), cordoned: isCordoned };
+    // Gossip may not have delivered the change yet.
+    const { leaving, ...view } = show(id);
+    return { ...view, cordoned: isCordoned, ...(isCordoned && leaving && { leaving }) };
   }
 
   return {
@@ -99,6 +101,7 @@ function localView({ ports, options, session, workers }: NodeApiDeps): NodeView 
     evidence: "self",
     syncing: session.isSyncing,
     cordoned: session.isCordoned,
+    ...(session.isLeaving && { leaving: true }),
     ...keeperField(workers.keeperProblem()),
     lag: 0,
     equalAt: null,
@@ -144,6 +147,7 @@ function peerView({ ports, antiEntropy, broadcast }: NodeApiDeps, seen: SeenMemb
     evidence,
     syncing: member.syncing,
     cordoned: member.cordoned,
+    ...(member.leaving === true && { leaving: true }),
     ...keeperField(member.keeperProblem),
     lag: differsSince === undefined ? 0 : Math.round((now - differsSince) / 1_000),
     equalAt: equalAt === undefined ? null : timeOf(equalAt),

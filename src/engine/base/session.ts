@@ -24,6 +24,8 @@ export interface Session {
   /** Set once REST listens. */
   served: ServedAt | undefined;
   isCordoned: boolean;
+  /** The node is being evacuated. Implies `isCordoned`. */
+  isLeaving: boolean;
   /** The node has joined but not finished its first sync, so an unknown task may exist. */
   isSyncing: boolean;
   /** Recovery has accounted for every attempt that may have been running. */
@@ -44,6 +46,7 @@ export function createSession(): Session {
     tokenKey: "",
     served: undefined,
     isCordoned: false,
+    isLeaving: false,
     isSyncing: false,
     isRecovered: false,
   };

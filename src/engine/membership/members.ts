@@ -31,6 +31,8 @@ export interface Members {
   /** How long the node has been unreachable; undefined if it is alive. */
   awayMs(id: NodeId): number | undefined;
   isRetired(id: NodeId): boolean;
+  /** Whether the node, which may be this one, is being evacuated. */
+  isLeaving(id: NodeId): boolean;
   /**
    * Whether another node reports that it cannot write to its store. Always false for this node,
    * whose own report may be out of date.
@@ -117,6 +119,7 @@ export function createMembers(deps: MembersDeps): Members {
     isAlive: (id) => isNodeAlive(state, id),
     awayMs: (id) => awayMs(state, id),
     isRetired: (id) => known(state).get(id)?.status === "retired",
+    isLeaving: (id) => known(state).get(id)?.member.leaving === true,
     isStoreless: (id) => id !== self && known(state).get(id)?.member.storeless === true,
     areAllAlive: () => areAllAlive(state),
     isFirstOfAll: () => areAllAlive(state) && currentMembers(state).toSorted()[0] === self,

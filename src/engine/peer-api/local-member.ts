@@ -42,6 +42,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         groups: firstThatFit(groups, limits.memberGroupsBytesMax),
         types: Object.fromEntries(types.map(({ name, digest }) => [name, digest])),
         cordoned: isCordoned,
+        leaving: session.isLeaving,
         // Tasks cannot start until the REST API is listening.
         syncing: isSyncing || served === undefined,
         results: options.resultsDirectory,

@@ -1,3 +1,4 @@
+import type { StoreOperation } from "../../ports/store.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
@@ -12,10 +13,12 @@ interface LocalStatusDeps {
   readonly picker: Picker;
 }
 
-/** The two persistent flags that this node announces to the others. */
+/** The persistent flags that this node announces to the others. */
 export interface LocalStatus {
-  /** Stops or resumes taking new work. The setting survives a restart. */
+  /** Stops or resumes taking new work. Resuming also ends an evacuation. */
   cordon(isCordoned: boolean): Promise<void>;
+  /** Cordons this node and marks it as leaving. */
+  leave(): Promise<void>;
   /** Ends the first sync after joining: the node now has every record. */
   markSynced(): void;
 }
@@ -27,24 +30,31 @@ export function createLocalStatus({
   picker,
   announce,
 }: LocalStatusDeps): LocalStatus {
-  const store = (key: "synced" | "cordoned", value: number): Promise<void> =>
-    ports.store.write([{ kind: "put", table: "meta", key, value }]);
+  const flag = (key: "synced" | "cordoned" | "leaving", isSet: boolean): StoreOperation => {
+    return { kind: "put", table: "meta", key, value: isSet ? 1 : 0 };
+  };
+
+  async function set(isCordoned: boolean, isLeaving: boolean): Promise<void> {
+    await ports.store.write([flag("cordoned", isCordoned), flag("leaving", isLeaving)]);
+    session.isCordoned = isCordoned;
+    session.isLeaving = isLeaving;
+    announce();
+    picker.pick();
+  }
 
   return {
-    async cordon(isCordoned) {
-      await store("cordoned", isCordoned ? 1 : 0);
-      session.isCordoned = isCordoned;
-      announce();
-      picker.pick();
-    },
+    cordon: (isCordoned) => set(isCordoned, isCordoned && session.isLeaving),
+    leave: () => set(true, true),
     markSynced() {
       if (!session.isSyncing) return;
       session.isSyncing = false;
       feed.interrupt();
       announce();
-      store("synced", 1).catch((error: unknown) =>
-        ports.log.warn("could not record that the first sync is complete", { error }),
-      );
+      ports.store
+        .write([flag("synced", true)])
+        .catch((error: unknown) =>
+          ports.log.warn("could not record that the first sync is complete", { error }),
+        );
     },
   };
 }

@@ -25,6 +25,8 @@ export async function loadSession(
   workers.numberFrom(Number(workerNumber ?? 0));
   session.tokenKey = typeof tokenKey === "string" ? tokenKey : hexOf(random.bytes(32));
   session.isCordoned = cordoned === 1;
+  // Version 0.1.0 uncordons without clearing `leaving`.
+  session.isLeaving = session.isCordoned && (await store.get("meta", "leaving")) === 1;
   // A node that joins for the first time must sync before it is ready.
   session.isSyncing = synced !== 1 && options.seeds.length > 0;
   await store.write([
