@@ -66,6 +66,7 @@ async function main(directory: string): Promise<void> {
       pid: process.pid,
       spawner: spawner.kind,
       leases: true,
+      masks: true,
     },
     {
       take: (line) => keeper.take(line),

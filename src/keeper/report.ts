@@ -1,5 +1,6 @@
 import type { RunName } from "../contract/keeper/line-fields.ts";
 import type { RunEnd } from "../core/journal.ts";
+import { maskText } from "../core/log/masker.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import { endOf, pidLine, startTicksOf, type Run } from "./run.ts";
@@ -34,9 +35,14 @@ export function drainAndFinish(state: KeeperState, run: Run): void {
 }
 
 /** Journals and reports the outcome. */
-export function finish(state: KeeperState, run: Run, end: RunEnd): void {
+export function finish(state: KeeperState, run: Run, outcome: RunEnd): void {
   const { table, journal, report } = state;
   const { id, attempt, pid, startedAt } = run;
+  // The reason may quote the program, its PATH or the names of its processes.
+  const { reason } = outcome;
+  const end =
+    reason === undefined ? outcome : { ...outcome, reason: maskText(reason, run.secrets) };
+  run.secrets = [];
   run.end = end;
   run.output = undefined;
   run.phase = "over";

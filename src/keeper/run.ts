@@ -2,8 +2,8 @@ import type { RunName } from "../contract/keeper/line-fields.ts";
 import type { RunEnd, RunFacts } from "../core/journal.ts";
 import { limits } from "../core/limits.ts";
 import { type JournalLine, type PastRun, runKey } from "./journal-lines.ts";
+import type { Loss } from "./output/disk.ts";
 import type { Output } from "./output/outputs.ts";
-import type { Loss } from "./output/pump.ts";
 import { readProcess } from "./process/processes.ts";
 import type { ChildExit } from "./process/spawner.ts";
 import { nothing } from "./timer.ts";
@@ -39,6 +39,8 @@ export interface Run extends RunName {
   /** All processes are gone. The run ends when its output is written. */
   isGone: boolean;
   output: Output | undefined;
+  /** The values to mask. They are only ever in memory, and only until the run ends. */
+  secrets: readonly string[];
   /** Deadline for SIGKILL, in `performance.now()` time. */
   killAtMs: number;
   /** Pids of other users' processes, which the keeper is not permitted to signal. */
@@ -84,6 +86,7 @@ export function createRun(init: RunInit): Run {
     killedLeftovers: undefined,
     isGone: false,
     output: undefined,
+    secrets: [],
     killAtMs: Number.POSITIVE_INFINITY,
     beyondReach: new Set(),
     end: undefined,

@@ -3,7 +3,7 @@ import type { StartLine } from "../contract/keeper/protocol.ts";
 import { limits } from "../core/limits.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
-import { launch, type LaunchResult } from "./launch.ts";
+import { launch, type LaunchResult, notRunnable } from "./launch.ts";
 import { nonceVariable } from "./process/processes.ts";
 import { finish, forget } from "./report.ts";
 import { createRun, linesOf, type Run } from "./run.ts";
@@ -44,15 +44,24 @@ export function start(state: KeeperState, line: StartLine): void {
     refuse(state, line, `The keeper cannot write its journal: ${problem}.`);
     return;
   }
+  run.secrets = secretsOf(line);
+  if (run.secrets.length > 0 && !outputs.canMask) {
+    const reason = "Cannot mask secrets in the output, because the keeper could not load koffi.";
+    return settle(state, run, { kind: "unstartable", exitCode: notRunnable, reason });
+  }
   let isLater = false;
   const command = { argv, directory, environment: { ...environment, [nonceVariable]: run.nonce } };
   const isHurried = (): boolean => (run.stopCause ?? run.lateStopCause) !== undefined;
-  const openOutput = () => (run.output ??= outputs.open(directory, isHurried)).ends;
+  const openOutput = () => (run.output ??= outputs.open(directory, isHurried, run.secrets)).ends;
   launch(spawner, command, openOutput, (result) => {
     settle(state, run, result);
     if (isLater) turn();
   });
   isLater = true;
+}
+
+function secretsOf({ environment, masked = [] }: StartLine): readonly string[] {
+  return masked.flatMap((name) => (Object.hasOwn(environment, name) && environment[name]) || []);
 }
 
 /** Ensures that the attempt never starts. */
@@ -73,6 +82,7 @@ export function voidRun(state: KeeperState, { id, attempt }: RunName, reason: st
       leaseUntilMs: undefined,
     });
   run.voided = reason;
+  run.secrets = [];
   run.phase = "over";
   table.byKey.set(key, run);
   table.liveByNonce.delete(run.nonce);

@@ -9,6 +9,8 @@ export interface RunRequest {
   readonly argv: readonly string[];
   /** The command's complete environment. */
   readonly environment: Readonly<Record<string, string>>;
+  /** Names of variables in `environment` whose values are replaced with `***` in the logs. */
+  readonly masked?: readonly string[];
   /** Absolute working directory, created if missing. The logs are in it once the run has ended. */
   readonly directory: string;
   /** 0 means none. */

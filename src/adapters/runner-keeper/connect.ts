@@ -1,3 +1,4 @@
+import type { KeeperHello } from "../../contract/keeper/protocol.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { version } from "../../core/version.ts";
 import { handleMessage } from "./handle-message.ts";
@@ -91,7 +92,7 @@ function isOutdated({ log }: RunnerState, link: KeeperLink): boolean {
   if (hello === undefined || link.isOwn()) return false;
   const { pid, version: keeperVersion } = hello;
   const differences = [
-    ...(keeperVersion === version ? [] : ["version"]),
+    ...(keeperVersion === version && hello.masks ? [] : ["version"]),
     ...differentSettings(pid),
   ];
   if (differences.length === 0) return false;
@@ -118,19 +119,27 @@ function sayAgain({ link }: RunnerState, run: HeldRun): void {
   if (leaseUntilMs !== undefined) link?.say({ kind: "extend", id, attempt, untilMs: leaseUntilMs });
 }
 
-/** Sends the start request. A leased run is voided if the keeper would let it outlive its lease. */
+/** Sends the start request, or voids the run if the keeper would ignore a part of the request. */
 export function sayStart(state: RunnerState, run: HeldRun): void {
   const { link, held, clock } = state;
   const { id, attempt, request, leaseUntilMs } = run;
   if (request === undefined) return;
-  if (leaseUntilMs === undefined || link?.hello()?.leases === true) {
+  const lack = lackOf(link?.hello(), run);
+  if (lack === undefined) {
     run.request = undefined;
     const lease = leaseUntilMs === undefined ? {} : { leaseUntilMs };
     link?.say({ kind: "start", ...request, ...lease });
   } else {
-    const reason = "the keeper is an older version that cannot enforce leases";
+    const reason = `the keeper is an older version that cannot ${lack}`;
     clock.after(0, () => held.take({ kind: "voided", id, attempt, reason }));
   }
+}
+
+function lackOf(hello: KeeperHello | undefined, run: HeldRun): string | undefined {
+  const { masked = [] } = run.request ?? {};
+  if (run.leaseUntilMs !== undefined && hello?.leases !== true) return "enforce leases";
+  if (masked.length > 0 && hello?.masks !== true) return "mask secrets";
+  return undefined;
 }
 
 /** Lets the keeper forget ended runs whose acknowledgement was lost in a crash. */

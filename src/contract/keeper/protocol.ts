@@ -45,6 +45,8 @@ export interface StartLine extends RunName {
   readonly kind: "start";
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
+  /** Names of variables whose values must not reach the logs. Requires `masks` in the hello. */
+  readonly masked?: readonly string[];
   /** An absolute path. */
   readonly directory: string;
   /** 0 means no timeout. */
@@ -76,6 +78,8 @@ export interface KeeperHello {
   readonly spawner: "posix_spawn" | "fork";
   /** Whether the keeper enforces leases. Early keepers did not, and omit this field. */
   readonly leases: boolean;
+  /** Whether the keeper knows `masked`. An earlier keeper would ignore it. */
+  readonly masks: boolean;
 }
 
 /** The new lease deadline. It never moves earlier, except that 0 ends the lease permanently. */
@@ -129,6 +133,7 @@ export function parseKeeperLine(line: string): KeeperLine | IgnoredLine {
           pid: countOf(fields, "pid"),
           spawner: textOf(fields, "spawner") === "fork" ? "fork" : "posix_spawn",
           leases: fields["leases"] === true,
+          masks: fields["masks"] === true,
         };
       case "started":
         return {
@@ -165,9 +170,12 @@ function parsed<T extends { readonly kind: string }>(
 }
 
 function startOf(fields: Fields): StartLine {
-  const { argv } = fields;
+  const { argv, masked } = fields;
   if (!Array.isArray(argv) || argv.length === 0 || !argv.every(isText)) {
     throw new LineFault("argv is not a non-empty array of strings");
+  }
+  if (masked !== undefined && !(Array.isArray(masked) && masked.every(isText))) {
+    throw new LineFault("masked is not an array of strings");
   }
   const environment = objectOf(fields["environment"], "environment");
   for (const name in environment) textOf(environment, name);
@@ -176,6 +184,7 @@ function startOf(fields: Fields): StartLine {
     ...runNameOf(fields),
     argv,
     environment: environment as Readonly<Record<string, string>>,
+    ...(masked === undefined ? {} : { masked }),
     directory: textOf(fields, "directory"),
     timeoutMs: countOf(fields, "timeoutMs"),
     killGraceMs: countOf(fields, "killGraceMs"),

@@ -1,13 +1,14 @@
 import { closeSync, rmSync } from "node:fs";
 
 import { limits } from "../../core/limits.ts";
+import { createMasker } from "../../core/log/masker.ts";
 import { codeOf, errorCode } from "../error-code.ts";
 import type { ProcessStat } from "../process/proc-stat.ts";
 import { isStill } from "../process/processes.ts";
+import type { Loss } from "./disk.ts";
 import { logPaths, moveLogsIn, openLogs } from "./log-files.ts";
 import type { PipeCalls } from "./pipe-calls.ts";
 import type { PipePair, PipePool } from "./pipe-pool.ts";
-import type { Loss } from "./pump.ts";
 import { findStandbys, standbyNote } from "./standby.ts";
 
 /** One run's stdout and stderr, on their way to its logs. */
@@ -26,8 +27,10 @@ export interface Output {
 }
 
 export interface Outputs {
+  /** Masking needs pipes. If this is false, `open` must not be given secrets. */
+  readonly canMask: boolean;
   /** @throws an error with an errno `code`, and a `path` if a log cannot be opened */
-  open(directory: string, isHurried: () => boolean): Output;
+  open(directory: string, isHurried: () => boolean, secrets: readonly string[]): Output;
   /** The output of a run that an earlier keeper started, which its standby now writes. */
   inherit(directory: string): Output;
   /** Whether the daemon finds logs outside the directory. Version 0.1.0 does not. */
@@ -44,10 +47,13 @@ export function createOutputs(pipes: Pipes | undefined): Outputs {
   let isLive = false;
   let standbys: ReturnType<typeof findStandbys> | undefined;
   return {
-    open: (directory, isHurried) => open(pipes, { directory, isLive, isHurried }),
+    canMask: pipes !== undefined,
+    open: (directory, isHurried, secrets) => open(pipes, { directory, isLive, isHurried, secrets }),
     inherit(directory) {
       standbys ??= findStandbys();
-      const notes = [true, false].map((live) => standbyNote(logPaths(directory, live)));
+      const notes = [true, false].flatMap((live) =>
+        [true, false].map((isMasked) => standbyNote(logPaths(directory, live), isMasked)),
+      );
       return inherited(
         directory,
         notes.flatMap((note) => standbys?.get(note) ?? []),
@@ -63,14 +69,17 @@ interface Opening {
   readonly directory: string;
   readonly isLive: boolean;
   readonly isHurried: () => boolean;
+  readonly secrets: readonly string[];
 }
 
-function open(pipes: Pipes | undefined, { directory, isLive, isHurried }: Opening): Output {
+function open(pipes: Pipes | undefined, opening: Opening): Output {
+  const { directory, isLive, isHurried, secrets } = opening;
+  const isMasked = secrets.length > 0;
   const paths = logPaths(directory, isLive);
   const pair = pipes?.pool.take();
   let files: readonly number[];
   try {
-    pair?.note(paths);
+    pair?.note(paths, isMasked);
     files = openLogs(paths, pair === undefined);
   } catch (error) {
     pair?.release();
@@ -79,7 +88,7 @@ function open(pipes: Pipes | undefined, { directory, isLive, isHurried }: Openin
   }
   for (const [index, file] of files.entries()) {
     pipes?.calls.seekToEnd(file);
-    pair?.pipes[index]?.pump.attach(file, isHurried);
+    pair?.pipes[index]?.pump.attach(file, isHurried, isMasked ? createMasker(secrets) : undefined);
   }
 
   function release(done: (loss: Loss | undefined) => void): void {
@@ -94,7 +103,8 @@ function open(pipes: Pipes | undefined, { directory, isLive, isHurried }: Openin
   return {
     ends: pair?.pipes.map(({ writeEnd }) => writeEnd ?? -1) ?? files,
     reveal() {
-      if (isLive && moveLogsIn(directory)) codeOf(() => pair?.note(logPaths(directory, false)));
+      if (isLive && moveLogsIn(directory))
+        codeOf(() => pair?.note(logPaths(directory, false), isMasked));
     },
     close: (done) =>
       release((loss) => {

@@ -12,7 +12,7 @@ import { idleNote, standbyArgv, standbyName, standbyNote } from "./standby.ts";
 export interface PipePair {
   readonly pipes: readonly Pipe[];
   /** Sets the logs that the standby would write to. */
-  note(paths: readonly string[]): void;
+  note(paths: readonly string[], isMasked: boolean): void;
   /** Returns the pair to the pool. Its pumps must be drained. */
   release(): void;
 }
@@ -116,8 +116,8 @@ function emptyPair(released: () => void): Pair {
     noteFile: undefined,
     standby: undefined,
     heldSinceMs: undefined,
-    note(paths) {
-      const bytes = writeSync(pair.noteFile ?? -1, standbyNote(paths), 0);
+    note(paths, isMasked) {
+      const bytes = writeSync(pair.noteFile ?? -1, standbyNote(paths, isMasked), 0);
       if (bytes < noteBytes) ftruncateSync(pair.noteFile ?? -1, bytes);
       noteBytes = bytes;
     },

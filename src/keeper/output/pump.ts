@@ -1,144 +1,139 @@
 import { readSync, writeSync } from "node:fs";
 
+import type { Masker } from "../../core/log/masker.ts";
 import { codeOf } from "../error-code.ts";
-import type { PipeCalls } from "./pipe-calls.ts";
+import {
+  countLoss,
+  createDisk,
+  type Disk,
+  fullDiskRetryMs,
+  isFullDisk,
+  type Sink,
+  writeAll,
+  type Loss,
+} from "./disk.ts";
+import type { PipeCalls, PipeWatch } from "./pipe-calls.ts";
 
-/** Output that could not be written, and the errno name of the last failure. */
-export interface Loss {
-  readonly bytes: number;
-  readonly code: string;
-}
-
-/** Moves one pipe's data to a log file. It buffers nothing, so a slow disk slows the writer. */
+/**
+ * Moves one pipe's data to a log file. It buffers nothing, or one read if it masks, so a slow disk
+ * slows the writer.
+ */
 export interface Pump {
   /** While the disk is full the pump waits, unless `isHurried()`: then it discards and counts. */
-  attach(file: number, isHurried: () => boolean): void;
+  attach(file: number, isHurried: () => boolean, masker: Masker | undefined): void;
   /** Writes what the pipe holds now, and detaches. Calls `done` at once if the pipe is empty. */
   drain(done: (loss: Loss | undefined) => void): void;
   close(): void;
 }
 
-interface Job {
-  readonly file: number;
-  readonly isHurried: () => boolean;
-  loss?: Loss;
+interface Job extends Sink {
+  readonly masker: Masker | undefined;
   done?: (loss: Loss | undefined) => void;
   /** Bounds the final drain, because a process outside the run may hold the pipe and write on. */
   leftBytes: number;
 }
 
-/** After a write this slow, writes go to other threads, to keep timeouts and leases on time. */
-const slowWriteMs = 50;
-const backgroundMs = 1_000;
-/** The size of libuv's thread pool. */
-const backgroundWritesMax = 4;
-const fullDiskRetryMs = 250;
-const fullDisk: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT"]);
+interface PumpState {
+  readonly calls: PipeCalls;
+  readonly disk: Disk;
+  readonly pipe: number;
+  readonly watch: PipeWatch;
+  job: Job | undefined;
+  isPaused: boolean;
+}
 
 /** Returns a factory of pumps. `stray` is called if data arrives while a pump is not attached. */
 export function createPumps(calls: PipeCalls): (pipe: number, stray: () => void) => Pump {
-  const disk = createDisk(calls);
-
+  const disk = createDisk();
   return (pipe, stray) => {
-    let job: Job | undefined;
-    let isPaused = false;
-    const watch = calls.watch(pipe, () => (job === undefined ? stray() : step(job)));
-
-    function step(current: Job): void {
-      if (!disk.isSlow()) return write(current);
-      pause();
-      disk.writeInBackground(pipe, current.file, (bytes) => {
-        resume();
-        // Repeat a failed write on this thread, to get its error.
-        if (bytes === 0) write(current);
-        else advance(current, bytes);
-      });
-    }
-
-    function write(current: Job): void {
-      const result = disk.write(pipe, current.file);
-      if (typeof result === "number") return advance(current, result);
-      if (result === "EAGAIN" || result === "EINTR") return advance(current, 0);
-      if (!fullDisk.has(result) || current.isHurried()) {
-        return advance(current, copyOrDiscard(pipe, current, result));
-      }
-      pause();
-      setTimeout(() => {
-        resume();
-        advance(current, 0);
-      }, fullDiskRetryMs);
-    }
-
-    function advance(current: Job, bytes: number): void {
-      if (current.done === undefined || isPaused) return;
-      current.leftBytes = Math.min(current.leftBytes - bytes, calls.unreadBytes(pipe));
-      if (current.leftBytes > 0) return;
-      job = undefined;
-      current.done(current.loss);
-    }
-
-    function pause(): void {
-      isPaused = true;
-      watch.pause();
-    }
-
-    function resume(): void {
-      isPaused = false;
-      watch.resume();
-    }
-
+    const watch = calls.watch(pipe, () =>
+      pump.job === undefined ? stray() : step(pump, pump.job),
+    );
+    const pump: PumpState = { calls, disk, pipe, watch, job: undefined, isPaused: false };
     return {
-      attach(file, isHurried) {
-        job = { file, isHurried, leftBytes: Number.POSITIVE_INFINITY };
+      attach(file, isHurried, masker) {
+        pump.job = { file, isHurried, masker, leftBytes: Number.POSITIVE_INFINITY };
       },
       drain(done) {
-        if (job === undefined) return done(undefined);
-        job.done = done;
-        advance(job, 0);
+        if (pump.job === undefined) return done(undefined);
+        pump.job.done = done;
+        advance(pump, pump.job, 0);
       },
       close: watch.close,
     };
   };
 }
 
-/** Writes for all pumps, and notices when the disk is slow. */
-function createDisk(calls: PipeCalls) {
-  let slowUntilMs = 0;
-  let writing = 0;
-  const waiting: (() => void)[] = [];
-
-  function timed(sinceMs: number): void {
-    const now = performance.now();
-    if (now - sinceMs > slowWriteMs) slowUntilMs = now + backgroundMs;
-  }
-
-  function writeInBackground(pipe: number, file: number, done: (bytes: number) => void): void {
-    if (writing >= backgroundWritesMax) {
-      waiting.push(() => writeInBackground(pipe, file, done));
-      return;
-    }
-    const sinceMs = performance.now();
-    writing += 1;
-    calls.spliceInBackground(pipe, file, (bytes) => {
-      writing -= 1;
-      timed(sinceMs);
-      waiting.shift()?.();
-      done(bytes);
-    });
-  }
-
-  return {
-    isSlow: (): boolean => writing > 0 || performance.now() < slowUntilMs,
-    write(pipe: number, file: number): number | string {
-      const sinceMs = performance.now();
-      const result = calls.splice(pipe, file);
-      timed(sinceMs);
-      return result;
+function step(pump: PumpState, job: Job): void {
+  const { calls, disk, pipe } = pump;
+  if (job.masker !== undefined) return copyMasked(pump, job, job.masker);
+  if (!disk.isSlow()) return splice(pump, job);
+  pause(pump);
+  disk.writeInBackground(
+    (done) => calls.spliceInBackground(pipe, job.file, done),
+    (bytes) => {
+      resume(pump);
+      // Repeat a failed write on this thread, to get its error.
+      if (bytes === 0) splice(pump, job);
+      else advance(pump, job, bytes);
     },
-    writeInBackground,
-  };
+  );
 }
 
+function splice(pump: PumpState, job: Job): void {
+  const { calls, disk, pipe } = pump;
+  const result = disk.write(() => calls.splice(pipe, job.file));
+  if (typeof result === "number") return advance(pump, job, result);
+  if (result === "EAGAIN" || result === "EINTR") return advance(pump, job, 0);
+  if (!isFullDisk(result) || job.isHurried()) {
+    return advance(pump, job, copyOrDiscard(pipe, job, result));
+  }
+  pause(pump);
+  setTimeout(() => {
+    resume(pump);
+    advance(pump, job, 0);
+  }, fullDiskRetryMs);
+}
+
+function copyMasked(pump: PumpState, job: Job, masker: Masker): void {
+  let bytes = 0;
+  codeOf(() => (bytes = readSync(pump.pipe, scratch)));
+  put(pump, job, masker.push(scratch.subarray(0, bytes)), () => advance(pump, job, bytes));
+}
+
+function put(pump: PumpState, job: Job, bytes: Uint8Array, done: () => void): void {
+  writeAll(pump.disk, job, bytes, {
+    waits: () => pause(pump),
+    done() {
+      if (pump.isPaused) resume(pump);
+      done();
+    },
+  });
+}
+
+/** Ends the final drain once the pipe is empty. */
+function advance(pump: PumpState, job: Job, bytes: number): void {
+  const { done, masker } = job;
+  if (done === undefined || pump.isPaused) return;
+  job.leftBytes = Math.min(job.leftBytes - bytes, pump.calls.unreadBytes(pump.pipe));
+  if (job.leftBytes > 0) return;
+  put(pump, job, masker?.end() ?? noBytes, () => {
+    pump.job = undefined;
+    done(job.loss);
+  });
+}
+
+function pause(pump: PumpState): void {
+  pump.isPaused = true;
+  pump.watch.pause();
+}
+
+function resume(pump: PumpState): void {
+  pump.isPaused = false;
+  pump.watch.resume();
+}
+
+const noBytes = new Uint8Array(0);
 const scratch = Buffer.allocUnsafeSlow(64 * 1024);
 
 /**
@@ -151,8 +146,6 @@ function copyOrDiscard(pipe: number, job: Job, code: string): number {
     bytes = readSync(pipe, scratch);
     while (written < bytes) written += writeSync(job.file, scratch, written, bytes - written);
   });
-  if (written < bytes) {
-    job.loss = { bytes: (job.loss?.bytes ?? 0) + bytes - written, code: failure ?? code };
-  }
+  if (written < bytes) countLoss(job, bytes - written, failure ?? code);
   return bytes;
 }

@@ -41,9 +41,12 @@ const untilGo = 'until [ -e "$HERE/go" ]; do sleep 0.02; done';
 const go = () => fs.writeFileSync(join(keeper.dataDirectory, "go"), "");
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => `${at + 1}\n`).join("");
 
+const secret = "s3cr3t-é\nsecond line";
+const masks = { masked: ["KEY", "UNSET", "constructor"] };
+
 function launch(id: string, script: string, more = {}) {
   const request = keeper.request(id, script, more);
-  const environment = { ...request.environment, HERE: keeper.dataDirectory };
+  const environment = { ...request.environment, HERE: keeper.dataDirectory, KEY: secret };
   daemon.runner.launch({ ...request, environment });
 }
 
@@ -118,6 +121,50 @@ describe("if the keeper is killed", () => {
   });
 });
 
+describe("a masked value", () => {
+  it("reaches no file, also when it is split across writes", async () => {
+    await open();
+    const split = `printf 'a s3c'; ${untilGo}; printf '%s b\\n' "\${KEY#s3c}"`;
+    launch("split", `${split}; seq 100000; echo "$KEY$KEY" > /dev/stderr; printf s3`, masks);
+    await daemon.startOf("split");
+    await eventually("the safe part is written", () => keeper.output("split") === "a ");
+    go();
+    expect(await daemon.endOf("split")).toMatchObject({ exitCode: 0 });
+    expect(keeper.output("split") === `a *** b\n${numbers(100_000)}s3`).toBe(true);
+    expect(keeper.output("split", "stderr")).toBe("******\n");
+    launch("missing", "", { ...masks, argv: [secret] });
+    expect((await daemon.endOf("missing")).reason).toMatch(/^\*\*\* was not found/);
+    for (const name of ["journal", "log"]) {
+      const text = fs.readFileSync(join(keeper.dataDirectory, "keeper", name), "utf8");
+      expect(text).not.toContain("s3cr3t");
+    }
+    launch("plain", 'printf %s "$KEY"');
+    await daemon.endOf("plain");
+    expect(keeper.output("plain")).toBe(secret);
+  });
+
+  it("is not written after the keeper is killed, and the logs say what is missing", async () => {
+    await open();
+    launch("on", `echo ready; ${untilGo}; echo "$KEY"; seq 100000 >&2 && touch done`, masks);
+    await daemon.startOf("on");
+    await eventually("it is ready", () => keeper.output("on") === "ready\n");
+    await keeper.killKeeper();
+    go();
+    expect(await daemon.endOf("on")).toMatchObject({ cause: "lost" });
+    expect(keeper.output("on")).toMatch(/^ready\n\nblanket: .* discarded\.\n$/);
+    expect(keeper.output("on", "stderr")).toMatch(/^\nblanket: .* discarded\.\n$/);
+    expect(fs.existsSync(join(keeper.directoryOf("on"), "done"))).toBe(true);
+    expect(results()).toEqual(["on"]);
+  });
+
+  it("keeps a command from starting if the keeper has no pipes", async () => {
+    await open({ spawner: "fork" });
+    launch("fork", 'echo "$KEY"', masks);
+    const reason = expect.stringContaining("Cannot mask");
+    expect(await daemon.endOf("fork")).toMatchObject({ cause: "unstartable", reason });
+  });
+});
+
 describe("a reused pipe", () => {
   it("does not carry the output of a process that kept it open", async () => {
     await open();
@@ -187,7 +234,7 @@ it("a cancellation does not wait for leftover processes, and keeps the exit code
   expect(keeper.output("left")).toBe("ready\n");
 });
 
-describe.skipIf(!canMount())("on a full disk", () => {
+describe.skipIf(!canMount()).each([{}, masks])("on a full disk, with %j", (more) => {
   async function smallDisk() {
     const disk = await tempDirectory();
     execFileSync("mount", ["-t", "tmpfs", "-o", "size=64k", "tmpfs", disk]);
@@ -200,7 +247,7 @@ describe.skipIf(!canMount())("on a full disk", () => {
 
   it("the end is reported once there is room for all of the output", async () => {
     const { disk, directory, log } = await smallDisk();
-    launch("waits", "seq 18000; sleep 0.1", { directory });
+    launch("waits", "seq 18000; sleep 0.1", { directory, ...more });
     const { pid } = await daemon.startOf("waits");
     await eventually("the command is reaped", () => !fs.existsSync(`/proc/${pid}`));
     expect(await daemon.runner.inquire("waits" as TaskId, 1)).toMatchObject({ kind: "running" });
@@ -215,7 +262,7 @@ describe.skipIf(!canMount())("on a full disk", () => {
 
   it("a timeout still ends the wait, and the outcome counts the missing bytes", async () => {
     const { directory, log } = await smallDisk();
-    launch("cut", "seq 18000", { directory, timeoutMs: 1_000 });
+    launch("cut", "seq 18000", { directory, timeoutMs: 1_000, ...more });
     const { cause, reason } = await daemon.endOf("cut");
     expect(cause).toBe("timedout");
     expect(reason).toContain(`${numbers(18_000).length - log().length} bytes`);

@@ -71,6 +71,7 @@ const hello = {
   pid: process.pid,
   spawner: "fork",
   leases: true,
+  masks: true,
 } as const;
 
 describe("a keeper that says nothing", () => {
@@ -148,6 +149,19 @@ describe("an unusual keeper", () => {
 });
 
 describe("a keeper of another version", () => {
+  it("gets no run with secrets if it cannot mask them", async () => {
+    keeper = createTestKeeper();
+    later = await playKeeper(encodeLine({ ...hello, masks: false }));
+    const running = { kind: "start", id: "old", attempt: 1 };
+    writeFileSync(join(keeper.dataDirectory, "keeper/journal"), `${JSON.stringify(running)}\n`);
+    const daemon = await keeper.daemon();
+    const masked = ["BLANKET_TASK_ID"];
+    daemon.runner.launch(keeper.request("new", "echo $BLANKET_TASK_ID", { masked }));
+    await daemon.endOf("new");
+    expect(keeper.output("new")).toBe("***\n");
+    expect(later.heard).not.toMatch(/"id":"new"/);
+  });
+
   it.each(["0.1.0", "9.0.0"])("gets no new run: %s", async (other) => {
     keeper = createTestKeeper();
     later = await playKeeper(encodeLine({ ...hello, version: other }));

@@ -25,6 +25,7 @@ const daemonLines: readonly DaemonLine[] = [
     ...name,
     argv: ["sh", "-c", "echo\n\u0001ü"],
     environment: { PATH: "/bin", EMPTY: "", constructor: "x" },
+    masked: ["EMPTY"],
     directory: "/tmp/a b",
     timeoutMs: 0,
     killGraceMs: 10_000,
@@ -43,10 +44,19 @@ const keeperHello = {
   version: "0.1.0",
   pid: 7,
   spawner: "posix_spawn",
+  masks: false,
 } as const;
 
 const keeperLines: readonly KeeperLine[] = [
-  { kind: "hello", protocol: 1, version: "0.1.0", pid: 7, spawner: "fork", leases: true },
+  {
+    kind: "hello",
+    protocol: 1,
+    version: "0.1.0",
+    pid: 7,
+    spawner: "fork",
+    leases: true,
+    masks: true,
+  },
   { ...keeperHello, leases: false },
   { kind: "started", ...name, pid: 8, at: 4 },
   { kind: "ended", ...name, end },
@@ -126,7 +136,7 @@ describe("a line of a later version", () => {
 function brokenOf(lines: readonly object[]): string[] {
   return lines.flatMap((line) =>
     Object.keys(line)
-      .filter((field) => field !== "kind" && field !== "leases")
+      .filter((field) => field !== "kind" && !["leases", "masks", "masked"].includes(field))
       .map((field) => JSON.stringify({ ...line, [field]: undefined })),
   );
 }

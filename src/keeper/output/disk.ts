@@ -1,0 +1,118 @@
+import { write as writeLater, writeSync } from "node:fs";
+
+import { codeOf } from "../error-code.ts";
+
+/** Output that could not be written, and the errno name of the last failure. */
+export interface Loss {
+  readonly bytes: number;
+  readonly code: string;
+}
+
+/** An open log file. */
+export interface Sink {
+  readonly file: number;
+  /** While the disk is full a write waits, unless this is true: then it discards and counts. */
+  readonly isHurried: () => boolean;
+  loss?: Loss;
+}
+
+/** Starts a write on another thread. A failure counts as 0 bytes. */
+type BackgroundWrite = (done: (bytes: number) => void) => void;
+
+/** Runs the writes of all pumps, and notices when the disk is slow. */
+export interface Disk {
+  isSlow(): boolean;
+  write<T>(call: () => T): T;
+  writeInBackground(start: BackgroundWrite, done: (bytes: number) => void): void;
+}
+
+/** After a write this slow, writes go to other threads, to keep timeouts and leases on time. */
+const slowWriteMs = 50;
+const backgroundMs = 1_000;
+/** The size of libuv's thread pool. */
+const backgroundWritesMax = 4;
+export const fullDiskRetryMs = 250;
+
+export function isFullDisk(code: string): boolean {
+  return code === "ENOSPC" || code === "EDQUOT";
+}
+
+export function createDisk(): Disk {
+  let slowUntilMs = 0;
+  let writing = 0;
+  const waiting: (() => void)[] = [];
+
+  function timed(sinceMs: number): void {
+    const now = performance.now();
+    if (now - sinceMs > slowWriteMs) slowUntilMs = now + backgroundMs;
+  }
+
+  function writeInBackground(start: BackgroundWrite, done: (bytes: number) => void): void {
+    if (writing >= backgroundWritesMax) {
+      waiting.push(() => writeInBackground(start, done));
+      return;
+    }
+    const sinceMs = performance.now();
+    writing += 1;
+    start((bytes) => {
+      writing -= 1;
+      timed(sinceMs);
+      waiting.shift()?.();
+      done(bytes);
+    });
+  }
+
+  return {
+    isSlow: () => writing > 0 || performance.now() < slowUntilMs,
+    write(call) {
+      const sinceMs = performance.now();
+      const result = call();
+      timed(sinceMs);
+      return result;
+    },
+    writeInBackground,
+  };
+}
+
+/** Writes bytes from memory. Calls `done` before it returns, or else calls `waits` first. */
+export function writeAll(
+  disk: Disk,
+  sink: Sink,
+  bytes: Uint8Array,
+  { waits, done }: { readonly waits: () => void; readonly done: () => void },
+): void {
+  let written = 0;
+
+  function next(): void {
+    if (written === bytes.length) return done();
+    if (!disk.isSlow()) return writeNow();
+    waits();
+    disk.writeInBackground(
+      (ended) => writeLater(sink.file, bytes, written, (error, count) => ended(error ? 0 : count)),
+      (count) => {
+        written += count;
+        // Repeat a failed write on this thread, to get its error.
+        if (count === 0) writeNow();
+        else next();
+      },
+    );
+  }
+
+  function writeNow(): void {
+    const code = disk.write(() => codeOf(() => (written += writeSync(sink.file, bytes, written))));
+    if (code === undefined) return next();
+    if (isFullDisk(code) && !sink.isHurried()) {
+      waits();
+      setTimeout(next, fullDiskRetryMs);
+      return;
+    }
+    countLoss(sink, bytes.length - written, code);
+    done();
+  }
+
+  next();
+}
+
+export function countLoss(sink: Sink, bytes: number, code: string): void {
+  sink.loss = { bytes: (sink.loss?.bytes ?? 0) + bytes, code };
+}

@@ -1,0 +1,64 @@
+/**
+ * Goal: no byte of a value is written, everything else is, and the chunking makes no difference.
+ * Method: fast-check against a naive model, over a small alphabet so that values often overlap.
+ */
+import { array, assert, constantFrom, nat, property, string } from "fast-check";
+import { expect, test } from "vitest";
+
+import { createMasker, maskText } from "../../../../src/core/log/masker.ts";
+
+const unit = constantFrom("a", "a", "b", "\n", "é");
+const values = array(string({ unit, maxLength: 5 }), { maxLength: 4 });
+const output = string({ unit, maxLength: 60, size: "max" });
+
+function model(text: string, secrets: string[]) {
+  let [result, maskedTo] = ["", 0];
+  for (let at = 0; at < text.length; at += 1) {
+    const lengths = secrets.filter((value) => text.startsWith(value, at)).map((s) => s.length);
+    const length = Math.max(0, ...lengths);
+    if (at >= maskedTo) result += length > 0 ? "***" : text[at];
+    maskedTo = Math.max(maskedTo, at + length);
+  }
+  return result;
+}
+
+test("any chunking gives the result of the model", () => {
+  assert(
+    property(values, output, array(nat(7)), (secrets, text, sizes) => {
+      const masker = createMasker(secrets);
+      const bytes = Buffer.from(text);
+      const parts = [];
+      let at = 0;
+      for (const size of [...sizes, bytes.length]) {
+        const chunk = Buffer.from(bytes.subarray(at, (at += size)));
+        parts.push(masker.push(chunk));
+        chunk.fill(0);
+      }
+      expect(Buffer.concat([...parts, masker.end()]).toString()).toBe(model(text, secrets));
+      expect(maskText(text, secrets)).toBe(model(text, secrets));
+    }),
+  );
+});
+
+test("only a tail that could begin a value is held back", () => {
+  assert(
+    property(values, output, (secrets, text) => {
+      const masker = createMasker(secrets);
+      masker.push(Buffer.from(text));
+      const rest = Buffer.from(masker.end()).toString();
+      const tails = Array.from(text, (_, at) => text.slice(at));
+      const tail = tails.find((each) => secrets.some((s) => s !== each && s.startsWith(each)));
+      if (tail === undefined) expect(rest).toBe("");
+      else expect(rest.replaceAll("***", "x").length).toBeLessThanOrEqual(tail.length);
+    }),
+  );
+});
+
+test.each([
+  ["x abcdef y", ["abcd", "cdef"], "x *** y"],
+  ["abab", ["ab"], "******"],
+  ["abc abcd", ["bc", "abcd"], "a*** ***"],
+  ["\uFEFFone\ntwo one", ["one\ntwo", ""], "\uFEFF*** one"],
+])("%j with %j", (text, secrets, masked) => {
+  expect(maskText(text, secrets)).toBe(masked);
+});
