@@ -32,6 +32,7 @@ import { makeDataDirectory } from "./data-directory.ts";
 import { withFullDisk } from "./full-disk.ts";
 import { createHostProbe } from "./host.ts";
 import { claimIdentity } from "./identity.ts";
+import { keepAlive } from "./keep-alive.ts";
 import { withSecondNode } from "./second-node.ts";
 import { sha256 } from "./sha256.ts";
 import { typesPerTurn } from "./types-per-turn.ts";
@@ -53,11 +54,11 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const config = resolveConfig(options);
   const stops: Stops = [];
   const stop = once(async () => {
-    for (const each of stops.toReversed()) await each();
+    for (const each of stops.toReversed()) await keepAlive(each());
   });
   try {
     await assertPortsFree(config);
-    return await build(config, options, stops, stop);
+    return await keepAlive(build(config, options, stops, stop));
   } catch (error) {
     await stop();
     throw await withSecondNode(await withFullDisk(error, config.dataDirectory), config);

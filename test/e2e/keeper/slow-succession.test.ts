@@ -1,0 +1,25 @@
+import { readFileSync, symlinkSync } from "node:fs";
+import { setPriority, getPriority } from "node:os";
+import { join } from "node:path";
+
+import { expect, it, onTestFinished } from "vitest";
+
+import { startTestNode } from "../../support/node.ts";
+
+it("starts although an outdated keeper takes a while to exit", async () => {
+  const first = await startTestNode();
+  onTestFinished(() => first.dispose());
+  const task = await first.submit({ type: "bash_task", environment: { DEFAULT_COMMAND: "true" } });
+  await first.reaches(task.id, "SUCCESS");
+  const keeper = Number(readFileSync(join(first.dataDirectory, "keeper", "pid"), "utf8"));
+  setPriority(keeper, getPriority() + 1);
+  await first.kill("SIGKILL");
+
+  // Under another path the node does not signal the keeper, and waits until it exits by itself.
+  const dataDirectory = join(first.dataDirectory, "alias");
+  symlinkSync(".", dataDirectory);
+  const second = await startTestNode({ dataDirectory });
+  onTestFinished(() => second.kill("SIGKILL"));
+  expect(second.output()).toContain("the running keeper differs");
+  expect(await second.task(task.id)).toMatchObject({ state: "SUCCESS" });
+});
