@@ -49,6 +49,7 @@ const engineModules = [
   "dispatch",
   "retention",
   "replication",
+  "copies",
   "submission",
   "tasks",
   "recovery",

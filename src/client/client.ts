@@ -22,6 +22,7 @@ import {
   followLog,
   logLines,
   logOrder,
+  watchingTailOnly,
   type LogItem,
   type LogOptions,
   type OutputItem,
@@ -107,6 +108,7 @@ export interface Client extends BlobRequests, NodeRequests, AccessRequests {
     id: string,
     stream: "stdout" | "stderr",
     attempt?: number,
+    onTailOnly?: () => void,
   ): Promise<AsyncIterable<Uint8Array>>;
   archive(id: string, attempt?: number): Promise<FetchedArchive>;
   /** Streams one file from a task's directory. Returns undefined if `path` is a directory. */
@@ -210,15 +212,17 @@ function force(isForced: boolean): string {
 
 function logRequests(http: Http) {
   return {
-    followLog: (id: string, options: LogOptions) => followLog(http, id, options),
-    logLines: (id: string, options: LogOptions) => logLines(http, id, options),
+    followLog: (id: string, options: LogOptions) =>
+      followLog(watchingTailOnly(http, options.onTailOnly), id, options),
+    logLines: (id: string, options: LogOptions) =>
+      logLines(watchingTailOnly(http, options.onTailOnly), id, options),
     readOutput: (id: string, options: LogOptions & { readonly follow: boolean }) =>
-      readOutput(http, id, options),
+      readOutput(watchingTailOnly(http, options.onTailOnly), id, options),
     logOrder: (id: string, attempt?: number) => logOrder(http, id, attempt),
-    readLog(id: string, stream: "stdout" | "stderr", attempt?: number) {
+    readLog(id: string, stream: "stdout" | "stderr", attempt?: number, onTailOnly?: () => void) {
       const query = attempt === undefined ? "" : `&attempt=${attempt}`;
       const path = `${taskPath(id)}/log/raw?stream=${stream}${query}`;
-      return http.open({ method: "GET", path });
+      return watchingTailOnly(http, onTailOnly).open({ method: "GET", path });
     },
     async resultFile(id: string, path: string, attempt?: number) {
       const query = attempt === undefined ? "" : `?attempt=${attempt}`;

@@ -14,8 +14,13 @@ export type LogItem =
 
 export type OutputItem =
   | { readonly kind: "bytes"; readonly stream: LogStream; readonly bytes: Uint8Array }
-  /** This many bytes are missing here, because the log exceeded its size limit. */
-  | { readonly kind: "cut"; readonly stream: LogStream; readonly sizeBytes: number }
+  /** This many bytes are missing here: the log exceeded its size limit, or only its end is left. */
+  | {
+      readonly kind: "cut";
+      readonly stream: LogStream;
+      readonly sizeBytes: number;
+      readonly isTailOnly?: true;
+    }
   | { readonly kind: "end"; readonly state: TaskState };
 
 export interface LogOptions {
@@ -24,6 +29,20 @@ export interface LogOptions {
   readonly tail?: number | undefined;
   readonly attempt?: number | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** Called if only the end of the log is available, because no reachable node has all of it. */
+  readonly onTailOnly?: (() => void) | undefined;
+}
+
+/** Calls `onTailOnly` for each response that has only the end of a log. */
+export function watchingTailOnly(http: Http, onTailOnly: LogOptions["onTailOnly"]): Http {
+  return {
+    ...http,
+    async open(request) {
+      const answer = await http.open(request);
+      if (answer.headers["x-blanket-tail-only"] !== undefined) onTailOnly?.();
+      return answer;
+    },
+  };
 }
 
 /** The lines of a task's log until the task has ended. */

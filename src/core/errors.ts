@@ -4,6 +4,7 @@ export type ErrorKind =
   | "unacceptable"
   | "unknown"
   | "conflict"
+  | "gone"
   | "unauthenticated"
   | "outdated"
   | "forbidden"
@@ -42,6 +43,7 @@ export const errorKinds = {
   TASK_GONE: "conflict",
   TOKEN_EXISTS: "conflict",
   FEATURE_UNSUPPORTED: "conflict",
+  FILES_GONE: "gone",
   TOKEN_REQUIRED: "unauthenticated",
   TOKEN_INVALID: "unauthenticated",
   TASK_CHANGED: "outdated",

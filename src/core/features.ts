@@ -3,7 +3,13 @@
 // announce the features that they support.
 
 /** Append only: a name that was released must keep its meaning. */
-export const supportedFeatures: readonly string[] = ["cwd", "stdin", "trees", "executable"];
+export const supportedFeatures: readonly string[] = [
+  "cwd",
+  "stdin",
+  "trees",
+  "executable",
+  "copies",
+];
 
 /** A spec, or anything else that may require features. */
 export interface Requirements {

@@ -114,6 +114,18 @@ export const limits = {
   logLineBytesMax: 64 * 1024,
   /** The tail of one log file that is returned as a string. */
   logTailBytesMax: 1024 * 1024,
+  /** The end of each log file that a second node keeps for a failed task: a stack trace or two. */
+  logKeptTailBytes: 8 * 1024,
+  /** Entries of the log order that are kept with that tail. Both fit in one peer frame. */
+  logKeptOrderMax: 512,
+  /** How long a node may take to store a log tail before the next node is asked. */
+  tailCopyMsMax: 5_000,
+  /** The largest `retention.copies`. Each copy adds a field to the task's record. */
+  copiesMax: 5,
+  /** Directories that a node sends at once, and also tails. They share the disk with its tasks. */
+  copiesSentMax: 4,
+  /** Directories that a node receives at once, and also tails. Enough for four busy senders. */
+  copiesReceivedMax: 16,
   /** The last lines at which a log stream can start. Their offsets are held in memory. */
   logTailLinesMax: 100_000,
   /** An attempt's log order file: a few thousand entries. Beyond that, older ones are thinned. */

@@ -1,5 +1,6 @@
 import type { TaskId } from "../core/ids.ts";
 import type { Progress } from "../core/task/to-view.ts";
+import { type Copies, createCopies } from "./copies/copies.ts";
 import { createClaimer } from "./dispatch/claimer.ts";
 import { createCompleter } from "./dispatch/complete.ts";
 import { createLocalWorkers } from "./dispatch/local-workers.ts";
@@ -39,7 +40,7 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
 
   const retention = { ...running, collector: createCollector(running) };
   const expiredKeys = createExpiredKeys(retention);
-  const cleaner = lifecycle.add(createCleaner(retention));
+  const cleaner = lifecycle.add(createCleaner(retention, (id) => copies.filesDeleted(id)));
   lifecycle.add(createLogLimits(running));
 
   const replication = {
@@ -47,6 +48,7 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
     expiredKeys,
     merger: createMerger({ ...retention, expiredKeys }),
   };
+  const copies: Copies = lifecycle.add(createCopies(replication));
   const keyedSubmitter = lifecycle.add(
     createKeyedSubmitter({ ...replication, claimKey: createClaimKey(replication) }),
   );
@@ -55,6 +57,7 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
   return {
     ...replication,
     cleaner,
+    copies,
     keyedSubmitter,
     taskActions,
     lookup: createLookup(replication),

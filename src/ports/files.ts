@@ -1,5 +1,6 @@
 import type { TaskId } from "../core/ids.ts";
 import type { LogHole } from "../core/log/hole.ts";
+import type { LogTail } from "../core/log/tail.ts";
 import type { ExportedTask } from "../core/task/exported-task.ts";
 import type { DirectoryEntry, LogStream } from "../core/task/results.ts";
 import type { FileReference } from "../core/task/spec.ts";
@@ -58,6 +59,14 @@ export interface ProgressLine {
   readonly mark: string;
 }
 
+/** A directory from another node that is complete and durable, but not yet visible. */
+export interface StagedCopy {
+  /** Makes it the directory of an ended attempt, atomically. @throws STORE_UNAVAILABLE */
+  place(id: TaskId, attempt: number): Promise<void>;
+  /** Deletes it, unless it was placed. */
+  discard(): Promise<void>;
+}
+
 /** Storage for uploaded blobs, task directories, logs and results. */
 export interface Files {
   /** Stores an upload durably under its hash. @throws UPLOAD_TOO_LARGE, STORE_UNAVAILABLE */
@@ -82,7 +91,7 @@ export interface Files {
    */
   prepare(plan: DirectoryPlan): Promise<void>;
   /**
-   * Deletes the directories of all of the task's attempts.
+   * Deletes the directories of all of the task's attempts, and its log tail.
    * @throws STORE_UNAVAILABLE with the path of anything that could not be deleted
    */
   remove(id: TaskId): Promise<void>;
@@ -99,7 +108,7 @@ export interface Files {
    * disk. @throws STORE_UNAVAILABLE
    */
   boundKept(bytesMax: number): Promise<number>;
-  /** The tasks that have a directory on this node. */
+  /** The tasks that have a directory or a log tail on this node. */
   ids(): Promise<readonly TaskId[]>;
   /** Disk usage of the directories of all of the task's attempts. */
   usedBytes(id: TaskId): Promise<number>;
@@ -123,6 +132,12 @@ export interface Files {
    * @throws UPLOAD_INVALID if the tarball is invalid or cannot be unpacked whole, STORE_UNAVAILABLE
    */
   unpack(id: TaskId, archive: AsyncIterable<Uint8Array>): Promise<void>;
+  hasAttempt(id: TaskId, attempt: number): Promise<boolean>;
+  /** Extracts another node's `pack`. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
+  stageCopy(archive: AsyncIterable<Uint8Array>): Promise<StagedCopy>;
+  /** Durably keeps the end of a log that is on another node. @throws STORE_UNAVAILABLE */
+  storeTail(id: TaskId, tail: LogTail): Promise<void>;
+  readTail(id: TaskId): Promise<LogTail | undefined>;
   /** Size of a log file in bytes; 0 if it does not exist. */
   logSize(id: TaskId, stream: LogStream, attempt?: number): Promise<number>;
   /** Reads up to `bytesMax` bytes from `offset`. Empty at the end of the log and inside a hole. */

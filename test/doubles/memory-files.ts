@@ -2,14 +2,17 @@ import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, matchesGlob, posix } from "node:path";
+import { gunzipSync, gzipSync } from "node:zlib";
 
 import type { ArchiveEntry } from "../../src/archive/entry.ts";
-import { packArchive } from "../../src/archive/pack.ts";
+import { tarOf } from "../../src/archive/pack.ts";
+import { readTar } from "../../src/archive/read-tar.ts";
 import { blockBytes, padding } from "../../src/archive/tar-header.ts";
 import { unpackArchive } from "../../src/archive/unpack.ts";
 import { BlanketError } from "../../src/core/errors.ts";
 import { isTaskId, type TaskId } from "../../src/core/ids.ts";
 import { holeFor, type LogHole } from "../../src/core/log/hole.ts";
+import type { LogTail } from "../../src/core/log/tail.ts";
 import type { ExportedTask } from "../../src/core/task/exported-task.ts";
 import type { DirectoryEntry } from "../../src/core/task/results.ts";
 import type { Clock } from "../../src/ports/clock.ts";
@@ -54,6 +57,7 @@ export function createMemoryFiles(
   const directories = new Map<string, Directory>();
   const attempts = new Map<TaskId, number>();
   const kept: ExportedTask[] = [];
+  const tails = new Map<TaskId, LogTail>();
   const holes = new Map<string, LogHole>();
 
   function nameOf(id: TaskId, attempt?: number): string {
@@ -156,6 +160,7 @@ export function createMemoryFiles(
         if (name === id || name.startsWith(`${id}@`)) directories.delete(name);
       }
       attempts.delete(id);
+      tails.delete(id);
       return Promise.resolve();
     },
     async keep(task) {
@@ -170,7 +175,28 @@ export function createMemoryFiles(
         yield* kept;
       })();
     },
-    ids: () => Promise.resolve([...directories.keys()].filter(isTaskId)),
+    async ids() {
+      const names = [...directories.keys(), ...tails.keys()];
+      return [...new Set(names.map((name) => name.replace(/@\d+$/, "")))].filter(isTaskId);
+    },
+    hasAttempt: async (id, attempt) => directories.has(nameOf(id, attempt)),
+    async stageCopy(archive) {
+      const copy = await unzipped(archive, clock.now());
+      return {
+        async place(id, attempt) {
+          const before = attempts.get(id);
+          if (before === undefined || before < attempt) {
+            const there = directories.get(id);
+            if (there !== undefined) directories.set(`${id}@${before ?? 1}`, there);
+            attempts.set(id, attempt);
+          }
+          directories.set(nameOf(id, attempt), copy);
+        },
+        discard: () => Promise.resolve(),
+      };
+    },
+    storeTail: async (id, tail) => void tails.set(id, tail),
+    readTail: async (id) => tails.get(id),
     usedBytes(id) {
       const sizes = [...directories]
         .filter(([name]) => name === id || name.startsWith(`${id}@`))
@@ -189,7 +215,7 @@ export function createMemoryFiles(
     },
     pack(id, attempt) {
       const there = directories.get(nameOf(id, attempt));
-      return Promise.resolve(there === undefined ? undefined : packArchive(entriesOf(there)));
+      return Promise.resolve(there === undefined ? undefined : zipped(there));
     },
     async tarBytes(id, attempt) {
       const there = directories.get(nameOf(id, attempt));
@@ -243,6 +269,21 @@ export function createMemoryFiles(
       return Promise.resolve(text === "" || mark === lastMark ? undefined : { text, mark });
     },
   };
+}
+
+/** Synchronous compression, because the simulator cannot wait for the thread pool. */
+async function* zipped(directory: Directory): AsyncGenerator<Uint8Array> {
+  yield gzipSync(joined(await Array.fromAsync(tarOf(entriesOf(directory)))));
+}
+
+async function unzipped(archive: AsyncIterable<Uint8Array>, modifiedAt: number) {
+  const directory: Directory = new Map();
+  for await (const entry of readTar(read(gunzipSync(joined(await Array.fromAsync(archive)))))) {
+    if (entry.kind !== "file") continue;
+    const pieces = await Array.fromAsync(entry.pieces, ({ bytes }) => bytes);
+    directory.set(entry.name, { bytes: joined(pieces), modifiedAt });
+  }
+  return directory;
 }
 
 function nodeAt(directory: Directory | undefined, asked: string): ResultNode | undefined {

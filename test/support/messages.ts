@@ -9,6 +9,13 @@ import type { WorkerView } from "../../src/core/worker.ts";
 import { oneOfEach, taskIdAt } from "./stored.ts";
 import { ada, ballot, ben, claimed, contentOf, fresh, noon } from "./values.ts";
 
+const tail = {
+  attempt: 1,
+  stdout: { sizeBytes: 9_000, bytes: new Uint8Array([1, 2]) },
+  stderr: { sizeBytes: 0, bytes: new Uint8Array() },
+  order: [{ stdout: 1, stderr: 0 }],
+};
+
 const member: Member = {
   id: ada,
   boot: 3,
@@ -141,6 +148,9 @@ const questions: readonly RpcRequest[] = [
   { kind: "results", id, path: "", isMeasured: true },
   { kind: "hold", files: task.decided.spec.files },
   { kind: "check", submission, submittedBy: "local" },
+  { kind: "keep-copy", id: task.id, createdAt: 1, attempt: 1, sizeBytes: 4_096 },
+  { kind: "keep-tail", id: task.id, createdAt: 1, tail },
+  { kind: "tail", id: task.id },
   { kind: "type", name: "render" },
   { kind: "workers" },
   { kind: "add-workers", tags: ["gpu"], count: 2, workerKind: "attached" },
@@ -175,6 +185,7 @@ const answers: readonly RpcResponse[] = [
     },
   },
   { kind: "spec", spec: task.decided.spec },
+  { kind: "tail", tail },
   { kind: "type", entry },
   { kind: "workers", workers: [worker] },
   { kind: "tokens", tokens: [token] },

@@ -32,6 +32,7 @@ export function shownTask(fields: Partial<TaskView> = {}): TaskView {
     submittedBy: "local",
     retryOf: null,
     retriedBy: null,
+    copies: null,
     revision: 0,
     name: null,
     labels: {},

@@ -3,6 +3,7 @@ import type { NodeId } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
 import type { NodeView } from "../../src/core/membership/node-view.ts";
 import type { PeerMessage } from "../../src/core/peer/message.ts";
+import type { NodeRetention } from "../../src/core/task/retention.ts";
 import type { TaskState } from "../../src/core/task/state.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
@@ -25,6 +26,7 @@ export interface VirtualMember {
   readonly tags?: readonly string[];
   readonly types?: readonly SimType[];
   readonly slots?: number;
+  readonly retention?: NodeRetention;
   /** Whom it is told to join; the founder, unless they are named. */
   readonly joins?: readonly string[];
   /** What others hear of its messages, where that is not what it says. */
@@ -95,6 +97,7 @@ export async function startVirtualCluster<Name extends string>(
           tags,
           types,
           slots,
+          retention: members[name].retention ?? {},
           seeds,
           aheadMs: 0,
           clockRate: 1,

@@ -6,6 +6,7 @@ import type { Clock } from "../../ports/clock.ts";
 import type { DirectoryPlan, Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import { createBlobs } from "./blobs.ts";
+import { createDiskCopies } from "./copies.ts";
 import { diskFault } from "./fault.ts";
 import { createKeptTasks } from "./kept-tasks.ts";
 import { openWithLiveFiles } from "./live-results.ts";
@@ -43,6 +44,7 @@ export function createDiskFiles(
 
   const noteOrder = createOrderNotes(clock, log);
   const packing = createPacking({ clock, log }, directories);
+  const { clearStaging, ...copies } = createDiskCopies(join(dataDirectory, "results"), directories);
 
   return {
     storeBlob: blobs.store,
@@ -53,7 +55,7 @@ export function createDiskFiles(
       return openInTree(() => blobs.read(sha256), path);
     },
     readBlob: blobs.read,
-    pruneBlobs: blobs.prune,
+    pruneBlobs: (isNeeded) => clearStaging().then(() => blobs.prune(isNeeded)),
     directoryOf: directories.pathOf,
     async prepare(plan) {
       const isNew = await directories.make(plan);
@@ -66,6 +68,7 @@ export function createDiskFiles(
     usedBytes: directories.usedBytes,
     open: async (id, path, attempt) => openWithLiveFiles(directories.pathOf(id, attempt), path),
     ...packing,
+    ...copies,
     ...createKeptTasks(clock, join(dataDirectory, "archive"), packing.pack),
     logSize: async (id, stream, attempt) => logSize(directories.pathOf(id, attempt), stream),
     async readLog(id, stream, offset, bytesMax, attempt) {

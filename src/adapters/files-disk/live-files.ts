@@ -17,7 +17,13 @@ export function holeMarkName(stream: LogStream): string {
 }
 
 const noteNames = [logOrderName, ...logStreams.map(holeMarkName)];
-const allNames = [...logStreams.map(logName), ...noteNames];
+const omissionsName = "blanket.omitted";
+const allNames = [...logStreams.map(logName), ...noteNames, omissionsName];
+
+/** The list of files that a copy lacks. It stays outside the directory for good. */
+export function omissionsPath(directory: string): string {
+  return livePath(directory, omissionsName);
+}
 
 /** The places of one of these files, in the order in which a reader must try them. */
 export function placesOf(directory: string, name: string): readonly [live: string, ended: string] {

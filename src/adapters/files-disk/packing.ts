@@ -1,13 +1,13 @@
-import { lstat } from "node:fs/promises";
+import { lstat, readFile } from "node:fs/promises";
 
-import { createOmissionList, type Omissions } from "../../archive/omissions.ts";
+import { createOmissionList, parseOmissions, type Omissions } from "../../archive/omissions.ts";
 import { limits } from "../../core/limits.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
 import { archiveEntries } from "./archive-entries.ts";
 import { diskFault, isAbsence } from "./fault.ts";
-import { hasLiveLog } from "./live-files.ts";
+import { hasLiveLog, omissionsPath } from "./live-files.ts";
 import { withLiveEntries } from "./live-results.ts";
 import { tarBytesOf } from "./tar-bytes.ts";
 import type { TaskDirectories } from "./task-directories.ts";
@@ -23,6 +23,8 @@ export function createPacking(
       if (!hasLiveLog(path) && !(await isDirectory(path))) return undefined;
       const { packArchive } = await import("../../archive/pack.ts");
       const omitted = createOmissionList();
+      const notCopied = parseOmissions(await readFile(omissionsPath(path), "utf8").catch(() => ""));
+      if (notCopied !== undefined) omitted.addAll(notCopied);
       return packArchive(withLiveEntries(path, archiveEntries(path, omitted.add)), () =>
         logged(log, id, omitted.result()),
       );

@@ -13,7 +13,7 @@ import { promisify } from "node:util";
 
 import { assert, BlanketError } from "../../core/errors.ts";
 import { isTaskId, type TaskId } from "../../core/ids.ts";
-import { ownerOfLiveFile } from "../../core/log/live.ts";
+import { livePath, ownerOfLiveFile } from "../../core/log/live.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import { diskFault, errnoOf } from "./fault.ts";
 import { liveFilesOf, removeLiveFiles, renameLiveFiles } from "./live-files.ts";
@@ -38,14 +38,19 @@ export interface TaskDirectories {
   ids(): Promise<readonly TaskId[]>;
   /** Disk usage of all attempts. */
   usedBytes(id: TaskId): Promise<number>;
+  /** The file with the log tail that this node keeps for another. */
+  tailPathOf(id: TaskId): string;
+  /** Frees the place for a copy of an attempt that ran elsewhere, and returns its path. */
+  makeRoomForCopy(id: TaskId, attempt: number): Promise<string>;
+  /** Renames `from` to the attempt's directory. Synchronous, so that no attempt starts meanwhile. */
+  moveIn(from: string, id: TaskId, attempt: number): void;
+  /** The directories to sync after `moveIn`. */
+  parents(): readonly string[];
 }
 
 type AttemptPlan = Pick<DirectoryPlan, "id" | "attempt" | "unstarted">;
 
-export function createTaskDirectories(dataDirectory: string): TaskDirectories {
-  const results = join(dataDirectory, "results");
-  const attempts = join(dataDirectory, "attempts");
-
+function layoutOf(results: string, attempts: string) {
   const presentPath = (id: TaskId): string => `${results}/${id}`;
   const earlierPath = (id: TaskId, attempt: number): string => `${results}/${id}@${attempt}`;
 
@@ -77,11 +82,35 @@ export function createTaskDirectories(dataDirectory: string): TaskDirectories {
     renameSync(`${mark}.new`, mark);
   }
 
+  function pathOf(id: TaskId, attempt?: number): string {
+    if (attempt === undefined || attempt === presentAttempt(id)) return presentPath(id);
+    return earlierPath(id, attempt);
+  }
+
+  return { presentPath, presentAttempt, pathsOf, pathOf, makeRoom };
+}
+
+export function createTaskDirectories(dataDirectory: string): TaskDirectories {
+  const results = join(dataDirectory, "results");
+  const attempts = join(dataDirectory, "attempts");
+  const { presentPath, presentAttempt, pathsOf, pathOf, makeRoom } = layoutOf(results, attempts);
+  const tailPathOf = (id: TaskId): string => livePath(presentPath(id), "blanket.tail");
+
   return {
-    pathOf(id, attempt) {
-      if (attempt === undefined || attempt === presentAttempt(id)) return presentPath(id);
-      return earlierPath(id, attempt);
+    pathOf,
+    tailPathOf,
+    async makeRoomForCopy(id, attempt) {
+      if (attempt > presentAttempt(id)) await makeRoom({ id, attempt });
+      // An earlier copy may have arrived just before a crash, and never have been recorded.
+      const path = pathOf(id, attempt);
+      if (existsSync(path)) await removeEach([path]);
+      return pathOf(id, attempt);
     },
+    moveIn(from, id, attempt) {
+      // Otherwise the task was just deleted, and `remove` would never find this directory.
+      if (attempt <= presentAttempt(id)) renameSync(from, pathOf(id, attempt));
+    },
+    parents: () => [results, attempts],
     async make(plan) {
       const { id, attempt } = plan;
       const path = presentPath(id);
@@ -99,13 +128,14 @@ export function createTaskDirectories(dataDirectory: string): TaskDirectories {
     },
     ids: () => taskIdsIn(results),
     async usedBytes(id) {
-      let bytes = 0;
+      let bytes = existsSync(tailPathOf(id)) ? await usedBelow(tailPathOf(id)) : 0;
       const paths = pathsOf(id);
       for (const path of [...paths.flatMap(liveFilesOf), ...paths]) bytes += await usedBelow(path);
       return bytes;
     },
     async remove(id) {
       const paths = pathsOf(id);
+      rmSync(tailPathOf(id), { force: true });
       const left = await removeEach(paths);
       if (paths.length > 1) rmSync(join(attempts, id), { force: true });
       if (left.length > 0) throw notDeleted(left);
@@ -147,7 +177,7 @@ async function taskIdsIn(results: string): Promise<readonly TaskId[]> {
     throw diskFault(error, results);
   });
   // A running task may have removed its directory.
-  const owners = new Set(names.map((name) => ownerOfLiveFile(name) ?? name));
+  const owners = new Set(names.map((name) => (ownerOfLiveFile(name) ?? name).replace(/@\d+$/, "")));
   return [...owners].filter((name) => isTaskId(name));
 }
 

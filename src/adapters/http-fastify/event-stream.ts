@@ -43,7 +43,8 @@ export function formatLogEvent(event: LogEvent | LogByteEvent, choice: LogChoice
       });
     }
     case "cut": {
-      const data = JSON.stringify({ stream: event.stream, sizeBytes: event.sizeBytes });
+      const { stream, sizeBytes, isTailOnly } = event;
+      const data = JSON.stringify({ stream, sizeBytes, isTailOnly });
       return formatEvent({ name: "cut", id: formatLogPosition(event.position, choice), data });
     }
     case "idle":

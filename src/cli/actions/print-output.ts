@@ -9,8 +9,11 @@ import { say } from "../terminal/terminal.ts";
 export async function printOutput(item: OutputItem, choice: LogChoice): Promise<void> {
   if (item.kind === "end") return;
   if (item.kind === "cut") {
+    const missing = `blanket: ${item.sizeBytes} bytes of ${item.stream} are missing here`;
     return say(
-      `\nblanket: ${item.sizeBytes} bytes of ${item.stream} are missing here, because the log exceeded the node's log_bytes_max.`,
+      item.isTailOnly
+        ? `${missing}, because only the end of the log is available.`
+        : `\n${missing}, because the log exceeded the node's log_bytes_max.`,
     );
   }
   // If only stderr was requested, it is the command's data and goes to stdout.

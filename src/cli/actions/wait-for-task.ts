@@ -98,7 +98,7 @@ function waitTimeout(id: string): BlanketError {
 export async function followTask(
   client: Client,
   id: string,
-  options: Pick<LogOptions, "stream" | "attempt" | "tail"> = { stream: "both" },
+  options: Pick<LogOptions, "stream" | "attempt" | "tail" | "onTailOnly"> = { stream: "both" },
 ): Promise<TaskView | undefined> {
   const signal = interruption();
   const progress = createProgress();

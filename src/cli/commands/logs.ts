@@ -1,9 +1,10 @@
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
-import type { LogItem } from "../../client/log.ts";
+import type { LogItem, LogOptions } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
 import { limits } from "../../core/limits.ts";
+import type { LogStream } from "../../core/task/results.ts";
 import { mergedLogs } from "../actions/merged-logs.ts";
 import { printOutput } from "../actions/print-output.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
@@ -12,7 +13,8 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readAttempt, readWholeNumber } from "../flags/read-flag.ts";
-import { print } from "../terminal/terminal.ts";
+import { shortId } from "../present/short-id.ts";
+import { print, say } from "../terminal/terminal.ts";
 
 const logsFlags = {
   follow: {
@@ -54,16 +56,28 @@ export class Logs extends Command {
         : readWholeNumber("--tail", flags.tail, 0, limits.logTailLinesMax);
     const client = connect(flags);
     const id = await resolveId(client, args.id);
-    const options = { stream, attempt, tail };
+    const options = { stream, attempt, tail, onTailOnly: tailOnlyNotice(id) };
     if (flags.json)
       await printJson(flags.follow ? client.followLog(id, options) : client.logLines(id, options));
     else if (flags.follow) await followTask(client, id, options);
-    else if (tail === undefined) await printLog(client, id, stream, attempt);
+    else if (tail === undefined) await printLog(client, id, options);
     else {
       const items = client.readOutput(id, { ...options, follow: false });
       for await (const item of items) await printOutput(item, stream);
     }
   }
+}
+
+/** Prints once, although each stream is a request of its own. */
+function tailOnlyNotice(id: string): () => void {
+  let isSaid = false;
+  return () => {
+    if (isSaid) return;
+    isSaid = true;
+    say(
+      `blanket: this is only the end of the log (the last ${limits.logKeptTailBytes / 1_024} KiB of each stream), because no reachable node has all of it; \`blanket show ${shortId(id)}\` lists the copies.`,
+    );
+  };
 }
 
 async function printJson(items: AsyncIterable<LogItem>): Promise<void> {
@@ -79,16 +93,16 @@ async function printJson(items: AsyncIterable<LogItem>): Promise<void> {
 async function printLog(
   client: Client,
   id: string,
-  stream: LogChoice,
-  attempt: number | undefined,
+  { stream, attempt, onTailOnly }: LogOptions,
 ): Promise<void> {
+  const read = (one: LogStream) => client.readLog(id, one, attempt, onTailOnly);
   if (stream !== "both") {
     // If only stderr was requested, it is the command's data and goes to stdout.
-    for await (const bytes of await client.readLog(id, stream, attempt)) await print(bytes);
+    for await (const bytes of await read(stream)) await print(bytes);
     return;
   }
   const order = await client.logOrder(id, attempt);
-  for await (const part of mergedLogs(order, (one) => client.readLog(id, one, attempt))) {
+  for await (const part of mergedLogs(order, read)) {
     // Wait for each write to keep the order, because both streams may share one pipe.
     await new Promise((resolve) => {
       process[part.stream].write(part.bytes, resolve);

@@ -49,11 +49,18 @@ function valueText(config: ConfigView, setting: (typeof settings)[keyof ConfigFi
   return [config[setting] ?? []].flat().join(", ") || "-";
 }
 
-function retentionText({ successMs, errorMs, keep, bytesMax }: ConfigView["retention"]): string {
+function retentionText({
+  successMs,
+  errorMs,
+  keep,
+  copies,
+  bytesMax,
+}: ConfigView["retention"]): string {
   return Object.entries({
     success: successMs === undefined ? undefined : formatDuration(successMs),
     error: errorMs === undefined ? undefined : formatDuration(errorMs),
     keep,
+    copies,
     max_bytes: bytesMax,
   })
     .flatMap(([key, value]) => (value === undefined ? [] : [`${key} ${value}`]))

@@ -29,6 +29,7 @@ export function renderTask(
       harmless(`${name}=${value}`),
     ]),
     ...(task.resultDir === "" ? [] : [["results", task.resultDir] as const]),
+    ...copyRows(task),
     ["log", `blanket logs ${shortId(task.id)}`],
   ];
   const width = rows.reduce((most, [label]) => Math.max(most, label.length), 0);
@@ -101,6 +102,18 @@ function optionRows(task: TaskView): readonly Row[] {
     ...(retryOf === null ? [] : [["retry of", retryOf] as const]),
     ...(retriedBy ? [["retried by", retriedBy] as const] : []),
   ];
+}
+
+/** Omitted if the files are only on the node that ran the task. */
+function copyRows(task: TaskView): readonly Row[] {
+  // A 0.1.0 node does not send this.
+  const { copies }: Partial<TaskView> = task;
+  if (!copies) return [];
+  const names = copies.map(({ node, holds }) =>
+    holds === "all" ? node : `${node} (only the end of the log)`,
+  );
+  if (names.length === 1 && names[0] === task.node) return [];
+  return [["copies", harmless(names.join(", ")) || "none: the logs and results are gone"]];
 }
 
 /** One row for each file or tree, however many parts it has. */

@@ -14,6 +14,7 @@ const exitCodeOfKind: Readonly<Record<ErrorKind, number>> = {
   unsatisfiable: 2,
   unreachable: 3,
   unknown: 4,
+  gone: 4,
   conflict: 5,
   unauthenticated: 5,
   outdated: 5,

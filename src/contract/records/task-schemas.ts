@@ -153,6 +153,7 @@ export const spec = compiledOnce(
         successMs: Type.Optional(milliseconds),
         errorMs: Type.Optional(milliseconds),
         keep: Type.Optional(Type.Union([Type.Literal("nothing"), Type.Literal("archive")])),
+        copies: Type.Optional(count),
       }),
     ),
     submittedBy: text,

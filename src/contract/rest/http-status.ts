@@ -11,6 +11,7 @@ const statusOfKind: Readonly<Record<ErrorKind, number>> = {
   unacceptable: 422,
   unknown: 404,
   conflict: 409,
+  gone: 410,
   unauthenticated: 401,
   outdated: 412,
   forbidden: 403,

@@ -108,7 +108,7 @@ export const readTaskFile = {
     200: plainBody("*/*", "The file's contents."),
     206: partAnswer,
   },
-  errors: ["FILE_UNKNOWN", "RANGE_OUTSIDE", "NODE_AWAY", "PEER_UNREACHABLE"],
+  errors: ["FILE_UNKNOWN", "FILES_GONE", "RANGE_OUTSIDE", "NODE_AWAY", "PEER_UNREACHABLE"],
 } as const satisfies Route;
 
 export const putTaskFile = {

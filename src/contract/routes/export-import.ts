@@ -62,7 +62,7 @@ export const exportUpload = {
   }),
   headers: RangeHeader,
   answers: { 200: plainBody("*/*", "The stored bytes."), 206: partAnswer },
-  errors: ["FILE_UNKNOWN", "RANGE_OUTSIDE", "NODE_AWAY", "PEER_UNREACHABLE"],
+  errors: ["FILE_UNKNOWN", "FILES_GONE", "RANGE_OUTSIDE", "NODE_AWAY", "PEER_UNREACHABLE"],
 } as const satisfies Route;
 
 export const listArchived = {

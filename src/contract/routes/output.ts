@@ -4,8 +4,13 @@ import { limits } from "../../core/limits.ts";
 import type { Route } from "./route.ts";
 import { IdParams, partAnswer, plainBody, RangeHeader, Rfc3339 } from "./shared.ts";
 
-/** Output exists only on the node that ran the task, and only for attempts that exist. */
-const outputErrors = ["FILE_UNKNOWN", "NODE_AWAY", "PEER_UNREACHABLE"] as const;
+/** Output exists only on the nodes that hold it, and only for attempts that exist. */
+const outputErrors = ["FILE_UNKNOWN", "FILES_GONE", "NODE_AWAY", "PEER_UNREACHABLE"] as const;
+
+const tailOnlyHeader = {
+  "X-Blanket-Tail-Only":
+    "Set to `true` if only the last 8 KiB of each stream is available, because no reachable node has the whole log.",
+};
 
 const attempt = Type.Optional(
   Type.Integer({
@@ -54,6 +59,7 @@ export const followLog = {
       'event: stdout\nid: 11-0\ndata: frogs = 5\n\nevent: end\ndata: {"state":"SUCCESS"}\n\n',
     ),
   },
+  answerHeaders: tailOnlyHeader,
   errors: ["STREAMS_TOO_MANY", ...outputErrors],
 } as const satisfies Route;
 
@@ -91,6 +97,7 @@ export const tailLog = {
     { additionalProperties: false },
   ),
   answers: { 200: plainBody("text/plain", "The log lines.", "frogs = 5\n") },
+  answerHeaders: tailOnlyHeader,
   errors: outputErrors,
 } as const satisfies Route;
 
@@ -119,6 +126,7 @@ export const rawLog = {
     { additionalProperties: false },
   ),
   answers: { 200: plainBody("text/plain", "The raw log.", "frogs = 5\n") },
+  answerHeaders: tailOnlyHeader,
   errors: outputErrors,
 } as const satisfies Route;
 

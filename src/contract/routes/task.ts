@@ -71,6 +71,23 @@ export const Task = Type.Object(
     }),
     node: maybeText("The name of the node that claimed the task."),
     resultDir: Type.String({ examples: [`/srv/blanket/results/${exampleId}`] }),
+    copies: Type.Union(
+      [
+        Type.Array(
+          Type.Object({
+            node: Type.String({ examples: ["rabbit"] }),
+            holds: Type.Enum(["all", "tail"], {
+              description: "`tail` is only the last 8 KiB of each log stream.",
+            }),
+          }),
+        ),
+        Type.Null(),
+      ],
+      {
+        description:
+          "The nodes that have the latest attempt's logs and results. Empty if they are gone, and null until the task is claimed.",
+      },
+    ),
     typeDigest: Type.String({
       description: "SHA-256 of the task type file that was used.",
       examples: [""],

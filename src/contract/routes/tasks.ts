@@ -222,6 +222,7 @@ export const retryTask = {
     "TRANSITION_ILLEGAL",
     "TASK_UNDECIDED",
     "QUEUE_FULL",
+    "FILES_GONE",
     "NODE_AWAY",
     "FEATURE_UNSUPPORTED",
   ],

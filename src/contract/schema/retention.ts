@@ -26,6 +26,15 @@ export const retentionSchema = Type.Object(
         unset: '`"nothing"`',
       }),
     ),
+    copies: Type.Optional(
+      Type.Integer({
+        minimum: 1,
+        maximum: limits.copiesMax,
+        description:
+          "How many nodes keep a task's logs and results, including the node that ran it.",
+        unset: "1",
+      }),
+    ),
     max_bytes: Type.Optional(
       Type.Integer({
         minimum: 1,
@@ -64,7 +73,7 @@ export const nodeRetentionSchema = Type.Object(
 
 /** Converts the table to a rule, and calls `note` for each invalid key. */
 export function readRetention(
-  { success, error, keep, max_bytes: bytesMax }: Static<typeof retentionSchema>,
+  { success, error, keep, copies, max_bytes: bytesMax }: Static<typeof retentionSchema>,
   note: (key: string, sentence: string) => void,
 ): RetentionRule {
   const successMs = readStay("retention.success", success, note);
@@ -73,6 +82,7 @@ export function readRetention(
     ...(successMs === undefined ? {} : { successMs }),
     ...(errorMs === undefined ? {} : { errorMs }),
     ...(keep === undefined ? {} : { keep }),
+    ...(copies === undefined ? {} : { copies }),
     ...(bytesMax === undefined ? {} : { bytesMax }),
   };
 }

@@ -1,4 +1,5 @@
 import { durationAdvice } from "../../core/duration.ts";
+import { limits } from "../../core/limits.ts";
 import type { KeyWords } from "../schema/schema-problems.ts";
 
 /** Reserved for later versions. Rejected, because ignoring them would silently drop a setting. */
@@ -47,6 +48,8 @@ function misfit(path: string): string | undefined {
   }
   if (path === "retry") return "retry must be a table: start it with [retry].";
   if (path === "retention") return "retention must be a table: start it with [retention].";
+  if (path === "retention.copies")
+    return `retention.copies must be a whole number from 1 to ${limits.copiesMax}.`;
   if (path === "retention.max_bytes")
     return 'retention.max_bytes must be a positive number of bytes, or a size such as "10GB".';
   if (path === "retry.jitter") return "retry.jitter is a percentage: use an integer from 0 to 100.";

@@ -22,6 +22,14 @@ const leasedRuns = listOf(Type.Object({ id: taskId, epoch: count, attempt: count
 const stream = Type.Union([Type.Literal("stdout"), Type.Literal("stderr")]);
 const attempt = Type.Optional(count);
 
+const streamTail = Type.Object({ sizeBytes: count, bytes: Type.Unsafe<Uint8Array>(Type.Any()) });
+const tail = Type.Object({
+  attempt: count,
+  stdout: streamTail,
+  stderr: streamTail,
+  order: listOf(Type.Object({ stdout: count, stderr: count })),
+});
+
 const submission = Type.Object({
   type: text,
   environment: namedTexts,
@@ -78,6 +86,16 @@ export const question = Type.Union([
   }),
   // Replicate uploaded files.
   Type.Object({ kind: Type.Literal("hold"), files: listOf(fileReference) }),
+  // Keep a copy of an attempt's directory, or the tail of its log.
+  Type.Object({
+    kind: Type.Literal("keep-copy"),
+    id: taskId,
+    createdAt: milliseconds,
+    attempt: count,
+    sizeBytes: count,
+  }),
+  Type.Object({ kind: Type.Literal("keep-tail"), id: taskId, createdAt: milliseconds, tail }),
+  Type.Object({ kind: Type.Literal("tail"), id: taskId }),
   // Validate a submission against a task type that the caller does not have.
   Type.Object({ kind: Type.Literal("check"), submission, submittedBy: text }),
   Type.Object({ kind: Type.Literal("type"), name: text }),
@@ -192,6 +210,7 @@ export const answer = Type.Union([
     found: Type.Optional(result),
     tarBytes: Type.Optional(count),
   }),
+  Type.Object({ kind: Type.Literal("tail"), tail: Type.Optional(tail) }),
   Type.Object({ kind: Type.Literal("spec"), spec }),
   Type.Object({ kind: Type.Literal("type"), entry: Type.Optional(typeEntry) }),
   Type.Object({ kind: Type.Literal("workers"), workers: listOf(worker), isCut }),

@@ -4,6 +4,8 @@ export interface LogHole {
   readonly from: number;
   /** Offset of the first byte after the hole. */
   readonly to: number;
+  /** The range is not a real hole: only the tail that a second node keeps is available. */
+  readonly isTailOnly?: true;
 }
 
 /** File systems free whole blocks, and their block size divides this. */
@@ -31,8 +33,11 @@ export function leftBytes(sizeBytes: number, hole: LogHole | undefined): number 
 }
 
 /** The marker line that readers see in place of the hole. */
-export function holeText({ from, to }: LogHole): string {
-  return `[cut: ${to - from} bytes, because the log exceeded its size limit]`;
+export function holeText({ from, to, isTailOnly }: LogHole): string {
+  const why = isTailOnly
+    ? "only the end of the log is available"
+    : "the log exceeded its size limit";
+  return `[cut: ${to - from} bytes, because ${why}]`;
 }
 
 function wholeBlocks(bytes: number): number {

@@ -36,5 +36,5 @@ export function offsetInRest(offset: number, hole: LogHole | undefined): number 
 }
 
 function holeLine(hole: LogHole): Uint8Array {
-  return new TextEncoder().encode(`\n${holeText(hole)}\n`);
+  return new TextEncoder().encode(`${hole.isTailOnly ? "" : "\n"}${holeText(hole)}\n`);
 }

@@ -2,6 +2,7 @@ import type { AccessToken } from "../access/access-token.ts";
 import type { ErrorCode, ErrorDetails } from "../errors.ts";
 import type { TaskId } from "../ids.ts";
 import type { LogHole } from "../log/hole.ts";
+import type { LogTail } from "../log/tail.ts";
 import type { Reply, Request } from "../register/messages.ts";
 import type { Ballot } from "../register/value.ts";
 import type { TypeEntry } from "../task-type/type-entry.ts";
@@ -76,6 +77,27 @@ export type NodeRequest =
     }
   /** Replicates the caller's uploads to the called node's disk. Responds with `done`. */
   | { readonly kind: "hold"; readonly files: readonly FileReference[] }
+  /**
+   * Has the called node fetch an ended attempt's directory from the caller. This and the next need
+   * the feature `copies`, and respond with `records` once the copy is on disk.
+   */
+  | {
+      readonly kind: "keep-copy";
+      readonly id: TaskId;
+      /** Distinguishes the successive tasks of one idempotency key. */
+      readonly createdAt: number;
+      readonly attempt: number;
+      /** An upper bound. */
+      readonly sizeBytes: number;
+    }
+  | {
+      readonly kind: "keep-tail";
+      readonly id: TaskId;
+      readonly createdAt: number;
+      readonly tail: LogTail;
+    }
+  /** Reads a kept log tail. Needs the feature `copies`. Responds with `tail`. */
+  | { readonly kind: "tail"; readonly id: TaskId }
   /** Validates a submission against a task type that the caller lacks. Responds with `spec`. */
   | { readonly kind: "check"; readonly submission: Submission; readonly submittedBy: string }
   /** Responds with `type`. */
@@ -130,9 +152,10 @@ export type RpcResponse =
       readonly kind: "log";
       readonly sizeBytes: number;
       readonly bytes: Uint8Array;
-      readonly hole?: LogHole;
+      readonly hole?: Pick<LogHole, "from" | "to">;
     }
   | { readonly kind: "results"; readonly found?: RemoteResult; readonly tarBytes?: number }
+  | { readonly kind: "tail"; readonly tail?: LogTail }
   | { readonly kind: "spec"; readonly spec: TaskSpec }
   | { readonly kind: "type"; readonly entry?: Omit<TypeEntry, "type"> }
   /** `isCut` means that the list was truncated to fit a frame; request the rest with `skip`. */

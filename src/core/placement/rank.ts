@@ -12,10 +12,10 @@ export function rankOf(hash: Hash, id: TaskId, self: NodeId, members: readonly N
   return members.filter((member) => member !== self && weight(hash, id, member) < own).length;
 }
 
-/** The members in rank order for one task. Every node computes the same order. */
+/** The members in rank order for one task or upload. Every node computes the same order. */
 export function rendezvousOrder(
   hash: Hash,
-  id: TaskId,
+  id: string,
   members: readonly NodeId[],
 ): readonly NodeId[] {
   const weights = new Map(members.map((member) => [member, weight(hash, id, member)]));
@@ -23,6 +23,6 @@ export function rendezvousOrder(
   return members.toSorted((a, b) => (weightOf(a) < weightOf(b) ? -1 : 1));
 }
 
-function weight(hash: Hash, id: TaskId, node: NodeId): string {
+function weight(hash: Hash, id: string, node: NodeId): string {
   return hexOf(hash(canonicalBytes(["rank", id, node])).subarray(0, 8)) + node;
 }

@@ -1,4 +1,5 @@
 import { compareData } from "../compare.ts";
+import { isHoldingField } from "./holder.ts";
 import type { TaskRecord } from "./record.ts";
 
 /** Top-level record fields that were added after the first record format, as plain data. */
@@ -45,7 +46,9 @@ export function extensionFields(record: TaskRecord): ExtensionFields {
 
 /** Whether the record has a field from a newer Blanket that this version does not understand. */
 export function isNewer(record: TaskRecord): boolean {
-  return Object.keys(extensionFields(record)).some((name) => !known.has(name));
+  return Object.keys(extensionFields(record)).some(
+    (name) => !known.has(name) && !isHoldingField(name),
+  );
 }
 
 /** Takes the greater value of each field by `compareData`. Returns `a` if `b` adds nothing. */

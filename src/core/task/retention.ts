@@ -6,6 +6,8 @@ export interface Retention {
   readonly errorMs?: number;
   /** Whether the node that stores the task's files archives them and the task after that time. */
   readonly keep?: "nothing" | "archive";
+  /** How many nodes keep the task's logs and results, including the one that ran it. */
+  readonly copies?: number;
 }
 
 /** The retention settings of a task type or a node. */

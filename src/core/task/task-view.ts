@@ -14,6 +14,13 @@ export interface AttemptView {
   readonly reason: string | null;
 }
 
+/** A node that has the logs and results of a task's newest attempt. */
+export interface CopyView {
+  readonly node: string;
+  /** `tail` is only the end of the log. */
+  readonly holds: "all" | "tail";
+}
+
 /**
  * A task as the REST API returns it. Fields from the original Blanket keep its empty values (0 and
  * ""); newer fields are null when unset. `…Ts` fields are unix seconds and `…At` are RFC 3339.
@@ -37,6 +44,8 @@ export interface TaskView extends UserFieldsView {
   readonly node: string | null;
   /** The task's directory on `node`. Empty if it does not exist yet or its path is unknown. */
   readonly resultDir: string;
+  /** Includes `node` for as long as it has the files. Null until an attempt has been claimed. */
+  readonly copies: readonly CopyView[] | null;
   readonly typeDigest: string;
   readonly key: string | null;
   readonly attempt: number;

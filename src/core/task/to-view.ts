@@ -2,9 +2,10 @@ import { userTags } from "../features.ts";
 import type { NodeId } from "../ids.ts";
 import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
+import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "./holder.ts";
 import type { Started, TaskRecord } from "./record.ts";
 import { isFinal, type TaskState } from "./state.ts";
-import type { AttemptView, TaskView } from "./task-view.ts";
+import type { AttemptView, CopyView, TaskView } from "./task-view.ts";
 import { userFieldsView } from "./user-fields.ts";
 
 /** The progress that the task last reported. Kept in memory only. */
@@ -30,6 +31,8 @@ export interface ViewFacts {
     readonly timeoutMs: number;
   };
   nodeName(id: NodeId): string;
+  /** The name of a node that holds files; undefined if it was removed from the cluster. */
+  holderName(id: NodeId): string | undefined;
   mask(environment: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
 }
 
@@ -47,6 +50,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     tags: userTags(spec.tags),
     requires: spec.requires ?? [],
     resultDir: context.resultDirectory,
+    copies: copiesOf(record, context),
     node: nodeOf(value, started, context),
     ...runFields(record, started, context),
 
@@ -63,6 +67,20 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     revision: value.rev,
     ...timeFields(record, started, outcome),
   };
+}
+
+function copiesOf(record: TaskRecord, context: ViewFacts): readonly CopyView[] | null {
+  if (holderOf(record) === undefined) return null;
+  const attempt = newestAttemptOf(record);
+  const viewsOf = (nodes: readonly NodeId[], holds: CopyView["holds"]) =>
+    nodes.flatMap((id) => {
+      const node = context.holderName(id);
+      return node === undefined ? [] : [{ node, holds }];
+    });
+  return [
+    ...viewsOf(holdersOf(record, attempt), "all"),
+    ...viewsOf(tailHoldersOf(record, attempt), "tail"),
+  ];
 }
 
 function progressFields({ state, progress }: ViewFacts) {

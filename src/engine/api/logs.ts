@@ -7,7 +7,9 @@ import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { LogRequest, LogControl, LogPosition } from "../../ports/control/logs.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { StreamSlots } from "../base/stream-slots.ts";
-import { createResultFiles, type ResultFiles } from "../files/result-files.ts";
+import type { ResultFiles } from "../files/remote-files.ts";
+import { createResultFiles } from "../files/result-files.ts";
+import { createLogFiles } from "../logs/kept-tail.ts";
 import { readLogEvents } from "../logs/line-reader.ts";
 import { readLogOrder } from "../logs/order.ts";
 import { readLogBytes, type ReaderDeps, type LogReading } from "../logs/reader.ts";
@@ -33,21 +35,33 @@ interface State {
 }
 
 export function createLogApi(deps: LogApiDeps): LogControl {
-  const files = createResultFiles(deps);
-  const state: State = { deps, files };
   return {
-    log: (idOrPrefix, request, signal) =>
-      openStream(state, idOrPrefix, request, signal, readLogEvents),
-    logBytes: (idOrPrefix, request, signal) =>
-      openStream(state, idOrPrefix, request, signal, readLogBytes),
-    async rawLog(idOrPrefix, stream, offset, attempt) {
-      const id = await findAttempt(state, idOrPrefix, attempt);
+    log: (idOrPrefix, request, signal, onTailOnly) =>
+      openStream(
+        { deps, files: createLogFiles(deps, onTailOnly) },
+        idOrPrefix,
+        request,
+        signal,
+        readLogEvents,
+      ),
+    logBytes: (idOrPrefix, request, signal, onTailOnly) =>
+      openStream(
+        { deps, files: createLogFiles(deps, onTailOnly) },
+        idOrPrefix,
+        request,
+        signal,
+        readLogBytes,
+      ),
+    async rawLog(idOrPrefix, stream, offset, attempt, onTailOnly) {
+      const files = createLogFiles(deps, onTailOnly);
+      const id = await findAttempt(deps, idOrPrefix, attempt);
       const file = await files.open(id, `blanket.${stream}.log`, attempt);
       if (file?.kind !== "file") return undefined;
       return logRest(file, offset, await files.logHole(id, stream, attempt));
     },
     async logOrder(idOrPrefix, attempt) {
-      const id = await findAttempt(state, idOrPrefix, attempt);
+      const files = createLogFiles(deps);
+      const id = await findAttempt(deps, idOrPrefix, attempt);
       const order = await readLogOrder(files, id, attempt);
       if (order.length === 0) return order;
       const outHole = await files.logHole(id, "stdout", attempt);
@@ -57,18 +71,20 @@ export function createLogApi(deps: LogApiDeps): LogControl {
         stderr: offsetInRest(stderr, errHole),
       }));
     },
-    async logTail(idOrPrefix, streams, lines, attempt) {
-      const id = await findAttempt(state, idOrPrefix, attempt);
+    async logTail(idOrPrefix, streams, lines, attempt, onTailOnly) {
+      const files = createLogFiles(deps, onTailOnly);
+      const id = await findAttempt(deps, idOrPrefix, attempt);
       return logTail({ files }, { id, streams, lines, attempt });
     },
     async result(idOrPrefix, path, attempt) {
-      const id = await findAttempt(state, idOrPrefix, attempt);
-      const found = await files.open(id, path, attempt);
+      const id = await findAttempt(deps, idOrPrefix, attempt);
+      const found = await createResultFiles(deps).open(id, path, attempt);
       if (found !== undefined) return found;
       throw noResult(id, path);
     },
     async archive(idOrPrefix, attempt, signal) {
-      const id = await findAttempt(state, idOrPrefix, attempt);
+      const files = createResultFiles(deps);
+      const id = await findAttempt(deps, idOrPrefix, attempt);
       const bytes = await files.pack(id, attempt);
       if (bytes === undefined) throw noResult(id, "");
       const tarBytes = await files.tarBytes(id, attempt);
@@ -87,10 +103,17 @@ async function openStream<Event>(
   read: Read<Event>,
 ): Promise<AsyncIterable<Event>> {
   const { deps, files } = state;
-  const id = await findAttempt(state, idOrPrefix, request.attempt);
+  const id = await findAttempt(deps, idOrPrefix, request.attempt);
   // Fail now if the node with the log is unreachable. Once streaming starts, it is too late to
   // return an error status.
-  await files.logSize(id, "stdout", request.attempt ?? request.from.attempt);
+  await files
+    .logSize(id, "stdout", request.attempt ?? request.from.attempt)
+    .catch(async (error: unknown) => {
+      const isGone = error instanceof BlanketError && error.code === "FILES_GONE";
+      if (!isGone || !request.follow || request.attempt !== undefined) throw error;
+      // A follower of an unfinished task waits for its next attempt.
+      if (isFinal(deps.presenter.stateOf(await deps.lookup.record(id)))) throw error;
+    });
   const from = await startOf(state, id, request);
   const releaseSlot = deps.streamSlots.take(signal);
   return events(state, { ...request, id, from, signal }, read, releaseSlot);
@@ -114,7 +137,7 @@ async function startOf(
  * another node.
  */
 async function findAttempt(
-  { deps }: State,
+  deps: LogApiDeps,
   idOrPrefix: string,
   attempt: number | undefined,
 ): Promise<TaskId> {

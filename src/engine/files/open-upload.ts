@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import type { NodeId } from "../../core/ids.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { pathBelow, type FileReference } from "../../core/task/spec.ts";
@@ -63,21 +64,38 @@ export async function openBlob(
   return { kind: "file", sizeBytes: upload.sizeBytes, modifiedAt: record.createdAt, read };
 }
 
-/** Ensures that these uploads are on this node. @throws NODE_AWAY */
+/** Ensures that these uploads are on this node. @throws NODE_AWAY, FILES_GONE */
 export async function fetchUploads(
   deps: OpenUploadDeps,
   record: TaskRecord,
   uploads: readonly FileReference[],
 ): Promise<void> {
-  await fetchBlobs(deps, uploads, votersOf(record));
+  const unreachable = await fetchBlobs(deps, uploads, votersOf(record));
   for (const { path, sha256 } of uploads) {
     if (await deps.ports.files.hasBlob(sha256)) continue;
+    if (unreachable.length === 0 && isGoneForGood(deps, record)) {
+      throw new BlanketError(
+        "FILES_GONE",
+        `the uploaded file ${path} is gone, because the nodes that had it were removed; submit the task with it again.`,
+        { id: record.id, path },
+      );
+    }
     throw new BlanketError(
       "NODE_AWAY",
       `no reachable node has the file ${path}; try again when more nodes are reachable.`,
       { path },
     );
   }
+}
+
+/** Whether a node that had the uploads was removed, and no unreachable node could have them. */
+function isGoneForGood({ members }: OpenUploadDeps, record: TaskRecord): boolean {
+  const hadThem = [record.origin, ...record.chain.flatMap(({ voters }) => voters)];
+  const isAccountedFor = (node: NodeId) => members.isAlive(node) || members.isRetired(node);
+  return (
+    hadThem.some(members.isRetired) &&
+    members.all().every(({ member }) => isAccountedFor(member.id))
+  );
 }
 
 async function* skipBytes(

@@ -14,8 +14,8 @@ interface ReplicateBlobsDeps {
   readonly members: Members;
 }
 
-/** How long a voter may take to fetch uploads: a minute, plus their time at 5 MB/s. */
-function fetchMsMax(files: readonly FileReference[]): number {
+/** How long a node may take to fetch files: a minute, plus their time at 5 MB/s. */
+export function transferMsMax(files: readonly Pick<FileReference, "sizeBytes">[]): number {
   return 60_000 + Math.floor(files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / 5_000);
 }
 
@@ -27,7 +27,7 @@ export function storeBlobsOn(
   files: readonly FileReference[],
 ): Promise<readonly NodeId[]> {
   return awaitQuorum(nodes, needed, async (node) => {
-    const response = await members.rpc.call(node, { kind: "hold", files }, fetchMsMax(files));
+    const response = await members.rpc.call(node, { kind: "hold", files }, transferMsMax(files));
     return response?.kind === "done";
   });
 }

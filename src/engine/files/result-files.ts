@@ -1,128 +1,126 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
-import type { BulkAnswer, BulkRequest } from "../../core/peer/bulk.ts";
-import type { RpcResponse } from "../../core/peer/rpc.ts";
-import { holderOf } from "../../core/task/holder.ts";
-import type { LogStream } from "../../core/task/results.ts";
-import type { Files, ResultNode } from "../../ports/files.ts";
+import { hasHoldings, holderOf, holdersOf, newestAttemptOf } from "../../core/task/holder.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import { callNode } from "../membership/call-node.ts";
+import { nodeAway } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
-import { requestBulk } from "../membership/request-bulk.ts";
 import type { Replica } from "../replica/replica.ts";
+import { remoteFiles, type ResultFiles } from "./remote-files.ts";
 
-interface ResultFilesDeps {
+export interface ResultFilesDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
   readonly members: Members;
 }
 
-/** The logs and result files of tasks, on whichever node they ran. */
-export type ResultFiles = Pick<
-  Files,
-  "logSize" | "readLog" | "logHole" | "open" | "pack" | "tarBytes"
->;
+/** Supplies a substitute for files that no reachable node has, or throws. */
+export type Substitute = (
+  record: TaskRecord,
+  attempt: number,
+  error: BlanketError,
+) => Promise<ResultFiles>;
 
-/** Reads from local disk, or from the node that has the files. Any call may throw NODE_AWAY. */
-export function createResultFiles(deps: ResultFilesDeps): ResultFiles {
-  const { files } = deps.ports;
+/**
+ * Reads from local disk, or from any node that has the files. Create one for each request: it stays
+ * with the holder that it has chosen, because times and offsets can differ between copies.
+ * Any call may throw NODE_AWAY or FILES_GONE.
+ */
+export function createResultFiles(deps: ResultFilesDeps, substitute?: Substitute): ResultFiles {
+  const { replica, options, members, ports } = deps;
+  const chosen = new Map<number, ResultFiles>();
 
-  /** Returns undefined, without a request, if the log is local. */
-  async function readRemoteLog(
+  async function read<T>(
     id: TaskId,
-    stream: LogStream,
     attempt: number | undefined,
-    part = { offset: 0, bytesMax: 0 },
-  ): Promise<Extract<RpcResponse, { kind: "log" }> | undefined> {
-    const node = await remoteHolder(deps, id, attempt);
-    if (node === undefined) return undefined;
-    const request = { kind: "log", id, stream, ...attemptField(attempt), ...part } as const;
-    return callNode(deps, node, request, "log");
+    act: (files: ResultFiles, attempt: number | undefined) => Promise<T>,
+  ): Promise<T> {
+    const record = replica.live(id)?.published ?? (await replica.fetch(id));
+    const original = record === undefined ? undefined : holderOf(record, attempt);
+    if (record === undefined || original === undefined) return act(ports.files, attempt);
+    const n = attempt ?? newestAttemptOf(record);
+    if (!chosen.has(n) && members.isAlive(original) && !hasHoldings(record)) {
+      return act(original === options.nodeId ? ports.files : remoteFiles(deps, original), attempt);
+    }
+    const files =
+      chosen.get(n) ??
+      (await findFiles(deps, record, n, original).catch((error: unknown) => {
+        if (substitute === undefined || !(error instanceof BlanketError)) throw error;
+        return substitute(record, n, error);
+      }));
+    chosen.set(n, files);
+    // Always name the attempt, because another holder's newest attempt may be an earlier one.
+    return act(files, n);
   }
 
   return {
-    async logSize(id, stream, attempt) {
-      const remote = await readRemoteLog(id, stream, attempt);
-      return remote === undefined ? files.logSize(id, stream, attempt) : remote.sizeBytes;
-    },
-    async readLog(id, stream, offset, bytesMax, attempt) {
-      const remote = await readRemoteLog(id, stream, attempt, { offset, bytesMax });
-      return remote?.bytes ?? files.readLog(id, stream, offset, bytesMax, attempt);
-    },
-    async logHole(id, stream, attempt) {
-      const remote = await readRemoteLog(id, stream, attempt);
-      return remote === undefined ? files.logHole(id, stream, attempt) : remote.hole;
-    },
-    async open(id, path, attempt) {
-      const node = await remoteHolder(deps, id, attempt);
-      if (node === undefined) return files.open(id, path, attempt);
-      const request = { kind: "results", id, path, ...attemptField(attempt) } as const;
-      const { found } = await callNode(deps, node, request, "results");
-      if (found?.kind !== "file") return found;
-      const read = (start = 0) =>
-        readRemote(deps, node, { kind: "result", id, path, ...attemptField(attempt), start });
-      return { ...found, read } satisfies ResultNode;
-    },
-    async pack(id, attempt) {
-      const node = await remoteHolder(deps, id, attempt);
-      if (node === undefined) return files.pack(id, attempt);
-      const request = { kind: "results", id, path: "", ...attemptField(attempt) } as const;
-      const { found } = await callNode(deps, node, request, "results");
-      if (found?.kind !== "directory") return undefined;
-      return readRemote(deps, node, { kind: "archive", id, ...attemptField(attempt) });
-    },
-    async tarBytes(id, attempt) {
-      const node = await remoteHolder(deps, id, attempt);
-      if (node === undefined) return files.tarBytes(id, attempt);
-      const directory = { id, path: "", ...attemptField(attempt) } as const;
-      const request = { kind: "results", ...directory, isMeasured: true } as const;
-      // The size is optional: the tarball can be downloaded without it.
-      const response = await callNode(deps, node, request, "results").catch(() => undefined);
-      return response?.tarBytes;
-    },
+    logSize: (id, stream, attempt) => read(id, attempt, (from, n) => from.logSize(id, stream, n)),
+    readLog: (id, stream, offset, bytesMax, attempt) =>
+      read(id, attempt, (from, n) => from.readLog(id, stream, offset, bytesMax, n)),
+    logHole: (id, stream, attempt) => read(id, attempt, (from, n) => from.logHole(id, stream, n)),
+    open: (id, path, attempt) => read(id, attempt, (from, n) => from.open(id, path, n)),
+    pack: (id, attempt) => read(id, attempt, (from, n) => from.pack(id, n)),
+    tarBytes: (id, attempt) => read(id, attempt, (from, n) => from.tarBytes(id, n)),
   };
 }
 
-async function* readRemote(
-  { ports, members }: ResultFilesDeps,
-  node: NodeId,
-  request: BulkRequest,
-): AsyncGenerator<Uint8Array> {
-  const reader = new AbortController();
-  try {
-    const { head, body } = await requestBulk(ports, node, request, reader);
-    if (head !== ("bytes" satisfies BulkAnswer)) throw transferRefused(members.nameOf(node));
-    yield* body;
-  } finally {
-    reader.abort();
+/** Finds a node that has the attempt's directory. @throws NODE_AWAY, FILES_GONE */
+async function findFiles(
+  deps: ResultFilesDeps,
+  record: TaskRecord,
+  attempt: number,
+  original: NodeId,
+): Promise<ResultFiles> {
+  const { ports, options, members } = deps;
+  const self = options.nodeId;
+  const holders = holdersOf(record, attempt);
+  // The unreachable node may be this node's previous identity, whose files are still here.
+  const mayBeHere = holders.includes(self) || !members.isAlive(original);
+  if (mayBeHere && (await ports.files.hasAttempt(record.id, attempt))) return ports.files;
+  const away: NodeId[] = [];
+  for (const node of new Set([...holders, ...successorsOf(members, original)])) {
+    if (node === self || members.isRetired(node)) continue;
+    const files = remoteFiles(deps, node);
+    try {
+      if ((await files.open(record.id, "", attempt)) !== undefined) return files;
+    } catch (error) {
+      if (!(error instanceof BlanketError)) throw error;
+      // The logs can be readable although the directory is not.
+      if (error.code === "FILE_UNKNOWN") return files;
+      away.push(node);
+    }
   }
+  if (away.length > 0) throw holdersAway(deps, away);
+  if (members.isRetired(original)) throw filesGone(record.id, members.nameOf(original));
+  return original === self ? ports.files : remoteFiles(deps, original);
 }
 
-/** The file has vanished since it was found, or the node is too old for this kind of request. */
-function transferRefused(node: string): BlanketError {
+/** A node that was restored from a backup has a new identity, and usually its old name. */
+function successorsOf(members: Members, node: NodeId): readonly NodeId[] {
+  if (members.isAlive(node)) return [];
+  const name = members.nameOf(node);
+  return members.others().filter((other) => members.nameOf(other) === name);
+}
+
+export function holdersAway(
+  deps: Pick<ResultFilesDeps, "members">,
+  nodes: readonly NodeId[],
+): BlanketError {
+  const [first] = nodes;
+  if (first !== undefined && nodes.length === 1) return nodeAway(deps, first, false);
+  const names = nodes.map(deps.members.nameOf);
   return new BlanketError(
     "NODE_AWAY",
-    `only ${node} has these results, and it did not send them; try again, and check that it runs the same version of Blanket.`,
-    { node },
+    `only ${names.join(" and ")} have this data, and they are unreachable; try again when one of them is back.`,
+    { node: names[0], nodes: names },
   );
 }
 
-function attemptField(attempt: number | undefined): { readonly attempt?: number } {
-  return attempt === undefined ? {} : { attempt };
-}
-
-/** The peer that has an attempt's files. Undefined if they are local or do not exist yet. */
-async function remoteHolder(
-  { replica, options, members, ports }: ResultFilesDeps,
-  id: TaskId,
-  attempt: number | undefined,
-): Promise<NodeId | undefined> {
-  const record = replica.live(id)?.published ?? (await replica.fetch(id));
-  const node = record === undefined ? undefined : holderOf(record, attempt);
-  if (record === undefined || node === undefined || node === options.nodeId) return undefined;
-  if (members.isAlive(node)) return node;
-  // The unreachable node may be this node's previous identity, whose files are still here.
-  const local = await ports.files.open(id, "", attempt ?? record.decided.value.n);
-  return local === undefined ? node : undefined;
+function filesGone(id: TaskId, node: string): BlanketError {
+  return new BlanketError(
+    "FILES_GONE",
+    `the logs and results of ${id} are gone: ${node} was removed from the cluster, and no other node has a copy.`,
+    { id, node },
+  );
 }

@@ -3,7 +3,7 @@ import { limits } from "../../core/limits.ts";
 import { logEnds } from "../../core/log/order.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { LogPosition } from "../../ports/control/logs.ts";
-import type { ResultFiles } from "../files/result-files.ts";
+import type { ResultFiles } from "../files/remote-files.ts";
 import { readLogOrder } from "./order.ts";
 
 /** The read state of one log file. */
@@ -19,8 +19,13 @@ export interface Cursor {
 
 export type LogChange =
   | { readonly kind: "bytes"; readonly stream: LogStream; readonly bytes: Uint8Array }
-  /** This many bytes were dropped from the middle of an over-long log. */
-  | { readonly kind: "cut"; readonly stream: LogStream; readonly sizeBytes: number }
+  /** This many bytes are missing: from the middle of an over-long log, or before a kept tail. */
+  | {
+      readonly kind: "cut";
+      readonly stream: LogStream;
+      readonly sizeBytes: number;
+      readonly isTailOnly?: true;
+    }
   /** The file became shorter, and is read again from its start. */
   | { readonly kind: "truncated"; readonly stream: LogStream };
 
@@ -91,6 +96,7 @@ async function* changesUpTo(
     const hole = await files.logHole(id, stream, attempt);
     if (hole === undefined || offset >= hole.to) return;
     cursor.offset = hole.to;
-    yield { kind: "cut", stream, sizeBytes: hole.to - offset };
+    const { isTailOnly } = hole;
+    yield { kind: "cut", stream, sizeBytes: hole.to - offset, ...(isTailOnly && { isTailOnly }) };
   }
 }

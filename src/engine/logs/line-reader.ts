@@ -46,10 +46,15 @@ function* eventsFor(pending: Pending, event: LogByteEvent | Flush): Generator<Lo
       for (const stream of event.streams) yield* partialLine(pending, stream, event.position);
       return;
     case "cut": {
-      const { stream, position, sizeBytes } = event;
+      const { stream, position, sizeBytes, isTailOnly } = event;
       const hole = { from: position[stream] - sizeBytes, to: position[stream] };
       yield* partialLine(pending, stream, { ...position, [stream]: hole.from });
-      return yield lineEvent(pending, stream, holeText(hole), position);
+      return yield lineEvent(
+        pending,
+        stream,
+        holeText({ ...hole, ...(isTailOnly && { isTailOnly }) }),
+        position,
+      );
     }
     case "idle":
     case "end":

@@ -2,7 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { logOrderName, parseLogOrder, type LogOrder } from "../../core/log/order.ts";
-import type { ResultFiles } from "../files/result-files.ts";
+import type { ResultFiles } from "../files/remote-files.ts";
 import { decodeText } from "./lines.ts";
 
 /** Reads the order file as an ordinary result file, which nodes of every version can serve. */

@@ -4,7 +4,7 @@ import type { LogStream } from "../../core/task/results.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { LogPosition, LogRequest, LogByteEvent } from "../../ports/control/logs.ts";
-import type { ResultFiles } from "../files/result-files.ts";
+import type { ResultFiles } from "../files/remote-files.ts";
 import { logChanges, type LogChange, type Cursor, cursorAt } from "./follow.ts";
 
 /** A log request, with the task state that the reader needs. */
@@ -44,7 +44,7 @@ const bytePollIntervalMs = 30;
  * the current end of the log. A truncated file is read again from the start, as in `tail -F`.
  *
  * If the node that has the files is unreachable, a follower waits for it until the task ends.
- * @throws NODE_AWAY
+ * @throws NODE_AWAY, FILES_GONE
  */
 export async function* readLogBytes(
   deps: ReaderDeps,
@@ -102,7 +102,9 @@ async function* ignoreUnreachable(
   try {
     yield* changes;
   } catch (error) {
-    const isUnreachable = error instanceof BlanketError && error.code === "NODE_AWAY";
+    const code = error instanceof BlanketError ? error.code : undefined;
+    // If the node was removed, another attempt may still follow.
+    const isUnreachable = code === "NODE_AWAY" || code === "FILES_GONE";
     if (!isUnreachable || !follow || state !== undefined) throw error;
   }
 }

@@ -3,7 +3,7 @@ import { limits } from "../../core/limits.ts";
 import type { LogOrder } from "../../core/log/order.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { LogPosition } from "../../ports/control/logs.ts";
-import type { ResultFiles } from "../files/result-files.ts";
+import type { ResultFiles } from "../files/remote-files.ts";
 import { decodeText } from "./lines.ts";
 import { readLogOrder } from "./order.ts";
 
@@ -98,7 +98,8 @@ async function lastLineRanges(
 async function tailOf(files: ResultFiles, request: TailRequest, stream: LogStream) {
   const { id, lines, attempt } = request;
   const size = await files.logSize(id, stream, attempt);
-  const minOffset = Math.max(0, size - limits.logTailBytesMax);
+  const hole = await files.logHole(id, stream, attempt);
+  const minOffset = Math.max(hole?.to ?? 0, size - limits.logTailBytesMax);
   const parts: Uint8Array[] = [];
   let start = size;
   let missing = lines;

@@ -6,6 +6,7 @@ import type { Files } from "../../ports/files.ts";
 import { firstThatFit, fitToFrame } from "../base/frame-size.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
+import type { Copies } from "../copies/copies.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import type { Members } from "../membership/members.ts";
@@ -20,6 +21,7 @@ interface NodeRequestsDeps {
   readonly members: Members;
   readonly localWorkers: LocalWorkers;
   readonly checkpoints: Checkpoints;
+  readonly copies: Copies;
   readonly localStatus: LocalStatus;
 }
 
@@ -58,22 +60,9 @@ async function dispatch(
   request: NodeRequest,
 ): Promise<RpcResponse> {
   const { localWorkers } = deps;
-  const { files, types } = deps.ports;
+  const { types } = deps.ports;
+  if (isAboutFiles(request)) return dispatchFiles(deps, from, request);
   switch (request.kind) {
-    case "log": {
-      const { id, stream, attempt, offset, bytesMax } = request;
-      const sizeBytes = await files.logSize(id, stream, attempt);
-      const bytes =
-        bytesMax === 0
-          ? new Uint8Array()
-          : await files.readLog(id, stream, offset, bytesMax, attempt);
-      const hole = await files.logHole(id, stream, attempt);
-      return { kind: "log", sizeBytes, bytes, ...(hole === undefined ? {} : { hole }) };
-    }
-    case "results":
-      return resultsResponse(files, request);
-    case "hold":
-      return storeBlobs(deps, from, request);
     case "check":
       return {
         kind: "spec",
@@ -100,6 +89,44 @@ async function dispatch(
     case "cordon":
       await deps.localStatus.cordon(request.isCordoned);
       return { kind: "done" };
+  }
+}
+
+const fileRequestKinds = ["log", "results", "hold", "keep-copy", "keep-tail", "tail"] as const;
+type FileRequest = Extract<NodeRequest, { kind: (typeof fileRequestKinds)[number] }>;
+
+function isAboutFiles(request: NodeRequest): request is FileRequest {
+  return fileRequestKinds.some((kind) => kind === request.kind);
+}
+
+async function dispatchFiles(
+  deps: NodeRequestsDeps,
+  from: NodeId,
+  request: FileRequest,
+): Promise<RpcResponse> {
+  const { files } = deps.ports;
+  switch (request.kind) {
+    case "log": {
+      const { id, stream, attempt, offset, bytesMax } = request;
+      const sizeBytes = await files.logSize(id, stream, attempt);
+      const bytes =
+        bytesMax === 0
+          ? new Uint8Array()
+          : await files.readLog(id, stream, offset, bytesMax, attempt);
+      const hole = await files.logHole(id, stream, attempt);
+      return { kind: "log", sizeBytes, bytes, ...(hole === undefined ? {} : { hole }) };
+    }
+    case "results":
+      return resultsResponse(files, request);
+    case "hold":
+      return storeBlobs(deps, from, request);
+    case "keep-copy":
+    case "keep-tail":
+      return deps.copies.receive(from, request);
+    case "tail": {
+      const tail = await files.readTail(request.id);
+      return { kind: "tail", ...(tail === undefined ? {} : { tail }) };
+    }
   }
 }
 

@@ -94,8 +94,8 @@ async function newestCreated(
 }
 
 function viewOf({ record: _record, nodes: _nodes, ...task }: ExportedTask): TaskView {
-  // Version 0.1.0 archived tasks without this field.
-  return { ...task, retriedBy: (task as Partial<TaskView>).retriedBy ?? null };
+  // Version 0.1.0 archived tasks without `retriedBy`. All copies left with the task.
+  return { ...task, retriedBy: (task as Partial<TaskView>).retriedBy ?? null, copies: null };
 }
 
 /** The id alone is not unique: all tasks that one idempotency key creates share it. */

@@ -1,5 +1,6 @@
 import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
 import type { ExportFilter } from "../../core/task/filter.ts";
+import { withoutHoldings } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import type { EnginePorts } from "../base/ports.ts";
@@ -66,7 +67,11 @@ export function exportedTask(
   const names = ownersOf(record).map((id) => {
     return [id, record.imported?.names[id] ?? members.nameOf(id)] as const;
   });
-  return { ...presenter.show(record), record, nodes: Object.fromEntries(names) };
+  return {
+    ...presenter.show(record),
+    record: withoutHoldings(record),
+    nodes: Object.fromEntries(names),
+  };
 }
 
 function matchesFilter(

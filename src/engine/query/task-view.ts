@@ -73,6 +73,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
       timeoutMs: entry?.type?.timeoutMs ?? 0,
     },
     nodeName: (id) => record.imported?.names[id] ?? deps.members.nameOf(id),
+    holderName: (id) => (deps.members.isRetired(id) ? undefined : deps.members.nameOf(id)),
     mask: maskSecrets,
   });
 }

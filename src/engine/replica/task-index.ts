@@ -3,6 +3,7 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { Value } from "../../core/register/value.ts";
 import { createSortedList, type SortedList } from "../../core/sorted-list.ts";
 import { comparePositions } from "../../core/task/filter.ts";
+import { hasHoldings } from "../../core/task/holder.ts";
 import { finishedAt, leavesAt } from "../../core/task/leaves-at.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState, type TaskState } from "../../core/task/state.ts";
@@ -36,6 +37,8 @@ interface RowDetails {
   readonly labels?: Readonly<Record<string, string>>;
   readonly retryOf?: TaskId;
   readonly hasKey?: true;
+  /** Its files have been copied, or its retention asks for that. */
+  readonly hasCopies?: true;
 }
 
 /** Indexes the replica's tasks by id, id prefix, name and bucket. Buckets list oldest first. */
@@ -205,13 +208,23 @@ function rowOf(state: State, record: TaskRecord): Row {
 }
 
 const onlyKey: RowDetails = { hasKey: true };
+const onlyCopies: RowDetails = { hasCopies: true };
+const keyAndCopies: RowDetails = { ...onlyKey, ...onlyCopies };
 
-function detailsOf({ decided: { spec }, retryOf }: TaskRecord): RowDetails | undefined {
-  const { name, labels, key } = spec;
-  const keyed = key === undefined ? undefined : onlyKey;
-  if (name === undefined && labels === undefined && retryOf === undefined) return keyed;
+function flagsOf(record: TaskRecord): RowDetails | undefined {
+  const { key, retention } = record.decided.spec;
+  const hasCopies = (retention?.copies ?? 1) > 1 || hasHoldings(record);
+  if (key === undefined) return hasCopies ? onlyCopies : undefined;
+  return hasCopies ? keyAndCopies : onlyKey;
+}
+
+function detailsOf(record: TaskRecord): RowDetails | undefined {
+  const { retryOf } = record;
+  const { name, labels } = record.decided.spec;
+  const flags = flagsOf(record);
+  if (name === undefined && labels === undefined && retryOf === undefined) return flags;
   // A deep copy, because a decoded string is a slice that keeps its whole record in memory.
-  return JSON.parse(JSON.stringify({ name, labels, retryOf, ...keyed })) as RowDetails;
+  return JSON.parse(JSON.stringify({ name, labels, retryOf, ...flags })) as RowDetails;
 }
 
 function ownerOf(state: State, value: Value): NodeId | undefined {

@@ -37,7 +37,8 @@ const roundIntervalMs = 60_000;
 /** Tasks deleted per batch, so that a large backlog is cleared in many short steps. */
 const batchTasks = 200;
 
-export function createCleaner(deps: CleanerDeps): Cleaner {
+/** `onQuota` is called for each task whose files a quota has deleted. */
+export function createCleaner(deps: CleanerDeps, onQuota: (id: TaskId) => void): Cleaner {
   const { clock, log, files, host } = deps.ports;
   let archiveBytes = 0;
   /** Each step runs even if an earlier one fails. */
@@ -45,7 +46,7 @@ export function createCleaner(deps: CleanerDeps): Cleaner {
     ["failed to delete expired tasks", () => deleteExpired(deps)],
     ["failed to delete the files of expired tasks", () => deleteExpiredFiles(deps)],
     ["failed to delete unused uploads", () => pruneUploads(deps)],
-    ["failed to enforce the results quota", createResultsQuota(deps)],
+    ["failed to enforce the results quota", createResultsQuota(deps, onQuota)],
     ["failed to enforce the archive quota", enforceArchiveQuota],
   ];
 

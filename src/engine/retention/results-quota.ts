@@ -27,8 +27,11 @@ export type ResultsQuota = () => Promise<void>;
  * Nothing is measured if no type has a quota and the whole disk holds less than the node's.
  * It also works while the store is unavailable, because these files may have filled the disk.
  */
-export function createResultsQuota(deps: ResultsQuotaDeps): ResultsQuota {
-  const { ports, options, replica, session, collector, runs } = deps;
+export function createResultsQuota(
+  deps: ResultsQuotaDeps,
+  onDeleted: (id: TaskId) => void,
+): ResultsQuota {
+  const { ports, options, replica, session, runs } = deps;
   const { files, types, host, log } = ports;
   let measured = new Map<TaskId, number>();
 
@@ -48,16 +51,6 @@ export function createResultsQuota(deps: ResultsQuotaDeps): ResultsQuota {
     const final = found.filter(([{ id }]) => !unrecorded.has(id));
     measured = new Map(final.map(([{ id }, bytes]) => [id, bytes]));
     return found.toSorted(([a], [b]) => endOf(b) - endOf(a));
-  }
-
-  /** Checks the task again, because its key may have created a new one during measuring. */
-  function removeEnded(id: TaskId, isUnrecorded: boolean): Promise<"removed" | "left"> {
-    return collector.withDeletionLock(id, async () => {
-      const hasEnded =
-        (replica.rows.get(id)?.finishedAt ?? 0) > 0 ||
-        (isUnrecorded && session.phase === "storeless");
-      return hasEnded ? removeFiles(deps, id) : "left";
-    });
   }
 
   return async () => {
@@ -82,19 +75,35 @@ export function createResultsQuota(deps: ResultsQuotaDeps): ResultsQuota {
         bytesByType.set(type, typeBytes);
         continue;
       }
-      if ((await removeEnded(id, unrecorded.has(id))) === "removed") {
+      if ((await removeEnded(deps, id, unrecorded.has(id))) === "removed") {
         log.info("deleted the files of an ended task to stay within the results quota", {
           task: id,
           type,
           bytes,
         });
         measured.delete(id);
+        onDeleted(id);
       } else if (!unrecorded.has(id)) {
         // Count it as empty, so that it is not retried and no other files are deleted for it.
         measured.set(id, 0);
       }
     }
   };
+}
+
+/** Checks the task again, because its key may have created a new one during measuring. */
+function removeEnded(
+  deps: ResultsQuotaDeps,
+  id: TaskId,
+  isUnrecorded: boolean,
+): Promise<"removed" | "left"> {
+  const { collector, replica, session } = deps;
+  return collector.withDeletionLock(id, async () => {
+    const hasEnded =
+      (replica.rows.get(id)?.finishedAt ?? 0) > 0 ||
+      (isUnrecorded && session.phase === "storeless");
+    return hasEnded ? removeFiles(deps, id) : "left";
+  });
 }
 
 /** A task whose end is not recorded yet counts as the newest. */

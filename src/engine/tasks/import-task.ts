@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { ImportedTaskBody } from "../../core/task/exported-task.ts";
-import { holderOf } from "../../core/task/holder.ts";
+import { holderOf, withoutHoldings } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { PackedAttempt } from "../../ports/control/export-import.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -43,7 +43,7 @@ export function importTask(
       (await knownRecord(deps, record)) ?? (await unpackResults(deps, record, archives));
     if (known !== undefined) return { record: known, created: false };
     const imported = { at: ports.clock.now(), node: options.nodeId, names: nodes };
-    const stored = { ...record, imported };
+    const stored = { ...withoutHoldings(record), imported };
     try {
       await replica.commit(replica.begin(stored), stored);
     } catch (error) {

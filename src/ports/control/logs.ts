@@ -33,14 +33,18 @@ export type LogByteEvent =
       readonly bytes: Uint8Array;
       readonly position: LogPosition;
     }
-  /** This many bytes were dropped from the middle of an over-long log. */
+  /** This many bytes are missing: from the middle of an over-long log, or before a kept tail. */
   | {
       readonly kind: "cut";
       readonly stream: LogStream;
       readonly sizeBytes: number;
+      readonly isTailOnly?: true;
       readonly position: LogPosition;
     }
   | Extract<LogEvent, { kind: "idle" | "end" }>;
+
+/** Called before a log is returned if only its end is available, because its holders are not. */
+export type OnTailOnly = () => void;
 
 export interface LogRequest {
   readonly streams: readonly LogStream[];
@@ -59,19 +63,21 @@ export interface Archive {
   readonly tarBytes: number | undefined;
 }
 
-/** Reads the logs and result files of tasks. */
+/** Reads the logs and result files of tasks. Any call may throw NODE_AWAY or FILES_GONE. */
 export interface LogControl {
   /** @throws TASK_UNKNOWN, STREAMS_TOO_MANY */
   log(
     idOrPrefix: string,
     request: LogRequest,
     signal: AbortSignal,
+    onTailOnly?: OnTailOnly,
   ): Promise<AsyncIterable<LogEvent>>;
   /** As `log`, but passes the bytes on unchanged as soon as they are written. */
   logBytes(
     idOrPrefix: string,
     request: LogRequest,
     signal: AbortSignal,
+    onTailOnly?: OnTailOnly,
   ): Promise<AsyncIterable<LogByteEvent>>;
   /**
    * The bytes of a log file from `offset`, with a marker line in place of any part that was cut
@@ -82,6 +88,7 @@ export interface LogControl {
     stream: LogStream,
     offset: number,
     attempt?: number,
+    onTailOnly?: OnTailOnly,
   ): Promise<ResultFile | undefined>;
   /** How stdout and stderr interleave, as offsets into the output of `rawLog` from offset 0. */
   logOrder(idOrPrefix: string, attempt?: number): Promise<LogOrder>;
@@ -90,6 +97,7 @@ export interface LogControl {
     streams: readonly LogStream[],
     lines: number,
     attempt?: number,
+    onTailOnly?: OnTailOnly,
   ): Promise<string>;
   /** A file or directory under the task's results. @throws TASK_UNKNOWN, FILE_UNKNOWN */
   result(idOrPrefix: string, path: string, attempt?: number): Promise<ResultNode>;

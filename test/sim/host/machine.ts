@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 
 import { supportedFeatures } from "../../../src/core/features.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
+import type { NodeRetention } from "../../../src/core/task/retention.ts";
 import { createEngine, type EndReason, type Engine } from "../../../src/engine/engine.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
 import type { Log } from "../../../src/ports/log.ts";
@@ -103,6 +104,7 @@ export interface MachineOptions {
   readonly types: readonly SimType[];
   readonly tags: readonly string[];
   readonly slots: number;
+  readonly retention?: NodeRetention;
   /** How wrong its wall clock is, and how fast its steady one. */
   readonly aheadMs: number;
   readonly clockRate: number;
@@ -167,10 +169,10 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       host: () => hostStatus,
       network: network.attach(process, nodeId(), name),
     };
-    const { tags, slots, seeds } = options;
+    const { tags, slots, seeds, retention = {} } = options;
     const resultsDirectory = `/${name}/results`;
     const own = { nodeId: nodeId(), name, tags, slots, seeds: seeds(nodeId()), resultsDirectory };
-    const engine = createEngine(ports, { ...commonOptions, ...own, features });
+    const engine = createEngine(ports, { ...commonOptions, ...own, features, retention });
     const life: Daemon = { process, store, engine, servesFrom: undefined, endReason: undefined };
     void engine.over.then((reason) => {
       life.endReason = reason;
@@ -314,7 +316,7 @@ const hostStatus = {
   memory: { rssBytes: 1, heapUsedBytes: 1 },
   loopDelayMs: { mean: 0, p99: 0, max: 0 },
   load: [0, 0, 0],
-  disk: { freeBytes: 1, totalBytes: 1 },
+  disk: { freeBytes: 2 ** 39, totalBytes: 2 ** 40 },
   openFilesMax: 1_024,
 };
 

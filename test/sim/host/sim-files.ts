@@ -15,6 +15,11 @@ export function onDisk(files: Files, disk: SimDisk, process: SimProcess): Files 
   return {
     ...files,
     prepare: (plan) => change(() => files.prepare(plan)),
+    storeTail: (id, tail) => change(() => files.storeTail(id, tail)),
+    async stageCopy(archive) {
+      const staged = await files.stageCopy(archive);
+      return { ...staged, place: (id, attempt) => change(() => staged.place(id, attempt)) };
+    },
     remove: (id) => change(() => files.remove(id)),
   };
 }

@@ -21,6 +21,7 @@ import type {
   LogPosition,
   LogControl,
   LogByteEvent,
+  OnTailOnly,
 } from "../../../ports/control/logs.ts";
 import type { ResultNode } from "../../../ports/files.ts";
 import { formatLogEvent, heartbeat, sendEvents } from "../event-stream.ts";
@@ -36,12 +37,13 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
 
   serve(app, tailLog, async ({ params, query }, reply) => {
     const { stream = "both", n = tailDefault, attempt } = query;
-    return plainText(reply, await control.logTail(params.id, streamsOf(stream), n, attempt));
+    const streams = streamsOf(stream);
+    return plainText(reply, await control.logTail(params.id, streams, n, attempt, tailOnly(reply)));
   });
 
   serve(app, rawLog, async ({ params, query }, reply) => {
     const { stream = "stdout", offset = 0, attempt } = query;
-    const node = await control.rawLog(params.id, stream, offset, attempt);
+    const node = await control.rawLog(params.id, stream, offset, attempt, tailOnly(reply));
     return node === undefined ? plainText(reply, "") : sendFile(reply, { node, path: "log.txt" });
   });
 
@@ -77,6 +79,11 @@ export function serveOutput(app: FastifyInstance, deps: RouteDeps<LogControl>): 
   serve(app, listResults, showPath);
 }
 
+/** If the headers have already been sent, the stream's `cut` marker reports it instead. */
+function tailOnly(reply: FastifyReply): OnTailOnly {
+  return () => void reply.header("x-blanket-tail-only", "true");
+}
+
 function serveFollow(
   app: FastifyInstance,
   { control, holds }: RouteDeps<LogControl>,
@@ -101,6 +108,7 @@ function serveFollow(
           ...(attempt === undefined ? {} : { attempt }),
         },
         hold.signal,
+        tailOnly(reply),
       );
       return sendEvents(reply, hold, formatted(events, choice));
     } catch (error) {

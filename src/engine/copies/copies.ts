@@ -1,0 +1,223 @@
+import type { NodeId, TaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { copiesWanted, existsOnlyOn, tailAttemptOf } from "../../core/placement/copy-plan.ts";
+import { endedAttemptsOf, hasHoldings, holderOf, holdingsOf } from "../../core/task/holder.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { isFinal, taskStates } from "../../core/task/state.ts";
+import type { Loop, Resettable } from "../base/lifecycle.ts";
+import { errorMessage } from "../base/session.ts";
+import { keepsCopies, readLogEnd } from "../logs/kept-tail.ts";
+import { readRecords } from "../replica/read-records.ts";
+import type { Row } from "../replica/task-index.ts";
+import { createCopyQueue, type CopyQueue } from "./copy-queue.ts";
+import { createCopyReceiver, type CopyReceiver } from "./receive.ts";
+import { sendFiles, sendTail, type SendDeps } from "./send.ts";
+
+/**
+ * Keeps logs and results on other nodes: the log tail of every task that did not succeed, whole
+ * directories if `retention.copies` asks for them, and everything if this node is leaving. Each
+ * holder compares the records with its disk, so the work resumes after any restart.
+ * @see docs/protocol.md#copies-of-logs-and-results
+ */
+export interface Copies extends Loop, Resettable, Pick<CopyReceiver, "receive"> {
+  /**
+   * The tasks whose files this leaving node may still have to copy away. It is 0 only if all of them
+   * are on a live node that stays, or if this node is not leaving.
+   */
+  remaining(): number;
+  /** The ended tasks of which some logs and results exist only on these nodes. */
+  onlyOn(nodes: readonly NodeId[]): Promise<number>;
+  /**
+   * The end of the log of a task's last attempt, from whichever node has it.
+   * @throws NODE_AWAY, FILES_GONE
+   */
+  logEnd(record: TaskRecord): Promise<string>;
+  /** A quota has deleted the task's files from this node. */
+  filesDeleted(id: TaskId): void;
+}
+
+interface State {
+  readonly deps: SendDeps;
+  /** Tails have their own queue, so that they never wait behind a large directory. */
+  readonly tails: CopyQueue;
+  readonly directories: CopyQueue;
+  isStarted: boolean;
+  /** The `situationOf` that the last complete scan started with. */
+  scannedIn: string | undefined;
+  /** Set from when a scan is scheduled until it has ended. */
+  cancelScan: (() => void) | undefined;
+}
+
+/** Membership changes come in bursts. */
+const scanDelayMs = 100;
+const scanRetryMs = 1_000;
+/** Records per store read. */
+const chunkTasks = 200;
+
+export function createCopies(deps: SendDeps): Copies {
+  const { replica, members, session } = deps;
+  const receiver = createCopyReceiver(deps);
+  const state: State = {
+    deps,
+    tails: queueFor(deps, sendTail),
+    directories: queueFor(deps, sendFiles),
+    isStarted: false,
+    scannedIn: undefined,
+    cancelScan: undefined,
+  };
+
+  function forget(): void {
+    state.tails.clear();
+    state.directories.clear();
+    state.scannedIn = undefined;
+  }
+
+  members.onChange(() => scheduleScan(state));
+  replica.onPublished(({ record }) => {
+    if (isActive(state) && !record.removed && isInvolved(deps, record)) consider(state, record);
+  });
+
+  return {
+    start() {
+      state.isStarted = true;
+      scheduleScan(state);
+    },
+    stop() {
+      state.isStarted = false;
+      state.cancelScan?.();
+      forget();
+    },
+    reset() {
+      forget();
+      scheduleScan(state);
+    },
+    receive: receiver.receive,
+    remaining() {
+      if (!session.isLeaving) return 0;
+      scheduleScan(state);
+      const { size } = new Set([state.tails, state.directories, receiver].flatMap((q) => q.ids()));
+      return state.cancelScan === undefined && state.isStarted ? size : Math.max(1, size);
+    },
+    onlyOn: (nodes) => countOnlyOn(deps, nodes),
+    logEnd: ({ id, decided }) => readLogEnd(deps, id, Math.max(1, decided.value.n)),
+    filesDeleted(id) {
+      if (replica.rows.get(id)?.details?.hasCopies === true) state.directories.add(id);
+    },
+  };
+}
+
+function queueFor(deps: SendDeps, send: typeof sendTail): CopyQueue {
+  const { ports, session } = deps;
+  return createCopyQueue(ports.clock, limits.copiesSentMax, async (id) => {
+    try {
+      return session.phase === "ready" && session.isRecovered && (await send(deps, id));
+    } catch (error) {
+      ports.log.warn("failed to copy a task's files", { task: id, reason: errorMessage(error) });
+      return false;
+    }
+  });
+}
+
+/** A node without peers does no work for copies. */
+function isActive({ deps, isStarted }: State): boolean {
+  return isStarted && (deps.session.isLeaving || !deps.members.isAlone());
+}
+
+/** Whether this node may have files of the task. This runs for every write, so it is cheap. */
+function isInvolved({ options, members, session }: SendDeps, record: TaskRecord): boolean {
+  if (session.isLeaving) return true;
+  if (!needsCopies(record, options.retention.copies)) return false;
+  if (holdingsOf(record).has(options.nodeId)) return true;
+  return endedAttemptsOf(record).some((attempt) => {
+    const original = holderOf(record, attempt);
+    return original === options.nodeId || (original !== undefined && !members.isAlive(original));
+  });
+}
+
+function needsCopies(record: TaskRecord, nodeDefault: number | undefined): boolean {
+  return (
+    copiesWanted(record, nodeDefault) > 1 ||
+    tailAttemptOf(record) !== undefined ||
+    hasHoldings(record)
+  );
+}
+
+function consider({ deps, tails, directories }: State, record: TaskRecord): void {
+  const hasUploads = deps.session.isLeaving && record.decided.spec.files.length > 0;
+  if (tailAttemptOf(record) !== undefined) tails.add(record.id);
+  if (hasUploads || endedAttemptsOf(record).length > 0) directories.add(record.id);
+}
+
+/** Everything about the members that decides where copies belong. */
+function situationOf(deps: SendDeps): string {
+  const { members, session } = deps;
+  const all = members.all().map(({ member: { id } }) => {
+    const flags = [members.isAlive(id), members.isRetired(id), members.isLeaving(id)];
+    return [id, ...flags, keepsCopies(deps, id)].join();
+  });
+  return [session.isLeaving, session.isSyncing, ...all].join(" ");
+}
+
+function scheduleScan(state: State, delayMs = scanDelayMs): void {
+  const { deps } = state;
+  if (state.cancelScan !== undefined || !isActive(state)) return;
+  if (state.scannedIn === situationOf(deps)) return;
+  state.cancelScan = deps.ports.clock.after(delayMs, () => {
+    void scan(state)
+      .catch((error: unknown) => {
+        deps.ports.log.warn("failed to look for missing copies", { reason: errorMessage(error) });
+        return false;
+      })
+      .then((isComplete) => {
+        state.cancelScan = undefined;
+        scheduleScan(state, isComplete ? scanDelayMs : scanRetryMs);
+      });
+  });
+}
+
+/** Queues every task whose files on this node may need a copy. False if it is too early for that. */
+async function scan(state: State): Promise<boolean> {
+  const { deps } = state;
+  const { ports, replica, session } = deps;
+  const isReady = (): boolean => session.phase === "ready" && session.isRecovered;
+  if (!isReady()) return false;
+  const situation = situationOf(deps);
+  const ids = new Set(
+    (await ports.files.ids()).filter((id) => mayNeed(deps, replica.rows.get(id))),
+  );
+  if (session.isLeaving) {
+    for (const { id, blobs } of allRows(deps)) if (blobs.length > 0) ids.add(id);
+  }
+  if (!isReady() || !state.isStarted) return false;
+  for (const id of ids) {
+    if (replica.rows.get(id)?.bucket !== "SUCCESS") state.tails.add(id);
+    state.directories.add(id);
+  }
+  state.scannedIn = situation;
+  return true;
+}
+
+/** Spares reading the record of the usual task, which succeeded here and needs no copy. */
+function mayNeed({ options, session }: SendDeps, row: Row | undefined): boolean {
+  if (row === undefined) return false;
+  if (session.isLeaving || (options.retention.copies ?? 1) > 1) return true;
+  const isUsual = row.bucket === "SUCCESS" && row.owner === options.nodeId;
+  return !isUsual || row.details?.hasCopies === true;
+}
+
+function allRows({ replica: { rows } }: SendDeps): readonly Row[] {
+  return rows.buckets().flatMap((bucket) => rows.bucket(bucket));
+}
+
+async function countOnlyOn(deps: SendDeps, nodes: readonly NodeId[]): Promise<number> {
+  const { replica, members } = deps;
+  const ids = taskStates
+    .filter(isFinal)
+    .flatMap((ended) => replica.rows.bucket(ended).map(({ id }) => id));
+  let count = 0;
+  for (let next = 0; next < ids.length; next += chunkTasks) {
+    const records = await readRecords(deps, ids.slice(next, next + chunkTasks));
+    count += records.filter((record) => existsOnlyOn(record, nodes, members.isRetired)).length;
+  }
+  return count;
+}

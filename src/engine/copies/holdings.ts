@@ -1,0 +1,93 @@
+import { sameData } from "../../core/compare.ts";
+import type { TaskId } from "../../core/ids.ts";
+import {
+  endedAttemptsOf,
+  holderOf,
+  holdingsOf,
+  withHolding,
+  type Holding,
+} from "../../core/task/holder.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Collector } from "../retention/collect.ts";
+
+export interface HoldingsDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly collector: Collector;
+}
+
+/** The stored record of a task that is neither removed nor deleted. */
+export async function listedRecord(
+  { replica }: Pick<HoldingsDeps, "replica">,
+  id: TaskId,
+): Promise<TaskRecord | undefined> {
+  const record = replica.rows.get(id) === undefined ? undefined : await replica.fetch(id);
+  return record?.removed === false ? record : undefined;
+}
+
+/**
+ * Makes the record say which of the task's files are on this node's disk, and returns it. Undefined
+ * if the task is gone.
+ * @throws STORE_UNAVAILABLE
+ */
+export async function refreshHolding(
+  deps: HoldingsDeps,
+  id: TaskId,
+): Promise<TaskRecord | undefined> {
+  const record = await listedRecord(deps, id);
+  // Avoid the lock if possible, because it delays updates of a keyed task.
+  if (record === undefined || (await changedHolding(deps, record)) === undefined) return record;
+  return deps.collector.withDeletionLock(id, () => recordHolding(deps, id));
+}
+
+/**
+ * As `refreshHolding`, for a caller that has the deletion lock. Without the lock, the write could
+ * bring back a deleted record. `arrived` is an attempt whose directory was just copied here.
+ */
+export async function recordHolding(
+  deps: HoldingsDeps,
+  id: TaskId,
+  arrived?: number,
+): Promise<TaskRecord | undefined> {
+  const { replica, options } = deps;
+  const record = await listedRecord(deps, id);
+  if (record === undefined) return undefined;
+  const holding = await changedHolding(deps, record, arrived);
+  if (holding === undefined) return record;
+  return replica.hold(id, async () => {
+    const task = await replica.load(id);
+    if (task === undefined || task.working.removed) return undefined;
+    const stated = withHolding(task.working, options.nodeId, holding);
+    await replica.commit(task, stated);
+    return stated;
+  });
+}
+
+/** Undefined if the record already agrees with the disk. */
+async function changedHolding(
+  { ports: { files }, options, members }: HoldingsDeps,
+  record: TaskRecord,
+  arrived?: number,
+): Promise<Holding | undefined> {
+  const before = holdingsOf(record).get(options.nodeId) ?? { change: 0, has: [], lost: [] };
+  const has: number[] = [];
+  const lost: number[] = [];
+  for (const attempt of endedAttemptsOf(record)) {
+    const original = holderOf(record, attempt);
+    const isOwn = original === options.nodeId;
+    const isCopy = attempt === arrived || before.has.includes(attempt);
+    // A restored node has the directories of its previous identity, which is never alive again.
+    const isInherited = original !== undefined && !members.isAlive(original);
+    if (!(await files.hasAttempt(record.id, attempt))) {
+      if (isOwn || isCopy || before.lost.includes(attempt)) lost.push(attempt);
+    } else if (!isOwn && (isCopy || isInherited)) has.push(attempt);
+  }
+  const tail = (await files.readTail(record.id))?.attempt;
+  const found = { change: before.change, has, lost, ...(tail === undefined ? {} : { tail }) };
+  return sameData(found, before) ? undefined : { ...found, change: before.change + 1 };
+}
