@@ -42,6 +42,7 @@ const engineModules = [
   "consensus",
   "events",
   "access",
+  "rotation",
   "files",
   "logs",
   "execution",

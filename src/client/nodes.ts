@@ -1,5 +1,5 @@
 import type { StatusView, VersionView } from "../contract/routes/operations.ts";
-import type { NodeView } from "../core/membership/node-view.ts";
+import type { NodeView, Rotation } from "../core/membership/node-view.ts";
 import type { Http } from "./http.ts";
 
 /** Nodes are identified by name, id or unique id prefix. */
@@ -15,6 +15,8 @@ export interface NodeRequests {
   status(): Promise<StatusView>;
   version(): Promise<VersionView>;
   joinToken(): Promise<{ readonly token: string }>;
+  /** Gives all live members a new cluster secret, and revokes older join tokens. */
+  rotateSecret(): Promise<Rotation>;
 }
 
 export function nodeRequests(http: Http): NodeRequests {
@@ -30,6 +32,8 @@ export function nodeRequests(http: Http): NodeRequests {
     status: () => http.json({ method: "GET", path: "/ops/status/" }),
     version: () => http.json({ method: "GET", path: "/version" }),
     joinToken: () => http.json({ method: "POST", path: "/cluster/join-token" }),
+    // No timeout: the node bounds each step, and may wait for a member to be declared dead.
+    rotateSecret: () => http.json({ method: "POST", path: "/cluster/rotate-secret", timeoutMs: 0 }),
   };
 }
 

@@ -9,6 +9,7 @@ export const supportedFeatures: readonly string[] = [
   "trees",
   "executable",
   "copies",
+  "rotation",
 ];
 
 /** A spec, or anything else that may require features. */

@@ -86,6 +86,14 @@ export const limits = {
   opsRemembered: 8,
   /** Addresses in a join token, and seeds to join through. One reachable seed is enough. */
   seedsMax: 64,
+  /** Cluster secrets that a node keeps. Former ones decrypt values not yet re-encrypted. */
+  clusterSecretsMax: 16,
+  /** A rotation waits until a missing member has been away this long: enough for a restart. */
+  rotationGraceMs: 5_000,
+  /** Time for all live members to confirm a step of a rotation. A dead one is detected in 30 s. */
+  rotationStepMsMax: 40_000,
+  /** Timeout of a keyring exchange, which syncs a file and its directory. */
+  keyringAnswerMsMax: 5_000,
   /** Concurrent log and event streams per node. */
   streamsMax: 256,
   /**

@@ -25,6 +25,7 @@ import {
 } from "./replica/pending-submissions.ts";
 import { createQuarantine } from "./replica/quarantine.ts";
 import { createReplica, type Replica } from "./replica/replica.ts";
+import { createKeyringCatchUp, createKeyringSync } from "./rotation/keyring-sync.ts";
 
 /** The services of the modules `base` to `access`: this node's records, peers and votes. */
 export type NodeServices = ReturnType<typeof createNodeServices>;
@@ -70,6 +71,8 @@ export function createNodeServices(
   const localMember = createLocalMember(local, () => feed.ring.next() - 1);
   const cluster = createMembershipServices(ports, options, localMember, callbacks);
   const { members } = cluster;
+  const keyringSync = createKeyringSync({ ports, ...cluster });
+  lifecycle.add(createKeyringCatchUp({ ports, ...cluster }, keyringSync));
   const consensus = createConsensusServices({ ...local, members }, callbacks);
   const feed: Feed = createFeed({
     self: options.nodeId,
@@ -83,7 +86,7 @@ export function createNodeServices(
     feed.onPublished({ record, before });
     if (record.decided.value.phase === "CLOSED") consensus.votes.release(record.id);
   });
-  return { ...local, ...cluster, ...consensus, localMember, feed };
+  return { ...local, ...cluster, ...consensus, keyringSync, localMember, feed };
 }
 
 function createMembershipServices(

@@ -1,5 +1,5 @@
 import { chmod, readFile } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 
 import {
   errnoOf,
@@ -9,11 +9,31 @@ import {
 } from "../adapters/identity-libp2p/data-file.ts";
 import {
   formatClusterFile,
+  keyringIn,
   parseClusterFile,
+  withKeyring,
   type KeptCluster,
 } from "../contract/config/cluster.ts";
 import { BlanketError } from "../core/errors.ts";
+import type { KeyringStore } from "../ports/keyring.ts";
 import { sha256 } from "./sha256.ts";
+
+export function clusterFilePath(dataDirectory: string): string {
+  return join(dataDirectory, "cluster.json");
+}
+
+/** The KeyringStore port on `cluster.json`, starting from the cluster that the node has claimed. */
+export function createKeyringFile(dataDirectory: string, claimed: KeptCluster): KeyringStore {
+  let kept = claimed;
+  return {
+    read: () => keyringIn(kept),
+    async write(keyring) {
+      const next = withKeyring(kept, keyring);
+      await writeClusterFile(clusterFilePath(dataDirectory), next);
+      kept = next;
+    },
+  };
+}
 
 /** Returns undefined if `cluster.json` does not exist. @throws STORE_UNREADABLE */
 export async function readClusterFile(path: string): Promise<KeptCluster | undefined> {

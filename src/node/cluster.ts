@@ -1,16 +1,18 @@
 import { getRandomValues } from "node:crypto";
-import { join } from "node:path";
 
-import { clusterOf, type Cluster, type KeptCluster } from "../contract/config/cluster.ts";
+import { clusterOf, keyringIn, withKeyring, type KeptCluster } from "../contract/config/cluster.ts";
 import type { NodeConfig } from "../contract/config/config.ts";
 import { formatJoinToken } from "../contract/config/join-token.ts";
 import { reachableAddresses } from "../contract/config/peer-address.ts";
+import { keyringOf, withJoinSecret } from "../core/access/keyring.ts";
+import { sameData } from "../core/compare.ts";
 import { BlanketError } from "../core/errors.ts";
+import { hexOf } from "../core/ids.ts";
 import { limits } from "../core/limits.ts";
 import type { TableName } from "../core/stored-tables.ts";
 import type { Log } from "../ports/log.ts";
 import type { Store, StoreOperation } from "../ports/store.ts";
-import { readClusterFile, writeClusterFile } from "./cluster-file.ts";
+import { clusterFilePath, readClusterFile, writeClusterFile } from "./cluster-file.ts";
 import { hasTasks } from "./has-tasks.ts";
 import { sha256 } from "./sha256.ts";
 
@@ -26,24 +28,46 @@ export async function claimCluster(
   store: Store,
 ): Promise<KeptCluster> {
   const { dataDirectory } = config;
-  const path = join(dataDirectory, "cluster.json");
+  const path = clusterFilePath(dataDirectory);
   const kept = await readClusterFile(path);
   const known = config.join.secret ?? config.secret ?? kept?.secret;
-  const claimed = withSeeds(
-    clusterOf(sha256, known ?? newSecret(config.join.addresses)),
-    config.join.addresses,
-    kept,
-  );
+  const claimed = withSeeds(chooseCluster(log, config, kept), config.join.addresses);
   const [inside, lost] = await store.getMany("meta", ["cluster", "lostCluster"]);
-  const before = inside ?? kept?.id;
+  const before = inside === undefined || inside === kept?.joinedAs ? kept?.id : inside;
   const holdsTasks = before !== claimed.id && (await hasTasks(store));
   if (known !== undefined && holdsTasks && claimed.id !== lost) throw foreign(dataDirectory);
   // Write the store first, so the file never names a cluster that the store does not know.
   if (inside !== claimed.id) {
     await enterCluster({ log, store }, { before, now: claimed.id, lost, holdsTasks });
   }
-  if (kept?.id !== claimed.id) await writeClusterFile(path, claimed);
+  if (kept === undefined || !sameData(keyringIn(kept), keyringIn(claimed)))
+    await writeClusterFile(path, claimed);
   return claimed;
+}
+
+/** Returns the saved cluster, with its seeds, if the given secret is or was one of its secrets. */
+function chooseCluster(
+  log: Log,
+  config: Pick<NodeConfig, "join" | "secret">,
+  kept: KeptCluster | undefined,
+): KeptCluster {
+  const { addresses, rotated } = config.join;
+  const secret = config.join.secret ?? config.secret;
+  if (secret === undefined)
+    return kept ?? { ...clusterOf(sha256, newSecret(addresses)), seeds: [] };
+  const id = rotated?.cluster ?? clusterOf(sha256, secret).id;
+  const given = { generation: rotated?.generation ?? 0, secret: hexOf(secret) };
+  const isKnown = (cluster: KeptCluster): boolean =>
+    [cluster.id, cluster.joinedAs].includes(id) ||
+    keyringIn(cluster).secrets.some((each) => each.secret === given.secret);
+  if (kept === undefined || !isKnown(kept)) {
+    return withKeyring({ id, secret, seeds: [] }, keyringOf(id, given));
+  }
+  const keyring = withJoinSecret(keyringIn(kept), given);
+  if (keyring.active.secret !== given.secret) {
+    log.info("the configured join token or secret was rotated; using the one in cluster.json");
+  }
+  return withKeyring(kept, keyring);
 }
 
 async function enterCluster(
@@ -95,19 +119,19 @@ async function formerCluster(store: Store): Promise<readonly StoreOperation[]> {
   return deletions;
 }
 
-/** Keeps the saved seeds if the cluster is unchanged. */
-function withSeeds(
-  cluster: Cluster,
-  addresses: readonly string[],
-  kept: KeptCluster | undefined,
-): KeptCluster {
-  const more = kept?.id === cluster.id ? kept.seeds : [];
-  return { ...cluster, seeds: [...new Set([...addresses, ...more])].slice(0, limits.seedsMax) };
+function withSeeds(cluster: KeptCluster, addresses: readonly string[]): KeptCluster {
+  const seeds = [...new Set([...addresses, ...cluster.seeds])].slice(0, limits.seedsMax);
+  return { ...cluster, seeds };
 }
 
 /** `addresses` are multiaddrs of members. */
-export function joinToken({ secret }: Cluster, addresses: readonly string[]): string {
-  return formatJoinToken(sha256, { secret, addresses: reachableAddresses(addresses) });
+export function joinToken(
+  { id, secret, keyring }: Omit<KeptCluster, "seeds">,
+  addresses: readonly string[],
+): string {
+  const generation = keyring?.active.generation ?? 0;
+  const rotated = generation === 0 ? {} : { rotated: { cluster: id, generation } };
+  return formatJoinToken(sha256, { secret, addresses: reachableAddresses(addresses), ...rotated });
 }
 
 /** Creates the secret of a new cluster. @throws CONFIG_INVALID if `--join` gave addresses */

@@ -13,7 +13,7 @@ import { createSystemRandom } from "../adapters/random-system/random-system.ts";
 import { createKeeperRunner } from "../adapters/runner-keeper/runner-keeper.ts";
 import { openLevelStore } from "../adapters/store-level/store-level.ts";
 import { createTomlTypes } from "../adapters/types-toml/types-toml.ts";
-import type { KeptCluster } from "../contract/config/cluster.ts";
+import { withKeyring, type KeptCluster } from "../contract/config/cluster.ts";
 import type { NodeConfig, NodeOptions, RunningNode } from "../contract/config/config.ts";
 import { peerAddressOf } from "../contract/config/peer-address.ts";
 import { supportedFeatures } from "../core/features.ts";
@@ -25,6 +25,7 @@ import type { VersionInfo } from "../ports/control/status.ts";
 import type { Types } from "../ports/types.ts";
 import { baseEnvironment } from "./base-environment.ts";
 import { detectTags } from "./capabilities.ts";
+import { createKeyringFile } from "./cluster-file.ts";
 import { claimCluster, joinToken } from "./cluster.ts";
 import { resolveConfig } from "./config/resolve-config.ts";
 import { shownConfig } from "./config/shown-config.ts";
@@ -95,7 +96,7 @@ async function build(
     features: supportedFeatures,
     version: versionInfo,
     config: { ...shownConfig(config) },
-    joinToken: () => joinToken(cluster, network.addresses()),
+    joinToken: () => joinToken(withKeyring(cluster, ports.keyring.read()), network.addresses()),
     seeds: cluster.seeds,
   });
   const resumed = await engine.start();
@@ -171,6 +172,7 @@ async function openPorts(
     clock,
     random,
     network,
+    keyring: createKeyringFile(dataDirectory, cluster),
     store,
     runner,
     files: createDiskFiles({ log, clock }, { dataDirectory }),

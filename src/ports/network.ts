@@ -34,6 +34,8 @@ export interface NetworkStatus {
   readonly refusedOf: Readonly<Record<NodeId, number>>;
   /** Failed handshakes, usually from a peer without the cluster secret. */
   readonly refusedHandshakes: number;
+  /** Dialled addresses at which the last handshake failed because the secrets differ. */
+  readonly rejectedBy?: readonly string[];
 }
 
 /**
@@ -55,6 +57,11 @@ export interface Network {
    * peer replace earlier ones.
    */
   keepConnected(peer: NodeId | undefined, addresses: readonly string[]): void;
+  /**
+   * Replaces the cluster secrets (in hexadecimal). Inbound handshakes need the first, and dials try
+   * each. Connections that were made with any other secret are closed, except those to `members`.
+   */
+  useSecrets(secrets: readonly string[], members: readonly NodeId[]): void;
   /** Disconnects from the peer and stops dialling it. */
   abandon(peer: NodeId): void;
   /** Returns false, and drops the message, if no stream is open or its queue is full. */

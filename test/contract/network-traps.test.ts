@@ -9,6 +9,7 @@ import { type AddressInfo, createServer, Socket } from "node:net";
 import type { Connection, Stream } from "@libp2p/interface";
 import { afterEach, describe, expect, it, vi } from "vitest";
 
+import { createHandshakeSecrets } from "../../src/adapters/network-libp2p/handshake-secrets.ts";
 import {
   createLibp2pNode,
   type Libp2pNode,
@@ -16,7 +17,7 @@ import {
 import { pack } from "../../src/contract/records/message-pack.ts";
 import { encodeFrame } from "../../src/contract/wire/frames.ts";
 import { frameHeader } from "../../src/contract/wire/framing.ts";
-import type { NodeId } from "../../src/core/ids.ts";
+import { hexOf, type NodeId } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
 import type { Clock } from "../../src/ports/clock.ts";
 import { createManualClock } from "../doubles/manual-clock.ts";
@@ -59,7 +60,7 @@ async function bareNode(
   const node = await createLibp2pNode(
     {
       privateKey,
-      secret: testSecret,
+      secrets: createHandshakeSecrets(hexOf(testSecret)),
       listen: ["/ip4/127.0.0.1/tcp/0"],
       mdns: false,
       controlProtocol: "/blanket/ctl/1",
@@ -70,6 +71,7 @@ async function bareNode(
       control: (_connection, stream) => void streams.push(stream),
       bulk: () => undefined,
       refused: () => undefined,
+      dialled: () => undefined,
       found: () => undefined,
     },
   );

@@ -385,6 +385,7 @@ export function createFakeControl(): FakeControl {
       return node;
     },
     joinToken: () => "blanket1_token",
+    rotateSecret: async () => ({ token: "new", nodes: ["rabbit"], interrupted: [], away: [] }),
     status: () => ({
       ...fakeStatus,
       ready: fake.ready,

@@ -5,6 +5,7 @@ import type { Machine } from "./host/machine.ts";
 import { Finding } from "./judge/finding.ts";
 import { restFault, unfinishedTask, type Rest } from "./judge/rest-rules.ts";
 import { passTime } from "./turns.ts";
+import { rejoinLockedOut } from "./users/rotation.ts";
 import type { Users } from "./users/users.ts";
 import type { World } from "./world.ts";
 
@@ -21,9 +22,10 @@ export async function comeToRest(world: World, users: Users, isOver: () => boole
   do {
     users.operator.removeLost();
     users.operator.uncordonAll();
+    const unrotated = rejoinLockedOut(world);
     // Most looks find a task that has not ended, and to see that takes short lists only.
     const open = await listed(world, users, isOver, "open");
-    fault = unrest(world, open, unfinishedTask);
+    fault = unrotated ?? unrest(world, open, unfinishedTask);
     if (fault !== undefined) continue;
     const all = await listed(world, users, isOver, "all");
     fault = unrest(world, all, restFault) ?? openQuestion(users, all);

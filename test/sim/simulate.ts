@@ -3,6 +3,7 @@ import { createFaults } from "./faults/faults.ts";
 import { Finding } from "./judge/finding.ts";
 import { comeToRest, listed } from "./rest.ts";
 import { passTime } from "./turns.ts";
+import { rotate } from "./users/rotation.ts";
 import { createUsers, type Users } from "./users/users.ts";
 import { createWorld, type World } from "./world.ts";
 
@@ -37,6 +38,12 @@ export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Li
   return witness(world, async () => {
     const untilMs = faultsMsOf[mode](world.chance);
     begin(world, users, untilMs);
+    // Only in some seeds, because a machine that misses a rotation is out until the faults end.
+    if (seed % 4 === 3) {
+      repeat(world, untilMs / 4, () =>
+        rotate(world, users.client, world.chance.pick(world.machines)),
+      );
+    }
     await passTime(world.timeline, untilMs, isOver);
     if (mode === "liveness") await comeToRest(world, users, isOver);
     else await listed(world, users, isOver, "all");

@@ -15,6 +15,7 @@ import { createEngine, type Engine } from "../../src/engine/engine.ts";
 import type { Store } from "../../src/ports/store.ts";
 import { createManualClock, type ManualClock } from "../doubles/manual-clock.ts";
 import { createMemoryFiles, type MemoryFiles } from "../doubles/memory-files.ts";
+import { createMemoryKeyring } from "../doubles/memory-keyring.ts";
 import { createMemoryRunner, type MemoryRunner } from "../doubles/memory-runner.ts";
 import { createPlainMetrics, type PlainMetrics } from "../doubles/plain-metrics.ts";
 import { createSeededRandom } from "../doubles/seeded-random.ts";
@@ -100,6 +101,7 @@ async function start(ground: Ground, options: Partial<EngineOptions>): Promise<E
     hash: (bytes) => createHash("sha256").update(bytes).digest(),
     host: () => hostStatus,
     network: createSilentNetwork(),
+    keyring: createMemoryKeyring(),
   };
   const life = mortalPorts(ground.wrap(ports));
   const engine = createEngine(life.ports, { ...engineOptions, ...options });

@@ -52,6 +52,7 @@ export async function assemble(
         });
       },
       refused: (address) => refusals.handshake(address),
+      dialled: refusals.dialled,
       found(peer, addresses) {
         if (links.get(peer) === undefined) dialFound(clock, node, peer, addresses);
       },

@@ -1,5 +1,3 @@
-import { createHash } from "node:crypto";
-
 import { privateKeyFromProtobuf } from "@libp2p/crypto/keys";
 import type { Connection, Listener, PeerId, Stream } from "@libp2p/interface";
 import { tcp } from "@libp2p/tcp";
@@ -9,6 +7,7 @@ import { createLibp2p, type Libp2p } from "libp2p";
 
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { isWrongSecret, type HandshakeSecrets } from "./handshake-secrets.ts";
 import { listenFault } from "./listen-fault.ts";
 import { localDiscovery } from "./local-discovery.ts";
 import { updateWindowRarely } from "./rare-window-updates.ts";
@@ -25,6 +24,8 @@ export interface NodeListener {
   bulk(connection: Connection, stream: Stream): void;
   /** A handshake with this address failed, usually because of a missing or wrong secret. */
   refused(address: string): void;
+  /** A dial has ended. `isRejected` if the node there uses none of the valid secrets. */
+  dialled(address: string, isRejected: boolean): void;
   /** mDNS found a node of this cluster, which may already be linked. */
   found(peer: NodeId, addresses: readonly string[]): void;
 }
@@ -42,6 +43,8 @@ export interface Libp2pNode {
    * @throws libp2p's errors
    */
   dial(address: string, signal: AbortSignal): Promise<NodeId>;
+  /** Call after the secrets have changed. Closes the connections that are no longer admitted. */
+  applySecrets(): void;
   openControl(connection: Connection): Promise<Stream>;
   openBulk(connection: Connection, signal: AbortSignal): Promise<Stream>;
 }
@@ -49,7 +52,7 @@ export interface Libp2pNode {
 export interface NodeOptions {
   /** In libp2p's protobuf format. */
   readonly privateKey: Uint8Array;
-  readonly secret: Uint8Array;
+  readonly secrets: HandshakeSecrets;
   readonly listen: readonly string[];
   readonly mdns: boolean;
   /** Includes the wire protocol version. */
@@ -61,32 +64,31 @@ const bulkProtocol = "/blanket/bulk/1";
 const openTimeoutMs = 5_000;
 
 export async function createLibp2pNode(
-  { privateKey, secret, listen, mdns, controlProtocol }: NodeOptions,
+  { privateKey, secrets, listen, mdns, controlProtocol }: NodeOptions,
   listener: NodeListener,
 ): Promise<Libp2pNode> {
+  const discovery = mdns
+    ? await localDiscovery(secrets.active, (peer, at) => listener.found(peer as NodeId, at))
+    : undefined;
   const node = await createLibp2p({
     start: false,
     privateKey: privateKeyFromProtobuf(privateKey),
     addresses: { listen: [...listen] },
     transports: [tcp({ maxConnections: limits.peerConnectionsMax, backlog: 128 })],
-    // The Noise prologue is derived from the secret, so a handshake fails without the secret.
-    connectionEncrypters: [
-      watchedNoise(createHash("sha256").update("blanket/1\0").update(secret).digest(), (address) =>
-        listener.refused(address),
-      ),
-    ],
+    connectionEncrypters: [watchedNoise(secrets, (address) => listener.refused(address))],
     streamMuxers: [yamux(streamSettings)],
     connectionManager: connectionSettings,
     connectionGater: { denyOutboundEncryptedConnection: (peer) => letGoOfLinked(listener, peer) },
     connectionMonitor: { enabled: false },
-    peerDiscovery: mdns
-      ? [await localDiscovery(secret, (peer, at) => listener.found(peer as NodeId, at))]
-      : [],
+    peerDiscovery: discovery === undefined ? [] : [discovery.create],
     logger: silentLogger,
   });
   const listeners = new Set<Listener>();
   node.addEventListener("transport:listening", ({ detail }) => listeners.add(detail));
-  node.addEventListener("connection:open", ({ detail }) => listener.connection(detail));
+  node.addEventListener("connection:open", ({ detail }) => {
+    // The secret may have been revoked since the handshake began.
+    if (admit(secrets, detail)) listener.connection(detail);
+  });
 
   const id = node.peerId.toString() as NodeId;
 
@@ -112,13 +114,46 @@ export async function createLibp2pNode(
     },
     stop: async () => node.stop(),
     listening: () => [...listeners].flatMap((each) => each.getAddrs().map(String)),
-    dial: (address, signal) => dial(node, address, signal),
+    dial: (address, signal) => dialWithEachSecret({ node, secrets, listener }, address, signal),
+    applySecrets() {
+      for (const connection of node.getConnections()) admit(secrets, connection);
+      discovery?.refresh();
+    },
     async openControl(connection) {
       const signal = AbortSignal.timeout(openTimeoutMs);
       return updateWindowRarely(await connection.newStream(controlProtocol, { signal }));
     },
     openBulk: (connection, signal) => connection.newStream(bulkProtocol, { signal }),
   };
+}
+
+/** Closes the connection and returns false if it was made with a revoked secret. */
+function admit(secrets: HandshakeSecrets, connection: Connection): boolean {
+  if (secrets.isAdmitted(connection.remotePeer.toString() as NodeId)) return true;
+  connection.abort(new Error("the cluster secret of this connection was revoked"));
+  return false;
+}
+
+async function dialWithEachSecret(
+  {
+    node,
+    secrets,
+    listener,
+  }: { readonly node: Libp2p; readonly secrets: HandshakeSecrets; readonly listener: NodeListener },
+  address: string,
+  signal: AbortSignal,
+): Promise<NodeId> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      const peer = await dial(node, address, signal);
+      listener.dialled(address, false);
+      return peer;
+    } catch (error) {
+      if (isWrongSecret(error) && tries < secrets.count()) continue;
+      if (!signal.aborted) listener.dialled(address, isWrongSecret(error));
+      throw error;
+    }
+  }
 }
 
 async function dial(node: Libp2p, address: string, signal: AbortSignal): Promise<NodeId> {

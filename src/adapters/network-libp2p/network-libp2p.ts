@@ -1,6 +1,6 @@
 import { encodeFrame } from "../../contract/wire/frames.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { NodeId } from "../../core/ids.ts";
+import { hexOf, type NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { PeerMessage } from "../../core/peer/message.ts";
 import type { Clock } from "../../ports/clock.ts";
@@ -10,6 +10,7 @@ import type { BulkHandler, Network, NetworkListener } from "../../ports/network.
 import type { Random } from "../../ports/random.ts";
 import { assemble, type Parts } from "./assemble.ts";
 import { askInBulk } from "./bulk-streams.ts";
+import { createHandshakeSecrets } from "./handshake-secrets.ts";
 import { createRefusals } from "./refusals.ts";
 
 export interface Libp2pDeps {
@@ -22,7 +23,7 @@ export interface Libp2pDeps {
 export interface Libp2pOptions {
   /** The contents of `node.key`, in libp2p's protobuf format. */
   readonly privateKey: Uint8Array;
-  /** The cluster secret, 32 random bytes. */
+  /** The cluster secret, 32 random bytes, until `useSecrets` replaces it. */
   readonly secret: Uint8Array;
   /** Multiaddrs. */
   readonly listen: readonly string[];
@@ -35,6 +36,7 @@ export interface Libp2pOptions {
 /** The Network port on libp2p: TCP, Noise and yamux. libp2p itself is loaded by `start`. */
 export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): Network {
   const refusals = createRefusals(deps);
+  const secrets = createHandshakeSecrets(hexOf(options.secret));
   const encode = rememberLast(encodeFrame);
   let listener = silentListener;
   let bulk: BulkHandler = answerNothing;
@@ -42,20 +44,16 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
   let parts: Parts | undefined;
 
   async function begin(): Promise<void> {
+    const partsDeps = { ...deps, refusals, listener: () => listener, bulk };
     try {
       // Set `parts` before listening, so that the first inbound connection can be served.
-      parts = await assemble({ ...deps, refusals, listener: () => listener, bulk }, options);
+      parts = await assemble(partsDeps, { ...options, secrets });
       await parts.node.start();
     } catch (error) {
       starting = undefined;
       parts = undefined;
       throw error;
     }
-  }
-
-  function addresses(): readonly string[] {
-    if (options.advertise.length > 0) return options.advertise;
-    return parts?.node.listening().toSorted(loopbackLast) ?? [];
   }
 
   return {
@@ -77,7 +75,11 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
       await stopping?.links.close();
       await stopping?.node.stop();
     },
-    addresses,
+    addresses: () => addressesOf(options, parts),
+    useSecrets(valid, members) {
+      secrets.set(valid, members);
+      parts?.node.applySecrets();
+    },
     keepConnected: (peer, at) => parts?.dialer.keepConnected(peer, at),
     abandon(peer) {
       parts?.dialer.abandon(peer);
@@ -93,7 +95,7 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
     },
     request: (to, head, signal) => ask(parts, to, head, signal),
     status: () => ({
-      addresses: addresses(),
+      addresses: addressesOf(options, parts),
       connected: parts?.links.peers() ?? [],
       seeds: parts?.dialer.seeds() ?? [],
       ...refusals.counts(),
@@ -120,6 +122,11 @@ function rememberLast(encode: (message: PeerMessage) => Uint8Array) {
     last = message;
     return frame;
   };
+}
+
+function addressesOf({ advertise }: Libp2pOptions, parts: Parts | undefined): readonly string[] {
+  if (advertise.length > 0) return advertise;
+  return parts?.node.listening().toSorted(loopbackLast) ?? [];
 }
 
 /** Loopback addresses only help nodes on the same machine. */

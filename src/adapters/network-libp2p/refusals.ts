@@ -1,9 +1,11 @@
 import type { NodeId } from "../../core/ids.ts";
+import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
 import type { NetworkStatus } from "../../ports/network.ts";
 
 interface RefusalsDeps {
+  readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
 }
@@ -17,15 +19,20 @@ export interface Refusals {
   /** The peer rejected the control stream. */
   stream(peer: string, error: unknown): void;
   handshake(address: string): void;
-  counts(): Pick<NetworkStatus, "refusedFrames" | "refusedOf" | "refusedHandshakes">;
+  /** Records whether the node at a dialled address rejected this node's secrets. */
+  dialled(address: string, isRejected: boolean): void;
+  counts(): Pick<NetworkStatus, "refusedFrames" | "refusedOf" | "refusedHandshakes" | "rejectedBy">;
 }
 
 /** Bounds the set of causes already logged. When it is full, it is cleared. */
 const namesMax = 1_000;
+/** Longer than the delay between dials, so an address expires only if it is no longer dialled. */
+const rejectionExpiresMs = 120_000;
 
-export function createRefusals({ log, metrics }: RefusalsDeps): Refusals {
+export function createRefusals({ clock, log, metrics }: RefusalsDeps): Refusals {
   const told = new Set<string>();
   const refusedOf = new Map<NodeId, number>();
+  const rejectedAt = new Map<string, number>();
   let refusedFrames = 0;
   let refusedHandshakes = 0;
 
@@ -66,7 +73,19 @@ export function createRefusals({ log, metrics }: RefusalsDeps): Refusals {
       if (!isNew(host)) return;
       log.warn("handshake failed; the peer may not have this cluster's secret", { host });
     },
+    dialled(address, isRejected) {
+      if (!isRejected) return void rejectedAt.delete(address);
+      rejectedAt.set(address, clock.monotonic());
+      if (!isNew(`rejected by ${address}`)) return;
+      log.warn(
+        "the node at this address has a different cluster secret; after `blanket token rotate`, older join tokens do not work, and a node that has the old secret needs --join with a new token",
+        { address },
+      );
+    },
     counts: () => ({
+      rejectedBy: [...rejectedAt]
+        .filter(([, at]) => clock.monotonic() - at < rejectionExpiresMs)
+        .map(([address]) => address),
       refusedFrames,
       refusedOf: Object.fromEntries(refusedOf),
       refusedHandshakes,

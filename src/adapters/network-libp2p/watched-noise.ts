@@ -1,51 +1,64 @@
+import { createHash } from "node:crypto";
+
 import type {
   ConnectionEncrypter,
   MessageStream,
   SecureConnectionOptions,
+  SecuredConnection,
 } from "@libp2p/interface";
 import { noise } from "@libp2p/noise";
 
+import type { NodeId } from "../../core/ids.ts";
+import { isWrongSecret, type HandshakeSecrets } from "./handshake-secrets.ts";
 import { keptKeyCrypto } from "./kept-key-crypto.ts";
 import { writeWhole } from "./whole-writes.ts";
 
 /**
- * Noise with a prologue that both ends must know, telling the address of each end with which no
- * handshake completes, unless this node gave it up itself.
+ * Noise with a prologue derived from the cluster secret, so a handshake fails without the secret.
+ * Reports the address of each failed handshake, unless this node aborted it.
  * @see https://noiseprotocol.org/noise.html, section 6
  */
 export function watchedNoise(
-  prologueBytes: Uint8Array,
+  secrets: HandshakeSecrets,
   onRefused: (address: string) => void,
 ): (components: Parameters<ReturnType<typeof noise>>[0]) => ConnectionEncrypter {
-  async function watched<T>(
-    handshake: Promise<T>,
-    connection: MessageStream,
-    options?: SecureConnectionOptions,
-  ): Promise<T> {
-    try {
-      return await handshake;
-    } catch (error) {
-      const address = "remoteAddr" in connection ? String(connection.remoteAddr) : "unknown";
-      if (options?.signal?.aborted !== true) onRefused(address);
-      throw error;
-    }
-  }
-
   return (components) => {
-    const encrypter = noise({ prologueBytes, crypto: keptKeyCrypto() })(components);
+    const crypto = keptKeyCrypto();
+    let last: { readonly secret: string; readonly encrypter: ConnectionEncrypter } | undefined;
+
+    /** Cached, because each encrypter generates a key pair. */
+    function encrypterFor(secret: string): ConnectionEncrypter {
+      if (last?.secret !== secret) {
+        const hash = createHash("sha256").update("blanket/1\0").update(secret, "hex");
+        last = { secret, encrypter: noise({ prologueBytes: hash.digest(), crypto })(components) };
+      }
+      return last.encrypter;
+    }
+
+    async function secure(
+      direction: "secureInbound" | "secureOutbound",
+      connection: MessageStream,
+      options?: SecureConnectionOptions,
+    ): Promise<SecuredConnection> {
+      const address = "remoteAddr" in connection ? String(connection.remoteAddr) : "unknown";
+      const secret = direction === "secureInbound" ? secrets.active() : secrets.forAddress(address);
+      try {
+        const secured = await encrypterFor(secret)[direction](writeWhole(connection), options);
+        secrets.authenticated(secured.remotePeer.toString() as NodeId, secret);
+        return secured;
+      } catch (error) {
+        if (isWrongSecret(error)) secrets.rejected(address);
+        if (options?.signal?.aborted !== true) onRefused(address);
+        throw error;
+      }
+    }
+
     return {
-      protocol: encrypter.protocol,
-      secureInbound: (connection, options) =>
-        watched(encrypter.secureInbound(writeWhole(connection), options), connection, options),
-      secureOutbound(connection, options) {
-        // The muxer is agreed on afterwards: until then this end may still let go of the other.
-        const later = { ...options, skipStreamMuxerNegotiation: true };
-        return watched(
-          encrypter.secureOutbound(writeWhole(connection), later),
-          connection,
-          options,
-        );
-      },
+      protocol: encrypterFor(secrets.active()).protocol,
+      secureInbound: (connection, options) => secure("secureInbound", connection, options),
+      // The muxer is negotiated afterwards, so that this end can still abort a redundant dial.
+      secureOutbound: (connection, options) =>
+        secure("secureOutbound", connection, { ...options, skipStreamMuxerNegotiation: true }),
     };
   };
 }

@@ -10,7 +10,7 @@ import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../f
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { renderTokens, untoldSentence } from "../present/tokens.ts";
+import { renderTokens, rotationSentences, untoldSentence } from "../present/tokens.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { outliveReaders, print, say } from "../terminal/terminal.ts";
 
@@ -40,16 +40,18 @@ const tokenFlags = {
 type Flags = GivenFlags<typeof tokenFlags>;
 
 export class Token extends Command {
-  static override summary = "Print a join token, or manage access tokens.";
+  static override summary = "Print or rotate the join token, or manage access tokens.";
   static override description = [
-    "Without arguments, prints a join token for `blanket node --join`. It contains the cluster secret and this node's addresses, and it never expires. Anyone who has it can run commands on every node, so you can get it only on the node's machine or with an admin access token.",
+    "Without arguments, prints a join token for `blanket node --join`. It contains the cluster secret and this node's addresses, and it works until the secret is rotated. Anyone who has it can run commands on every node, so you can get it only on the node's machine or with an admin access token.",
+    "`rotate` gives all live members a new cluster secret while they keep working, and prints a new join token. Older join tokens stop working. It names the members that were away; restart those with --join and the new token. If it is interrupted, run it again. See docs/security.md#rotate-the-cluster-secret.",
     "`create`, `ls` and `rm` manage access tokens. Clients on other machines pass an access token with --token or $BLANKET_TOKEN. See docs/security.md#access-tokens.",
     "An access token is valid on every node, and you can revoke it on any node. `rm` lists the nodes that it could not reach; they accept the token until they reconnect.",
   ].join("\n\n");
-  static override usage = "token [create|ls|rm NAME…]";
+  static override usage = "token [rotate|create|ls|rm NAME…]";
   static override examples = [
     "blanket token > join.token",
     "blanket token | ssh otter blanket node --join -",
+    "blanket token rotate > join.token",
     "blanket token create --scope submit --name ci --expires 30d",
     "blanket token ls",
     "blanket token rm ci",
@@ -58,7 +60,7 @@ export class Token extends Command {
     action: wordArgument({
       multiple: true,
       description:
-        "create, ls, or rm followed by token names or ids. Omit it to print the join token.",
+        "rotate, create, ls, or rm followed by token names or ids. Omit it to print the join token.",
     }),
   };
   static override flags = oclifFlags(tokenFlags);
@@ -69,6 +71,7 @@ export class Token extends Command {
     if (action !== "create") refuseCreateFlags(flags);
     if (action !== "rm" && names.length > 0) throw misunderstood(names[0] ?? "");
     if (action === undefined) await showJoinToken(connect(flags), flags);
+    else if (action === "rotate") await rotateSecret(connect(flags), flags);
     else if (action === "create") await createToken(flags);
     else if (action === "ls") await listTokens(connect(flags), flags);
     else if (action === "rm") await removeTokens(connect(flags), names, flags);
@@ -79,6 +82,18 @@ export class Token extends Command {
 async function showJoinToken(client: Client, { json }: Flags): Promise<void> {
   const answer = await client.joinToken();
   await print(json === true ? asJson(answer) : `${answer.token}\n`);
+}
+
+async function rotateSecret(client: Client, { json }: Flags): Promise<void> {
+  const rotation = await client.rotateSecret().catch((error: unknown) => {
+    if (!(error instanceof BlanketError && error.code === "ROUTE_UNKNOWN")) throw error;
+    throw new BlanketError(
+      "FEATURE_UNSUPPORTED",
+      `the node at ${client.url} cannot rotate the cluster secret; upgrade all nodes first.`,
+    );
+  });
+  await print(json === true ? asJson(rotation) : `${rotation.token}\n`);
+  for (const sentence of rotationSentences(rotation)) say(sentence);
 }
 
 async function createToken(flags: Flags): Promise<void> {
@@ -130,6 +145,6 @@ function refuseCreateFlags({ scope, expires, name }: Flags): void {
 function misunderstood(word: string): BlanketError {
   return new BlanketError(
     "COMMAND_INVALID",
-    `unexpected argument ${JSON.stringify(word.slice(0, 80))} for \`blanket token\`; use create, ls or rm, or no argument to print the join token.`,
+    `unexpected argument ${JSON.stringify(word.slice(0, 80))} for \`blanket token\`; use rotate, create, ls or rm, or no argument to print the join token.`,
   );
 }

@@ -29,7 +29,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
   SCOPE: scopes,
   EVENTS: eventNames,
   KIND: ["tasks", "types", "workers", "nodes"],
-  ACTION: ["create", "ls", "rm"],
+  ACTION: ["rotate", "create", "ls", "rm"],
   INSTALL: ["install"],
   CHANGE: workerChanges,
   SHELL: shells,

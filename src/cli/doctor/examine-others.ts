@@ -43,15 +43,21 @@ export function clockFindings(nodes: readonly NodeView[]): readonly Finding[] {
 
 /** Checks that the other nodes' replicas are in sync. */
 export function recordFindings(nodes: readonly NodeView[], now: number): readonly Finding[] {
-  const findings = nodes.flatMap(({ name, state, lag, lastSeenAt }): readonly Finding[] => {
-    if (state === "dead") {
-      const text = `${name} has been unreachable for ${age(lastSeenAt, now)}; if it is permanently gone, run blanket rm node ${name}`;
+  const findings = nodes.flatMap(
+    ({ name, state, lag, lastSeenAt, missedRotation }): readonly Finding[] => {
+      if (missedRotation === true) {
+        const text = `${name} missed a rotation of the cluster secret; restart it with --join and the output of blanket token, or run blanket rm node ${name}`;
+        return [{ about: "records", state: "bad", text }];
+      }
+      if (state === "dead") {
+        const text = `${name} has been unreachable for ${age(lastSeenAt, now)}; if it is permanently gone, run blanket rm node ${name}`;
+        return [{ about: "records", state: "bad", text }];
+      }
+      if (state === "left" || lag <= lagSecondsMax) return [];
+      const text = `${name} has been out of sync for ${formatDuration(lag * 1_000)}; check the logs of both nodes`;
       return [{ about: "records", state: "bad", text }];
-    }
-    if (state === "left" || lag <= lagSecondsMax) return [];
-    const text = `${name} has been out of sync for ${formatDuration(lag * 1_000)}; check the logs of both nodes`;
-    return [{ about: "records", state: "bad", text }];
-  });
+    },
+  );
   if (findings.length > 0) return findings;
   const there = nodes.filter(({ state }) => state !== "left").length;
   const others = there === 1 ? "1 other node" : `${there} other nodes`;

@@ -1,4 +1,5 @@
 import type { TokenView, UnconfirmedNodes } from "../../core/access/token-view.ts";
+import type { Rotation } from "../../core/membership/node-view.ts";
 import { renderTable, type Screen } from "./table.ts";
 import { age, shortDuration } from "./times.ts";
 
@@ -26,4 +27,18 @@ export function untoldSentence({ untold }: UnconfirmedNodes): string {
   return untold.length === 1
     ? `${nodes} has not received this change yet, and will apply it when it reconnects.`
     : `${nodes} have not received this change yet, and will apply it when they reconnect.`;
+}
+
+export function rotationSentences({ nodes, interrupted, away }: Rotation): readonly string[] {
+  return [
+    `Rotated the cluster secret on ${nodes.join(", ")}. Older join tokens no longer work there.`,
+    ...interrupted.map(
+      (name) =>
+        `${name} stored the new secret and then became unreachable. It finishes the rotation when it reconnects.`,
+    ),
+    ...away.map(
+      (name) =>
+        `${name} was away and still has the old secret. Restart it with --join and the new token; it keeps its data.`,
+    ),
+  ];
 }

@@ -1,36 +1,53 @@
 import { Type } from "typebox";
 import { Compile } from "typebox/compile";
 
+import { keyringOf, newestGeneration, type Keyring } from "../../core/access/keyring.ts";
 import { hexOf, type Hash } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { keyring as keyringSchema } from "../records/keyring-schema.ts";
 
 /** The cluster that a node belongs to. */
 export interface Cluster {
-  /** 32 hexadecimal digits, computed from the secret: {@link clusterOf}. */
+  /** 32 hexadecimal digits, derived from the founding secret: {@link clusterOf}. */
   readonly id: string;
-  /** 32 random bytes: whoever has them is a member, and runs commands on all others. */
+  /** The active secret: 32 random bytes. Anyone who has them can run commands on every member. */
   readonly secret: Uint8Array;
 }
 
-/** What a node keeps of its cluster from one start to the next. */
+/** The contents of `cluster.json`. */
 export interface KeptCluster extends Cluster {
   /** Multiaddrs of the nodes that it was told to join. */
   readonly seeds: readonly string[];
+  /** Absent until the first rotation. */
+  readonly keyring?: Keyring;
+  /** The id that the node derived from a rotated secret, before a member sent it the real one. */
+  readonly joinedAs?: string;
 }
 
-/**
- * The cluster of a secret. Its id may be shown to anybody: it says nothing of 32 random bytes, and
- * whoever has them knows it, so that no node need be told.
- */
+/** The cluster that a secret founds. The id is public: it reveals nothing about the secret. */
 export function clusterOf(hash: Hash, secret: Uint8Array): Cluster {
   const named = Uint8Array.of(...new TextEncoder().encode("blanket/cluster\0"), ...secret);
   return { id: hexOf(hash(named).subarray(0, 16)), secret };
 }
 
-/** A secret as people keep it, 64 hexadecimal digits; undefined where it is none. */
+export function keyringIn({ id, secret, keyring }: KeptCluster): Keyring {
+  return keyring ?? keyringOf(id, { generation: 0, secret: hexOf(secret) });
+}
+
+export function withKeyring(cluster: KeptCluster, keyring: Keyring): KeptCluster {
+  if (newestGeneration(keyring) === 0) return cluster;
+  const joinedAs = keyring.cluster === cluster.id ? {} : { joinedAs: cluster.id };
+  const secret = bytesOf(keyring.active.secret);
+  return { ...cluster, ...joinedAs, id: keyring.cluster, secret, keyring };
+}
+
+/** Parses 64 hexadecimal digits; undefined for anything else. */
 export function parseSecret(text: string): Uint8Array | undefined {
   const digits = text.trim();
-  if (!/^[0-9a-f]{64}$/i.test(digits)) return undefined;
+  return /^[0-9a-f]{64}$/i.test(digits) ? bytesOf(digits) : undefined;
+}
+
+function bytesOf(digits: string): Uint8Array {
   return Uint8Array.from({ length: 32 }, (_byte, index) =>
     Number.parseInt(digits.slice(2 * index, 2 * index + 2), 16),
   );
@@ -41,15 +58,18 @@ const shape = Compile(
     id: Type.String(),
     secret: Type.String(),
     seeds: Type.Array(Type.String(), { maxItems: limits.seedsMax }),
+    keyring: Type.Optional(keyringSchema),
+    joinedAs: Type.Optional(Type.String()),
   }),
 );
 
 /** The text of `cluster.json`. */
-export function formatClusterFile({ id, secret, seeds }: KeptCluster): string {
-  return `${JSON.stringify({ id, secret: hexOf(secret), seeds }, undefined, 2)}\n`;
+export function formatClusterFile({ id, secret, seeds, keyring, joinedAs }: KeptCluster): string {
+  const content = { id, secret: hexOf(secret), seeds, keyring, joinedAs };
+  return `${JSON.stringify(content, undefined, 2)}\n`;
 }
 
-/** What `cluster.json` says; undefined where it is damaged: the id must be that of the secret. */
+/** Returns undefined if the file is damaged: the id and the secret must belong together. */
 export function parseClusterFile(hash: Hash, text: string): KeptCluster | undefined {
   let content: unknown;
   try {
@@ -58,8 +78,14 @@ export function parseClusterFile(hash: Hash, text: string): KeptCluster | undefi
     return undefined;
   }
   if (!shape.Check(content)) return undefined;
+  const { id, keyring } = content;
   const secret = parseSecret(content.secret);
   if (secret === undefined) return undefined;
-  const cluster = clusterOf(hash, secret);
-  return cluster.id === content.id ? { ...cluster, seeds: content.seeds } : undefined;
+  const isIntact =
+    keyring === undefined
+      ? clusterOf(hash, secret).id === id
+      : keyring.cluster === id && keyring.active.secret === hexOf(secret);
+  // Version 0.1.0 stores the rotation line of a join token as a seed.
+  const seeds = content.seeds.filter((seed) => seed.startsWith("/"));
+  return isIntact ? { ...content, secret, seeds } : undefined;
 }

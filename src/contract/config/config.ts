@@ -69,6 +69,8 @@ export interface ConfigView extends Omit<NodeConfig, "join" | "secret" | "notes"
 export interface JoinOptions {
   /** That of the tokens among it, 32 bytes. */
   readonly secret: Uint8Array | undefined;
+  /** Set if that secret comes from a rotation. */
+  readonly rotated?: { readonly cluster: string; readonly generation: number };
   /** Multiaddrs of members. */
   readonly addresses: readonly string[];
 }

@@ -1,23 +1,31 @@
 import type { Hash } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 
-/** All that a node needs to join a cluster. The cluster's id follows from its secret. */
+/** Everything that a node needs to join a cluster. */
 export interface JoinToken {
   /** 32 bytes. */
   readonly secret: Uint8Array;
   /** Multiaddrs of nodes that are members. */
   readonly addresses: readonly string[];
+  /** Absent for the founding secret, from which the cluster's id is derived. */
+  readonly rotated?: { readonly cluster: string; readonly generation: number };
 }
 
-/** Tells a token from all else that people might paste. The number is that of its layout. */
+/** Distinguishes a token from other pasted text. The number is the layout's version. */
 const prefix = "blanket1_";
 const secretBytes = 32;
-/** Enough to notice a damaged copy: one in four thousand million passes. */
+/** A damaged copy passes with a chance of one in four billion. */
 const checksumBytes = 4;
+/** Precedes the addresses. Version 0.1.0 takes it for a dead address, and uses the others. */
+const rotationLine = /^rotated ([0-9a-f]{32}) ([1-9]\d{0,14})$/;
 
 /** A token as one word that is safe in a shell: prefix, then secret, addresses and checksum. */
-export function formatJoinToken(hash: Hash, { secret, addresses }: JoinToken): string {
-  const content = Uint8Array.of(...secret, ...new TextEncoder().encode(addresses.join("\n")));
+export function formatJoinToken(hash: Hash, { secret, addresses, rotated }: JoinToken): string {
+  const lines =
+    rotated === undefined
+      ? addresses
+      : [`rotated ${rotated.cluster} ${rotated.generation}`, ...addresses];
+  const content = Uint8Array.of(...secret, ...new TextEncoder().encode(lines.join("\n")));
   return prefix + toBase64Url(Uint8Array.of(...content, ...checksumOf(hash, content)));
 }
 
@@ -26,18 +34,22 @@ export function looksLikeJoinToken(word: string): boolean {
   return word.startsWith(prefix);
 }
 
-/** What a token says; undefined where it is damaged. */
+/** Returns undefined if the token is damaged. */
 export function parseJoinToken(hash: Hash, word: string): JoinToken | undefined {
   const bytes = fromBase64Url(word.slice(prefix.length));
   if (bytes === undefined || bytes.length < secretBytes + checksumBytes) return undefined;
   const content = bytes.subarray(0, -checksumBytes);
   const checksum = bytes.subarray(-checksumBytes);
   if (checksumOf(hash, content).some((byte, index) => byte !== checksum[index])) return undefined;
-  const addresses = new TextDecoder()
+  const lines = new TextDecoder()
     .decode(content.subarray(secretBytes))
     .split("\n")
-    .filter((address) => address !== "");
-  return { secret: content.slice(0, secretBytes), addresses: addresses.slice(0, limits.seedsMax) };
+    .filter((line) => line !== "");
+  const secret = content.slice(0, secretBytes);
+  const [, cluster, generation] = rotationLine.exec(lines[0] ?? "") ?? [];
+  const addresses = lines.slice(cluster === undefined ? 0 : 1).slice(0, limits.seedsMax);
+  if (cluster === undefined) return { secret, addresses };
+  return { secret, addresses, rotated: { cluster, generation: Number(generation) } };
 }
 
 function checksumOf(hash: Hash, content: Uint8Array): Uint8Array {

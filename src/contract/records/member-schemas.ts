@@ -19,6 +19,7 @@ const member = Type.Object({
   storeless: Type.Optional(Type.Boolean()),
   keeperProblem: Type.Optional(text),
   features: Type.Optional(texts),
+  keyring: Type.Optional(Type.Object({ generation: count, digest: text })),
 });
 
 /** Fast-changing node status, piggybacked on every membership message. */

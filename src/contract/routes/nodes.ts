@@ -26,6 +26,12 @@ export const Node = Type.Object(
     keeperProblem: Type.Optional(
       Type.String({ description: "Why the node cannot start commands. Absent if it can." }),
     ),
+    missedRotation: Type.Optional(
+      Type.Boolean({
+        description:
+          "True if it was away during a rotation of the cluster secret and needs a new join token. Otherwise absent.",
+      }),
+    ),
     lag: Type.Number({
       description:
         "Seconds for which its task records have differed from this node's; 0 if in sync.",
@@ -129,4 +135,29 @@ export const createJoinToken = {
     }),
   },
   errors: ["CALLER_FOREIGN"],
+} as const satisfies Route;
+
+const nodeNames = (description: string, example: readonly string[]) =>
+  Type.Array(Type.String(), { description, examples: [example] });
+
+export const rotateSecret = {
+  method: "POST",
+  path: "/cluster/rotate-secret",
+  scope: "admin",
+  summary: "Give all live members a new cluster secret, and revoke older join tokens.",
+  answers: {
+    200: Type.Object({
+      token: Type.String({
+        description: "A join token with the new secret.",
+        examples: ["blanket1_…"],
+      }),
+      nodes: nodeNames("The members that accept only the new secret.", ["otter", "rabbit"]),
+      interrupted: nodeNames(
+        "Members that stored the new secret and then became unreachable. They finish when they reconnect.",
+        [],
+      ),
+      away: nodeNames("Members that missed the rotation and need a new join token.", ["badger"]),
+    }),
+  },
+  errors: ["CALLER_FOREIGN", "FEATURE_UNSUPPORTED", "NODE_AWAY", "NODE_SYNCING"],
 } as const satisfies Route;

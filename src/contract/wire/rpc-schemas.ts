@@ -1,6 +1,7 @@
 import Type from "typebox";
 
 import { errorKinds, type ErrorCode } from "../../core/errors.ts";
+import { keyring } from "../records/keyring-schema.ts";
 import {
   ballot,
   count,
@@ -106,6 +107,7 @@ export const question = Type.Union([
     id: text,
     change: Type.Union([Type.Literal("stop"), Type.Literal("pause"), Type.Literal("resume")]),
   }),
+  Type.Object({ kind: Type.Literal("keyring"), keyring }),
   Type.Object({ kind: Type.Literal("checkpoint"), id: taskId, attempt: count, text }),
   Type.Object({ kind: Type.Literal("cordon"), isCordoned: Type.Boolean() }),
 ]);
@@ -215,6 +217,7 @@ export const answer = Type.Union([
   Type.Object({ kind: Type.Literal("type"), entry: Type.Optional(typeEntry) }),
   Type.Object({ kind: Type.Literal("workers"), workers: listOf(worker), isCut }),
   Type.Object({ kind: Type.Literal("tokens"), tokens: listOf(accessToken) }),
+  Type.Object({ kind: Type.Literal("keyring"), keyring }),
   // Success, without a result.
   Type.Object({ kind: Type.Literal("done") }),
   Type.Object({

@@ -40,6 +40,8 @@ export interface Member {
   readonly keeperProblem?: string;
   /** The features that it supports. Version 0.1.0 announces none. */
   readonly features?: readonly string[];
+  /** Its newest cluster secret's generation, and its keyring's digest. Absent before a rotation. */
+  readonly keyring?: { readonly generation: number; readonly digest: string };
 }
 
 /** Node status that changes too often to gossip. It is piggybacked on direct messages. */

@@ -16,6 +16,8 @@ export interface NodeView {
   readonly leaving?: true;
   /** Why it cannot start commands. Absent if it can. */
   readonly keeperProblem?: string;
+  /** It was away during a rotation of the cluster secret, and needs a new join token. */
+  readonly missedRotation?: boolean;
   /** Seconds for which its task records have been out of sync with this node's. */
   readonly lag: number;
   /** When the two were last in sync, in RFC 3339; null if never, and for this node. */
@@ -42,4 +44,16 @@ export interface NodeView {
   /** Load averages over 1, 5 and 15 minutes. */
   readonly load: readonly number[];
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number };
+}
+
+/** The result of rotating the cluster secret. The lists hold node names. */
+export interface Rotation {
+  /** A join token with the new secret. */
+  readonly token: string;
+  /** These members accept only the new secret. */
+  readonly nodes: readonly string[];
+  /** These stored the new secret and then became unreachable. They finish when they reconnect. */
+  readonly interrupted: readonly string[];
+  /** These did not confirm the new secret, and need a new join token. */
+  readonly away: readonly string[];
 }

@@ -1,4 +1,5 @@
 import type { AccessToken } from "../access/access-token.ts";
+import type { Keyring } from "../access/keyring.ts";
 import type { ErrorCode, ErrorDetails } from "../errors.ts";
 import type { TaskId } from "../ids.ts";
 import type { LogHole } from "../log/hole.ts";
@@ -123,6 +124,8 @@ export type NodeRequest =
       readonly attempt: number;
       readonly text: string;
     }
+  /** Merges the caller's cluster secrets. Responds with `keyring` once they are on disk. */
+  | { readonly kind: "keyring"; readonly keyring: Keyring }
   /** Cordons or uncordons the node. Responds with `done`. */
   | { readonly kind: "cordon"; readonly isCordoned: boolean };
 
@@ -165,6 +168,7 @@ export type RpcResponse =
       readonly isCut?: true;
     }
   | { readonly kind: "tokens"; readonly tokens: readonly AccessToken[] }
+  | { readonly kind: "keyring"; readonly keyring: Keyring }
   | { readonly kind: "done" }
   /** An error that the caller passes on to its user as if it had occurred locally. */
   | {

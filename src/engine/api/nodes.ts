@@ -19,6 +19,9 @@ import type { LocalStatus } from "../peer-api/local-status.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
 import type { Broadcast } from "../replication/broadcast.ts";
+import type { KeyringSync } from "../rotation/keyring-sync.ts";
+import { rotateSecret } from "../rotation/rotate.ts";
+import { missedRotation } from "../rotation/secret-status.ts";
 
 interface NodeApiDeps {
   readonly ports: EnginePorts;
@@ -30,6 +33,7 @@ interface NodeApiDeps {
   readonly workers: Workers;
   readonly antiEntropy: AntiEntropy;
   readonly broadcast: Broadcast;
+  readonly keyringSync: KeyringSync;
   readonly localStatus: LocalStatus;
 }
 
@@ -59,6 +63,7 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
       ]),
     node: async (nameOrId) => show(findNode(deps, nameOrId)),
     joinToken: options.joinToken,
+    rotateSecret: () => rotateSecret(deps),
     cordon,
     drain: (nameOrId) => cordon(nameOrId, true),
     async removeNode(nameOrId) {
@@ -89,6 +94,10 @@ function stillAlive({ id, name }: NodeView): BlanketError {
 
 function keeperField(keeperProblem: string | undefined): Pick<NodeView, "keeperProblem"> {
   return keeperProblem ? { keeperProblem } : {};
+}
+
+function rotationField(ports: EnginePorts, seen: SeenMember): Pick<NodeView, "missedRotation"> {
+  return missedRotation(ports, seen) ? { missedRotation: true } : {};
 }
 
 function localView({ ports, options, session, workers }: NodeApiDeps): NodeView {
@@ -149,6 +158,7 @@ function peerView({ ports, antiEntropy, broadcast }: NodeApiDeps, seen: SeenMemb
     cordoned: member.cordoned,
     ...(member.leaving === true && { leaving: true }),
     ...keeperField(member.keeperProblem),
+    ...rotationField(ports, seen),
     lag: differsSince === undefined ? 0 : Math.round((now - differsSince) / 1_000),
     equalAt: equalAt === undefined ? null : timeOf(equalAt),
     gaps: broadcast.gaps(member.id),

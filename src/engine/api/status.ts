@@ -9,6 +9,7 @@ import type { TaskPresenter } from "../query/task-view.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Cleaner } from "../retention/cleaner.ts";
+import { rejectionProblem, unfinishedRotationProblem } from "../rotation/secret-status.ts";
 
 interface StatusApiDeps {
   readonly ports: EnginePorts;
@@ -55,11 +56,16 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
 function problemsOf({ session, ports, members, quarantine }: StatusApiDeps): readonly string[] {
   const quarantined = quarantine.ids();
   const { damaged, corrupted } = ports.store.status();
+  const joining = members.isAlone() ? notJoinedMessage : syncingMessage;
+  const joinProblem =
+    rejectionProblem({ ports, members }) ?? (session.isSyncing ? joining : undefined);
   const keeperProblem = ports.runner.status().problem;
   return [
     ...(session.phase === "loading" ? ["it is starting"] : []),
     ...(session.phase === "stopping" ? ["it is stopping"] : []),
-    ...(session.isSyncing ? [members.isAlone() ? notJoinedMessage : syncingMessage] : []),
+    ...[joinProblem, unfinishedRotationProblem({ ports, members })].filter(
+      (text) => text !== undefined,
+    ),
     ...(session.storeProblem === undefined ? [] : [session.storeProblem]),
     ...(keeperProblem === undefined ? [] : [keeperProblem]),
     ...(damaged === 0 ? [] : [damageMessage(damaged)]),

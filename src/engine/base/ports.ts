@@ -3,6 +3,7 @@ import type { NodeRetention } from "../../core/task/retention.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { HostStatus, VersionInfo } from "../../ports/control/status.ts";
 import type { Files } from "../../ports/files.ts";
+import type { KeyringStore } from "../../ports/keyring.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
 import type { Network } from "../../ports/network.ts";
@@ -22,6 +23,7 @@ export interface EnginePorts {
   readonly log: Log;
   readonly metrics: Metrics;
   readonly network: Network;
+  readonly keyring: KeyringStore;
   readonly hash: Hash;
   readonly host: () => HostStatus;
 }

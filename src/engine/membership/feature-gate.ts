@@ -14,9 +14,16 @@ interface FeatureGateDeps {
   readonly members: Members;
 }
 
-/** A feature may be used only while every live node supports it. @throws FEATURE_UNSUPPORTED */
-export function assertClusterSupports(deps: FeatureGateDeps, required: Requirements): void {
-  if (!supports(required, [])) assertAllSupport(liveNodes(deps), required);
+/**
+ * A feature may be used only while every live node supports it. `subject` starts the error message.
+ * @throws FEATURE_UNSUPPORTED
+ */
+export function assertClusterSupports(
+  deps: FeatureGateDeps,
+  required: Requirements,
+  subject?: string,
+): void {
+  if (!supports(required, [])) assertAllSupport(liveNodes(deps), required, subject);
 }
 
 /** @throws FEATURE_UNSUPPORTED */
@@ -42,6 +49,7 @@ function liveNodes({
 function assertAllSupport(
   all: readonly Pick<Member, "name" | "features">[],
   required: Requirements,
+  subject = "the task",
 ): void {
   const lacking = all.filter((node) => !supports(required, node.features));
   if (lacking.length === 0) return;
@@ -55,7 +63,7 @@ function assertAllSupport(
       : "do not support; upgrade those nodes";
   throw new BlanketError(
     "FEATURE_UNSUPPORTED",
-    `the task requires ${describeFeatures(features)}, which ${nodes.join(", ")} ${advice} first.`,
+    `${subject} requires ${describeFeatures(features)}, which ${nodes.join(", ")} ${advice} first.`,
     { features, nodes },
   );
 }

@@ -7,6 +7,7 @@ import { firstThatFit } from "../base/frame-size.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Workers } from "../execution/workers.ts";
+import { keyringFacts } from "../rotation/keyring-sync.ts";
 
 interface LocalMemberDeps {
   readonly ports: EnginePorts;
@@ -49,6 +50,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         storeless: storeProblem !== undefined,
         keeperProblem: workers.keeperProblem() ?? "",
         features: options.features,
+        ...keyringFacts(ports.hash, ports.keyring.read()),
       };
     },
     vitals() {

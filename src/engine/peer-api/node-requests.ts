@@ -10,6 +10,7 @@ import type { Copies } from "../copies/copies.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import type { Members } from "../membership/members.ts";
+import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import { specOf } from "../submission/submission-spec.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { LocalStatus } from "./local-status.ts";
@@ -22,6 +23,7 @@ interface NodeRequestsDeps {
   readonly localWorkers: LocalWorkers;
   readonly checkpoints: Checkpoints;
   readonly copies: Copies;
+  readonly keyringSync: KeyringSync;
   readonly localStatus: LocalStatus;
 }
 
@@ -84,6 +86,8 @@ async function dispatch(
     case "change-worker":
       assertReady(deps);
       return { kind: "workers", workers: [await localWorkers[request.change](request.id)] };
+    case "keyring":
+      return deps.keyringSync.handle(from, request.keyring);
     case "checkpoint":
       return { kind: "records", records: [fitToFrame(await deps.checkpoints.store(request))] };
     case "cordon":

@@ -83,6 +83,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   "add-workers": true,
   "change-worker": true,
   checkpoint: true,
+  keyring: true,
   cordon: true,
 };
 

@@ -1,6 +1,6 @@
 import { readPath } from "../../config/read-setting.ts";
 import { readText } from "../../config/read-text.ts";
-import { parseSecret } from "../../contract/config/cluster.ts";
+import { clusterOf, parseSecret } from "../../contract/config/cluster.ts";
 import type { JoinOptions } from "../../contract/config/config.ts";
 import {
   looksLikeJoinToken,
@@ -26,13 +26,17 @@ export function readJoin(given: readonly string[], named: string, directory: str
   if (words.length === 0)
     throw invalid(named, "is empty; use the join token that `blanket token` prints");
   const tokens = words.map((word) => readWord(word, named));
-  const secrets = tokens.flatMap(({ secret }) => (secret === undefined ? [] : [secret]));
-  const [secret] = secrets;
-  if (secret !== undefined && secrets.some((other) => !Buffer.from(other).equals(secret))) {
+  const clusters = tokens.flatMap(({ secret, rotated }) =>
+    secret === undefined ? [] : [rotated?.cluster ?? clusterOf(sha256, secret).id],
+  );
+  if (new Set(clusters).size > 1) {
     throw invalid(named, "has join tokens for different clusters; a node can join only one");
   }
   const addresses = [...new Set(tokens.flatMap((token) => token.addresses))];
-  return { secret, addresses: addresses.slice(0, limits.seedsMax) };
+  const [newest] = tokens
+    .filter(({ secret }) => secret !== undefined)
+    .toSorted((a, b) => (b.rotated?.generation ?? 0) - (a.rotated?.generation ?? 0));
+  return { secret: undefined, ...newest, addresses: addresses.slice(0, limits.seedsMax) };
 }
 
 export function wordsOf(text: string): readonly string[] {

@@ -1,4 +1,4 @@
-import type { NodeView } from "../../core/membership/node-view.ts";
+import type { NodeView, Rotation } from "../../core/membership/node-view.ts";
 
 /** Manages the members of the cluster. */
 export interface NodeControl {
@@ -22,4 +22,9 @@ export interface NodeControl {
   removeNode(nameOrId: string): Promise<NodeView>;
   /** The token with which another machine can join the cluster. */
   joinToken(): string;
+  /**
+   * Gives all live members a new cluster secret and revokes the older ones. Safe to repeat.
+   * @throws FEATURE_UNSUPPORTED, NODE_AWAY, NODE_SYNCING
+   */
+  rotateSecret(): Promise<Rotation>;
 }

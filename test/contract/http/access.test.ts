@@ -184,6 +184,7 @@ describe("a node that is insecure", () => {
     expect((await post("/worker/"))[0]).toBe(201);
     expect(await post("/token/")).toEqual([403, "CALLER_FOREIGN"]);
     expect(await post("/cluster/join-token")).toEqual([403, "CALLER_FOREIGN"]);
+    expect(await post("/cluster/rotate-secret")).toEqual([403, "CALLER_FOREIGN"]);
     const remove = { method: "DELETE", path: "/token/ci" } as const;
     expect(await outcome(remove, outside(), open)).toEqual([403, "CALLER_FOREIGN"]);
     expect(await outcome({ method: "GET", path: "/task/" }, outside("no"), open)).toEqual([

@@ -292,6 +292,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     boundary: ["/node/rabbit", "TRANSITION_ILLEGAL"],
     other: ["/node/%00", "NODE_UNKNOWN"],
   },
+  "POST /cluster/rotate-secret": {
+    right: ["/cluster/rotate-secret", 200],
+    wrong: ["/cluster/rotate-secret?for=otter", "QUERY_INVALID"],
+    boundary: ["/cluster/rotate-secret", "BODY_TOO_LARGE", "x".repeat(524_289)],
+  },
   "POST /cluster/join-token": {
     right: ["/cluster/join-token", 200],
     wrong: ["/cluster/join-token?for=otter", "QUERY_INVALID"],

@@ -189,6 +189,11 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket token rm ann", 4],
     boundary: ["blanket token create --scope all", 2],
   },
+  "token rotate": {
+    right: ["blanket token rotate", 0],
+    wrong: ["blanket token rotate now", 2],
+    boundary: ["blanket token rotate --scope read", 2],
+  },
   "token create": {
     right: ["blanket token create --scope read", 0],
     wrong: ["blanket token create", 2],

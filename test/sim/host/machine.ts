@@ -21,6 +21,7 @@ import { createHostClock, type HostClock } from "./host-clock.ts";
 import { createSimDisk, type SimDisk } from "./sim-disk.ts";
 import { onDisk } from "./sim-files.ts";
 import { createSimKeeper, type SimKeeper } from "./sim-keeper.ts";
+import { openSimKeyring } from "./sim-keyring.ts";
 import { createSimProcess, type SimProcess } from "./sim-process.ts";
 import { connectRunner } from "./sim-runner.ts";
 import { openSimStore, type SimStore } from "./sim-store.ts";
@@ -167,6 +168,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       metrics,
       hash: (bytes: Uint8Array) => hash("sha256", bytes, "buffer"),
       host: () => hostStatus,
+      keyring: openSimKeyring(disk, process),
       network: network.attach(process, nodeId(), name),
     };
     const { tags, slots, seeds, retention = {} } = options;

@@ -1,5 +1,7 @@
+import type { Keyring } from "../../../src/core/access/keyring.ts";
 import type { StoreTables, TableName } from "../../../src/core/stored-tables.ts";
 import type { StoreOperation, StoreRange } from "../../../src/ports/store.ts";
+import { foundingKeyring } from "../../doubles/memory-keyring.ts";
 import type { Chance } from "../../support/chance.ts";
 
 /** What of a disk does not work. */
@@ -30,6 +32,8 @@ export interface SimDisk {
   syncMs(): number;
   readMs(): number;
   directoryMs(): number;
+  /** The cluster secrets in `cluster.json`. */
+  keyring: Keyring;
   /** Absent while all is well. */
   fault: DiskFault | undefined;
   /** Multiplies the time of each sync. */
@@ -56,6 +60,7 @@ export function createSimDisk(
   return {
     fault: undefined,
     slowness: 1,
+    keyring: foundingKeyring,
     get: (name, key) => table(name).get(key),
     rows(name, { from = "", to, limit = Number.POSITIVE_INFINITY } = {}) {
       return [...table(name)]

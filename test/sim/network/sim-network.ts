@@ -1,6 +1,7 @@
 import type { NodeId } from "../../../src/core/ids.ts";
 import type { PeerMessage } from "../../../src/core/peer/message.ts";
 import type { Network } from "../../../src/ports/network.ts";
+import { foundingKeyring } from "../../doubles/memory-keyring.ts";
 import type { Chance } from "../../support/chance.ts";
 import type { Timeline } from "../../support/timeline.ts";
 import type { SimProcess } from "../host/sim-process.ts";
@@ -89,6 +90,8 @@ export function createSimNetwork({
         listener: undefined,
         bulk: undefined,
         isOpen: false,
+        secrets: [foundingKeyring.active.secret],
+        admittedBy: new Map(),
         ends: new Map(),
         seeks: new Set(),
         losses: new Map(),
@@ -128,6 +131,13 @@ function portOf(state: State, station: Station, address: () => string): Network 
     },
     addresses: () => [address()],
     keepConnected: (peer, addresses) => seekFrom(state, station, peer, addresses),
+    useSecrets(secrets, members) {
+      station.secrets = secrets;
+      for (const peer of members) station.admittedBy.set(peer, secrets[0] ?? "");
+      for (const [peer, end] of station.ends) {
+        if (!secrets.includes(station.admittedBy.get(peer) ?? "")) state.streams.lose(end);
+      }
+    },
     abandon(peer) {
       for (const sought of station.seeks) {
         if (sought.peer !== peer) continue;
@@ -208,7 +218,10 @@ function reach(state: State, station: Station, sought: Seek): void {
     if (!isWanted()) return;
     const met = answer.kind === "met" && answer.station.isOpen ? answer.station : undefined;
     if (met === station) return void station.seeks.delete(sought);
-    if (met !== undefined && (sought.isSeed || met.id === sought.peer)) {
+    const secret = station.secrets.find((each) => each === met?.secrets[0]);
+    if (met !== undefined && secret !== undefined && (sought.isSeed || met.id === sought.peer)) {
+      station.admittedBy.set(met.id, secret);
+      met.admittedBy.set(station.id, secret);
       sought.peer = met.id;
       sought.dials = 0;
       return streams.connect(station, met);

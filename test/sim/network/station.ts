@@ -14,6 +14,10 @@ export interface Station {
   listener: NetworkListener | undefined;
   bulk: BulkHandler | undefined;
   isOpen: boolean;
+  /** The valid cluster secrets, the active one first. */
+  secrets: readonly string[];
+  /** The secret that admits the stream to each peer. */
+  readonly admittedBy: Map<NodeId, string>;
   /** This side of each control stream, by peer. */
   readonly ends: Map<NodeId, StreamEnd>;
   /** Whom it dials until there is a stream, and again when that is lost. */

@@ -3,6 +3,7 @@ import { leaseBugs } from "./lease-bugs.ts";
 import { plant } from "./plant.ts";
 import { recordBugs } from "./record-bugs.ts";
 import { registerBugs } from "./register-bugs.ts";
+import { rotationBugs } from "./rotation-bugs.ts";
 import { shownBugs } from "./shown-bugs.ts";
 import { taskBugs } from "./task-bugs.ts";
 
@@ -13,6 +14,7 @@ export const bugs: Bugs = {
   ...taskBugs,
   ...recordBugs,
   ...shownBugs,
+  ...rotationBugs,
 };
 
 export const bugNames = Object.keys(bugs);

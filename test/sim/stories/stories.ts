@@ -5,6 +5,7 @@ import { diskStories } from "./disk-stories.ts";
 import { memberStories } from "./member-stories.ts";
 import { moveStories } from "./move-stories.ts";
 import { ownerStories } from "./owner-stories.ts";
+import { rotationStories } from "./rotation-stories.ts";
 import type { Story } from "./story.ts";
 import { versionStories } from "./version-stories.ts";
 import { voterStories } from "./voter-stories.ts";
@@ -17,6 +18,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...clockStories,
   ...diskStories,
   ...versionStories,
+  ...rotationStories,
 };
 
 /** Leads the cluster of a seed through a story; chance decides how long everything takes. */

@@ -12,7 +12,10 @@ import { openLevelStore } from "../../../src/adapters/store-level/store-level.ts
 import { clusterOf } from "../../../src/contract/config/cluster.ts";
 import type { JoinOptions } from "../../../src/contract/config/config.ts";
 import { parseJoinToken } from "../../../src/contract/config/join-token.ts";
+import { keyringOf, mergeKeyrings, withOlderRevoked } from "../../../src/core/access/keyring.ts";
+import { hexOf } from "../../../src/core/ids.ts";
 import type { TableName } from "../../../src/core/stored-tables.ts";
+import { createKeyringFile } from "../../../src/node/cluster-file.ts";
 import { claimCluster, joinToken } from "../../../src/node/cluster.ts";
 import { sha256 } from "../../../src/node/sha256.ts";
 import type { Store, StoreOperation } from "../../../src/ports/store.ts";
@@ -213,6 +216,52 @@ describe("a node that is to join", () => {
     rmSync(path());
     expect(await start({ secret })).toEqual(before);
     expect(log.entries).toEqual([]);
+  });
+});
+
+describe("after a rotation", () => {
+  const { id } = clusterOf(sha256, secret);
+  const rotated = { cluster: id, generation: 1 };
+  const next = { generation: 1, secret: hexOf(other) };
+
+  test("a member ignores the old secret in its configuration", async () => {
+    const file = createKeyringFile(dataDirectory, await start({ secret }));
+    await holdTask();
+    await file.write(withOlderRevoked(file.read(), next));
+    for (const again of [await start(), await start({ secret }), await start({}, secret)]) {
+      expect(again).toMatchObject({ id, secret: other });
+      expect(parseJoinToken(sha256, joinToken(again, []))).toMatchObject({
+        secret: other,
+        rotated,
+      });
+    }
+  });
+
+  test("a member that was away takes the new token, and keeps its tasks and identity", async () => {
+    await start({ secret });
+    await holdTask();
+    await store.write([{ kind: "put", table: "meta", key: "storeId", value: "mine" }]);
+    await start({ secret: other, rotated });
+    expect(await start({ secret })).toMatchObject({ id, secret: other });
+    expect(await store.get("meta", "storeId")).toBe("mine");
+    await expectTaskKept();
+  });
+
+  test("a node that joined with the bare secret keeps its tasks under the real id", async () => {
+    const file = createKeyringFile(dataDirectory, await start({}, other));
+    await holdTask();
+    await file.write(mergeKeyrings(file.read(), keyringOf(id, next)));
+    expect(await start({}, other)).toMatchObject({ id, secret: other });
+    expect(await start()).toMatchObject({ id, secret: other });
+    expect(log.entries).toEqual([]);
+  });
+
+  test("a token of another rotated cluster is refused", async () => {
+    await start();
+    await holdTask();
+    await expect(start({ secret: other, rotated })).rejects.toMatchObject({
+      code: "CLUSTER_FOREIGN",
+    });
   });
 });
 

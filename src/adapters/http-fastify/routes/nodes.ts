@@ -7,6 +7,7 @@ import {
   findNode,
   listNodes,
   removeNode,
+  rotateSecret,
   uncordonNode,
 } from "../../../contract/routes/nodes.ts";
 import type { NodeControl } from "../../../ports/control/nodes.ts";
@@ -20,6 +21,11 @@ export function serveNodes(app: FastifyInstance, { control }: RouteDeps<NodeCont
   serve(app, uncordonNode, ({ params }) => control.cordon(params.id, false));
   serve(app, drainNode, ({ params }) => control.drain(params.id));
   serve(app, removeNode, async ({ params }) => ({ id: (await control.removeNode(params.id)).id }));
+  serve(app, rotateSecret, (request, reply) => {
+    refuseAnybody(request);
+    void reply.header("cache-control", "no-store");
+    return control.rotateSecret();
+  });
   serve(app, createJoinToken, (request, reply) => {
     refuseAnybody(request);
     return reply.header("cache-control", "no-store").send({ token: control.joinToken() });

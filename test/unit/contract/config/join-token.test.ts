@@ -17,10 +17,17 @@ import { sha256 } from "../../../../src/node/sha256.ts";
 const address = fc
   .tuple(fc.ipV4(), fc.integer({ min: 1, max: 65_535 }))
   .map(([host, port]) => `/ip4/${host}/tcp/${port}`);
-const tokens: fc.Arbitrary<JoinToken> = fc.record({
-  secret: fc.uint8Array({ minLength: 32, maxLength: 32 }),
-  addresses: fc.array(address, { maxLength: 5 }),
-});
+const tokens: fc.Arbitrary<JoinToken> = fc.record(
+  {
+    secret: fc.uint8Array({ minLength: 32, maxLength: 32 }),
+    addresses: fc.array(address, { maxLength: 5 }),
+    rotated: fc.record({
+      cluster: fc.stringMatching(/^[0-9a-f]{32}$/),
+      generation: fc.integer({ min: 1 }),
+    }),
+  },
+  { requiredKeys: ["secret", "addresses"] },
+);
 
 test("says what was put in, as one plain word", () => {
   fc.assert(
