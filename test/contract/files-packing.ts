@@ -43,6 +43,54 @@ async function* chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
 }
 
 export function describePacking(name: string, open: () => Promise<FilesHarness>): void {
+  describe(`files ${name}: copies from another node`, () => {
+    const logOf = async (files: Files, attempt: number) =>
+      text(await files.readLog(id, "stdout", 0, 100, attempt));
+
+    async function archiveOf(log: string): Promise<Buffer> {
+      const { files, write } = await open();
+      await files.prepare(plan());
+      await write(id, "blanket.stdout.log", log);
+      return packedBytes(await files.pack(id));
+    }
+
+    it("are invisible until placed, in any order, beside this node's own attempts", async () => {
+      const { files, write } = await open();
+      for (const attempt of [2, 1, 4, 1]) {
+        const staged = await files.stageCopy(chunksOf(await archiveOf(`copy ${attempt}`)));
+        if (attempt === 2) expect(await files.ids()).toEqual([]);
+        await staged.place(id, attempt);
+        await staged.discard();
+      }
+      await files.prepare(plan({ attempt: 5 }));
+      await write(id, "blanket.stdout.log", "own");
+      const logs = await Promise.all([1, 2, 3, 4, 5].map((attempt) => logOf(files, attempt)));
+      expect(logs).toEqual(["copy 1", "copy 2", "", "copy 4", "own"]);
+      expect([await files.hasAttempt(id, 3), await files.hasAttempt(id, 4)]).toEqual([false, true]);
+      await files.remove(id);
+      expect(await files.ids()).toEqual([]);
+    });
+
+    it("leave nothing if the transfer breaks off", async () => {
+      const { files } = await open();
+      const half = (await archiveOf("copy")).subarray(0, 60);
+      await expect(files.stageCopy(chunksOf(half))).rejects.toBeInstanceOf(Error);
+      expect([await files.ids(), await files.hasAttempt(id, 1)]).toEqual([[], false]);
+    });
+
+    it("can be a log tail, which is deleted with the task's files", async () => {
+      const { files } = await open();
+      const stdout = { sizeBytes: 9_000, bytes: new Uint8Array([0, 255, 10]) };
+      const stderr = { sizeBytes: 0, bytes: new Uint8Array() };
+      const tail = { attempt: 2, stdout, stderr, order: [{ stdout: 1, stderr: 0 }] };
+      await files.storeTail(id, tail);
+      expect([await files.readTail(id), await files.ids()]).toEqual([tail, [id]]);
+      expect(await files.hasAttempt(id, 2)).toBe(false);
+      await files.remove(id);
+      expect([await files.readTail(id), await files.ids()]).toEqual([undefined, []]);
+    });
+  });
+
   describe(`files ${name}: what a task has left`, () => {
     it("is counted with all attempts, and by whose it is", async () => {
       const { files, write } = await open();

@@ -34,6 +34,8 @@ export function createDiskCopies(results: string, directories: TaskDirectories):
     await clearStaging();
     const path = join(staging, randomUUID());
     try {
+      // Separately, so that `results` gets the usual mode.
+      await mkdir(results, { recursive: true });
       await mkdir(staging, { recursive: true, mode: 0o700 });
       return await write(path);
     } catch (error) {

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
 import { logName } from "../../core/log/live.ts";
+import type { LogStream } from "../../core/task/results.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { DirectoryPlan, Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
@@ -71,14 +72,8 @@ export function createDiskFiles(
     ...copies,
     ...createKeptTasks(clock, join(dataDirectory, "archive"), packing.pack),
     logSize: async (id, stream, attempt) => logSize(directories.pathOf(id, attempt), stream),
-    async readLog(id, stream, offset, bytesMax, attempt) {
-      const directory = directories.pathOf(id, attempt);
-      const bytes = await readPart(logPlaces(directory, stream), offset, bytesMax);
-      // Check for a hole after the read, because it may have been punched during the read.
-      const hole = readHole(directory, stream);
-      if (hole === undefined || offset >= hole.to) return bytes;
-      return bytes.subarray(0, Math.max(0, hole.from - offset));
-    },
+    readLog: async (id, stream, offset, bytesMax, attempt) =>
+      readLog(directories.pathOf(id, attempt), stream, offset, bytesMax),
     logHole: async (id, stream, attempt) => readHole(directories.pathOf(id, attempt), stream),
     async trimLogs(id, bytesMax, attempt) {
       // Short logs are checked synchronously, so many calls in a row would block the event loop.
@@ -92,4 +87,17 @@ export function createDiskFiles(
       placeResult(directories.pathOf(id, attempt), path, blobs.pathOf(sha256)),
     readProgress: (id, lastMark) => readProgressLine(directories.pathOf(id), lastMark),
   };
+}
+
+async function readLog(
+  directory: string,
+  stream: LogStream,
+  offset: number,
+  bytesMax: number,
+): Promise<Uint8Array> {
+  const bytes = await readPart(logPlaces(directory, stream), offset, bytesMax);
+  // Check for a hole after the read, because it may have been punched during the read.
+  const hole = readHole(directory, stream);
+  if (hole === undefined || offset >= hole.to) return bytes;
+  return bytes.subarray(0, Math.max(0, hole.from - offset));
 }

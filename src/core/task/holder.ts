@@ -76,7 +76,8 @@ export function newestAttemptOf({ decided: { value }, started }: TaskRecord): nu
 
 /** The kept attempts that have ended, so that their files can be copied. Oldest first. */
 export function endedAttemptsOf(record: TaskRecord): readonly number[] {
-  const { value } = record.decided;
+  const decided = record.decided.value;
+  const value = decided.phase === "MOVED" ? decided.carry : decided;
   const earlier = Object.keys(record.started)
     .map(Number)
     .filter((attempt) => attempt < value.n);

@@ -9,6 +9,7 @@ import {
 } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { isInherited } from "../files/result-files.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Collector } from "../retention/collect.ts";
@@ -70,22 +71,21 @@ export async function recordHolding(
 
 /** Undefined if the record already agrees with the disk. */
 async function changedHolding(
-  { ports: { files }, options, members }: HoldingsDeps,
+  deps: HoldingsDeps,
   record: TaskRecord,
   arrived?: number,
 ): Promise<Holding | undefined> {
+  const { ports, options } = deps;
+  const { files } = ports;
   const before = holdingsOf(record).get(options.nodeId) ?? { change: 0, has: [], lost: [] };
   const has: number[] = [];
   const lost: number[] = [];
   for (const attempt of endedAttemptsOf(record)) {
-    const original = holderOf(record, attempt);
-    const isOwn = original === options.nodeId;
+    const isOwn = holderOf(record, attempt) === options.nodeId;
     const isCopy = attempt === arrived || before.has.includes(attempt);
-    // A restored node has the directories of its previous identity, which is never alive again.
-    const isInherited = original !== undefined && !members.isAlive(original);
     if (!(await files.hasAttempt(record.id, attempt))) {
       if (isOwn || isCopy || before.lost.includes(attempt)) lost.push(attempt);
-    } else if (!isOwn && (isCopy || isInherited)) has.push(attempt);
+    } else if (!isOwn && (isCopy || (await isInherited(deps, record, attempt)))) has.push(attempt);
   }
   const tail = (await files.readTail(record.id))?.attempt;
   const found = { change: before.change, has, lost, ...(tail === undefined ? {} : { tail }) };

@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import { logName } from "../../core/log/live.ts";
 import { hasHoldings, holderOf, holdersOf, newestAttemptOf } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -75,9 +76,10 @@ async function findFiles(
   const { ports, options, members } = deps;
   const self = options.nodeId;
   const holders = holdersOf(record, attempt);
-  // The unreachable node may be this node's previous identity, whose files are still here.
-  const mayBeHere = holders.includes(self) || !members.isAlive(original);
-  if (mayBeHere && (await ports.files.hasAttempt(record.id, attempt))) return ports.files;
+  const isHere = holders.includes(self)
+    ? await ports.files.hasAttempt(record.id, attempt)
+    : await isInherited(deps, record, attempt);
+  if (isHere) return ports.files;
   const away: NodeId[] = [];
   for (const node of new Set([...holders, ...successorsOf(members, original)])) {
     if (node === self || members.isRetired(node)) continue;
@@ -94,6 +96,20 @@ async function findFiles(
   if (away.length > 0) throw holdersAway(deps, away);
   if (members.isRetired(original)) throw filesGone(record.id, members.nameOf(original));
   return original === self ? ports.files : remoteFiles(deps, original);
+}
+
+/** Whether this node has the attempt's directory from its previous identity, as after a restore. */
+export async function isInherited(
+  { ports: { files }, options, members }: Omit<ResultFilesDeps, "replica">,
+  record: TaskRecord,
+  attempt: number,
+): Promise<boolean> {
+  const original = holderOf(record, attempt);
+  if (original === undefined || members.isAlive(original)) return false;
+  if (!(await files.hasAttempt(record.id, attempt))) return false;
+  if ((members.find(original)?.member.name ?? options.name) === options.name) return true;
+  // A directory without a log may have been prepared for a claim that another node then won.
+  return (await files.open(record.id, logName("stdout"), attempt)) !== undefined;
 }
 
 /** A node that was restored from a backup has a new identity, and usually its old name. */

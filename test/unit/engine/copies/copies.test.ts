@@ -98,7 +98,7 @@ describe("with two copies", () => {
     await cluster.remove("badger", via);
     await cluster.copies(via, id, 2, "all");
     await cluster.remove(second, via);
-    expect((await cluster.copies(via, id, 2)).toSorted()).toEqual([via, last].toSorted());
+    expect(new Set(await cluster.copies(via, id, 2))).toEqual(new Set([via, last]));
     for (const name of [via, last]) {
       expect(await cluster.report(name, id)).toBe("report 2");
       expect(await cluster.report(name, id, 1)).toBe("report 1");
@@ -165,6 +165,16 @@ describe("with two copies", () => {
     }
     expect(archived).toEqual([id]);
   });
+});
+
+it("a directory that was prepared for a lost claim is not taken for a copy", async () => {
+  const cluster = await startCopyCluster();
+  const id = await cluster.run("badger", [0]);
+  const plan = { id, attempt: 1, files: [], include: [], includeFrom: "/" };
+  await cluster.machines.otter.files().prepare(plan);
+  await cluster.remove("badger", "rabbit");
+  expect((await cluster.find("otter", id)).copies).toEqual([]);
+  await expect(cluster.log("otter", id)).rejects.toMatchObject(gone);
 });
 
 it("a restored node serves the files of its previous identity through every node", async () => {
