@@ -21,6 +21,7 @@ const layers = {
 };
 
 const adapters = {
+  "cipher-node": [],
   "clock-system": [],
   "files-disk": [],
   "http-fastify": ["fastify", "@fastify/.+", "typebox"],
@@ -53,6 +54,7 @@ const engineModules = [
   "copies",
   "submission",
   "tasks",
+  "named",
   "recovery",
   "peer-api",
   "api",

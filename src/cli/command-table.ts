@@ -40,6 +40,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     service: async () => (await import("./commands/service.ts")).Service,
     dev: async () => (await import("./commands/dev.ts")).Dev,
     token: async () => (await import("./commands/token.ts")).Token,
+    secret: async () => (await import("./commands/secret.ts")).Secret,
     worker: async () => (await import("./commands/worker.ts")).Worker,
     cordon: async () => (await import("./commands/cordon.ts")).Cordon,
     uncordon: async () => (await import("./commands/uncordon.ts")).Uncordon,

@@ -30,6 +30,7 @@ import {
 } from "./log.ts";
 import type { UploadFile } from "./multipart.ts";
 import { nodeRequests, type NodeRequests } from "./nodes.ts";
+import { secretRequests, type SecretRequests } from "./secrets.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
 import { submitTask, type NewTask, type SubmittedTask } from "./submit.ts";
 import { explainOldNode, taskListPath, taskPath, type TaskQuery } from "./task-query.ts";
@@ -66,7 +67,7 @@ export interface FetchedArchive {
  * REST client for one node. A unique prefix, name or key works in place of a task id. Every method
  * throws the node's error with its code, or NODE_UNREACHABLE if the node does not respond.
  */
-export interface Client extends BlobRequests, NodeRequests, AccessRequests {
+export interface Client extends BlobRequests, NodeRequests, AccessRequests, SecretRequests {
   readonly url: string;
   /** Retries transient failures if the task has an idempotency key. */
   submit(task: NewTask, files?: readonly UploadFile[]): Promise<SubmittedTask>;
@@ -166,6 +167,7 @@ export function createClient(options: ClientOptions): Client {
     ...workerRequests(http),
     ...nodeRequests(http),
     ...accessRequests(http),
+    ...secretRequests(http),
     close: http.close,
   };
 }

@@ -10,6 +10,7 @@ export const supportedFeatures: readonly string[] = [
   "executable",
   "copies",
   "rotation",
+  "secret",
 ];
 
 /** A spec, or anything else that may require features. */

@@ -5,6 +5,10 @@
 export const limits = {
   /** A task spec in canonical bytes. Larger content belongs in an uploaded file. */
   specBytesMax: 48 * 1024,
+  /** A secret's value. Encrypted and in base64, it must fit in a spec. */
+  secretBytesMax: 32 * 1024,
+  /** Secrets that one task type lists. The keeper searches the task's output for each. */
+  typeSecretsMax: 64,
   /** A JSON request body: enough for a maximal spec with heavy escaping. */
   bodyBytesMax: 512 * 1024,
   /**

@@ -5,19 +5,20 @@ import { createExportApi } from "./api/export-import.ts";
 import { createExternalWorkerApi } from "./api/external-workers.ts";
 import { createLogApi } from "./api/logs.ts";
 import { createNodeApi } from "./api/nodes.ts";
+import { createSecretApi } from "./api/secrets.ts";
 import { createStatusApi } from "./api/status.ts";
 import { createSubmitApi } from "./api/submit.ts";
 import { createTypeApi } from "./api/task-types.ts";
 import { createTaskApi } from "./api/tasks.ts";
 import { createWorkerApi } from "./api/workers.ts";
 import { createStreamSlots } from "./base/stream-slots.ts";
-import type { ClusterServices } from "./cluster-services.ts";
 import { createExternalPoll } from "./dispatch/external-poll.ts";
+import type { NamedServices } from "./named-services.ts";
 import { createListing } from "./query/listing.ts";
 import type { StoreGuard } from "./recovery/store-guard.ts";
 
 /** Builds the API that REST calls, one part for each resource. */
-export function createControl(services: ClusterServices, storeGuard: StoreGuard): Control {
+export function createControl(services: NamedServices, storeGuard: StoreGuard): Control {
   const { ports, replica, members, presenter } = services;
   const streaming = { ...services, streamSlots: createStreamSlots() };
   const nodeApi = createNodeApi(services);
@@ -40,6 +41,7 @@ export function createControl(services: ClusterServices, storeGuard: StoreGuard)
     ...createExternalWorkerApi({ ...services, externalPoll, workerApi }),
     ...nodeApi,
     ...createAccessApi(services),
+    ...createSecretApi(services),
     ...createStatusApi(services),
   };
 }

@@ -3,9 +3,10 @@ import type { DisownedReason } from "../core/membership/state.ts";
 import type { Control } from "../ports/control/control.ts";
 import { declarePeerGauges, declareGauges } from "./api/gauges.ts";
 import type { EngineOptions, EnginePorts, ServedAt } from "./base/ports.ts";
-import { type ClusterServices, createClusterServices } from "./cluster-services.ts";
+import { createClusterServices } from "./cluster-services.ts";
 import { createControl } from "./control.ts";
 import { checkJoin } from "./membership/join-check.ts";
+import { createNamedServices, type NamedServices } from "./named-services.ts";
 import { type NodeCallbacks, createNodeServices, type NodeServices } from "./node-services.ts";
 import { handOff } from "./recovery/handoff.ts";
 import { loadSession } from "./recovery/load-session.ts";
@@ -88,7 +89,7 @@ function createServices(
   ports: EnginePorts,
   options: EngineOptions,
   disowned: NodeCallbacks["disowned"],
-): ClusterServices {
+): NamedServices {
   const node = createNodeServices(ports, options, {
     disowned,
     dropExpiredKey: (next) => tasks.expiredKeys.dropPredecessor(next),
@@ -100,7 +101,7 @@ function createServices(
     },
   });
   node.replica.onPublished(({ record }) => void recoverUnrecorded(tasks, record.id));
-  const services: ClusterServices = createClusterServices(tasks);
+  const services: NamedServices = createNamedServices(createClusterServices(tasks));
   return services;
 }
 

@@ -2,6 +2,7 @@ import type { DisownedReason } from "../core/membership/state.ts";
 import { recordDigest } from "../core/reconcile/digest.ts";
 import { createDigestTrie } from "../core/reconcile/trie.ts";
 import type { TaskRecord } from "../core/task/record.ts";
+import { createSecrets, withMissingSecrets } from "./access/secrets.ts";
 import { createTokens } from "./access/tokens.ts";
 import { createLifecycle, type Lifecycle } from "./base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "./base/ports.ts";
@@ -19,6 +20,7 @@ import { createMembershipLoop, type Announce } from "./membership/membership-loo
 import { createRpc } from "./membership/rpc.ts";
 import { createLocalMember, type LocalMember } from "./peer-api/local-member.ts";
 import { createGoneNumbers, type GoneNumbers } from "./replica/gone-numbers.ts";
+import { createNamedIndex } from "./replica/named-index.ts";
 import {
   createPendingSubmissions,
   type PendingSubmissions,
@@ -46,8 +48,11 @@ export function createNodeServices(
   const session = createSession();
   const lifecycle = createLifecycle();
   const external = createExternalRuns(rawPorts.clock);
+  const named = lifecycle.add(createNamedIndex());
+  const secrets = createSecrets({ ...rawPorts, named });
   const ports: EnginePorts = {
     ...rawPorts,
+    types: withMissingSecrets(rawPorts.types, secrets),
     runner: routeRunner(rawPorts.runner, external),
     store: gateWrites(rawPorts.store, { session, options }),
   };
@@ -61,6 +66,8 @@ export function createNodeServices(
     lifecycle,
     external,
     replica,
+    named,
+    secrets,
     trie,
     gone: lifecycle.add(createGoneNumbers()),
     quarantine: createQuarantine(ports),
@@ -83,6 +90,7 @@ export function createNodeServices(
 
   replica.onPublished(({ record, before }) => {
     trie.put(record.id, recordDigest(record));
+    named.put(record);
     feed.onPublished({ record, before });
     if (record.decided.value.phase === "CLOSED") consensus.votes.release(record.id);
   });

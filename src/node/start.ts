@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
+import { createNodeCipher } from "../adapters/cipher-node/cipher-node.ts";
 import { createSystemClock } from "../adapters/clock-system/clock-system.ts";
 import { createDiskFiles } from "../adapters/files-disk/files-disk.ts";
 import { assertCanListen } from "../adapters/http-fastify/bind.ts";
@@ -17,7 +18,7 @@ import { withKeyring, type KeptCluster } from "../contract/config/cluster.ts";
 import type { NodeConfig, NodeOptions, RunningNode } from "../contract/config/config.ts";
 import { peerAddressOf } from "../contract/config/peer-address.ts";
 import { supportedFeatures } from "../core/features.ts";
-import type { NodeId } from "../core/ids.ts";
+import { hexOf, type NodeId } from "../core/ids.ts";
 import { commit, version } from "../core/version.ts";
 import type { EnginePorts } from "../engine/base/ports.ts";
 import { createEngine, type Engine } from "../engine/engine.ts";
@@ -171,6 +172,7 @@ async function openPorts(
   const ports: EnginePorts = {
     clock,
     random,
+    cipher: createNodeCipher({ random }, () => [hexOf(cluster.secret)]),
     network,
     keyring: createKeyringFile(dataDirectory, cluster),
     store,

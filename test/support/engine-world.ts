@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
+import { createNodeCipher } from "../../src/adapters/cipher-node/cipher-node.ts";
 import { openLevelStore } from "../../src/adapters/store-level/store-level.ts";
 import { createTomlTypes } from "../../src/adapters/types-toml/types-toml.ts";
 import { supportedFeatures } from "../../src/core/features.ts";
@@ -97,6 +98,7 @@ async function start(ground: Ground, options: Partial<EngineOptions>): Promise<E
     log,
     metrics,
     random: createSeededRandom(7),
+    cipher: createNodeCipher({ random: createSeededRandom(8) }, () => ["secret"]),
     types: createTomlTypes({ clock, log }, { directories: [ground.types] }),
     hash: (bytes) => createHash("sha256").update(bytes).digest(),
     host: () => hostStatus,

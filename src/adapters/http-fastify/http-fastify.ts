@@ -27,6 +27,7 @@ import { serveExternalWorkers } from "./routes/external.ts";
 import { serveNodes } from "./routes/nodes.ts";
 import { serveOperations } from "./routes/operations.ts";
 import { serveOutput, withRawBytes } from "./routes/output.ts";
+import { serveSecrets } from "./routes/secrets.ts";
 import { serveSubmit } from "./routes/submit.ts";
 import { serveTaskTypes } from "./routes/task-types.ts";
 import { serveTasks } from "./routes/tasks.ts";
@@ -174,6 +175,7 @@ async function build(
   serveEvents(app, routeDeps);
   serveOperations(app, routeDeps);
   serveAccess(app, routeDeps);
+  serveSecrets(app, routeDeps);
   serveDescription(app, routes);
   return app;
 }

@@ -2,6 +2,7 @@ import Type, { type TSchema } from "typebox";
 
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { compiledOnce } from "../schema/compiled-once.ts";
+import { named } from "./named-schemas.ts";
 
 // Task schemas shared by the store and the wire protocol: do not rename their fields. Unknown
 // fields are accepted and preserved, because a newer version may have written them.
@@ -157,6 +158,7 @@ export const spec = compiledOnce(
       }),
     ),
     submittedBy: text,
+    named: Type.Optional(named),
   }),
 );
 

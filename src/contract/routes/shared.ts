@@ -55,6 +55,7 @@ export const taskFaults = [
   "UPLOAD_INVALID",
   "TYPE_UNKNOWN",
   "TYPE_INVALID",
+  "SECRET_MISSING",
   "SPEC_TOO_LARGE",
   "UPLOAD_TOO_LARGE",
 ] as const satisfies readonly ErrorCode[];

@@ -10,6 +10,7 @@ import { firstProblems, schemaProblems } from "../schema/schema-problems.ts";
 import { readCommand } from "./command.ts";
 import { taskTypeWords } from "./messages.ts";
 import { taskTypeSchema, typeDefaults, type TaskTypeDocument } from "./schema.ts";
+import { checkSecrets } from "./secrets.ts";
 import { readVariables, type Note } from "./variables.ts";
 
 export type TaskTypeReading =
@@ -42,6 +43,7 @@ export function parseTaskType(name: string, document: unknown): TaskTypeReading 
   const type = readType(name, document, note);
   const command = readCommand(document.command, type.executor);
   if (command.kind === "problems") for (const problem of command.problems) problems.push(problem);
+  else checkSecrets({ ...type, command: command.command }, note);
   if (command.kind === "problems" || problems.length > 0)
     return { kind: "problems", problems: firstProblems(problems) };
   return { kind: "type", type: { ...type, command: command.command } };
@@ -65,6 +67,7 @@ function readType(name: string, document: TaskTypeDocument, note: Note): Omit<Ta
     description: document.description ?? "",
     documentation: document.documentation ?? "",
     variables: readVariables(document, note),
+    secrets: [...new Set(document.secrets)],
     filesToInclude: readFiles(document, note),
     onLost: document.on_lost ?? typeDefaults.onLost,
     retry: readRetry(document, note),

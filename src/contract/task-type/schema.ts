@@ -133,6 +133,13 @@ export const taskTypeSchema = Type.Object(
       Type.String({ description: "Longer notes, such as requirements and caveats." }),
     ),
     environment: Type.Optional(environment),
+    secrets: Type.Optional(
+      Type.Array(Type.String({ minLength: 1 }), {
+        maxItems: limits.typeSecretsMax,
+        description:
+          "The names of secrets, set with `blanket secret set`, that tasks get as variables. Default: none.",
+      }),
+    ),
     files_to_include: Type.Optional(
       Type.Array(Type.Array(Type.String({ minLength: 1 }), { minItems: 1, maxItems: 2 }), {
         description:

@@ -175,6 +175,7 @@ const typeProblem = Type.Object({
 
 /** A task type file as reported to other nodes, without the parsed type that its node runs. */
 const typeEntry = Type.Object({
+  missingSecrets: Type.Optional(listOf(text)),
   name: text,
   configFile: text,
   digest: text,

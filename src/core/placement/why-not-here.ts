@@ -12,6 +12,7 @@ export function whyNotHere(
 ): string {
   if (typeFault === "missing") return `has no task type ${needs.type}`;
   if (typeFault === "invalid") return `its task type ${needs.type} failed to load`;
+  if (typeFault !== undefined) return `lacks the secret ${typeFault.secrets.join(", ")}`;
   const working = groups.filter((group) => group.total > 0);
   if (working.length === 0) return "accepts no tasks";
   const lacks = working.map((group) => missingTags(needs.tags, group.tags));

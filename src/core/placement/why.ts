@@ -1,3 +1,4 @@
+import { describeMissingSecrets } from "../named/secret.ts";
 import { missingTags, type Needs } from "./eligible.ts";
 
 /** The workers of one node that have the same tags. */
@@ -16,7 +17,7 @@ export interface WorkerGroup {
 }
 
 /** Why the task's type cannot run here; undefined if it can. */
-export type TypeFault = "missing" | "invalid" | undefined;
+export type TypeFault = "missing" | "invalid" | { readonly secrets: readonly string[] } | undefined;
 
 /** A phrase that explains why a claimable task is not running; empty if nothing blocks it. */
 export function whyWaiting(
@@ -28,6 +29,7 @@ export function whyWaiting(
   if (typeFault === "invalid") {
     return `the task type ${needs.type} failed to load (blanket validate ${needs.type})`;
   }
+  if (typeFault !== undefined) return describeMissingSecrets(needs.type, typeFault.secrets);
   const able = groups.filter((group) => canRun(needs, group));
   const open = able.filter(acceptsTasks);
   if (open.some((group) => group.free > 0)) return "";

@@ -76,6 +76,7 @@ export function checkSubmission(
   const problems = [
     ...missingRequired(type, environment),
     ...wrongKinds(type, environment),
+    ...overriddenSecrets(type, environment),
     ...undefinedNames(type, merged),
     ...tooLong(merged),
   ];
@@ -104,6 +105,12 @@ function wrongKinds(type: TaskType, environment: Environment): EnvironmentProble
     const fault = value === undefined ? undefined : kindFault(kind, value);
     return fault === undefined ? [] : [invalid(name, `${type.name}: ${name} ${fault}.`)];
   });
+}
+
+function overriddenSecrets(type: TaskType, environment: Environment): EnvironmentProblem[] {
+  return type.secrets
+    .filter((name) => Object.hasOwn(environment, name))
+    .map((name) => invalid(name, `${name} is a secret of ${type.name}, so a task cannot set it.`));
 }
 
 function undefinedNames(type: TaskType, merged: Environment): EnvironmentProblem[] {

@@ -31,6 +31,8 @@ export interface TaskType {
   readonly description: string;
   readonly documentation: string;
   readonly variables: readonly Variable[];
+  /** The names of the secrets that its tasks get as variables. */
+  readonly secrets: readonly string[];
   /** Each glob is relative to the type file. The destination directory defaults to `.`. */
   readonly filesToInclude: readonly (readonly [glob: string, destination: string])[];
   readonly onLost: OnLost;

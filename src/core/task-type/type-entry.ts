@@ -14,4 +14,6 @@ export interface TypeEntry {
   /** Absent if there are problems. */
   readonly type?: TaskType;
   readonly problems: readonly TypeProblem[];
+  /** The type's secrets that this node cannot provide. Absent if there are none. */
+  readonly missingSecrets?: readonly string[];
 }

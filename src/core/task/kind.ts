@@ -4,7 +4,7 @@ import type { TaskRecord } from "./record.ts";
  * Not every replicated record is a task. `unknown` is a kind from a later version: it is stored and
  * replicated, and otherwise left to the nodes that understand it.
  */
-export type RecordKind = "task" | "key-space" | "unknown";
+export type RecordKind = "task" | "key-space" | "named" | "unknown";
 
 /** Which parts of the engine act on a kind of record. */
 export interface KindTraits {
@@ -38,6 +38,7 @@ const traits: Readonly<Record<RecordKind, KindTraits>> = {
   },
   // The key space changes voters by its own protocol, which seals the old ones first.
   "key-space": ignored,
+  named: { ...ignored, failsOver: true, isHandedOff: true },
   unknown: ignored,
 };
 
@@ -48,6 +49,7 @@ type Identity = Pick<TaskRecord, "decided" | "seq">;
 
 export function recordKindOf({ decided, seq }: Identity): RecordKind {
   if (decided.spec.type !== noType) return "task";
+  if (decided.spec.named !== undefined) return "named";
   // Every other record is numbered from 1.
   return seq === 0 ? "key-space" : "unknown";
 }

@@ -3,6 +3,7 @@ import { BlanketError } from "../errors.ts";
 import { type Requirements, userTags, featureTag } from "../features.ts";
 import { hexOf, type Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
+import type { Named } from "../named/values.ts";
 import type { Retention } from "./retention.ts";
 import type { UserFields } from "./user-fields.ts";
 
@@ -81,6 +82,8 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly retention?: Retention;
   /** The name of the submitter's access token, or `local`. */
   readonly submittedBy: string;
+  /** Set only in a named record, which is not a task. */
+  readonly named?: Named;
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { Hash, NodeId } from "../../core/ids.ts";
 import type { NodeRetention } from "../../core/task/retention.ts";
+import type { Cipher } from "../../ports/cipher.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { HostStatus, VersionInfo } from "../../ports/control/status.ts";
 import type { Files } from "../../ports/files.ts";
@@ -16,6 +17,7 @@ import type { Types } from "../../ports/types.ts";
 export interface EnginePorts {
   readonly clock: Clock;
   readonly random: Random;
+  readonly cipher: Cipher;
   readonly store: Store;
   readonly runner: Runner;
   readonly files: Files;

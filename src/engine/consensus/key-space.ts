@@ -7,6 +7,7 @@ import { noRetry, specHash, type TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Replica } from "../replica/replica.ts";
+import { takeOver } from "./take-over.ts";
 import type { Votes } from "./votes.ts";
 
 interface KeySpaceDeps {
@@ -103,22 +104,14 @@ export function createKeySpace(deps: KeySpaceDeps): KeySpace {
 }
 
 async function take(deps: KeySpaceDeps): Promise<void> {
-  const { replica, ports, options, votes } = deps;
+  const { replica, ports, votes } = deps;
   const id = keySpaceId(ports.hash);
   const existing = replica.live(id);
   const isNew = existing === undefined && !replica.damaged.delete(id);
-  const before = existing?.working ?? newKeySpace(deps);
-  // A takeover starts a new epoch, which gets a fresh register.
-  const record = isNew ? before : takenOver(before, options.nodeId);
-  const task = existing ?? replica.begin(record);
+  const record = existing?.working ?? newKeySpace(deps);
+  if (!isNew) return takeOver(deps, record);
+  const task = replica.begin(record);
   await votes.withMissingVote(record, (more) => replica.commit(task, record, { more }));
-}
-
-function takenOver(record: TaskRecord, self: NodeId): TaskRecord {
-  const { value } = record.decided;
-  const chain = [...record.chain, { voters: [self], init: value }];
-  const decided = { epoch: chain.length - 1, value, spec: record.decided.spec };
-  return { ...record, chain, decided };
 }
 
 function newKeySpace({ ports, options, session }: KeySpaceDeps): TaskRecord {

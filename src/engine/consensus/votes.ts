@@ -222,7 +222,8 @@ function operationsOf(
 
 /** A pending submission is in the task index too, but it is not the key's task. */
 function isKnown({ deps }: State, id: TaskId): boolean {
-  return deps.replica.rows.get(id) !== undefined && !deps.isPending(id);
+  const isNamed = deps.replica.live(id)?.published?.decided.spec.named !== undefined;
+  return isNamed || (deps.replica.rows.get(id) !== undefined && !deps.isPending(id));
 }
 
 /** Evicts the votes on a closed or unknown task, but not while they are being written. */

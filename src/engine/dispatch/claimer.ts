@@ -1,5 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import { claimableAt } from "../../core/task/claimable-at.ts";
+import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { ChangeResult, Decisions } from "../consensus/decisions.ts";
@@ -15,6 +16,7 @@ interface ClaimerDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
+  readonly secrets: Secrets;
   readonly replica: Replica;
   readonly members: Members;
   readonly decisions: Decisions;

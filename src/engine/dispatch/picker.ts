@@ -179,7 +179,7 @@ function pick(state: State): void {
 function pickFor(state: State, group: SlotGroup, worker: Worker): boolean {
   const { deps, callbacks, queues, claimOrder } = state;
   const accepts = (needs: Needs): boolean =>
-    hasTags(needs.tags, group.tags) && hasType(state, needs);
+    hasTags(needs.tags, group.tags) && hasType(state, needs) && mayRun(state, worker, needs);
   const next = (): WaitingTask | undefined => queues.first(accepts, claimOrder.turnOf);
   for (let waiting = next(); waiting; waiting = next()) {
     withdraw(state, waiting.id);
@@ -206,13 +206,19 @@ function hasType(state: State, { type }: Needs): boolean {
   return false;
 }
 
+/** An external worker gets its variables through the API, which never returns a secret. */
+function mayRun({ deps }: State, { external }: Worker, { type }: Needs): boolean {
+  return external === undefined || deps.ports.types.lookup(type)?.type?.secrets.length === 0;
+}
+
 function freeWorkerFor(state: State, needs: Needs): Worker | undefined {
   const { session, workers, members } = state.deps;
   if (startsFrom(session) === undefined || !members.mayClaim()) return undefined;
   if (!hasType(state, needs)) return undefined;
   for (const group of workers.groups()) {
     if (group.free.size === 0 || !hasTags(needs.tags, group.tags)) continue;
-    for (const worker of group.free) return worker;
+    const [worker] = group.free;
+    if (worker !== undefined && mayRun(state, worker, needs)) return worker;
   }
   return undefined;
 }

@@ -6,6 +6,7 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { FileReference } from "../../core/task/spec.ts";
 import type { StoreOperation } from "../../ports/store.ts";
+import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, startsFrom, type Session } from "../base/session.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
@@ -20,6 +21,7 @@ interface AttemptPlanDeps {
   readonly session: Session;
   readonly replica: Replica;
   readonly members: Members;
+  readonly secrets: Secrets;
 }
 
 /** A claim, with everything that is needed to start its attempt. */
@@ -55,7 +57,7 @@ export function planAttempt(
   const { working } = task;
   const entry = ports.types.lookup(working.decided.spec.type);
   const served = startsFrom(session);
-  if (served === undefined || entry?.type === undefined) return undefined;
+  if (served === undefined || entry?.type === undefined || entry.missingSecrets) return undefined;
   const plan = planRun(deps, served, {
     record: working,
     attempt,
@@ -140,7 +142,8 @@ function isWanted({ session, replica }: AttemptPlanDeps, task: LiveTask): boolea
 /** Why this node cannot run tasks of this type; undefined if it can. */
 export function typeFault(entry: TypeEntry | undefined): TypeFault {
   if (entry === undefined) return "missing";
-  return entry.type === undefined ? "invalid" : undefined;
+  if (entry.type === undefined) return "invalid";
+  return entry.missingSecrets && { secrets: entry.missingSecrets };
 }
 
 function startingEntry(

@@ -20,11 +20,15 @@ export interface ProgressBoard {
 
 const pollEveryMs = 500;
 
-/** `running` returns the tasks whose files to poll. `onChange` receives new local progress. */
+/**
+ * `running` returns the tasks whose files to poll. `onChange` receives new local progress, after
+ * `mask` has removed secrets from its note.
+ */
 export function createProgressBoard(
   { clock, files, log }: EnginePorts,
   running: () => readonly TaskId[],
   onChange: (id: TaskId, progress: Progress) => void = () => undefined,
+  mask: (id: TaskId, note: string) => string = (_id, note) => note,
 ): ProgressBoard {
   const latest = new Map<TaskId, Progress>();
   /** The version of each file when it was last read. A file is read again only after it changes. */
@@ -34,7 +38,8 @@ export function createProgressBoard(
   /** The tasks that ended during the current poll; undefined between polls. */
   let endedMeanwhile: Set<TaskId> | undefined;
 
-  function set(id: TaskId, progress: Progress): void {
+  function set(id: TaskId, { percent, note }: Progress): void {
+    const progress = { percent, note: note && mask(id, note) };
     if (sameData(latest.get(id), progress)) return;
     latest.set(id, progress);
     onChange(id, progress);
@@ -45,7 +50,7 @@ export function createProgressBoard(
     const ended = new Set<TaskId>();
     endedMeanwhile = ended;
     for (const id of nextRunning()) {
-      const line = await read(id);
+      const line = await readLine({ files, log }, id, marks.get(id));
       // `clear` was called during the read, and another poll may have started since.
       if (endedMeanwhile !== ended) return;
       if (line === undefined || ended.has(id)) continue;
@@ -55,15 +60,6 @@ export function createProgressBoard(
     }
     endedMeanwhile = undefined;
     if (running().length > 0) wake();
-  }
-
-  async function read(id: TaskId): Promise<ProgressLine | undefined> {
-    try {
-      return await files.readProgress(id, marks.get(id));
-    } catch (error) {
-      log.debug("could not read a progress file", { task: id, error });
-      return undefined;
-    }
   }
 
   function wake(): void {
@@ -89,6 +85,19 @@ export function createProgressBoard(
       endedMeanwhile = undefined;
     },
   };
+}
+
+async function readLine(
+  { files, log }: Pick<EnginePorts, "files" | "log">,
+  id: TaskId,
+  mark: string | undefined,
+): Promise<ProgressLine | undefined> {
+  try {
+    return await files.readProgress(id, mark);
+  } catch (error) {
+    log.debug("could not read a progress file", { task: id, error });
+    return undefined;
+  }
 }
 
 /** Returns a function that yields the next batch of `all` on each call, wrapping around. */

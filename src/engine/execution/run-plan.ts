@@ -7,6 +7,7 @@ import { firstKnownAttempt } from "../../core/task/attempts.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import type { RunRequest } from "../../ports/runner.ts";
+import type { Secrets } from "../access/secrets.ts";
 import { taskCredential } from "../access/task-credential.ts";
 import type { ServedAt, EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
@@ -15,6 +16,7 @@ interface RunPlanDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
+  readonly secrets: Secrets;
 }
 
 /** Everything that is needed to start an attempt, or the reason why it cannot start. */
@@ -73,6 +75,7 @@ export function planRun(
       environment: {
         ...options.baseEnvironment,
         ...merged,
+        ...deps.secrets.environmentOf(type.secrets),
         BLANKET_TASK_ID: record.id,
         BLANKET_ATTEMPT: String(attempt),
         BLANKET_NODE: options.name,

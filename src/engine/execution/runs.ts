@@ -5,6 +5,7 @@ import { newestAttempts } from "../../core/task/attempts.ts";
 import type { Started, TaskRecord } from "../../core/task/record.ts";
 import type { Progress } from "../../core/task/to-view.ts";
 import type { RunRequest } from "../../ports/runner.ts";
+import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import { noLease, type Leases } from "../consensus/leases.ts";
@@ -20,6 +21,7 @@ interface RunsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
+  readonly secrets: Secrets;
   readonly replica: Replica;
   readonly members: Members;
   readonly leases: Leases;
@@ -91,7 +93,9 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
   const runs = new Map<string, Run>();
   const finished: Pick<Run, "id" | "attempt">[] = [];
   const launched = (): TaskId[] => [...runs.values()].filter(isWithKeeper).map((run) => run.id);
-  const progress = createProgressBoard(deps.ports, launched, callbacks.progressed);
+  const mask = (id: TaskId, note: string): string =>
+    deps.secrets.mask(deps.replica.live(id)?.working.decided.spec.type ?? "", note);
+  const progress = createProgressBoard(deps.ports, launched, callbacks.progressed, mask);
   const state: State = { ...callbacks, deps, runs, progress };
   return {
     progress,

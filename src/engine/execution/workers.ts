@@ -153,7 +153,7 @@ function newId(state: State, kind: Worker["kind"]): WorkerId {
 
 function put(state: State, id: WorkerId, facts: NewWorker & Pick<Worker, "paused">): Worker {
   const { workers, groups } = state;
-  const key = groupKey(facts.tags);
+  const key = groupKey(facts);
   const group = groups.get(key) ?? {
     tags: new Set(facts.tags),
     members: new Set(),
@@ -182,11 +182,12 @@ function remove({ workers, groups }: State, worker: Worker): void {
   workers.delete(worker.id);
   worker.group.members.delete(worker);
   worker.group.free.delete(worker);
-  if (worker.group.members.size === 0) groups.delete(groupKey(worker.tags));
+  if (worker.group.members.size === 0) groups.delete(groupKey(worker));
 }
 
-function groupKey(tags: readonly string[]): string {
-  return tags.toSorted().join("\n");
+/** External workers have groups of their own, because they cannot run every type. */
+function groupKey({ tags, external }: Pick<Worker, "tags" | "external">): string {
+  return [external !== undefined, ...tags.toSorted()].join("\n");
 }
 
 /** The worker's state as shown to users. */

@@ -6,6 +6,7 @@ import type { Tokens } from "../access/tokens.ts";
 import { firstThatFit } from "../base/frame-size.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import { typeFault } from "../execution/attempt-plan.ts";
 import type { Workers } from "../execution/workers.ts";
 import { keyringFacts } from "../rotation/keyring-sync.ts";
 
@@ -32,7 +33,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
   return {
     facts() {
       const { isCordoned, isSyncing, served, storeProblem } = session;
-      const valid = ports.types.all().filter(({ type }) => type !== undefined);
+      const valid = ports.types.all().filter((entry) => typeFault(entry) === undefined);
       const types = valid.slice(0, limits.memberTypesMax);
       const groups = workers
         .summary()

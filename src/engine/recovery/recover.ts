@@ -19,6 +19,7 @@ import type { Runs } from "../execution/runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import { recoverAttempt, recoverStray, unreadableEntry } from "./recover-attempt.ts";
@@ -29,6 +30,7 @@ interface RecoverDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
+  readonly named: NamedIndex;
   readonly trie: DigestTrie;
   readonly gone: GoneNumbers;
   readonly pendingSubmissions: PendingSubmissions;
@@ -138,7 +140,10 @@ async function readTasks(deps: RecoverDeps): Promise<void> {
     if (value.decided.value.phase !== "CLOSED") live.push(value);
   }
   replica.rows.loaded();
-  for (const record of live) replica.begin(record).published = record;
+  for (const record of live) {
+    replica.begin(record).published = record;
+    deps.named.put(record);
+  }
   await readVotes(deps, live);
 }
 

@@ -4,6 +4,7 @@ import { limits } from "../../core/limits.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
+import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import { createCommit, type Commit } from "../consensus/commits.ts";
@@ -26,6 +27,7 @@ interface CreatorDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
+  readonly secrets: Secrets;
   readonly replica: Replica;
   readonly gone: GoneNumbers;
   readonly members: Members;

@@ -2,6 +2,7 @@ import { canonicalBytes } from "../../core/canonical.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { describeMissingSecrets } from "../../core/named/secret.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
 import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
@@ -71,6 +72,11 @@ function checkedType({ types }: EnginePorts, submission: Submission): TaskType {
   }
   if (entry.type === undefined) {
     throw typeInvalid(entry);
+  }
+  if (entry.missingSecrets !== undefined) {
+    const { name: type, missingSecrets: secrets } = entry;
+    const message = `${describeMissingSecrets(type, secrets)}.`;
+    throw new BlanketError("SECRET_MISSING", message, { type, secrets });
   }
   const problems = checkSubmission(entry.type, submission.environment);
   if (problems.length > 0) throw environmentError(problems);

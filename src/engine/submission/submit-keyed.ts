@@ -182,7 +182,7 @@ function keyUndecided({ key }: TaskSpec, reason: string): BlanketError {
   return new BlanketError(
     "TASK_UNDECIDED",
     `the key ${key ?? ""} cannot be decided now: ${reason}; try again in a moment.`,
-    { key },
+    { key, reason },
   );
 }
 

@@ -2,6 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { NodeRequest } from "../../core/peer/rpc.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import { attemptNotOwned } from "../execution/external-attempt.ts";
@@ -17,6 +18,7 @@ interface CheckpointDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
+  readonly secrets: Secrets;
   readonly replica: Replica;
   readonly members: Members;
   readonly unrecorded: UnrecordedAttempts;
@@ -66,6 +68,11 @@ async function storeCheckpoint(
   const value = task?.working.decided.value;
   if (task === undefined || !isClaimedBy(value, options.nodeId) || value.n !== attempt) {
     throw attemptNotOwned(deps, await recordOf(deps, id), attempt);
+  }
+  if (deps.secrets.mask(task.working.decided.spec.type, text) !== text) {
+    const message =
+      "the checkpoint contains the value of a secret, and anyone who can read the task would see it; leave the value out.";
+    throw new BlanketError("FIELD_INVALID", message, { id });
   }
   const number = (task.working.checkpoint?.number ?? 0) + 1;
   const record = { ...task.working, checkpoint: { attempt, number, text } };

@@ -28,6 +28,7 @@ const refusedHere: Readonly<Record<string, number>> = {
   "PUT /worker/{id}/resume": 409,
   "DELETE /node/{id}": 409,
   "DELETE /token/{id}": 404,
+  "DELETE /secret/{name}": 404,
 };
 
 describe("the OpenAPI document", () => {

@@ -318,6 +318,17 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/token/cd", "TOKEN_UNKNOWN"],
     boundary: ["/token/ci", "TOKEN_UNKNOWN"],
   },
+  ...justAsked("/secret/"),
+  "PUT /secret/{name}": {
+    right: ["/secret/DB_PASSWORD", 201, { value: "hunter2" }],
+    wrong: ["/secret/db-password", "FIELD_INVALID", { value: "hunter2" }],
+    boundary: ["/secret/DB_PASSWORD", "SPEC_TOO_LARGE", { value: "x".repeat(32_769) }],
+  },
+  "DELETE /secret/{name}": {
+    right: ["/secret/DB_PASSWORD", 200],
+    wrong: ["/secret/OTHER", "SECRET_UNKNOWN"],
+    boundary: ["/secret/DB_PASSWORD", "SECRET_UNKNOWN"],
+  },
   ...justAsked("/version"),
   ...justAsked("/config/"),
   ...justAsked("/ops/status/"),

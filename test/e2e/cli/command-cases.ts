@@ -184,6 +184,11 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket submit echo_taks", 2],
     boundary: ["blanket submit echo_task --priority 1000000001", 2],
   },
+  secret: {
+    right: ["printf hunter2 | blanket secret set DB_PASSWORD", 0],
+    wrong: ["blanket secret set DB_PASSWORD=hunter2", 2],
+    boundary: ["blanket secret rm NEVER_SET", 4],
+  },
   token: {
     right: ["blanket token", 0],
     wrong: ["blanket token rm ann", 4],

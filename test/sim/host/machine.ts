@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 
+import { createNodeCipher } from "../../../src/adapters/cipher-node/cipher-node.ts";
 import { supportedFeatures } from "../../../src/core/features.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
 import type { NodeRetention } from "../../../src/core/task/retention.ts";
@@ -157,9 +158,11 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     const process = createSimProcess(timeline, watch.crashed);
     const log = traceLog(trace, name);
     const store = openSimStore({ timeline, process, disk, log, asStored: options.asStored });
+    const random = createSeededRandom(chance.below(2 ** 31));
     const ports = {
       clock: clock.of(process),
-      random: createSeededRandom(chance.below(2 ** 31)),
+      random,
+      cipher: createNodeCipher({ random }, () => ["secret"]),
       store,
       runner: connectRunner(timeline, keeper, process, lagMs, clock),
       files: onDisk(files, disk, process),

@@ -40,6 +40,7 @@ describe("parseTaskType", () => {
       description: "",
       documentation: "",
       variables: [],
+      secrets: [],
       filesToInclude: [],
       onLost: "hold",
       retry: {

@@ -31,6 +31,7 @@ function typeOf(command: string, variables: readonly Variable[] = []): TaskType 
     description: "",
     documentation: "",
     variables,
+    secrets: [],
     filesToInclude: [],
     onLost: "hold",
     retry: noRetry,

@@ -1,0 +1,95 @@
+import { Command } from "@oclif/core/command";
+
+import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { secretNameFault, type SecretView } from "../../core/named/secret.ts";
+import { forEachId } from "../actions/for-each-id.ts";
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import { renderTable } from "../present/table.ts";
+import { age } from "../present/times.ts";
+import { readSecret } from "../terminal/read-secret.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { outliveReaders, print, say } from "../terminal/terminal.ts";
+
+const secretFlags = { ...connectionFlags, ...jsonFlag } as const satisfies FlagTable;
+
+export class Secret extends Command {
+  static override summary = "Store passwords and keys for tasks.";
+  static override description = [
+    '`set` reads the value from stdin, or prompts for it on a terminal. A single line loses its final newline. A task type lists its secrets as `secrets = ["NAME"]`, and its tasks get them as variables, on any node.',
+    "Values are stored encrypted and are masked in task logs. No command shows a value again. See docs/security.md#secrets.",
+  ].join("\n\n");
+  static override usage = "secret set NAME|ls|rm NAME…";
+  static override examples = [
+    "blanket secret set DB_PASSWORD",
+    "head -c 24 /dev/urandom | base64 | blanket secret set SESSION_KEY",
+    "blanket secret ls",
+    "blanket secret rm DB_PASSWORD",
+  ];
+  static override args = {
+    action: wordArgument({
+      multiple: true,
+      description: "set followed by a name, ls, or rm followed by names.",
+    }),
+  };
+  static override flags = oclifFlags(secretFlags);
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(Secret);
+    const [action = "ls", ...names] = args.action ?? [];
+    const { json: isJson } = flags;
+    if (action === "set") await setSecret(connect(flags), names, isJson);
+    else if (action === "ls" && names.length === 0) await listSecrets(connect(flags), isJson);
+    else if (action === "rm" && names.length > 0) await remove(connect(flags), names, isJson);
+    else
+      throw usage(
+        "use `blanket secret set NAME`, `blanket secret ls` or `blanket secret rm NAME`.",
+      );
+  }
+}
+
+async function setSecret(client: Client, words: readonly string[], isJson: boolean): Promise<void> {
+  const [name] = words;
+  if (name === undefined) throw usage("missing the name: use `blanket secret set NAME`.");
+  // Do not quote the other words: they are probably the value.
+  if (words.length > 1 || name.includes("=")) {
+    throw usage(
+      "give only the name, and send the value on stdin; other users can read a command line.",
+    );
+  }
+  const fault = secretNameFault(name);
+  if (fault !== undefined) throw usage(fault);
+  const secret = await client.setSecret(name, await readSecret(name));
+  await print(isJson ? asJson(secret) : `${name} was set\n`);
+  if (secret.usedBy.length === 0) say(`To use it, add secrets = ["${name}"] to a task type.`);
+}
+
+async function listSecrets(client: Client, isJson: boolean): Promise<void> {
+  const secrets = await client.secrets();
+  if (isJson) return print(asJson(secrets));
+  if (secrets.length === 0) return print("no secrets\n");
+  const rows = secrets.map(({ name, updatedAt, updatedBy, usedBy }: SecretView) => [
+    name,
+    `${age(updatedAt, Date.now())} ago by ${updatedBy}`,
+    usedBy.join(",") || "-",
+  ]);
+  return print(renderTable(["NAME", "UPDATED", "USED BY"], rows, readScreen(process.env)));
+}
+
+async function remove(client: Client, names: readonly string[], isJson: boolean): Promise<void> {
+  outliveReaders();
+  await forEachId(names, async (name) => {
+    const removed = await client.removeSecret(name);
+    const types = removed.usedBy.join(", ");
+    if (types !== "") say(`Tasks of ${types} cannot start until ${name} is set again.`);
+    return isJson ? asJson(removed) : `${name} was removed\n`;
+  });
+}
+
+function usage(message: string): BlanketError {
+  return new BlanketError("COMMAND_INVALID", message);
+}

@@ -1,0 +1,30 @@
+/** A value that only members of the cluster can read. */
+export type Encrypted = {
+  /** Identifies the cluster secret from which the key was derived. */
+  readonly keyId: string;
+  /** Base64 of the nonce, the ciphertext and the authentication tag. */
+  readonly data: string;
+};
+
+export type Secret = {
+  readonly value: Encrypted;
+  /** Unix milliseconds. */
+  readonly updatedAt: number;
+  readonly updatedBy: string;
+};
+
+/**
+ * The value of each kind of named record. A kind's name is also the feature that it requires.
+ * @see docs/protocol.md#named-records
+ */
+export type NamedValues = {
+  readonly secret: Secret;
+};
+
+export type NamedKind = keyof NamedValues;
+
+/**
+ * The content of a named record. The value is in the field that `kind` names, and is absent if the
+ * record was deleted. `kind` may come from a later version.
+ */
+export type Named = { readonly kind: string; readonly name: string } & Partial<NamedValues>;

@@ -1,0 +1,68 @@
+import type { Secret } from "../../core/named/values.ts";
+import type { Environment } from "../../core/task-type/environment.ts";
+import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import type { Cipher } from "../../ports/cipher.ts";
+import type { Types } from "../../ports/types.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
+
+interface SecretsDeps {
+  readonly cipher: Cipher;
+  readonly types: Types;
+  readonly named: NamedIndex;
+}
+
+/** Decrypts the cluster's secrets for the tasks that run on this node. */
+export interface Secrets {
+  /** Undefined if the secret is not set, or if this node lacks its key. */
+  valueOf(name: string): string | undefined;
+  /** The values of those of the named secrets that are available. */
+  environmentOf(names: readonly string[]): Environment;
+  /** Replaces the values of a task type's secrets in text that one of its tasks reported. */
+  mask(type: string, text: string): string;
+}
+
+export function createSecrets({ cipher, types, named }: SecretsDeps): Secrets {
+  const decrypted = new WeakMap<Secret, string>();
+
+  function valueOf(name: string): string | undefined {
+    const secret = named.get("secret", name);
+    if (secret === undefined) return undefined;
+    const value = decrypted.get(secret) ?? cipher.decrypt(name, secret.value);
+    if (value !== undefined) decrypted.set(secret, value);
+    return value;
+  }
+
+  return {
+    valueOf,
+    mask: (type, text) =>
+      (types.lookup(type)?.type?.secrets ?? [])
+        .flatMap((name) => valueOf(name) ?? [])
+        .toSorted((a, b) => b.length - a.length)
+        .reduce((masked, value) => masked.replaceAll(value, "***"), text),
+    environmentOf: (names) =>
+      Object.fromEntries(
+        names.flatMap((name) => {
+          const value = valueOf(name);
+          return value === undefined ? [] : [[name, value]];
+        }),
+      ),
+  };
+}
+
+/** Marks the types whose secrets are not all available, so that their tasks wait. */
+export function withMissingSecrets(types: Types, secrets: Secrets): Types {
+  function mark(entry: TypeEntry): TypeEntry {
+    const missing = entry.type?.secrets.filter((name) => secrets.valueOf(name) === undefined) ?? [];
+    return missing.length === 0 ? entry : { ...entry, missingSecrets: missing };
+  }
+
+  return {
+    directories: types.directories,
+    lookup(name) {
+      const entry = types.lookup(name);
+      return entry && mark(entry);
+    },
+    all: () => types.all().map(mark),
+    names: () => types.names(),
+  };
+}

@@ -1,0 +1,164 @@
+import { sameData } from "../../core/compare.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { hexOf, type TaskId } from "../../core/ids.ts";
+import { namedId, namedSpec, valueIn } from "../../core/named/named.ts";
+import type { NamedKind, NamedValues } from "../../core/named/values.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { specHash } from "../../core/task/spec.ts";
+import { createKeyedQueue } from "../base/keyed-queue.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { assertReady, type Session } from "../base/session.ts";
+import type { ChangeResult, Decisions } from "../consensus/decisions.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
+import type { Members } from "../membership/members.ts";
+import { fetchRecords, storeRecords } from "../membership/record-rpc.ts";
+import type { LiveTask, Replica } from "../replica/replica.ts";
+import type { Merger } from "../replication/merge-records.ts";
+import { assertSpecSize } from "../submission/submission-spec.ts";
+import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
+
+interface NamedRecordsDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly decisions: Decisions;
+  readonly merger: Merger;
+  readonly keyedSubmitter: KeyedSubmitter;
+}
+
+/** Computes a record's next value from its current one. Undefined means that it does not exist. */
+export type Update<K extends NamedKind> = (
+  value: NamedValues[K] | undefined,
+) => NamedValues[K] | undefined;
+
+export interface Updated<K extends NamedKind> {
+  readonly before: NamedValues[K] | undefined;
+  readonly after: NamedValues[K] | undefined;
+}
+
+/** Changes named records. @see docs/protocol.md#named-records */
+export interface NamedRecords {
+  /**
+   * Creates, changes or deletes a record, and resolves once the reachable nodes have the result.
+   * `update` runs again if another change is decided first, and may throw to refuse the change.
+   * @throws TASK_UNDECIDED, FEATURE_UNSUPPORTED, SPEC_TOO_LARGE
+   */
+  update<K extends NamedKind>(kind: K, name: string, update: Update<K>): Promise<Updated<K>>;
+}
+
+interface Target<K extends NamedKind> {
+  readonly id: TaskId;
+  readonly kind: K;
+  readonly name: string;
+}
+
+/** Limits retries under concurrent changes. Each retry starts from the latest revision. */
+const triesMax = 16;
+
+export function createNamedRecords(deps: NamedRecordsDeps): NamedRecords {
+  const locks = createKeyedQueue<TaskId>();
+  return {
+    update(kind, name, update) {
+      const id = namedId(deps.ports.hash, kind, name);
+      return locks.run(id, () => updateRecord(deps, { id, kind, name }, update));
+    },
+  };
+}
+
+async function updateRecord<K extends NamedKind>(
+  deps: NamedRecordsDeps,
+  target: Target<K>,
+  update: Update<K>,
+): Promise<Updated<K>> {
+  const { id, kind, name } = target;
+  assertReady(deps);
+  assertClusterSupports(deps, { requires: [kind] }, `the ${kind} ${name}`);
+  await refresh(deps, target);
+  for (let tries = 0; tries < triesMax; tries += 1) {
+    const task = deps.replica.live(id);
+    const before = valueIn(task?.working, kind);
+    const after = update(before);
+    if (sameData(before, after)) return { before, after };
+    const record = await (task ? edit(deps, target, task, after) : create(deps, target, after));
+    if (record === undefined) continue;
+    await share(deps, record);
+    return { before, after };
+  }
+  throw undecided(target, "other requests keep changing it");
+}
+
+/** Reads the latest value, so that `update` neither refuses nor skips a change on stale data. */
+async function refresh(deps: NamedRecordsDeps, target: Target<NamedKind>): Promise<void> {
+  const { replica, decisions, members, merger } = deps;
+  if (replica.live(target.id) === undefined) {
+    const fetches = members.others().map((node) => fetchRecords(members.rpc, node, [target.id]));
+    await merger.merge((await Promise.all(fetches)).flatMap(({ records }) => records));
+  }
+  const task = replica.live(target.id);
+  if (task === undefined) return;
+  await task.committed;
+  assertDecided(target, await decisions.decide(task, { command: { kind: "read" } }));
+}
+
+/** Returns undefined if another node created the record first. */
+async function create<K extends NamedKind>(
+  { keyedSubmitter }: NamedRecordsDeps,
+  target: Target<K>,
+  value: NamedValues[K] | undefined,
+): Promise<TaskRecord | undefined> {
+  const spec = namedSpec(target.kind, target.name, value);
+  assertSpecSize(spec);
+  try {
+    const { record, created } = await keyedSubmitter.submitPaused(target.id, spec);
+    return created ? record : undefined;
+  } catch (error) {
+    if (!(error instanceof BlanketError && error.code === "TASK_UNDECIDED")) throw error;
+    throw undecided(target, String(error.details["reason"]));
+  }
+}
+
+/** Returns undefined if another change was decided first. */
+async function edit<K extends NamedKind>(
+  { ports, decisions }: NamedRecordsDeps,
+  target: Target<K>,
+  task: LiveTask,
+  value: NamedValues[K] | undefined,
+): Promise<TaskRecord | undefined> {
+  const { decided } = task.working;
+  const { nonce } = decided.spec;
+  // The nonce tells the node that created the record that its submission won.
+  const spec = { ...namedSpec(target.kind, target.name, value), ...(nonce && { nonce }) };
+  assertSpecSize(spec);
+  const hash = specHash(ports.hash, spec);
+  const op = hexOf(ports.random.bytes(8));
+  const result = await decisions.decide(task, {
+    command: { kind: "edit", op, rev: decided.value.rev, specHash: hash, paused: true },
+    content: { hash, spec },
+  });
+  assertDecided(target, result);
+  return result.applied ? result.record : undefined;
+}
+
+/** A broadcast would follow anyway, but the user's next request may reach another node sooner. */
+async function share({ members }: NamedRecordsDeps, record: TaskRecord): Promise<void> {
+  await Promise.all(members.others().map((node) => storeRecords(members.rpc, node, [record])));
+}
+
+function assertDecided(
+  target: Target<NamedKind>,
+  result: ChangeResult,
+): asserts result is Extract<ChangeResult, { kind: "decided" }> {
+  if (result.kind === "decided") return;
+  if (result.kind === "held") throw undecided(target, result.reason);
+  throw undecided(target, "its voters did not agree in time, so the change may or may not apply");
+}
+
+function undecided({ kind, name }: Target<NamedKind>, reason: string): BlanketError {
+  return new BlanketError(
+    "TASK_UNDECIDED",
+    `the ${kind} ${name} cannot be changed now: ${reason}; try again.`,
+    { name },
+  );
+}

@@ -1,0 +1,59 @@
+import { expect, test } from "vitest";
+
+import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
+
+const three = { rabbit: {}, otter: {}, badger: {} };
+const names = ["rabbit", "otter", "badger"] as const;
+
+const listAt = (cluster, name) => cluster.ask(name, async (control) => control.secrets());
+const setAt = (cluster, name, secret = "KEY") =>
+  cluster.ask(name, (control) => control.setSecret(secret, `from ${name}`, name));
+const removeAt = (cluster, name) => cluster.ask(name, (control) => control.removeSecret("KEY"));
+
+test("nodes that create one name at once get one record, and every change applies", async () => {
+  const cluster = await startVirtualCluster(three);
+  const results = await cluster.ask("rabbit", () =>
+    Promise.all(
+      names.map((name) =>
+        cluster.machines[name].ask((control) => control.setSecret("KEY", "x", name)),
+      ),
+    ),
+  );
+  expect(results.filter(({ created }) => created)).toHaveLength(1);
+  const list = await listAt(cluster, "rabbit");
+  expect(list).toHaveLength(1);
+  for (const name of names) expect(await listAt(cluster, name)).toEqual(list);
+});
+
+test("a deleted name can be used again, and survives a restart", async () => {
+  const cluster = await startVirtualCluster(three);
+  await setAt(cluster, "rabbit");
+  await removeAt(cluster, "otter");
+  expect(await listAt(cluster, "badger")).toEqual([]);
+  await expect(removeAt(cluster, "badger")).rejects.toMatchObject({ code: "SECRET_UNKNOWN" });
+  expect(await setAt(cluster, "badger")).toMatchObject({ created: true });
+  for (const name of names) cluster.machines[name].killDaemon();
+  await cluster.start("otter");
+  expect(await listAt(cluster, "otter")).toMatchObject([{ name: "KEY", updatedBy: "badger" }]);
+});
+
+test("without a quorum nothing changes, until the lost nodes are removed", async () => {
+  const cluster = await startVirtualCluster(three);
+  await cluster.pass(10_000);
+  await setAt(cluster, "rabbit");
+  for (const name of ["rabbit", "otter"] as const) cluster.machines[name].killDaemon();
+  for (const name of ["rabbit", "otter"] as const) await cluster.sees("badger", name, "dead");
+  for (const secret of ["KEY", "NEW"]) {
+    await expect(setAt(cluster, "badger", secret)).rejects.toMatchObject({
+      code: "TASK_UNDECIDED",
+    });
+  }
+  expect(await listAt(cluster, "badger")).toMatchObject([{ name: "KEY", updatedBy: "rabbit" }]);
+
+  for (const name of ["rabbit", "otter"]) {
+    await cluster.ask("badger", (control) => control.removeNode(name));
+  }
+  await cluster.pass(10_000);
+  expect(await setAt(cluster, "badger")).toMatchObject({ created: false });
+  expect(await setAt(cluster, "badger", "NEW")).toMatchObject({ created: true });
+});
