@@ -17,8 +17,9 @@ import { createTomlTypes } from "../adapters/types-toml/types-toml.ts";
 import { withKeyring, type KeptCluster } from "../contract/config/cluster.ts";
 import type { NodeConfig, NodeOptions, RunningNode } from "../contract/config/config.ts";
 import { peerAddressOf } from "../contract/config/peer-address.ts";
+import { knownSecrets } from "../core/access/keyring.ts";
 import { supportedFeatures } from "../core/features.ts";
-import { hexOf, type NodeId } from "../core/ids.ts";
+import type { NodeId } from "../core/ids.ts";
 import { commit, version } from "../core/version.ts";
 import type { EnginePorts } from "../engine/base/ports.ts";
 import { createEngine, type Engine } from "../engine/engine.ts";
@@ -169,12 +170,13 @@ async function openPorts(
   );
   // The engine also stops it, but only if the engine started successfully.
   stops.push(() => network.stop());
+  const keyring = createKeyringFile(dataDirectory, cluster);
   const ports: EnginePorts = {
     clock,
     random,
-    cipher: createNodeCipher({ random }, () => [hexOf(cluster.secret)]),
+    cipher: createNodeCipher({ random }, () => knownSecrets(keyring.read())),
     network,
-    keyring: createKeyringFile(dataDirectory, cluster),
+    keyring,
     store,
     runner,
     files: createDiskFiles({ log, clock }, { dataDirectory }),

@@ -1,3 +1,4 @@
+import { maskText } from "../../core/log/masker.ts";
 import type { Secret } from "../../core/named/values.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
@@ -35,10 +36,10 @@ export function createSecrets({ cipher, types, named }: SecretsDeps): Secrets {
   return {
     valueOf,
     mask: (type, text) =>
-      (types.lookup(type)?.type?.secrets ?? [])
-        .flatMap((name) => valueOf(name) ?? [])
-        .toSorted((a, b) => b.length - a.length)
-        .reduce((masked, value) => masked.replaceAll(value, "***"), text),
+      maskText(
+        text,
+        types.lookup(type)?.type?.secrets.flatMap((name) => valueOf(name) ?? []) ?? [],
+      ),
     environmentOf: (names) =>
       Object.fromEntries(
         names.flatMap((name) => {

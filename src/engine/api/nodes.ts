@@ -15,6 +15,7 @@ import { findFormerNode } from "../membership/find-former-node.ts";
 import { findMember, findNode, unknownNode } from "../membership/find-node.ts";
 import type { Members } from "../membership/members.ts";
 import type { MembershipLoop } from "../membership/membership-loop.ts";
+import type { SecretKeys } from "../named/secret-keys.ts";
 import type { LocalStatus } from "../peer-api/local-status.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
@@ -31,6 +32,7 @@ interface NodeApiDeps {
   readonly members: Members;
   readonly membership: MembershipLoop;
   readonly workers: Workers;
+  readonly secretKeys: SecretKeys;
   readonly antiEntropy: AntiEntropy;
   readonly broadcast: Broadcast;
   readonly keyringSync: KeyringSync;
@@ -63,7 +65,12 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
       ]),
     node: async (nameOrId) => show(findNode(deps, nameOrId)),
     joinToken: options.joinToken,
-    rotateSecret: () => rotateSecret(deps),
+    async rotateSecret() {
+      const rotation = await rotateSecret(deps);
+      // A node that joins from now on has only the new secret.
+      await deps.secretKeys.reencrypt();
+      return rotation;
+    },
     cordon,
     drain: (nameOrId) => cordon(nameOrId, true),
     async removeNode(nameOrId) {

@@ -89,6 +89,7 @@ export function planRun(
         BLANKET_APP_WORKER_PID: String(options.daemonPid),
         BLANKET_APP_SERVER_PORT: String(served.port),
       },
+      ...(type.secrets.length === 0 ? {} : { masked: type.secrets }),
       directory,
       timeoutMs: spec.timeoutMs ?? type.timeoutMs,
       killGraceMs: type.killGraceMs,
