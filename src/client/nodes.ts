@@ -14,6 +14,8 @@ export interface NodeRequests {
   /** Status of the node that this client is connected to. */
   status(): Promise<StatusView>;
   version(): Promise<VersionView>;
+  /** The node's effective configuration, with secrets masked. */
+  config(): Promise<Readonly<Record<string, unknown>>>;
   joinToken(): Promise<{ readonly token: string }>;
   /** Gives all live members a new cluster secret, and revokes older join tokens. */
   rotateSecret(): Promise<Rotation>;
@@ -31,6 +33,7 @@ export function nodeRequests(http: Http): NodeRequests {
     removeNode: (nameOrId) => http.json({ method: "DELETE", path: nodePath(nameOrId) }),
     status: () => http.json({ method: "GET", path: "/ops/status/" }),
     version: () => http.json({ method: "GET", path: "/version" }),
+    config: () => http.json({ method: "GET", path: "/config/" }),
     joinToken: () => http.json({ method: "POST", path: "/cluster/join-token" }),
     // No timeout: the node bounds each step, and may wait for a member to be declared dead.
     rotateSecret: () => http.json({ method: "POST", path: "/cluster/rotate-secret", timeoutMs: 0 }),

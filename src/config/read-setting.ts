@@ -4,6 +4,7 @@ import { homedir } from "node:os";
 import { resolve } from "node:path";
 
 import { parseSwitch, parseTags, splitCommas } from "../contract/schema/text-checks.ts";
+import { localAccessModes, type LocalAccess } from "../core/access/local-access.ts";
 import { BlanketError } from "../core/errors.ts";
 import { adviseOnSize, parseSize } from "../core/input/size.ts";
 import { limits } from "../core/limits.ts";
@@ -107,6 +108,18 @@ export function readSwitch(text: string, named: string): boolean {
   const value = parseSwitch(text);
   if (value !== undefined) return value;
   throw invalid(named, `${shown(text)}; use true or false`);
+}
+
+export function readLocalAccess(text: string, named: string): LocalAccess {
+  const mode = localAccessModes.find((each) => each === text.trim().toLowerCase());
+  if (mode !== undefined) return mode;
+  throw invalid(named, `${shown(text)}; use all, owner or token`);
+}
+
+/** The name or number of a Unix user or group. It must not look like an option. */
+export function readAccountName(text: string, named: string): string {
+  if (/^(?!-)[^\p{Cc}:]+$/u.test(text)) return text;
+  throw invalid(named, `${shown(text)}, which is not the name of a Unix user or group`);
 }
 
 function shown(text: string): string {

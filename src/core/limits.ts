@@ -248,6 +248,12 @@ export const limits = {
   accessTokensMax: 10_000,
   /** Client addresses that the rate limits on requests and invalid tokens track at once. */
   callersCountedMax: 10_000,
+  /** How long a local caller's name and groups are cached, and so how late a change applies. */
+  accountCacheMs: 5_000,
+  /** The timeout for one query of the user database, which may be on an LDAP server. */
+  accountLookupMsMax: 10_000,
+  /** Deleting a task user's tree holds one descriptor per level. A path cannot name more levels. */
+  removeDepthMax: 2_048,
   /** Default time after which a closed task is deleted, with its registers and results. */
   retentionMs: 7 * 24 * 3_600_000,
   /** The shortest configurable retention. Every node must learn of an outcome before deletion. */

@@ -1,6 +1,8 @@
 import { accessSync, constants, mkdirSync, statSync } from "node:fs";
 
+import { asUser, type RunUser } from "../contract/keeper/as-user.ts";
 import { codeOf, errorCode } from "./error-code.ts";
+import { nonceVariable } from "./process/processes.ts";
 import type { Command, Spawner, SpawnResult } from "./process/spawner.ts";
 
 export type LaunchResult =
@@ -21,7 +23,7 @@ const diskShortages: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT", "EROFS"]
 /** Starts a command, creating its directory if it is missing. */
 export function launch(
   spawner: Spawner,
-  command: Command,
+  command: Command & { readonly user: RunUser | undefined },
   openOutput: () => readonly number[],
   done: (result: LaunchResult) => void,
 ): void {
@@ -43,9 +45,23 @@ export function launch(
     const { path = "the task's output" } = error as NodeJS.ErrnoException;
     return done(explain(command, errorCode(error), path));
   }
-  spawner.start(command, output, (result) =>
-    done(result.kind === "spawned" ? result : explain(command, result.code)),
-  );
+  const { user } = command;
+  const actual = user === undefined ? command : wrapped(command, user);
+  // The keeper's own umask keeps its files from the task user.
+  const umask = user === undefined ? undefined : process.umask(user.umask);
+  const restore = (): void => void (umask !== undefined && process.umask(umask));
+  spawner.start(actual, output, (result) => {
+    restore();
+    done(result.kind === "spawned" ? result : explain(actual, result.code));
+  });
+  restore();
+}
+
+/** The nonce keeps its name, so that the process is recognized from its first moment. */
+function wrapped(command: Command, user: RunUser): Command {
+  const { argv, environment } = asUser(user, command);
+  const nonce = { [nonceVariable]: command.environment[nonceVariable] ?? "" };
+  return { argv, environment: { ...environment, ...nonce }, directory: command.directory };
 }
 
 function isDirectory(path: string): boolean {

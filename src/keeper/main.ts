@@ -67,6 +67,7 @@ async function main(directory: string): Promise<void> {
       spawner: spawner.kind,
       leases: true,
       masks: true,
+      users: true,
     },
     {
       take: (line) => keeper.take(line),

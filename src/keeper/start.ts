@@ -52,8 +52,10 @@ export function start(state: KeeperState, line: StartLine): void {
   let isLater = false;
   const command = { argv, directory, environment: { ...environment, [nonceVariable]: run.nonce } };
   const isHurried = (): boolean => (run.stopCause ?? run.lateStopCause) !== undefined;
-  const openOutput = () => (run.output ??= outputs.open(directory, isHurried, run.secrets)).ends;
-  launch(spawner, command, openOutput, (result) => {
+  const openOutput = () =>
+    (run.output ??= outputs.open({ directory, isHurried, secrets: run.secrets, user: line.user }))
+      .ends;
+  launch(spawner, { ...command, user: line.user }, openOutput, (result) => {
     settle(state, run, result);
     if (isLater) turn();
   });

@@ -27,6 +27,7 @@ const pathDefault = "/usr/local/bin:/usr/bin:/bin";
 export function baseEnvironment(
   environment: Readonly<Record<string, string | undefined>>,
   more: readonly string[],
+  taskUser?: { readonly name: string; readonly home: string },
 ): Readonly<Record<string, string>> {
   const patterns = [...passed, ...more];
   const entries: [string, string][] = [];
@@ -36,7 +37,8 @@ export function baseEnvironment(
     }
   }
   const PATH = `${environment["PATH"] || pathDefault}:${launcherDirectory}`;
-  return { ...Object.fromEntries(entries), PATH };
+  const identity = taskUser && { HOME: taskUser.home, USER: taskUser.name, LOGNAME: taskUser.name };
+  return { ...Object.fromEntries(entries), PATH, ...identity };
 }
 
 function matches(name: string, pattern: string): boolean {

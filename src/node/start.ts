@@ -7,6 +7,7 @@ import { createSystemClock } from "../adapters/clock-system/clock-system.ts";
 import { createDiskFiles } from "../adapters/files-disk/files-disk.ts";
 import { assertCanListen } from "../adapters/http-fastify/bind.ts";
 import { createHttpServer } from "../adapters/http-fastify/http-fastify.ts";
+import type { LocalPolicy } from "../adapters/http-fastify/local/local-callers.ts";
 import { createPinoLog } from "../adapters/log-pino/log-pino.ts";
 import { createPrometheusMetrics } from "../adapters/metrics-prometheus/metrics-prometheus.ts";
 import { createLibp2pNetwork } from "../adapters/network-libp2p/network-libp2p.ts";
@@ -36,6 +37,9 @@ import { withFullDisk } from "./full-disk.ts";
 import { createHostProbe } from "./host.ts";
 import { claimIdentity } from "./identity.ts";
 import { keepAlive } from "./keep-alive.ts";
+import { openLocalPolicy } from "./local/local-policy.ts";
+import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
+import { admitTaskUser } from "./local/task-user.ts";
 import { withSecondNode } from "./second-node.ts";
 import { sha256 } from "./sha256.ts";
 import { typesPerTurn } from "./types-per-turn.ts";
@@ -81,7 +85,9 @@ async function build(
   stop: () => Promise<void>,
 ): Promise<RunningNode> {
   const { name, slots } = config;
-  const { nodeId, cluster, ports } = await openPorts(config, options, stops);
+  const users = await findLocalUsers(config);
+  const { nodeId, cluster, ports } = await openPorts(config, options, users, stops);
+  const local = await openLocalPolicy(ports, config, users);
   const { network } = ports;
   const tags = [...new Set([...detectTags(name, options.environment), ...config.tags])];
   const engine = createEngine(ports, {
@@ -89,7 +95,7 @@ async function build(
     name,
     tags,
     slots,
-    baseEnvironment: baseEnvironment(options.environment, config.passEnvironment),
+    baseEnvironment: baseEnvironment(options.environment, config.passEnvironment, users.taskUser),
     resultsDirectory: join(config.dataDirectory, "results"),
     uploadBytesMax: config.uploadBytesMax,
     logBytesMax: config.logBytesMax,
@@ -97,13 +103,13 @@ async function build(
     daemonPid: process.pid,
     features: supportedFeatures,
     version: versionInfo,
-    config: { ...shownConfig(config) },
+    config: { ...shownConfig(config), userId: users.nodeUserId },
     joinToken: () => joinToken(withKeyring(cluster, ports.keyring.read()), network.addresses()),
     seeds: cluster.seeds,
   });
   const resumed = await engine.start();
   stops.push(() => engine.stop({ stopTasks: config.stopTasks }));
-  const url = await serve(engine, ports, config, stops);
+  const url = await serve(engine, ports, { ...config, local }, stops);
   const [valid, broken] = countTypes(ports.types);
   return {
     greeting: {
@@ -131,6 +137,7 @@ async function build(
 async function openPorts(
   config: NodeConfig,
   { environment }: NodeOptions,
+  { taskUser }: LocalUsers,
   stops: Stops,
 ): Promise<{
   readonly nodeId: NodeId;
@@ -150,10 +157,14 @@ async function openPorts(
     { directory: join(dataDirectory, "store"), module: config.storeModule },
   );
   stops.push(() => store.close());
+  const user = await admitTaskUser(log, dataDirectory, taskUser);
   const cluster = await claimCluster({ log }, config, store);
   const { nodeId, keyPath } = await claimIdentity({ log, store }, dataDirectory);
   const libraryPath = environment["LD_LIBRARY_PATH"];
-  const runner = createKeeperRunner({ clock, log }, { dataDirectory, keeperEntry, libraryPath });
+  const runner = createKeeperRunner(
+    { clock, log },
+    { dataDirectory, keeperEntry, libraryPath, user },
+  );
   await runner.start();
   stops.push(() => runner.disconnect());
   const types = createTomlTypes({ clock, log }, { directories: config.typeDirectories });
@@ -179,7 +190,7 @@ async function openPorts(
     keyring,
     store,
     runner,
-    files: createDiskFiles({ log, clock }, { dataDirectory }),
+    files: createDiskFiles({ log, clock }, { dataDirectory, taskOwner: user }),
     types: typesPerTurn(types),
     log,
     metrics,
@@ -200,7 +211,7 @@ function countTypes(types: Types): readonly [valid: string[], broken: string[]] 
 async function serve(
   engine: Engine,
   { log, metrics, clock }: EnginePorts,
-  config: NodeConfig,
+  config: NodeConfig & { readonly local: LocalPolicy },
   stops: Stops,
 ): Promise<string> {
   const { http, name, hostNames, tlsCertificate: certificate, tlsKey: key } = config;
@@ -211,6 +222,7 @@ async function serve(
       hostNames: [name, ...hostNames],
       uploadBytesMax: config.uploadBytesMax,
       insecure: config.insecure,
+      local: config.local,
       readOnly: config.readOnly,
       requestsPerSecondMax: config.requestsPerSecondMax,
       tls: certificate === undefined || key === undefined ? undefined : { certificate, key },

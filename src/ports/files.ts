@@ -21,6 +21,11 @@ export interface DirectoryPlan {
   readonly includeFrom: string;
   /** Another directory in which the command will run. It must exist. */
   readonly cwd?: string;
+  /**
+   * This node's keeper will run a command in it, so it goes to the task user if there is one. The
+   * node must not write files into such a directory afterwards.
+   */
+  readonly isForKeeper?: boolean;
   /** Earlier attempts that are not known to have started. */
   readonly unstarted?: readonly number[];
 }

@@ -67,6 +67,7 @@ export async function serveRest(
     port: 0,
     hostNames: ["rabbit"],
     insecure: false,
+    local: { mode: "all", userOf: async (userId) => ({ userId, name: "tester", groupIds: [] }) },
     readOnly: false,
     requestsPerSecondMax: 0,
     tls: undefined,

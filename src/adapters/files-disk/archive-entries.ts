@@ -12,7 +12,7 @@ import { logRest } from "../../core/log/rest.ts";
 import { diskFault, errnoOf, isAbsence } from "./fault.ts";
 import { hasHole, holeAt, isHoleMark } from "./log-holes.ts";
 import { openResult } from "./open-result.ts";
-import { asOwner, linkTarget, lstatBelow, namesBelow } from "./owner-access.ts";
+import { atEntry, linkTarget, lstatBelow, namesBelow } from "./owner-access.ts";
 
 type OnOmission = (omission: Omission) => void;
 
@@ -89,7 +89,7 @@ async function entryAt(
     return undefined;
   }
   if (isHoleMark(path)) return undefined;
-  const given = await asOwner(root, join(root, path), linkTarget);
+  const given = await atEntry(root, join(root, path), linkTarget);
   const target = innerLinkTarget(root, path, given);
   if (target !== undefined) return { kind: "link", path, target };
   omit({ path, ...outerLink(given) });

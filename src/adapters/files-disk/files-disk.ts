@@ -14,10 +14,17 @@ import { openWithLiveFiles } from "./live-results.ts";
 import { readHole, trimLogs } from "./log-holes.ts";
 import { appendPart, logPlaces, logSize, readPart, readProgressLine } from "./logs.ts";
 import { createOrderNotes } from "./order-notes.ts";
+import { handOver, type TaskOwner } from "./other-user.ts";
 import { createPacking } from "./packing.ts";
 import { placeFiles, placeResult } from "./place-files.ts";
 import { createTaskDirectories } from "./task-directories.ts";
 import { checkWorkingDirectory } from "./working-directory.ts";
+
+interface DiskFilesOptions {
+  readonly dataDirectory: string;
+  /** The user that runs tasks, if it is not this process's. The umask must then be 077. */
+  readonly taskOwner?: TaskOwner | undefined;
+}
 
 /**
  * Files on the local disk. `blobs/` holds uploads, `results/` the tasks' working directories,
@@ -25,7 +32,7 @@ import { checkWorkingDirectory } from "./working-directory.ts";
  */
 export function createDiskFiles(
   { log, clock }: { readonly log: Log; readonly clock: Clock },
-  { dataDirectory }: { readonly dataDirectory: string },
+  { dataDirectory, taskOwner }: DiskFilesOptions,
 ): Files {
   const blobs = createBlobs({ log, clock }, join(dataDirectory, "blobs"));
   const directories = createTaskDirectories(dataDirectory);
@@ -38,6 +45,7 @@ export function createDiskFiles(
         await directories.remake(plan.id);
       }
       await placeFiles(path, plan, blobs);
+      if (taskOwner && plan.isForKeeper === true) await handOver(Buffer.from(path), taskOwner);
     } catch (error) {
       throw diskFault(error, path);
     }
@@ -61,8 +69,8 @@ export function createDiskFiles(
     async prepare(plan) {
       const isNew = await directories.make(plan);
       if (plan.cwd !== undefined) await checkWorkingDirectory(plan.cwd);
-      if (isNew && plan.files.length === 0 && plan.include.length === 0) return;
-      await fill(plan, isNew);
+      const isEmpty = plan.files.length === 0 && plan.include.length === 0;
+      if (!isNew || !isEmpty || taskOwner !== undefined) await fill(plan, isNew);
     },
     remove: directories.remove,
     ids: directories.ids,

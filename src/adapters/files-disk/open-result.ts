@@ -9,7 +9,15 @@ import { limits } from "../../core/limits.ts";
 import type { DirectoryEntry } from "../../core/task/results.ts";
 import type { ResultNode } from "../../ports/files.ts";
 import { diskFault, errnoOf, isAbsence } from "./fault.ts";
-import { asOwner, isWithin, linkTarget, lstatBelow, namesBelow, procPath } from "./owner-access.ts";
+import {
+  asOwner,
+  atEntry,
+  isWithin,
+  linkTarget,
+  lstatBelow,
+  namesBelow,
+  procPath,
+} from "./owner-access.ts";
 
 const chunkBytes = 256 * 1024;
 /** Number of directory entries that are stat-ed concurrently. */
@@ -57,7 +65,7 @@ async function resolved(root: string, path: string): Promise<string> {
 }
 
 function openBelow(root: string, path: string): Promise<FileHandle> {
-  return asOwner(root, path, (bytes) => open(bytes, openFlags));
+  return atEntry(root, path, (bytes) => open(bytes, openFlags));
 }
 
 /** Without /proc, the check made before opening has to suffice. */

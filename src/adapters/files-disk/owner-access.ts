@@ -1,9 +1,10 @@
 import { constants, type Stats } from "node:fs";
 import { chmod, lstat, open, opendir, readlink, type FileHandle } from "node:fs/promises";
-import { dirname, join, relative, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { errnoOf } from "./fault.ts";
+import { isRoot, withPinned } from "./other-user.ts";
 
 /** Linux's O_PATH, which Node.js does not export: refers to a file without any permission on it. */
 const pathOnly = 0o10000000;
@@ -49,15 +50,29 @@ export async function asOwner<T>(
   return result;
 }
 
+/**
+ * Like `asOwner`, for a path without links in its directories. `act` must not follow a link in the
+ * last component. Tasks of a root node may have fewer rights than it, so root pins the parent.
+ */
+export function atEntry<T>(
+  root: string,
+  path: string,
+  act: (path: Buffer) => Promise<T>,
+): Promise<T> {
+  if (!isRoot() || path === root || dirname(path) === root) return asOwner(root, path, act);
+  return withPinned(root, dirname(path), (parent) => act(bytesOf(`${parent}/${basename(path)}`)));
+}
+
 export function lstatBelow(root: string, path: string): Promise<Stats> {
-  return asOwner(root, path, (bytes) => lstat(bytes));
+  return atEntry(root, path, (bytes) => lstat(bytes));
 }
 
 /** The names in a directory at or below `root`, unsorted. */
 export async function* namesBelow(root: string, directory: string): AsyncGenerator<string> {
   // Node.js supports this encoding here, but its types do not say so.
   const options = { encoding: "buffer" as BufferEncoding };
-  for await (const { name } of await asOwner(root, directory, (path) => opendir(path, options))) {
+  const list = (path: Buffer | string) => opendir(path, options);
+  for await (const { name } of await (isRoot() ? withPinned : asOwner)(root, directory, list)) {
     yield nameOf(name as unknown as Buffer);
   }
 }

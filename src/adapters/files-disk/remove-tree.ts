@@ -3,6 +3,7 @@ import { chmod, lstat, readdir, rename, rm } from "node:fs/promises";
 
 import { BlanketError } from "../../core/errors.ts";
 import { diskFault, errnoOf } from "./fault.ts";
+import { isForeign, removeForeign } from "./other-user.ts";
 
 /**
  * Deletes a file or a directory tree, if it exists. If permission is denied, it first makes the
@@ -40,8 +41,12 @@ export async function removeOrMove(path: string): Promise<string | undefined> {
 }
 
 /** Retries, because a task's last process may still be writing there. */
-function removeOnce(path: string): Promise<void> {
-  return rm(path, { recursive: true, force: true, maxRetries: 3, retryDelay: 50 });
+async function removeOnce(path: string): Promise<void> {
+  if (!(await isForeign(path))) {
+    return rm(path, { recursive: true, force: true, maxRetries: 3, retryDelay: 50 });
+  }
+  const remove = (): Promise<void> => removeForeign(Buffer.from(path));
+  return remove().catch(remove).catch(remove);
 }
 
 async function unlock(path: Buffer): Promise<void> {

@@ -26,7 +26,7 @@ export function auditChanges(app: FastifyInstance, log: Log): void {
  * Logs a request once. Call it early if the response may take hours, since the node may die first.
  */
 export function audit(log: Log, request: FastifyRequest, reply: FastifyReply): void {
-  const { caller, callerAddress, method, url, routeOptions } = request;
+  const { caller, callerAddress, unixUser, method, url, routeOptions } = request;
   const isChange =
     method === "POST" || method === "PUT" || method === "PATCH" || method === "DELETE";
   if (!isChange || request.isAudited || caller === undefined) return;
@@ -35,6 +35,7 @@ export function audit(log: Log, request: FastifyRequest, reply: FastifyReply): v
   log.info("audit", {
     kind: "audit",
     who: callerName(caller),
+    ...(unixUser === undefined ? {} : { user: unixUser.name, uid: unixUser.userId }),
     what: `${method} ${url.split("?", 1)[0] ?? ""}`,
     from: callerAddress,
     status: reply.statusCode,

@@ -9,6 +9,13 @@ import type { Clock } from "../../ports/clock.ts";
 import type { AccessControl } from "../../ports/control/access.ts";
 import type { Log } from "../../ports/log.ts";
 import { networkOf, originOf, type Origin } from "./caller-address.ts";
+import {
+  identifyUnixUsers,
+  isLocalToken,
+  isTrusted,
+  localTokenRequired,
+  type LocalPolicy,
+} from "./local/local-callers.ts";
 
 declare module "fastify" {
   interface FastifyRequest {
@@ -22,6 +29,7 @@ declare module "fastify" {
 export interface CallerOptions {
   /** Accept remote callers without a token. */
   readonly insecure: boolean;
+  readonly local: LocalPolicy;
   /** Reject mutating requests. */
   readonly readOnly: boolean;
   /** The limit per remote address; 0 disables it. */
@@ -48,6 +56,7 @@ export function admitCallers(app: FastifyInstance, deps: Deps, options: CallerOp
     wrongTokens: createRateLimit(wrongTokens, limits.callersCountedMax),
     requests: createRateLimit({ countMax, windowMs: 1_000 }, limits.callersCountedMax),
   };
+  identifyUnixUsers(app, options.local);
   app.decorateRequest("caller");
   app.decorateRequest("callerAddress", "");
   app.addHook("onRequest", (request, reply, done) => {
@@ -109,12 +118,15 @@ function wordOf(header: string | undefined): string | undefined {
 }
 
 function withoutToken(
-  { insecure }: Door,
-  { routeOptions }: FastifyRequest,
+  { insecure, local }: Door,
+  request: FastifyRequest,
   isLocal: boolean,
 ): Caller {
-  if (isLocal) return { kind: "local" };
-  if (insecure || routeOptions.config.contract?.isOpen === true) return { kind: "anybody" };
+  if (isLocal && isTrusted(local, request)) return { kind: "local" };
+  const { isOpen, isHealthCheck } = request.routeOptions.config.contract ?? {};
+  const isPublic = isOpen === true || (isLocal && isHealthCheck === true);
+  if (insecure || isPublic) return { kind: "anybody" };
+  if (isLocal) throw localTokenRequired(local, request);
   throw new BlanketError(
     "TOKEN_REQUIRED",
     "requests from other machines need an access token; create one on the node's machine with `blanket token create`, and pass it with --token or BLANKET_TOKEN.",
@@ -125,8 +137,8 @@ function withoutToken(
 const wrongTokens = { countMax: 10, windowMs: 60_000 };
 
 /**
- * Local callers are exempt from the limit on invalid tokens: they need no token, so they gain
- * nothing by guessing. Clients behind a proxy that omits X-Forwarded-For share its address.
+ * Local callers are exempt from the limit on invalid tokens: they share one address, so one user
+ * could lock out all others. So could a client behind a proxy that omits X-Forwarded-For.
  */
 function withToken(door: Door, word: string, { address, isLocal }: Origin): Caller {
   const { control, clock, log, wrongTokens: wrong } = door;
@@ -134,6 +146,7 @@ function withToken(door: Door, word: string, { address, isLocal }: Origin): Call
   const waitMs = isLocal ? 0 : wrong.waitMs(place, now);
   // Reject valid tokens too, or the response would reveal a correct guess.
   if (waitMs > 0) throw tooMany("too many invalid access tokens from this address", waitMs);
+  if (isLocal && isLocalToken(door.local, word)) return { kind: "local" };
   const bearer = control.bearerOf(word);
   if (bearer !== undefined) return bearer;
   if (!isLocal) {

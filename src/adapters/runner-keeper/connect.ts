@@ -1,4 +1,3 @@
-import type { KeeperHello } from "../../contract/keeper/protocol.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { version } from "../../core/version.ts";
 import { handleMessage } from "./handle-message.ts";
@@ -92,7 +91,7 @@ function isOutdated({ log }: RunnerState, link: KeeperLink): boolean {
   if (hello === undefined || link.isOwn()) return false;
   const { pid, version: keeperVersion } = hello;
   const differences = [
-    ...(keeperVersion === version && hello.masks ? [] : ["version"]),
+    ...(keeperVersion === version && hello.masks && hello.users ? [] : ["version"]),
     ...differentSettings(pid),
   ];
   if (differences.length === 0) return false;
@@ -124,18 +123,21 @@ export function sayStart(state: RunnerState, run: HeldRun): void {
   const { link, held, clock } = state;
   const { id, attempt, request, leaseUntilMs } = run;
   if (request === undefined) return;
-  const lack = lackOf(link?.hello(), run);
+  const lack = lackOf(state, run);
   if (lack === undefined) {
     run.request = undefined;
     const lease = leaseUntilMs === undefined ? {} : { leaseUntilMs };
-    link?.say({ kind: "start", ...request, ...lease });
+    const { user } = state.program;
+    link?.say({ kind: "start", ...request, ...lease, ...(user === undefined ? {} : { user }) });
   } else {
     const reason = `the keeper is an older version that cannot ${lack}`;
     clock.after(0, () => held.take({ kind: "voided", id, attempt, reason }));
   }
 }
 
-function lackOf(hello: KeeperHello | undefined, run: HeldRun): string | undefined {
+function lackOf({ link, program }: RunnerState, run: HeldRun): string | undefined {
+  const hello = link?.hello();
+  if (program.user !== undefined && hello?.users !== true) return "run tasks as another user";
   const { masked = [] } = run.request ?? {};
   if (run.leaseUntilMs !== undefined && hello?.leases !== true) return "enforce leases";
   if (masked.length > 0 && hello?.masks !== true) return "mask secrets";

@@ -3,6 +3,7 @@ import { closeSync, constants, fstatSync, openSync, readFileSync, statSync } fro
 import { createConnection, type Socket } from "node:net";
 import { join, resolve as resolvePath } from "node:path";
 
+import type { RunUser } from "../../contract/keeper/as-user.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { Clock } from "../../ports/clock.ts";
 
@@ -39,6 +40,7 @@ export interface KeeperProgram {
   readonly keeperEntry: string;
   readonly keeperFlags: readonly string[];
   readonly libraryPath?: string | undefined;
+  readonly user?: RunUser | undefined;
 }
 
 /** Returns undefined if no keeper is listening. */

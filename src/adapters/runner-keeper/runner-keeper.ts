@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import process from "node:process";
 
+import type { RunUser } from "../../contract/keeper/as-user.ts";
 import type { RunName } from "../../contract/keeper/line-fields.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
@@ -28,6 +29,8 @@ export interface KeeperRunnerOptions {
   readonly nodeBinary?: string;
   /** The daemon's LD_LIBRARY_PATH, which that Node.js may need to start. */
   readonly libraryPath?: string | undefined;
+  /** Runs every command as this user. The daemon must be root. */
+  readonly user?: RunUser | undefined;
   /** `--fork` disables koffi. */
   readonly keeperFlags?: readonly string[];
 }

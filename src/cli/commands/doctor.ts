@@ -12,7 +12,7 @@ import { print } from "../terminal/terminal.ts";
 export class Doctor extends Command {
   static override summary = "Check a node for problems.";
   static override description = [
-    "Checks the Blanket and Node.js versions, the keeper, disk space, the open file limit, ports, clocks, task types and replication. Each result is ok, note (informational) or bad. Exits with code 1 if any result is bad.",
+    "Checks the Blanket and Node.js versions, the keeper, disk space, the open file limit, ports, local access, clocks, task types and replication. Each result is ok, note (informational) or bad. Exits with code 1 if any result is bad.",
     "    bad   clocks   badger is 4s behind this node; sync both clocks with NTP\n    note  types    render cannot run here: the node lacks gpu",
   ].join("\n\n");
   static override examples = ["blanket doctor", "blanket doctor -u otter:8773"];
@@ -21,13 +21,22 @@ export class Doctor extends Command {
   async run(): Promise<void> {
     const { flags } = await this.parse(Doctor);
     const client = connect(flags);
-    const [version, status, nodes, types] = await Promise.all([
+    const [version, status, nodes, types, config] = await Promise.all([
       client.version(),
       client.status(),
       client.nodes(),
       client.taskTypes(),
+      client.config(),
     ]);
-    const findings = examine({ url: client.url, version, status, nodes, types, now: Date.now() });
+    const findings = examine({
+      url: client.url,
+      version,
+      status,
+      nodes,
+      types,
+      config,
+      now: Date.now(),
+    });
     await print(flags.json ? asJson(findings) : renderFindings(findings, readScreen(process.env)));
     if (findings.some(({ state }) => state === "bad")) process.exitCode = 1;
   }

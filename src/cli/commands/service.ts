@@ -22,7 +22,8 @@ const serviceFlags = {
     kind: "text",
     value: "USER",
     summary: "Account that runs the system service and its tasks.",
-    fallback: "the owner of this installation, or blanket if that is root",
+    fallback:
+      "the owner of this installation, or blanket if that is root; root if task_user is set",
   },
   data: {
     ...nodeFlags.data,
@@ -35,7 +36,7 @@ export class Service extends Command {
   static override summary = "Install a systemd service that runs a node.";
   static override description = [
     "Writes the unit for this installation to /etc/systemd/system/blanket.service, or with --user to ~/.config/systemd/user/blanket.service. It does not run systemctl; it prints the commands that start the service.",
-    "The unit records the data directory, the config file and your current PATH. Put all other node settings in the config file. See docs/install.md#as-a-systemd-service.",
+    "The unit records the data directory, the config file and your current PATH. It sets local_access to owner, unless the config file sets that key. Put all other node settings in the config file. See docs/install.md#as-a-systemd-service.",
   ].join("\n\n");
   static override usage = "service install";
   static override examples = [
@@ -82,6 +83,10 @@ function nextSteps({ service, unitPath, isAccountMissing }: ServicePlan, change:
   const done = change === "unchanged" ? `${unitPath} is up to date.` : `Wrote ${unitPath}.`;
   const lingering =
     "\nTo start it at boot and keep it running after you log out, enable lingering:\n\n    loginctl enable-linger\n";
+  const access =
+    service.localAccess === undefined
+      ? ""
+      : `\nOnly ${isUser ? "you" : `user ${service.account}`} and root can call the node without a token. To admit other users, set local_group in the config file.\n`;
   const indented = commands.map((command) => `    ${command}\n`).join("");
-  return `${done} To start the service, run:\n\n${indented}${isUser ? lingering : ""}`;
+  return `${done} To start the service, run:\n\n${indented}${isUser ? lingering : ""}${access}`;
 }

@@ -12,6 +12,8 @@ export interface Answers {
   readonly status: StatusView;
   readonly nodes: readonly NodeView[];
   readonly types: readonly TaskTypeView[];
+  /** A 0.1.0 node reports neither `userId` nor `localAccess`. */
+  readonly config?: Readonly<Record<string, unknown>>;
   /** Unix milliseconds. */
   readonly now: number;
 }
@@ -39,6 +41,7 @@ export function examine(answers: Answers): readonly Finding[] {
     diskFinding(answers.status),
     filesFinding(answers.status),
     portsFinding(answers),
+    ...accessFindings(answers),
     ...clockFindings(others),
     ...typeFindings(answers, own),
     ...recordFindings(others, answers.now),
@@ -116,6 +119,13 @@ function portsFinding({ url, status: { network } }: Answers): Finding {
   return first === undefined
     ? { about: "ports", state: "bad", text: `REST at ${url}; no other node can reach this one` }
     : { about: "ports", state: "ok", text: `REST at ${url}, peer traffic at ${first}` };
+}
+
+function accessFindings({ config = {} }: Answers): readonly Finding[] {
+  if (config["userId"] !== 0 || config["localAccess"] !== "all") return [];
+  const risk = config["taskUser"] ? "administer it, and so can its tasks" : "run commands as root";
+  const text = `the node runs as root with local_access = "all", so any local user can ${risk}; set local_access = "owner"`;
+  return [{ about: "access", state: "note", text }];
 }
 
 function typeFindings({ types, status }: Answers, node: NodeView | undefined): readonly Finding[] {

@@ -6,6 +6,7 @@ export interface Finding {
     | "disk"
     | "files"
     | "ports"
+    | "access"
     | "clocks"
     | "types"
     | "records"

@@ -40,7 +40,7 @@ export function planService(options: ServiceOptions, environment: Environment): 
     systemDirectory: "/etc",
     userId: process.getuid?.(),
   };
-  const settings = {
+  const { hasTaskUser, ...settings } = {
     launcher: join(root, "bin/blanket"),
     searchPath: searchPath(environment),
     ...findFiles(options, environment, places),
@@ -51,7 +51,7 @@ export function planService(options: ServiceOptions, environment: Environment): 
     const service = { ...settings, account: undefined };
     return { service, unitPath, isAccountMissing: false, warnings };
   }
-  const name = accountName(options.runAs);
+  const name = accountName(options.runAs ?? (hasTaskUser ? "root" : undefined));
   const account = findAccount(name);
   const service = { ...settings, account: name };
   return {
@@ -73,12 +73,14 @@ function findFiles(options: ServiceOptions, environment: Environment, places: Pl
   const implicit = file?.values["data"] === undefined ? fallback : undefined;
   return {
     configFile: file?.path,
+    localAccess: file?.values["local_access"] === undefined ? ("owner" as const) : undefined,
+    hasTaskUser: file?.values["task_user"] !== undefined,
     dataDirectory:
       given === undefined ? implicit : readPath(given, "--data", places.currentDirectory),
   };
 }
 
-/** Defaults to the owner of the installation, who can read it, but never to root. */
+/** Defaults to the owner of the installation, who can read it, unless that is root. */
 function accountName(runAs: string | undefined): string {
   if (runAs === undefined) {
     const { uid } = statSync(root);

@@ -10,6 +10,8 @@ export interface Service {
   readonly dataDirectory: string | undefined;
   /** Undefined to let the node search for one. */
   readonly configFile: string | undefined;
+  /** Undefined if the config file sets it. */
+  readonly localAccess: "owner" | undefined;
 }
 
 /** systemd creates this directory for the system service, because of `StateDirectory=`. */
@@ -23,6 +25,7 @@ export function renderUnit(service: Service): string {
     PATH: service.searchPath.join(":"),
     BLANKET_DATA: service.dataDirectory,
     BLANKET_CONFIG: service.configFile,
+    BLANKET_LOCAL_ACCESS: service.localAccess,
   };
   return [
     "# Written by `blanket service install`.",
@@ -38,7 +41,8 @@ export function renderUnit(service: Service): string {
       ? [
           `User=${account}`,
           "StateDirectory=blanket",
-          "StateDirectoryMode=0700",
+          // The `task_user` of a root node must be able to pass through.
+          `StateDirectoryMode=${account === "root" ? "0711" : "0700"}`,
           `WorkingDirectory=${stateDirectory}`,
         ]
       : []),

@@ -118,6 +118,20 @@ export const configFileSchema = Type.Object(
         "Accept requests from other machines without an access token. Anyone who can reach `http` can then run commands.",
       unset: "`false`",
     }),
+    local_access: text({
+      description:
+        "The [local callers](security.md#local-callers) that need no access token: `all`, `owner` (the node's user, root and `local_group`) or `token` (none).",
+      unset: "`all`",
+    }),
+    local_group: text({
+      description: 'A Unix group whose members need no token with `local_access = "owner"`.',
+      unset: "none",
+    }),
+    task_user: text({
+      description:
+        "The Unix user that [runs tasks](security.md#run-tasks-as-another-user). The node must run as root.",
+      unset: "the node's user",
+    }),
     read_only: truth({
       description: "Reject REST requests that change anything.",
       unset: "`false`",

@@ -1,3 +1,4 @@
+import type { LocalAccess } from "../../core/access/local-access.ts";
 import type { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { NodeRetention } from "../../core/task/retention.ts";
@@ -42,6 +43,12 @@ export interface NodeConfig {
   readonly retention: NodeRetention;
   /** Callers from other machines need no access token. */
   readonly insecure: boolean;
+  /** The callers on this machine that need no access token. */
+  readonly localAccess: LocalAccess;
+  /** The Unix group whose members `owner` also admits. */
+  readonly localGroup: string | undefined;
+  /** The Unix user that runs tasks, if it is not the node's own. */
+  readonly taskUser: string | undefined;
   /** REST changes nothing. */
   readonly readOnly: boolean;
   /** Requests a second that one address of another machine may send; 0 is no limit. */

@@ -1,4 +1,5 @@
 import type { RunEnd, RunFacts } from "../../core/journal.ts";
+import type { RunUser } from "./as-user.ts";
 import {
   countOf,
   endOf,
@@ -47,6 +48,8 @@ export interface StartLine extends RunName {
   readonly environment: Readonly<Record<string, string>>;
   /** Names of variables whose values must not reach the logs. Requires `masks` in the hello. */
   readonly masked?: readonly string[];
+  /** Absent for the keeper's own user. Requires `users` in the hello. */
+  readonly user?: RunUser;
   /** An absolute path. */
   readonly directory: string;
   /** 0 means no timeout. */
@@ -80,6 +83,8 @@ export interface KeeperHello {
   readonly leases: boolean;
   /** Whether the keeper knows `masked`. An earlier keeper would ignore it. */
   readonly masks: boolean;
+  /** Whether the keeper knows `user`. An earlier keeper would run the command as root. */
+  readonly users: boolean;
 }
 
 /** The new lease deadline. It never moves earlier, except that 0 ends the lease permanently. */
@@ -134,6 +139,7 @@ export function parseKeeperLine(line: string): KeeperLine | IgnoredLine {
           spawner: textOf(fields, "spawner") === "fork" ? "fork" : "posix_spawn",
           leases: fields["leases"] === true,
           masks: fields["masks"] === true,
+          users: fields["users"] === true,
         };
       case "started":
         return {
@@ -185,12 +191,24 @@ function startOf(fields: Fields): StartLine {
     argv,
     environment: environment as Readonly<Record<string, string>>,
     ...(masked === undefined ? {} : { masked }),
+    ...(fields["user"] === undefined ? {} : { user: userOf(objectOf(fields["user"], "user")) }),
     directory: textOf(fields, "directory"),
     timeoutMs: countOf(fields, "timeoutMs"),
     killGraceMs: countOf(fields, "killGraceMs"),
     ...(fields["leaseUntilMs"] === undefined
       ? {}
       : { leaseUntilMs: countOf(fields, "leaseUntilMs") }),
+  };
+}
+
+function userOf(fields: Fields): RunUser {
+  const { groupIds } = fields;
+  if (!Array.isArray(groupIds)) throw new LineFault("groupIds is not an array");
+  return {
+    userId: countOf(fields, "userId"),
+    groupId: countOf(fields, "groupId"),
+    groupIds: groupIds.map((groupId) => countOf({ groupId }, "groupId")),
+    umask: countOf(fields, "umask"),
   };
 }
 

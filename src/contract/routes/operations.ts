@@ -97,6 +97,7 @@ export const showStatus = {
 export const showLiveness = {
   method: "GET",
   path: "/health/live",
+  isHealthCheck: true,
   scope: "read",
   summary: "Check that the process is responding.",
   answers: { 200: Type.Object({ live: Type.Boolean() }) },
@@ -105,6 +106,7 @@ export const showLiveness = {
 export const showReadiness = {
   method: "GET",
   path: "/health/ready",
+  isHealthCheck: true,
   scope: "read",
   summary:
     "Check that the node can accept and run tasks. Returns 503 with the problems if it cannot.",

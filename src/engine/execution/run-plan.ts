@@ -64,6 +64,7 @@ export function planRun(
       attempt,
       files: spec.files,
       ...(spec.cwd === undefined || run.isExternal ? {} : { cwd: spec.cwd }),
+      isForKeeper: !run.isExternal,
       include: type.filesToInclude,
       includeFrom: run.entry.configFile.slice(0, run.entry.configFile.lastIndexOf("/")),
       unstarted: unstartedBefore(record, attempt),

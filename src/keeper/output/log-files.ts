@@ -12,7 +12,8 @@ export function logPaths(directory: string, isLive: boolean): readonly string[] 
 
 /** `splice` refuses a file that was opened with O_APPEND. */
 export function openLogs(paths: readonly string[], isAppend: boolean): readonly number[] {
-  const flags = constants.O_WRONLY | constants.O_CREAT | (isAppend ? constants.O_APPEND : 0);
+  const { O_WRONLY, O_CREAT, O_NOFOLLOW, O_APPEND } = constants;
+  const flags = O_WRONLY | O_CREAT | O_NOFOLLOW | (isAppend ? O_APPEND : 0);
   const files: number[] = [];
   try {
     for (const path of paths) files.push(openSync(path, flags, 0o644));

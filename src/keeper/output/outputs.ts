@@ -1,5 +1,6 @@
-import { closeSync, rmSync } from "node:fs";
+import { closeSync, fchownSync, rmSync } from "node:fs";
 
+import type { RunUser } from "../../contract/keeper/as-user.ts";
 import { limits } from "../../core/limits.ts";
 import { createMasker } from "../../core/log/masker.ts";
 import { codeOf, errorCode } from "../error-code.ts";
@@ -30,7 +31,7 @@ export interface Outputs {
   /** Masking needs pipes. If this is false, `open` must not be given secrets. */
   readonly canMask: boolean;
   /** @throws an error with an errno `code`, and a `path` if a log cannot be opened */
-  open(directory: string, isHurried: () => boolean, secrets: readonly string[]): Output;
+  open(opening: Opening): Output;
   /** The output of a run that an earlier keeper started, which its standby now writes. */
   inherit(directory: string): Output;
   /** Whether the daemon finds logs outside the directory. Version 0.1.0 does not. */
@@ -48,7 +49,7 @@ export function createOutputs(pipes: Pipes | undefined): Outputs {
   let standbys: ReturnType<typeof findStandbys> | undefined;
   return {
     canMask: pipes !== undefined,
-    open: (directory, isHurried, secrets) => open(pipes, { directory, isLive, isHurried, secrets }),
+    open: (opening) => open(pipes, opening, isLive),
     inherit(directory) {
       standbys ??= findStandbys();
       const notes = [true, false].flatMap((live) =>
@@ -67,13 +68,13 @@ export function createOutputs(pipes: Pipes | undefined): Outputs {
 
 interface Opening {
   readonly directory: string;
-  readonly isLive: boolean;
   readonly isHurried: () => boolean;
   readonly secrets: readonly string[];
+  readonly user: RunUser | undefined;
 }
 
-function open(pipes: Pipes | undefined, opening: Opening): Output {
-  const { directory, isLive, isHurried, secrets } = opening;
+function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Output {
+  const { directory, isHurried, secrets, user } = opening;
   const isMasked = secrets.length > 0;
   const paths = logPaths(directory, isLive);
   const pair = pipes?.pool.take();
@@ -86,6 +87,7 @@ function open(pipes: Pipes | undefined, opening: Opening): Output {
     if (isLive && errorCode(error) !== "ENOENT") remove(paths);
     throw error;
   }
+  if (user !== undefined) handOver(files, pair, user);
   for (const [index, file] of files.entries()) {
     pipes?.calls.seekToEnd(file);
     pair?.pipes[index]?.pump.attach(file, isHurried, isMasked ? createMasker(secrets) : undefined);
@@ -113,6 +115,13 @@ function open(pipes: Pipes | undefined, opening: Opening): Output {
       }),
     discard: () => release(() => isLive && remove(paths)),
   };
+}
+
+/** Opening /dev/stdout needs permission on the pipe or the file behind it. */
+function handOver(files: readonly number[], pair: PipePair | undefined, user: RunUser): void {
+  for (const file of [...files, ...(pair?.pipes.map(({ readEnd }) => readEnd) ?? [])]) {
+    codeOf(() => fchownSync(file, user.userId, user.groupId));
+  }
 }
 
 function remove(paths: readonly string[]): void {

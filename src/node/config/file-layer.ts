@@ -1,6 +1,8 @@
 import type { ConfigText } from "../../config/read-config-file.ts";
 import {
+  readAccountName,
   readAddress,
+  readLocalAccess,
   readName,
   readPath,
   readStoreModule,
@@ -47,6 +49,9 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     logBytesMax: file.log_bytes_max,
     retention: given(file.retention, (table) => readRetentionTable(table, path, places)),
     insecure: file.insecure,
+    localAccess: given(file.local_access, (mode) => readLocalAccess(mode, named("local_access"))),
+    localGroup: given(file.local_group, (name) => readAccountName(name, named("local_group"))),
+    taskUser: given(file.task_user, (name) => readAccountName(name, named("task_user"))),
     readOnly: file.read_only,
     requestsPerSecondMax: file.requests_per_second_max,
     tlsCertificate: pathAt("tls_cert"),

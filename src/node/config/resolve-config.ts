@@ -2,7 +2,9 @@ import { availableParallelism, homedir, hostname } from "node:os";
 
 import { findConfigFile } from "../../config/find-config-file.ts";
 import {
+  readAccountName,
   readAddress,
+  readLocalAccess,
   readLogBytes,
   readName,
   readNames,
@@ -44,6 +46,10 @@ export function resolveConfig(
     file: file === undefined ? {} : fileLayer(file, note),
     default: defaultLayer(environment, machine),
   });
+  // A unit from `service install` sets the variable, which is easy to overlook.
+  if (settings.sources["localAccess"] === "environment" && file?.values["local_access"]) {
+    note(`local_access in ${file.path} is ignored, because BLANKET_LOCAL_ACCESS is set`);
+  }
   const config = { ...settings, configFile: file?.path, notes: [...notes, ...(file?.notes ?? [])] };
   if ((config.tlsCertificate === undefined) === (config.tlsKey === undefined)) return config;
   throw new BlanketError(
@@ -126,6 +132,9 @@ function environmentLayer(environment: Environment, here: string, note: Note): L
     uploadBytesMax: read("BLANKET_UPLOAD_BYTES_MAX", readSize),
     logBytesMax: read("BLANKET_LOG_BYTES_MAX", readLogBytes),
     insecure: read("BLANKET_INSECURE", readSwitch),
+    localAccess: read("BLANKET_LOCAL_ACCESS", readLocalAccess),
+    localGroup: read("BLANKET_LOCAL_GROUP", readAccountName),
+    taskUser: read("BLANKET_TASK_USER", readAccountName),
     readOnly: read("BLANKET_READ_ONLY", readSwitch),
     requestsPerSecondMax: read("BLANKET_REQUESTS_PER_SECOND_MAX", readRate),
     tlsCertificate: read("BLANKET_TLS_CERT", (path, named) => readPath(path, named, here)),

@@ -72,6 +72,7 @@ const hello = {
   spawner: "fork",
   leases: true,
   masks: true,
+  users: true,
 } as const;
 
 describe("a keeper that says nothing", () => {
@@ -149,9 +150,9 @@ describe("an unusual keeper", () => {
 });
 
 describe("a keeper of another version", () => {
-  it("gets no run with secrets if it cannot mask them", async () => {
+  it.each(["masks", "users"])("gets no new run if its hello lacks %s", async (field) => {
     keeper = createTestKeeper();
-    later = await playKeeper(encodeLine({ ...hello, masks: false }));
+    later = await playKeeper(encodeLine({ ...hello, [field]: false }));
     const running = { kind: "start", id: "old", attempt: 1 };
     writeFileSync(join(keeper.dataDirectory, "keeper/journal"), `${JSON.stringify(running)}\n`);
     const daemon = await keeper.daemon();

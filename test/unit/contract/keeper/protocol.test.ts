@@ -26,6 +26,7 @@ const daemonLines: readonly DaemonLine[] = [
     argv: ["sh", "-c", "echo\n\u0001ü"],
     environment: { PATH: "/bin", EMPTY: "", constructor: "x" },
     masked: ["EMPTY"],
+    user: { userId: 7, groupId: 8, groupIds: [8, 9], umask: 18 },
     directory: "/tmp/a b",
     timeoutMs: 0,
     killGraceMs: 10_000,
@@ -45,6 +46,7 @@ const keeperHello = {
   pid: 7,
   spawner: "posix_spawn",
   masks: false,
+  users: false,
 } as const;
 
 const keeperLines: readonly KeeperLine[] = [
@@ -56,6 +58,7 @@ const keeperLines: readonly KeeperLine[] = [
     spawner: "fork",
     leases: true,
     masks: true,
+    users: true,
   },
   { ...keeperHello, leases: false },
   { kind: "started", ...name, pid: 8, at: 4 },
@@ -136,7 +139,10 @@ describe("a line of a later version", () => {
 function brokenOf(lines: readonly object[]): string[] {
   return lines.flatMap((line) =>
     Object.keys(line)
-      .filter((field) => field !== "kind" && !["leases", "masks", "masked"].includes(field))
+      .filter(
+        (field) =>
+          field !== "kind" && !["leases", "masks", "masked", "users", "user"].includes(field),
+      )
       .map((field) => JSON.stringify({ ...line, [field]: undefined })),
   );
 }

@@ -78,6 +78,7 @@ describe("defaults", () => {
       insecure: false,
       readOnly: false,
       requestsPerSecondMax: 1_000,
+      localAccess: "all",
       stopTasks: false,
       configFile: undefined,
       notes: [],

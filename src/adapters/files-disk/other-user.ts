@@ -1,0 +1,97 @@
+import { closeSync, constants, openSync, readlinkSync, realpathSync } from "node:fs";
+import { lchown, lstat, open, readdir, rmdir, unlink } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+
+import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
+import { limits } from "../../core/limits.ts";
+import { errnoOf } from "./fault.ts";
+
+/**
+ * Operations of a root node on directories that belong to `task_user`. Any task can replace any
+ * directory in them with a link at any time, so root must not look up a path twice, or through more
+ * than one level. These functions hold a directory open and address its entries through /proc.
+ */
+
+export interface TaskOwner {
+  readonly userId: number;
+  readonly groupId: number;
+}
+
+const directoryFlags = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
+
+export function isRoot(): boolean {
+  return process.geteuid?.() === 0;
+}
+
+/** Gives a new, private tree to `owner`. The top comes last, so no task can enter it before. */
+export async function handOver(path: Buffer, owner: TaskOwner): Promise<void> {
+  for (const entry of await readdir(path, { encoding: "buffer", withFileTypes: true })) {
+    const inner = below(path, entry.name);
+    if (entry.isDirectory()) await handOver(inner, owner);
+    else await lchown(inner, owner.userId, owner.groupId);
+  }
+  await lchown(path, owner.userId, owner.groupId);
+}
+
+/**
+ * Calls `act` with a path to `directory` that no task can redirect.
+ * @throws ENOENT if a link has moved it out of `root`
+ */
+export async function withPinned<T>(
+  root: string,
+  directory: string,
+  act: (pinned: string) => Promise<T>,
+): Promise<T> {
+  const file = openSync(bytesOf(directory), directoryFlags);
+  try {
+    const pinned = `/proc/self/fd/${file}`;
+    const real = `${nameOf(readlinkSync(pinned, "buffer"))}/`;
+    const isInside =
+      real.startsWith(`${root}/`) ||
+      real.startsWith(`${join(realpathSync(dirname(root)), basename(root))}/`);
+    if (!isInside) throw systemError("ENOENT");
+    return await act(pinned);
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Whether this process is root and the path belongs to another user. */
+export async function isForeign(path: string): Promise<boolean> {
+  return isRoot() && ((await lstat(path).catch(() => undefined))?.uid ?? 0) !== 0;
+}
+
+/** Like `rm -rf`. Node's `rm` would follow a directory that becomes a link meanwhile. */
+export async function removeForeign(path: Buffer, depth = 0): Promise<void> {
+  if (depth > limits.removeDepthMax) throw systemError("ENAMETOOLONG");
+  try {
+    await unlink(path).catch(async (error: unknown) => {
+      if (errnoOf(error) !== "EISDIR") throw error;
+      await empty(path, depth);
+      await rmdir(path);
+    });
+  } catch (error) {
+    if (errnoOf(error) !== "ENOENT") throw error;
+  }
+}
+
+async function empty(directory: Buffer, depth: number): Promise<void> {
+  const handle = await open(directory, directoryFlags);
+  try {
+    const pinned = Buffer.from(`/proc/self/fd/${handle.fd}`);
+    // One at a time: no call may still use the descriptor's number after it is closed.
+    for (const name of await readdir(pinned, "buffer")) {
+      await removeForeign(below(pinned, name), depth + 1);
+    }
+  } finally {
+    await handle.close();
+  }
+}
+
+function below(directory: Buffer, name: Buffer): Buffer {
+  return Buffer.concat([directory, Buffer.from("/"), name]);
+}
+
+function systemError(code: string): Error {
+  return Object.assign(new Error(code), { code });
+}

@@ -1,0 +1,98 @@
+import type { Socket } from "node:net";
+
+import type { FastifyInstance, FastifyRequest } from "fastify";
+
+import { isSameSecret } from "../../../core/access/credential.ts";
+import { isOwner, type Owners, type UnixUser } from "../../../core/access/local-access.ts";
+import { BlanketError } from "../../../core/errors.ts";
+import { originOf } from "../caller-address.ts";
+import { createOwnerLookup, type Connection } from "./socket-owner.ts";
+
+declare module "fastify" {
+  interface FastifyRequest {
+    /** The owner of a local caller's socket, if it was looked up and found. */
+    unixUser: UnixUser | undefined;
+  }
+}
+
+/** Decides which callers on the node's own machine need no access token. */
+export type LocalPolicy = {
+  /** Never rejects. */
+  readonly userOf: (userId: number) => Promise<UnixUser>;
+} & (
+  | { readonly mode: "all" }
+  | { readonly mode: "owner"; readonly owners: Owners }
+  | { readonly mode: "token"; readonly token: string; readonly tokenPath: string }
+);
+
+/** Sets `unixUser`. Add this hook before the one that admits callers. */
+export function identifyUnixUsers(app: FastifyInstance, policy: LocalPolicy): void {
+  const findOwner = createOwnerLookup();
+  const owners = new WeakMap<Socket, Promise<number | undefined>>();
+
+  async function identify(request: FastifyRequest, proceed: () => void): Promise<void> {
+    const { socket } = request.raw;
+    const owner = owners.get(socket) ?? findOwner(connectionOf(socket));
+    owners.set(socket, owner);
+    const userId = await owner;
+    if (userId !== undefined) request.unixUser = await policy.userOf(userId);
+    // Drop the request if its connection is gone: another user's socket may have taken the port,
+    // and a handler would wait for a close event that has passed.
+    if (!socket.destroyed) proceed();
+  }
+
+  app.decorateRequest("unixUser");
+  app.addHook("onRequest", (request, _reply, done) => {
+    if (needsUser(policy, request) && originOf(request.raw).isLocal) void identify(request, done);
+    else done();
+  });
+}
+
+function connectionOf(socket: Socket): Connection {
+  const { remoteAddress = "", remotePort = 0, localAddress = "", localPort = 0 } = socket;
+  return {
+    client: { address: remoteAddress, port: remotePort },
+    server: { address: localAddress, port: localPort },
+  };
+}
+
+/**
+ * A lookup reads a table of all TCP sockets, so it is made only to admit or to audit a request.
+ * With `all`, only changes that need the scope `admin` are worth that time.
+ */
+function needsUser({ mode }: LocalPolicy, request: FastifyRequest): boolean {
+  const { method, headers, routeOptions } = request;
+  const { scope = "admin", isForTasks, isOpen, isHealthCheck } = routeOptions.config.contract ?? {};
+  if (isOpen === true || isHealthCheck === true) return false;
+  const isAudited = method !== "GET" && method !== "HEAD" && isForTasks !== true;
+  if (mode === "all") return isAudited && scope === "admin";
+  const hasToken = /^bearer +\S+ *$/i.test(headers.authorization ?? "");
+  return isAudited || (mode === "owner" && !hasToken);
+}
+
+/** Whether a local caller has full rights without a token. An unknown user does not. */
+export function isTrusted(policy: LocalPolicy, { unixUser }: FastifyRequest): boolean {
+  if (policy.mode !== "owner") return policy.mode === "all";
+  return unixUser !== undefined && isOwner(policy.owners, unixUser);
+}
+
+/** Whether this is the token that the node keeps in its data directory. */
+export function isLocalToken(policy: LocalPolicy, text: string): boolean {
+  return policy.mode === "token" && isSameSecret(text, policy.token);
+}
+
+export function localTokenRequired(policy: LocalPolicy, request: FastifyRequest): BlanketError {
+  const pass = "pass it with --token or BLANKET_TOKEN";
+  if (policy.mode === "token") {
+    return new BlanketError(
+      "TOKEN_REQUIRED",
+      `this node has local_access = "token", so every request needs a token; the node's user can read one from ${policy.tokenPath}, and ${pass}.`,
+    );
+  }
+  const { unixUser } = request;
+  const who = unixUser === undefined ? "a caller of unknown user" : `user ${unixUser.name}`;
+  return new BlanketError(
+    "TOKEN_REQUIRED",
+    `this node has local_access = "owner", so ${who} needs an access token; have the node's user or root create one with \`blanket token create\`, and ${pass}.`,
+  );
+}

@@ -1,0 +1,26 @@
+/** The values of `local_access`. See docs/security.md. */
+export const localAccessModes = ["all", "owner", "token"] as const;
+export type LocalAccess = (typeof localAccessModes)[number];
+
+/** A Unix user of the node's machine. */
+export interface UnixUser {
+  readonly userId: number;
+  /** The user id in decimal if the system has no name for it. */
+  readonly name: string;
+  /** The primary group and all supplementary groups. */
+  readonly groupIds: readonly number[];
+}
+
+/** The users that `local_access = "owner"` admits, in addition to root. */
+export interface Owners {
+  readonly nodeUserId: number;
+  readonly groupId: number | undefined;
+  /** Never admitted, even as a member of the group. */
+  readonly taskUserId: number | undefined;
+}
+
+export function isOwner(owners: Owners, { userId, groupIds }: UnixUser): boolean {
+  if (userId === owners.taskUserId) return false;
+  if (userId === 0 || userId === owners.nodeUserId) return true;
+  return owners.groupId !== undefined && groupIds.includes(owners.groupId);
+}

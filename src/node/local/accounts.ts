@@ -1,0 +1,68 @@
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+
+import type { UnixUser } from "../../core/access/local-access.ts";
+import { limits } from "../../core/limits.ts";
+import type { Clock } from "../../ports/clock.ts";
+
+/** An entry of the system's user database. */
+export interface Account extends UnixUser {
+  readonly groupId: number;
+  readonly home: string;
+}
+
+/** The exit code of getent(1) for a key that does not exist. */
+const notFound = 2;
+
+/** Runs a system program, independent of the node's PATH. */
+async function output(program: string, args: readonly string[]): Promise<string> {
+  const env = { PATH: "/usr/bin:/bin:/run/current-system/sw/bin" };
+  const options = { env, cwd: "/", timeout: limits.accountLookupMsMax };
+  return (await promisify(execFile)(program, args, options)).stdout.trim();
+}
+
+/** Uses getent(1), which also knows LDAP and other sources. `key` is a name or a number. */
+async function entryOf(database: string, key: string): Promise<readonly string[] | undefined> {
+  try {
+    return (await output("getent", [database, key])).split(":");
+  } catch (error) {
+    if ((error as { readonly code?: unknown }).code === notFound) return undefined;
+    throw error;
+  }
+}
+
+/** @throws if the database cannot be queried */
+export async function findAccount(user: string): Promise<Account | undefined> {
+  const entry = await entryOf("passwd", user);
+  if (entry === undefined) return undefined;
+  const [name = "", , userId, groupId, , home = ""] = entry;
+  const groupIds = (await output("id", ["-G", "--", name])).split(" ").map(Number);
+  return { name, userId: Number(userId), groupId: Number(groupId), groupIds, home };
+}
+
+/** @throws if the database cannot be queried */
+export async function findGroupId(group: string): Promise<number | undefined> {
+  const entry = await entryOf("group", group);
+  return entry === undefined ? undefined : Number(entry[2]);
+}
+
+/** Looks up users by id, with a short cache. A user that cannot be found has no groups. */
+export function createUserCache(clock: Clock): (userId: number) => Promise<UnixUser> {
+  const cache = new Map<number, Promise<UnixUser>>();
+  let sinceMs = clock.monotonic();
+
+  return (userId) => {
+    if (clock.monotonic() - sinceMs > limits.accountCacheMs) {
+      cache.clear();
+      sinceMs = clock.monotonic();
+    }
+    const user = cache.get(userId) ?? findUser(userId);
+    cache.set(userId, user);
+    return user;
+  };
+}
+
+async function findUser(userId: number): Promise<UnixUser> {
+  const account = await findAccount(String(userId)).catch(() => undefined);
+  return account ?? { userId, name: String(userId), groupIds: [] };
+}

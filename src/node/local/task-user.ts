@@ -1,0 +1,104 @@
+import { execFile } from "node:child_process";
+import * as fs from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+
+import { diskFault } from "../../adapters/files-disk/fault.ts";
+import { asUser, type RunUser } from "../../contract/keeper/as-user.ts";
+import type { Log } from "../../ports/log.ts";
+import type { Account } from "./accounts.ts";
+import { refusedSetting } from "./local-users.ts";
+
+/** The task user's group may pass through the directory, but not list it. */
+const passable = 0o710;
+
+/**
+ * Lets the task user reach `results/` and nothing else in the data directory. From here on, every
+ * file that the node or its keeper creates is private; tasks get the original umask. Call it while
+ * holding the store's lock, so that it cannot affect a running node.
+ * @throws CONFIG_INVALID, STORE_UNAVAILABLE
+ */
+export async function admitTaskUser(
+  log: Log,
+  dataDirectory: string,
+  account: Account | undefined,
+): Promise<RunUser | undefined> {
+  const fault = (error: unknown): never => {
+    throw diskFault(error, dataDirectory);
+  };
+  if (account === undefined) return close(dataDirectory).then(() => undefined, fault);
+  const { name, userId, groupId, groupIds } = account;
+  await assertLinksProtected(name);
+  const user = { userId, groupId, groupIds, umask: process.umask(0o077) };
+  const parents = [dataDirectory, await fs.realpath(dataDirectory)].flatMap(parentsOf);
+  await checkParents(log, name, user, [...new Set(parents)]);
+  await open(dataDirectory, groupId).catch(fault);
+  return user;
+}
+
+/** Without this setting, a task could link one of root's files into its directory. */
+async function assertLinksProtected(name: string): Promise<void> {
+  const value = await fs.readFile("/proc/sys/fs/protected_hardlinks", "utf8").catch(() => "");
+  if (value.trim() === "1") return;
+  const why = "this kernel lets users hard-link any file; run `sysctl fs.protected_hardlinks=1`";
+  throw refusedSetting("task_user", name, why);
+}
+
+/** From the root down. */
+function parentsOf(path: string): readonly string[] {
+  const parent = dirname(path);
+  return parent === path ? [] : [...parentsOf(parent), parent];
+}
+
+/** Prints a letter for each directory: denied, writable or fine. */
+const probe = `for d; do if ! [ -x "$d" ]; then printf d
+elif [ -O "$d" ] || { [ -w "$d" ] && ! [ -k "$d" ]; }; then printf w; else printf f; fi; done`;
+
+/** Asks as the user, which respects access control lists and proves that tasks can be started. */
+async function checkParents(log: Log, name: string, user: RunUser, parents: readonly string[]) {
+  const command = { argv: ["/bin/sh", "-c", probe, "sh", ...parents], environment: { LANG: "C" } };
+  const { argv, environment: env } = asUser(user, command);
+  const { stdout } = await promisify(execFile)(argv[0] ?? "", argv.slice(1), { env }).catch(
+    (error: { readonly stderr?: string; readonly message: string }) => {
+      const cause = error.stderr?.split("\n")[0] || error.message;
+      const why = `commands cannot be started as that user (${cause}); this needs setpriv from util-linux, env from GNU coreutils, and the right to change users`;
+      throw refusedSetting("task_user", name, why);
+    },
+  );
+  const denied = parents[stdout.indexOf("d")];
+  if (denied !== undefined) {
+    const why = `that user cannot enter ${denied}, which contains the data directory; choose another with --data, such as /var/lib/blanket`;
+    throw refusedSetting("task_user", name, why);
+  }
+  const directory = parents[stdout.indexOf("w")];
+  if (directory === undefined) return;
+  log.warn("tasks could replace the data directory, because task_user can write to a parent", {
+    directory,
+  });
+}
+
+/** The contents become private first, because they may date from a node without a task user. */
+async function open(dataDirectory: string, groupId: number): Promise<void> {
+  const results = join(dataDirectory, "results");
+  await fs.mkdir(results, { recursive: true });
+  for (const name of await fs.readdir(dataDirectory)) {
+    const path = join(dataDirectory, name);
+    const found = await fs.lstat(path).catch(() => undefined);
+    if (found === undefined || found.isSymbolicLink() || path === results) continue;
+    if (found.uid !== 0) await fs.lchown(path, 0, 0);
+    if ((found.mode & 0o077) !== 0) await fs.chmod(path, found.mode & 0o700);
+  }
+  for (const path of [results, dataDirectory]) {
+    await fs.chown(path, 0, groupId);
+    await fs.chmod(path, passable);
+  }
+}
+
+/** Undoes `open` after `task_user` was removed, because new files are no longer private. */
+async function close(dataDirectory: string): Promise<void> {
+  for (const path of [dataDirectory, join(dataDirectory, "results")]) {
+    const found = await fs.stat(path).catch(() => undefined);
+    if (found?.uid !== 0 || (found.mode & 0o777) !== passable) return;
+  }
+  await fs.chmod(dataDirectory, 0o700);
+}
