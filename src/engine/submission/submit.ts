@@ -89,7 +89,15 @@ async function retry(
   assertClusterSupports(deps, original.decided.spec);
   await fetchUploads(deps, original, original.decided.spec.files);
   const { key: _key, givenHash: _givenHash, ...rest } = withoutTimes(original.decided.spec);
-  return accept(deps, { ...rest, submittedBy }, original.id);
+  const times = timesToKeep(original, deps.ports.clock.now());
+  return accept(deps, { ...rest, ...times, submittedBy }, original.id);
+}
+
+/** The retry of a task that was given up takes its place, so it keeps the times that lie ahead. */
+function timesToKeep({ forced, decided }: TaskRecord, now: number): Partial<TaskSpec> {
+  if (!forced && decided.value.phase === "CLOSED") return {};
+  const { notBefore = 0, expires = 0 } = decided.spec;
+  return { ...(notBefore > now && { notBefore }), ...(expires > now && { expires }) };
 }
 
 function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
