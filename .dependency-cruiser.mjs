@@ -56,6 +56,7 @@ const engineModules = [
   "tasks",
   "named",
   "recovery",
+  "evacuation",
   "peer-api",
   "api",
 ];

@@ -1,5 +1,6 @@
 import type { StatusView, VersionView } from "../contract/routes/operations.ts";
 import type { NodeView, Rotation } from "../core/membership/node-view.ts";
+import type { EvacuationProgress, Removal, RemovalPreview } from "../core/membership/removal.ts";
 import type { Http } from "./http.ts";
 
 /** Nodes are identified by name, id or unique id prefix. */
@@ -9,8 +10,16 @@ export interface NodeRequests {
   cordonNode(nameOrId: string, isCordoned: boolean): Promise<NodeView>;
   /** Cordons the node and returns without waiting for its tasks. */
   drainNode(nameOrId: string): Promise<NodeView>;
-  /** Removes the node permanently. */
-  removeNode(nameOrId: string): Promise<{ readonly id: string }>;
+  /** Starts moving everything off the nodes. Poll `evacuationProgress` until it is safe. */
+  evacuateNodes(namesOrIds: readonly string[]): Promise<readonly NodeView[]>;
+  evacuationProgress(nameOrId: string): Promise<EvacuationProgress>;
+  /** Counts what removing the nodes would lose. Without nodes, counts what is lost already. */
+  previewRemoval(namesOrIds: readonly string[], signal?: AbortSignal): Promise<RemovalPreview>;
+  /**
+   * Removes the node permanently and moves its votes. Call it again while `remaining` is above 0.
+   * Version 0.1.0 returns only the id.
+   */
+  removeNode(nameOrId: string): Promise<Pick<Removal, "id"> & Partial<Removal>>;
   /** Status of the node that this client is connected to. */
   status(): Promise<StatusView>;
   version(): Promise<VersionView>;
@@ -30,7 +39,20 @@ export function nodeRequests(http: Http): NodeRequests {
         path: `${nodePath(nameOrId)}/${isCordoned ? "cordon" : "uncordon"}`,
       }),
     drainNode: (nameOrId) => http.json({ method: "PUT", path: `${nodePath(nameOrId)}/drain` }),
-    removeNode: (nameOrId) => http.json({ method: "DELETE", path: nodePath(nameOrId) }),
+    evacuateNodes: (names) =>
+      http.json({ method: "POST", path: `/cluster/evacuation${nodesQuery(names)}` }),
+    evacuationProgress: (nameOrId) =>
+      http.json({ method: "GET", path: `${nodePath(nameOrId)}/evacuation` }),
+    // These two read every ended task, which can take longer than the idle timeout.
+    previewRemoval: (names, signal) =>
+      http.json({
+        method: "GET",
+        path: `/cluster/removal${nodesQuery(names)}`,
+        timeoutMs: 0,
+        signal,
+      }),
+    removeNode: (nameOrId) =>
+      http.json({ method: "DELETE", path: nodePath(nameOrId), timeoutMs: 0 }),
     status: () => http.json({ method: "GET", path: "/ops/status/" }),
     version: () => http.json({ method: "GET", path: "/version" }),
     config: () => http.json({ method: "GET", path: "/config/" }),
@@ -38,6 +60,10 @@ export function nodeRequests(http: Http): NodeRequests {
     // No timeout: the node bounds each step, and may wait for a member to be declared dead.
     rotateSecret: () => http.json({ method: "POST", path: "/cluster/rotate-secret", timeoutMs: 0 }),
   };
+}
+
+function nodesQuery(names: readonly string[]): string {
+  return names.length === 0 ? "" : `?nodes=${encodeURIComponent(names.join(","))}`;
 }
 
 function nodePath(nameOrId: string): string {

@@ -11,6 +11,7 @@ export const supportedFeatures: readonly string[] = [
   "copies",
   "rotation",
   "secret",
+  "evacuate",
 ];
 
 /** A spec, or anything else that may require features. */

@@ -219,6 +219,16 @@ export const limits = {
   answerMsMax: 1_000,
   /** How long task creation waits for its voters before it retries with others. */
   createMsMax: 700,
+  /** Votes that a node moves at once: enough to share synced writes, few enough to serve users. */
+  voteMovesMax: 64,
+  /** How long a handoff may delay a shutdown without moving anything. */
+  handoffMsMax: 2_000,
+  /** The whole handoff of a drained node. Service managers commonly kill after 30 s or more. */
+  drainedHandoffMsMax: 20_000,
+  /** How long one request to remove a node waits for its votes. Clients time out after 30 s. */
+  removalWaitMsMax: 20_000,
+  /** Stranded tasks that a removal preview names, so that it fits on a line or two. */
+  strandedNamedMax: 10,
   /** Records in one peer frame, as JSON. A single larger record is sent alone. */
   frameItemsBytesMax: 40_000,
   /**

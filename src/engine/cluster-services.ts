@@ -1,3 +1,4 @@
+import { createVoteMover } from "./evacuation/vote-mover.ts";
 import { createBulkHandler } from "./peer-api/bulk-requests.ts";
 import { createCluster } from "./peer-api/cluster.ts";
 import { createLocalStatus } from "./peer-api/local-status.ts";
@@ -47,16 +48,14 @@ export function createClusterServices(tasks: TaskServices) {
     if (change.source !== "local") react(change.record);
   });
 
-  const services = { ...tasks, localStatus, antiEntropy, broadcast };
-  const failover = createFailover({
-    ...tasks,
-    draftResolver: createDraftResolver(tasks),
-    keySpaceRepair: createKeySpaceRepair(services),
-  });
+  const keySpaceRepair = createKeySpaceRepair({ ...tasks, antiEntropy });
+  const services = { ...tasks, localStatus, antiEntropy, broadcast, keySpaceRepair };
+  const failover = createFailover({ ...services, draftResolver: createDraftResolver(tasks) });
   const handleNodeRequest = createNodeRequestHandler(services);
   const cluster = createCluster({
     ...services,
     failover,
+    voteMover: createVoteMover(services),
     handleRequest: createRequestHandler({ ...tasks, handleNodeRequest }),
     handleBulkRequest: createBulkHandler(tasks),
   });

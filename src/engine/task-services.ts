@@ -53,15 +53,17 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
     createKeyedSubmitter({ ...replication, claimKey: createClaimKey(replication) }),
   );
   const taskActions: TaskActions = createTaskActions({ ...running, keyedSubmitter });
+  const creator = createCreator(running);
 
   return {
     ...replication,
+    creator,
     cleaner,
     copies,
     keyedSubmitter,
     taskActions,
     lookup: createLookup(replication),
-    submitter: createSubmitter({ ...running, keyedSubmitter, creator: createCreator(running) }),
+    submitter: createSubmitter({ ...running, keyedSubmitter, creator }),
     editor: createEditor(running),
     checkpoints: createCheckpoints(replication),
   };

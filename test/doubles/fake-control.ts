@@ -13,6 +13,7 @@ import { createFakeAccess } from "./fake-access.ts";
 import type { FakeControl } from "./fake-control-facts.ts";
 import { createFakeCarry } from "./fake-export-import.ts";
 import { fakeNode, fakePeer, fakePosition, fakeStatus, fakeType } from "./fake-facts.ts";
+import { fakeNodes } from "./fake-nodes.ts";
 
 /** A node in memory behind the port that REST talks to: its tasks never run by themselves. */
 export function createFakeControl(): FakeControl {
@@ -365,25 +366,7 @@ export function createFakeControl(): FakeControl {
       fake.externalCalls.push(["result", attempt, path, sizeBytes]);
     },
 
-    nodes: async () => [...nodes.values()],
-    async node(nameOrId) {
-      const node = [...nodes.values()].find(
-        ({ id, name }) => name === nameOrId || id.startsWith(nameOrId),
-      );
-      if (node !== undefined) return node;
-      throw new BlanketError("NODE_UNKNOWN", `no node is called ${nameOrId}.`);
-    },
-    async cordon(nameOrId, cordoned) {
-      const node = { ...(await fake.node(nameOrId)), cordoned };
-      nodes.set(node.id, node);
-      return node;
-    },
-    drain: (nameOrId) => fake.cordon(nameOrId, true),
-    async removeNode(nameOrId) {
-      const node = await fake.node(nameOrId);
-      nodes.delete(node.id);
-      return node;
-    },
+    ...fakeNodes(nodes),
     joinToken: () => "blanket1_token",
     rotateSecret: async () => ({ token: "new", nodes: ["rabbit"], interrupted: [], away: [] }),
     status: () => ({

@@ -1,5 +1,6 @@
 import { Command } from "@oclif/core/command";
 
+import { previewIfSupported } from "../actions/remove-nodes.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { examine } from "../doctor/examine.ts";
@@ -12,7 +13,7 @@ import { print } from "../terminal/terminal.ts";
 export class Doctor extends Command {
   static override summary = "Check a node for problems.";
   static override description = [
-    "Checks the Blanket and Node.js versions, the keeper, disk space, the open file limit, ports, local access, clocks, task types and replication. Each result is ok, note (informational) or bad. Exits with code 1 if any result is bad.",
+    "Checks the Blanket and Node.js versions, the keeper, disk space, the open file limit, ports, local access, clocks, task types, replication and stranded tasks. Each result is ok, note (informational) or bad. Exits with code 1 if any result is bad.",
     "    bad   clocks   badger is 4s behind this node; sync both clocks with NTP\n    note  types    render cannot run here: the node lacks gpu",
   ].join("\n\n");
   static override examples = ["blanket doctor", "blanket doctor -u otter:8773"];
@@ -21,12 +22,13 @@ export class Doctor extends Command {
   async run(): Promise<void> {
     const { flags } = await this.parse(Doctor);
     const client = connect(flags);
-    const [version, status, nodes, types, config] = await Promise.all([
+    const [version, status, nodes, types, config, quorums] = await Promise.all([
       client.version(),
       client.status(),
       client.nodes(),
       client.taskTypes(),
       client.config(),
+      previewIfSupported(client, []),
     ]);
     const findings = examine({
       url: client.url,
@@ -35,6 +37,7 @@ export class Doctor extends Command {
       nodes,
       types,
       config,
+      quorums,
       now: Date.now(),
     });
     await print(flags.json ? asJson(findings) : renderFindings(findings, readScreen(process.env)));

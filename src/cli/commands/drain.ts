@@ -3,35 +3,64 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
 import { changeNodes, nodeChangeFlags, nodesArgument } from "../actions/change-nodes.ts";
+import { evacuate } from "../actions/evacuate.ts";
+import { previewIfSupported } from "../actions/remove-nodes.ts";
+import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
+import { connect } from "../connect/connect.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { say } from "../terminal/terminal.ts";
+import { holdingsNote } from "../present/removal.ts";
+import { outliveReaders, print, say } from "../terminal/terminal.ts";
 
 /** Poll interval while waiting for a node's tasks. */
 const pauseMs = 1_000;
+/** Counting reads every ended task, and a plain drain must stay quick. */
+const countMsMax = 3_000;
 
 export class Drain extends Command {
   static override summary = "Cordon nodes and wait for their running tasks to end.";
-  static override description =
-    "Use this before you stop a node for maintenance. Ctrl-C stops the wait, but the node stays cordoned until you run `blanket uncordon`.";
-  static override examples = ["blanket drain otter"];
+  static override description = [
+    "Use this before you stop a node for maintenance. Ctrl-C stops the wait, but the node stays cordoned until you run `blanket uncordon`.",
+    "Add --evacuate if the nodes will not return. It also moves their votes, logs, results and uploads to the other nodes, and waits until they are safe to remove. The move continues after Ctrl-C; repeat the command to wait again, or run `blanket uncordon` to cancel it.",
+  ].join("\n\n");
+  static override examples = ["blanket drain otter", "blanket drain otter badger --evacuate"];
   static override args = { node: nodesArgument };
-  static override flags = oclifFlags(nodeChangeFlags);
+  static override flags = oclifFlags({
+    evacuate: { kind: "switch", summary: "Also move everything off the nodes, for their removal." },
+    ...nodeChangeFlags,
+  });
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Drain);
+    if (flags.evacuate) {
+      outliveReaders();
+      for (const node of await evacuate(connect(flags), args.node)) {
+        const line = `${node.name} is safe to remove: stop it, then run \`blanket rm node ${node.name}\`\n`;
+        await print(flags.json ? asJson(node) : line);
+      }
+      return;
+    }
     await changeNodes(
       args.node,
       flags,
       async (client, given) => {
         const node = await client.drainNode(given);
         await untilIdle(client, node.name);
+        await reportHoldings(client, node);
         return node;
       },
       ({ name }) => `${name} is drained and can be stopped`,
     );
   }
+}
+
+async function reportHoldings(client: Client, { id, name }: NodeView): Promise<void> {
+  const signal = AbortSignal.timeout(countMsMax);
+  const preview = await previewIfSupported(client, [id], signal).catch(() => "uncounted" as const);
+  const note = preview && holdingsNote(name, preview);
+  if (note !== undefined) say(note);
 }
 
 async function untilIdle(client: Client, name: string): Promise<void> {

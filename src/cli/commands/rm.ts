@@ -4,6 +4,7 @@ import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { changeFlags } from "../actions/change-tasks.ts";
 import { forEachId } from "../actions/for-each-id.ts";
+import { confirmRemoval, removeNode } from "../actions/remove-nodes.ts";
 import { asJson } from "../actions/submit.ts";
 import { idsArgument, readAllFilter, resolveIds } from "../actions/task-ids.ts";
 import { connect } from "../connect/connect.ts";
@@ -25,7 +26,7 @@ export class Rm extends Command {
   static override description = [
     "Removing a task deletes its files and logs. A running task is stopped first.",
     "`rm worker` takes worker ids. Each worker finishes its current task and then exits.",
-    "`rm node` takes node names. Use it only for machines that will never return: the cluster gives up on their running tasks and permanently rejects their identities. You must stop a live node before you can remove it.",
+    "`rm node` takes node names. Use it only for machines that will never return: the cluster gives up on their running tasks and permanently rejects their identities. You must stop a live node before you can remove it. The command first reports any tasks that would be stranded or lose their files, and asks on a terminal. It returns once the other nodes have taken over the node's votes. To lose nothing, run `blanket drain NAME --evacuate` before you stop the node.",
   ].join("\n\n");
   static override usage = "rm [task|worker|node] ID…";
   static override examples = [
@@ -121,11 +122,16 @@ async function workerRemoval(
 }
 
 /** Node removal is irreversible, so `all` is not supported. */
-async function nodeRemoval(client: Client, words: readonly string[]): Promise<Removal> {
+async function nodeRemoval(
+  client: Client,
+  words: readonly string[],
+  { yes }: GivenFlags<typeof rmFlags>,
+): Promise<Removal> {
+  await confirmRemoval(client, words, yes === true);
   return {
     ids: words,
     async remove(word) {
-      const { id } = await client.removeNode(word);
+      const { id } = await removeNode(client, word);
       return {
         id,
         line: `${word} was permanently removed; the machine can rejoin only as a new node`,

@@ -1,8 +1,10 @@
 import type { StatusView, VersionView } from "../../contract/routes/operations.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { countText } from "../present/count.ts";
 import { clockFindings, keeperFindings, peerFindings, recordFindings } from "./examine-others.ts";
+import { voteFindings } from "./examine-votes.ts";
 import type { Finding } from "./finding.ts";
 
 /** The API responses that the checks read. */
@@ -14,6 +16,8 @@ export interface Answers {
   readonly types: readonly TaskTypeView[];
   /** A 0.1.0 node reports neither `userId` nor `localAccess`. */
   readonly config?: Readonly<Record<string, unknown>>;
+  /** The records that have no quorum. Version 0.1.0 does not report them. */
+  readonly quorums?: RemovalPreview | undefined;
   /** Unix milliseconds. */
   readonly now: number;
 }
@@ -45,6 +49,7 @@ export function examine(answers: Answers): readonly Finding[] {
     ...clockFindings(others),
     ...typeFindings(answers, own),
     ...recordFindings(others, answers.now),
+    ...voteFindings(answers.quorums),
     ...peerFindings(others, answers.now),
   ];
 }

@@ -10,6 +10,7 @@ export interface Finding {
     | "clocks"
     | "types"
     | "records"
+    | "votes"
     | "peers";
   readonly state: "ok" | "note" | "bad";
   readonly text: string;

@@ -111,13 +111,86 @@ export const drainNode = changesNode(
   "Cordon a node before shutting it down. Its running tasks continue.",
 );
 
+const nodeList = {
+  description: "A comma-separated list of node names, ids or unique id prefixes.",
+  pattern: "^[^,]+(,[^,]+)*$",
+  examples: ["rabbit"],
+};
+
+export const evacuateNodes = {
+  method: "POST",
+  path: "/cluster/evacuation",
+  scope: "admin",
+  summary: "Start moving all votes, results and uploads off some nodes.",
+  query: Type.Object({ nodes: Type.String(nodeList) }, { additionalProperties: false }),
+  answers: { 200: Type.Array(Node) },
+  errors: ["NODE_UNKNOWN", "NODE_AWAY", "TRANSITION_ILLEGAL", "FEATURE_UNSUPPORTED"],
+} as const satisfies Route;
+
+const counter = (description: string) => Type.Integer({ description });
+
+export const showEvacuation = {
+  method: "GET",
+  path: "/node/:id/evacuation",
+  scope: "admin",
+  summary: "Get the progress of a node's evacuation.",
+  params: NodeParams,
+  answers: {
+    200: Type.Object({
+      isSafe: Type.Boolean({ description: "The node can be stopped and removed without loss." }),
+      running: counter("Tasks that it is still running."),
+      votes: counter("Records that it still votes on, and its undecided submissions."),
+      files: counter("Tasks whose logs, results or uploads it has yet to copy."),
+      problem: Type.Optional(Type.String({ description: "Why it cannot finish now." })),
+    }),
+  },
+  errors: ["NODE_AWAY", "TRANSITION_ILLEGAL", "FEATURE_UNSUPPORTED"],
+} as const satisfies Route;
+
+const removalCounts = {
+  votes: counter("Unfinished tasks that the nodes vote on."),
+  stranded: counter("Those of them that lose their quorum permanently."),
+  strandedIds: Type.Array(Type.String(), {
+    description: "The ids of the first 10 stranded tasks.",
+    examples: [[]],
+  }),
+  strandedRecords: counter("Other records, such as secrets, that lose their quorum permanently."),
+  blocked: counter("Tasks that have no quorum until an unreachable node returns."),
+  blockedBy: Type.Array(Type.String(), {
+    description: "The names of those unreachable nodes.",
+    examples: [[]],
+  }),
+  filesLost: counter("Ended tasks whose logs and results exist only on the nodes."),
+};
+
+export const previewRemoval = {
+  method: "GET",
+  path: "/cluster/removal",
+  scope: "read",
+  summary: "Dry run: count what removing some nodes would lose, or without nodes, what is lost.",
+  query: Type.Object(
+    { nodes: Type.Optional(Type.String(nodeList)) },
+    { additionalProperties: false },
+  ),
+  answers: { 200: Type.Object(removalCounts) },
+  errors: ["NODE_UNKNOWN"],
+} as const satisfies Route;
+
+const Removal = Type.Object({
+  id: Node.properties.id,
+  ...removalCounts,
+  remaining: counter(
+    "Votes that are still moving. If not 0, the status is 202; repeat the request.",
+  ),
+});
+
 export const removeNode = {
   method: "DELETE",
   path: "/node/:id",
   scope: "admin",
-  summary: "Permanently remove a stopped node from the cluster.",
+  summary: "Permanently remove a stopped node from the cluster, and move its votes.",
   params: NodeParams,
-  answers: { 200: Type.Object({ id: Node.properties.id }) },
+  answers: { 200: Removal, 202: Removal },
   errors: ["TRANSITION_ILLEGAL"],
 } as const satisfies Route;
 

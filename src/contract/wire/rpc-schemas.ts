@@ -109,6 +109,8 @@ export const question = Type.Union([
   }),
   Type.Object({ kind: Type.Literal("keyring"), keyring }),
   Type.Object({ kind: Type.Literal("checkpoint"), id: taskId, attempt: count, text }),
+  Type.Object({ kind: Type.Literal("leave") }),
+  Type.Object({ kind: Type.Literal("evacuation") }),
   Type.Object({ kind: Type.Literal("cordon"), isCordoned: Type.Boolean() }),
 ]);
 
@@ -219,6 +221,16 @@ export const answer = Type.Union([
   Type.Object({ kind: Type.Literal("workers"), workers: listOf(worker), isCut }),
   Type.Object({ kind: Type.Literal("tokens"), tokens: listOf(accessToken) }),
   Type.Object({ kind: Type.Literal("keyring"), keyring }),
+  Type.Object({
+    kind: Type.Literal("evacuation"),
+    progress: Type.Object({
+      isSafe: Type.Boolean(),
+      running: count,
+      votes: count,
+      files: count,
+      problem: Type.Optional(text),
+    }),
+  }),
   // Success, without a result.
   Type.Object({ kind: Type.Literal("done") }),
   Type.Object({

@@ -4,6 +4,7 @@ import type { ErrorCode, ErrorDetails } from "../errors.ts";
 import type { TaskId } from "../ids.ts";
 import type { LogHole } from "../log/hole.ts";
 import type { LogTail } from "../log/tail.ts";
+import type { EvacuationProgress } from "../membership/removal.ts";
 import type { Reply, Request } from "../register/messages.ts";
 import type { Ballot } from "../register/value.ts";
 import type { TypeEntry } from "../task-type/type-entry.ts";
@@ -126,6 +127,10 @@ export type NodeRequest =
     }
   /** Merges the caller's cluster secrets. Responds with `keyring` once they are on disk. */
   | { readonly kind: "keyring"; readonly keyring: Keyring }
+  /** Marks the node as leaving. Responds with `done`. Needs the feature `evacuate`. */
+  | { readonly kind: "leave" }
+  /** Responds with `evacuation`. Needs the feature `evacuate`. */
+  | { readonly kind: "evacuation" }
   /** Cordons or uncordons the node. Responds with `done`. */
   | { readonly kind: "cordon"; readonly isCordoned: boolean };
 
@@ -169,6 +174,7 @@ export type RpcResponse =
     }
   | { readonly kind: "tokens"; readonly tokens: readonly AccessToken[] }
   | { readonly kind: "keyring"; readonly keyring: Keyring }
+  | { readonly kind: "evacuation"; readonly progress: EvacuationProgress }
   | { readonly kind: "done" }
   /** An error that the caller passes on to its user as if it had occurred locally. */
   | {

@@ -1,12 +1,16 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import type { EvacuationProgress } from "../../core/membership/removal.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import { assertReady, type Session } from "../base/session.ts";
+import { assertLoaded, assertReady, type Session } from "../base/session.ts";
+import { assertCanEvacuate, assertEvacuable } from "../evacuation/assert-evacuable.ts";
+import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
+import { previewRemoval, removeNode, type RemovalDeps } from "../evacuation/removal.ts";
 import { groupsOf } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { callNode } from "../membership/call-node.ts";
@@ -24,7 +28,7 @@ import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import { rotateSecret } from "../rotation/rotate.ts";
 import { missedRotation } from "../rotation/secret-status.ts";
 
-interface NodeApiDeps {
+interface NodeApiDeps extends ProgressDeps, RemovalDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -73,22 +77,53 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
     },
     cordon,
     drain: (nameOrId) => cordon(nameOrId, true),
+    async evacuate(names) {
+      assertReady(deps);
+      const ids = [...new Set(names.map((name) => findNode(deps, name)))];
+      assertEvacuable(deps, ids);
+      await Promise.all(ids.map((id) => markLeaving(deps, id)));
+      return ids.map((id) => Object.assign(show(id), { cordoned: true, leaving: true } as const));
+    },
+    evacuationProgress: async (nameOrId) => progressOf(deps, findNode(deps, nameOrId)),
+    async previewRemoval(names) {
+      assertLoaded(deps);
+      return previewRemoval(
+        deps,
+        names.map((name) => findRemovable(deps, name)),
+      );
+    },
     async removeNode(nameOrId) {
       assertReady(deps);
-      // A machine that lost its disk rejoins under the same name with a new id. Prefer the old
-      // member.
-      const lost = members.all().find(({ member, status }) => {
-        return member.name === nameOrId && status !== "retired" && !members.isAlive(member.id);
-      });
-      const known = lost?.member.id ?? findMember(deps, nameOrId);
-      // Try this last, because it scans all open tasks.
-      const id = known ?? findFormerNode(deps, nameOrId);
-      if (id === undefined) throw unknownNode(nameOrId);
+      const id = findRemovable(deps, nameOrId);
       if (members.isAlive(id)) throw stillAlive(show(id));
-      await deps.membership.retire(id);
-      return show(id);
+      return removeNode(deps, id);
     },
   };
+}
+
+async function markLeaving(deps: NodeApiDeps, id: NodeId): Promise<void> {
+  if (id === deps.options.nodeId) await deps.localStatus.leave();
+  else await callNode(deps, id, { kind: "leave" }, "done");
+}
+
+async function progressOf(deps: NodeApiDeps, id: NodeId): Promise<EvacuationProgress> {
+  if (id === deps.options.nodeId) return evacuationProgress(deps);
+  assertCanEvacuate(deps, [id]);
+  return (await callNode(deps, id, { kind: "evacuation" }, "evacuation")).progress;
+}
+
+/** @throws NODE_UNKNOWN */
+function findRemovable(deps: NodeApiDeps, nameOrId: string): NodeId {
+  const { members } = deps;
+  // A machine that lost its disk rejoins under the same name with a new id. Prefer the old member.
+  const lost = members.all().find(({ member, status }) => {
+    return member.name === nameOrId && status !== "retired" && !members.isAlive(member.id);
+  });
+  const known = lost?.member.id ?? findMember(deps, nameOrId);
+  // Try this last, because it scans all open tasks.
+  const id = known ?? findFormerNode(deps, nameOrId);
+  if (id === undefined) throw unknownNode(nameOrId);
+  return id;
 }
 
 function stillAlive({ id, name }: NodeView): BlanketError {
@@ -97,6 +132,10 @@ function stillAlive({ id, name }: NodeView): BlanketError {
     `${name} is still running and cannot be removed; stop it first.`,
     { id },
   );
+}
+
+function leavingField(isLeaving: boolean | undefined): Pick<NodeView, "leaving"> {
+  return isLeaving === true ? { leaving: true } : {};
 }
 
 function keeperField(keeperProblem: string | undefined): Pick<NodeView, "keeperProblem"> {
@@ -117,7 +156,7 @@ function localView({ ports, options, session, workers }: NodeApiDeps): NodeView 
     evidence: "self",
     syncing: session.isSyncing,
     cordoned: session.isCordoned,
-    ...(session.isLeaving && { leaving: true }),
+    ...leavingField(session.isLeaving),
     ...keeperField(workers.keeperProblem()),
     lag: 0,
     equalAt: null,
@@ -163,7 +202,7 @@ function peerView({ ports, antiEntropy, broadcast }: NodeApiDeps, seen: SeenMemb
     evidence,
     syncing: member.syncing,
     cordoned: member.cordoned,
-    ...(member.leaving === true && { leaving: true }),
+    ...leavingField(member.leaving),
     ...keeperField(member.keeperProblem),
     ...rotationField(ports, seen),
     lag: differsSince === undefined ? 0 : Math.round((now - differsSince) / 1_000),

@@ -31,6 +31,8 @@ export interface ChangeRequest {
   readonly content?: Content;
   /** Unix milliseconds. The clocks of a quorum must have reached this time. */
   readonly notBefore?: number;
+  /** For a move: the epoch whose voters it replaces. It is not applied to a later one. */
+  readonly epoch?: number;
   /** Updates the record's other fields if the change is applied. */
   amend?(record: TaskRecord): TaskRecord;
   readonly more?: readonly StoreOperation[];
@@ -182,8 +184,8 @@ async function tryBallots(
   const deadline = clock.monotonic() + decideMsMax;
   const before = task.working.decided.value;
   for (let delayMs = backoffMs.first; ; delayMs = Math.min(delayMs * 2, backoffMs.max)) {
-    const held = members.whyUndecided(votersOf(task.working));
-    if (held !== undefined) return { kind: "held", reason: held };
+    const early = resultWithoutBallot(members, task, change);
+    if (early !== undefined) return early;
     const epoch = task.working.chain.length - 1;
     const result = await ballot(state, task, change);
     trackUncertainty(uncertainty, result);
@@ -213,6 +215,16 @@ async function tryBallots(
     await sleep(clock, delayMs * (0.5 + random.float()));
     if (replica.live(task.id) !== task) return superseded(task, change, before);
   }
+}
+
+function resultWithoutBallot(
+  members: Members,
+  task: LiveTask,
+  { epoch = Number.POSITIVE_INFINITY }: ChangeRequest,
+): ChangeResult | undefined {
+  if (task.working.chain.length - 1 > epoch) return moved(task, false);
+  const reason = members.whyUndecided(votersOf(task.working));
+  return reason === undefined ? undefined : { kind: "held", reason };
 }
 
 function trackUncertainty(uncertainty: Uncertainty, result: ProposalResult): void {

@@ -95,7 +95,7 @@ export function createLeases(deps: LeasesDeps): Leases {
       return leftMs > 0 ? leftMs : undefined;
     },
     adopt(task, attempt) {
-      if (!isLeased(deps.self, task)) return noLease;
+      if (!isLeased(deps.self, task) && !wasMovedWhileRunning(task, attempt)) return noLease;
       void renew(state, [track(state, task, attempt)]);
       return leaseMs;
     },
@@ -122,6 +122,12 @@ function keyOf(id: TaskId, attempt: number): string {
 /** An owner that is the only voter needs no lease: no other node can allow another attempt. */
 function isLeased(self: NodeId, { working }: LiveTask): boolean {
   return working.decided.spec.onLost === "rerun" && !isOnlyVoter(self, working);
+}
+
+/** The keeper still times the lease that the attempt started with, so it must be renewed. */
+function wasMovedWhileRunning({ working }: LiveTask, attempt: number): boolean {
+  const init = working.chain.at(-1)?.init;
+  return working.decided.spec.onLost === "rerun" && init?.phase === "CLAIMED" && init.n === attempt;
 }
 
 function track(state: State, task: LiveTask, attempt: number): HeldLease {

@@ -44,7 +44,9 @@ export function nodeAway({ members }: CallNodeDeps, node: NodeId, isWrite: boole
 }
 
 function isChange({ kind }: NodeRequest): boolean {
-  return ["cordon", "add-workers", "change-worker", "checkpoint"].includes(kind);
+  return ["cordon", "leave", "evacuation", "add-workers", "change-worker", "checkpoint"].includes(
+    kind,
+  );
 }
 
 function isOfKind<K extends RpcResponse["kind"]>(

@@ -6,8 +6,9 @@ import type { Membership } from "../../core/membership/state.ts";
 import { seenMembers, type SeenMember } from "../../core/membership/view.ts";
 import { hasTags, type Needs } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
+import { targetVoters, type Candidate } from "../../core/placement/target-voters.ts";
 import { quorum } from "../../core/register/value.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import { clockOffsetMs, clusterTime } from "./cluster-time.ts";
@@ -33,6 +34,8 @@ export interface Members {
   isRetired(id: NodeId): boolean;
   /** Whether the node, which may be this one, is being evacuated. */
   isLeaving(id: NodeId): boolean;
+  /** Whether the node is leaving or was permanently removed, so that its votes must move. */
+  isDeparting(id: NodeId): boolean;
   /**
    * Whether another node reports that it cannot write to its store. Always false for this node,
    * whose own report may be out of date.
@@ -66,8 +69,11 @@ export interface Members {
   votersFor(id: TaskId, required: Requirements, without: ReadonlySet<NodeId>): readonly NodeId[];
   /** Sorts nodes by expected response time, shortest first. */
   quickestFirst(nodes: readonly NodeId[]): readonly NodeId[];
-  /** Another fit node that can replace this one as a voter of the task. */
-  handoffTarget(id: TaskId, required: Requirements): NodeId | undefined;
+  /**
+   * New voters for a record that loses a voter: three or one, or none if no node can take it. A
+   * handoff excludes this node, and nodes whose clock differs from its own.
+   */
+  successors(record: TaskRecord, options?: { readonly isHandoff: boolean }): readonly NodeId[];
   /** A phrase that says why these voters have no quorum; undefined if a quorum is alive. */
   whyUndecided(voters: readonly NodeId[]): string | undefined;
   /**
@@ -120,6 +126,10 @@ export function createMembers(deps: MembersDeps): Members {
     awayMs: (id) => awayMs(state, id),
     isRetired: (id) => known(state).get(id)?.status === "retired",
     isLeaving: (id) => known(state).get(id)?.member.leaving === true,
+    isDeparting(id) {
+      const seen = known(state).get(id);
+      return seen?.status === "retired" || seen?.member.leaving === true;
+    },
     isStoreless: (id) => id !== self && known(state).get(id)?.member.storeless === true,
     areAllAlive: () => areAllAlive(state),
     isFirstOfAll: () => areAllAlive(state) && currentMembers(state).toSorted()[0] === self,
@@ -139,7 +149,7 @@ export function createMembers(deps: MembersDeps): Members {
     runnerFor: (id, needs) => runnerFor(state, id, needs),
     votersFor: (id, required, without) => votersFor(state, id, required, without),
     quickestFirst: (nodes) => quickestFirst(state, nodes),
-    handoffTarget: (id, required) => fitFor(state, id, required, new Set())[0],
+    successors: (record, options) => successors(state, record, options?.isHandoff === true),
     whyUndecided: (voters) => whyUndecided(state, voters),
     copy: (record) => copy(state, record),
   };
@@ -257,7 +267,38 @@ function isFit({ self, clock }: MembersDeps, seen: SeenMember): boolean {
   const isStable = isAlive(seen) && clock.monotonic() - statusSince >= fitAfterMs;
   const offsetMs = clockOffsetMs(clock, seen);
   const isClockClose = offsetMs !== undefined && Math.abs(offsetMs) <= clockOffsetMsMax;
-  return isStable && isConnected && isClockClose && !member.syncing;
+  return isStable && isConnected && isClockClose && !member.syncing && member.leaving !== true;
+}
+
+/**
+ * Unlike a voter for a new task, a successor may have joined a moment ago: an operator who replaces
+ * a machine does not wait, and the move first checks that the node responds.
+ */
+function successors(state: State, record: TaskRecord, isHandoff: boolean): readonly NodeId[] {
+  const { self, hash, clock } = state.deps;
+  const { value, spec } = record.decided;
+  const members = all(state);
+  const correctOffsetMs = isHandoff ? 0 : clusterTime(clock, members) - clock.now();
+  const able = members
+    .filter((seen) => canSucceed(self, seen) && supports(spec, seen.member.features))
+    .map(idOfSeen);
+  const candidates = rendezvousOrder(hash, record.id, able).map((id): Candidate => {
+    const seen = known(state).get(id);
+    const offsetMs = id === self ? 0 : ((seen && clockOffsetMs(clock, seen)) ?? Infinity);
+    const isClockClose = Math.abs(offsetMs - correctOffsetMs) <= clockOffsetMsMax;
+    return { id, isClockClose, isCordoned: seen?.member.cordoned === true };
+  });
+  return targetVoters(
+    candidates.filter(({ id, isClockClose }) => !isHandoff || (id !== self && isClockClose)),
+    // A running task depends on its owner anyway, and this node needs no copy of the record.
+    [...(value.phase === "CLAIMED" ? [value.owner] : []), self, ...votersOf(record)],
+  );
+}
+
+function canSucceed(self: NodeId, seen: SeenMember): boolean {
+  const { id, leaving, syncing, storeless } = seen.member;
+  if (leaving === true || syncing) return false;
+  return id === self || (isAlive(seen) && seen.isConnected && storeless !== true);
 }
 
 function whyUndecided(state: State, voters: readonly NodeId[]): string | undefined {

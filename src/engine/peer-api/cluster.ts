@@ -1,7 +1,7 @@
 import { hexOf, type NodeId } from "../../core/ids.ts";
 import type { RpcResponse, RpcRequest } from "../../core/peer/rpc.ts";
 import type { NetworkListener, BulkHandler } from "../../ports/network.ts";
-import { createLifecycle, createPeriodic } from "../base/lifecycle.ts";
+import { createLifecycle, createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
@@ -27,6 +27,7 @@ interface ClusterDeps {
   readonly antiEntropy: AntiEntropy;
   readonly broadcast: Broadcast;
   readonly failover: Failover;
+  readonly voteMover: Loop;
   readonly localMember: LocalMember;
   readonly handleRequest: RequestHandler;
   readonly handleBulkRequest: BulkHandler;
@@ -48,6 +49,7 @@ export function createCluster(deps: ClusterDeps): Cluster {
   const loops = createLifecycle();
   loops.add(createPeriodic(ports.clock, announceEveryMs, deps.announce));
   loops.add(deps.failover);
+  loops.add(deps.voteMover);
   loops.add(deps.antiEntropy);
   let isLooping = false;
 

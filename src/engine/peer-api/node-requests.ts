@@ -8,6 +8,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
+import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
@@ -15,7 +16,7 @@ import { specOf } from "../submission/submission-spec.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { LocalStatus } from "./local-status.ts";
 
-interface NodeRequestsDeps {
+interface NodeRequestsDeps extends ProgressDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -90,6 +91,11 @@ async function dispatch(
       return deps.keyringSync.handle(from, request.keyring);
     case "checkpoint":
       return { kind: "records", records: [fitToFrame(await deps.checkpoints.store(request))] };
+    case "leave":
+      await deps.localStatus.leave();
+      return { kind: "done" };
+    case "evacuation":
+      return { kind: "evacuation", progress: await evacuationProgress(deps) };
     case "cordon":
       await deps.localStatus.cordon(request.isCordoned);
       return { kind: "done" };

@@ -84,6 +84,8 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   "change-worker": true,
   checkpoint: true,
   keyring: true,
+  leave: true,
+  evacuation: true,
   cordon: true,
 };
 

@@ -15,6 +15,7 @@ import type { Runs } from "../execution/runs.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { DraftResolver } from "../replication/drafts.ts";
+import { isUnleased } from "../replication/move-voters.ts";
 import { seedVoters } from "../replication/seed-voters.ts";
 import type { KeySpaceRepair } from "../submission/key-space-repair.ts";
 import { releaseOrphan } from "./orphans.ts";
@@ -114,11 +115,12 @@ function startMove(state: State, task: LiveTask, command: Move): Promise<void> |
 }
 
 async function moveTo(deps: FailoverDeps, task: LiveTask, command: Move): Promise<void> {
+  const epoch = task.working.chain.length - 1;
   if (!(await seedVoters(deps, task, command.to))) return;
   // The task may have been claimed meanwhile, and be running without the lease that three voters
   // need.
   if (deps.decisions.isBusy(task.id) || commandFor(deps, task)?.kind !== "move") return;
-  await deps.decisions.decide(task, { command });
+  await deps.decisions.decide(task, { command, epoch });
 }
 
 function commandFor(deps: FailoverDeps, { working }: LiveTask): Command | undefined {
@@ -181,16 +183,13 @@ function replacementVoters(
   delayMs: number,
 ): readonly NodeId[] | undefined {
   const voters = votersOf(record);
-  const { value, spec } = record.decided;
-  // This attempt has no lease, because no other node can allow the next one. A move would change
-  // that.
-  const isUnleased = voters.length === 1 && value.phase === "CLAIMED" && spec.onLost === "rerun";
-  if (isUnleased && voters[0] === value.owner) return undefined;
+  // The vote mover replaces departing voters.
+  if (isUnleased(record) || voters.some(members.isDeparting)) return undefined;
   const unreachable = voters.filter(
     (voter) => (members.awayMs(voter) ?? 0) >= replaceVoterAfterMs + delayMs,
   );
   const isHealthy = voters.length >= 3 && unreachable.length === 0;
   if (isHealthy) return undefined;
-  const to = members.votersFor(record.id, spec, new Set(unreachable));
+  const to = members.votersFor(record.id, record.decided.spec, new Set(unreachable));
   return to.length < 3 ? undefined : to;
 }

@@ -1,14 +1,19 @@
+import type { NodeId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { sleep } from "../../core/sleep.ts";
 import { traitsOf } from "../../core/task/kind.ts";
+import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
 import type { Decisions } from "../consensus/decisions.ts";
-import { isOnlyVoter } from "../consensus/only-voter.ts";
+import type { KeySpace } from "../consensus/key-space.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
-import { seedVoters } from "../replication/seed-voters.ts";
+import { moveVoters } from "../replication/move-voters.ts";
+import type { KeySpaceRepair } from "../submission/key-space-repair.ts";
 
 interface HandoffDeps {
   readonly ports: EnginePorts;
@@ -18,65 +23,127 @@ interface HandoffDeps {
   readonly pendingSubmissions: PendingSubmissions;
   readonly members: Members;
   readonly decisions: Decisions;
+  readonly keySpace: KeySpace;
   readonly runs: Runs;
+  readonly keySpaceRepair: KeySpaceRepair;
 }
 
-/** Limits how long the handoff delays shutdown. Remaining tasks wait until this node returns. */
-const handoffMsMax = 2_000;
 const pollEveryMs = 20;
-const concurrency = 50;
+
+/** The monotonic time at which the handoff gives up. The rest waits until this node returns. */
+interface Deadline {
+  isPast(): boolean;
+  /** A drained node may be leaving for good, so it continues while moves succeed. */
+  progressed(): void;
+}
 
 /**
- * Runs before this node leaves. Waits for its unstarted claims to be released, then moves the
- * waiting tasks for which it is the only voter to other nodes, so that they can still run.
+ * Runs before this node stops. Waits for its unstarted claims to be released, then moves the
+ * records that could not be decided without it to other nodes.
  */
 export async function handOff(deps: HandoffDeps): Promise<void> {
-  const { members, ports, session, replica, runs } = deps;
+  const { members, ports, session, runs } = deps;
   if (members.others().length === 0 || session.storeProblem !== undefined) return;
-  const { clock } = ports;
-  const deadline = clock.monotonic() + handoffMsMax;
-  const isTimeLeft = (): boolean => clock.monotonic() < deadline;
-  while (runs.all().some(({ launched }) => !launched) && isTimeLeft()) {
-    await sleep(clock, pollEveryMs);
+  const deadline = createDeadline(deps);
+  while (runs.all().some(({ launched }) => !launched) && !deadline.isPast()) {
+    await sleep(ports.clock, pollEveryMs);
   }
-  const tasks = [...replica.liveTasks()].filter((task) => needsHandoff(deps, task));
-  // Copying files can be slow, so tasks without files go first.
-  const waiting = tasks.toSorted((a, b) => fileCount(a) - fileCount(b)).values();
-  const timeout = sleep(clock, Math.max(0, deadline - clock.monotonic()));
-  const work = async (): Promise<void> => {
-    for (const task of waiting) if (isTimeLeft()) await handOffTask(deps, task, isTimeLeft);
-  };
-  await Promise.race([Promise.all(Array.from({ length: concurrency }, work)), timeout]);
+  let isDone = false;
+  const work = handOffAll(deps, deadline).finally(() => (isDone = true));
+  const isOver = (): boolean => isDone || deadline.isPast();
+  while (!isOver()) await Promise.race([work, sleep(ports.clock, pollEveryMs)]);
 }
 
-function needsHandoff(
-  { options, pendingSubmissions }: HandoffDeps,
-  { id, working }: LiveTask,
-): boolean {
-  if (working.decided.value.phase !== "OPEN" || !traitsOf(working).isHandedOff) return false;
-  return isOnlyVoter(options.nodeId, working) && !pendingSubmissions.has(id) && !working.removed;
+function createDeadline({ ports: { clock }, session }: HandoffDeps): Deadline {
+  const startedAt = clock.monotonic();
+  let at = startedAt + limits.handoffMsMax;
+  return {
+    isPast: () => clock.monotonic() >= at,
+    progressed() {
+      if (!session.isCordoned || clock.monotonic() >= at) return;
+      at = Math.min(
+        clock.monotonic() + limits.handoffMsMax,
+        startedAt + limits.drainedHandoffMsMax,
+      );
+    },
+  };
+}
+
+async function handOffAll(deps: HandoffDeps, deadline: Deadline): Promise<void> {
+  // Until the key space has moved, new keyed tasks get this node as a voter.
+  await Promise.all([handOffKeys(deps), handOffRecords(deps, deadline)]);
+  while (!deadline.isPast() && (await handOffRecords(deps, deadline)));
+}
+
+/** An undrained node keeps the key space. If it never returns, its removal causes a takeover. */
+async function handOffKeys(deps: HandoffDeps): Promise<void> {
+  if (!deps.session.isCordoned) return;
+  const record = deps.replica.live(deps.keySpace.id)?.working;
+  const to = record && dependsOnThisNode(deps, record) ? successorsOf(deps, record) : [];
+  if (to.length > 0) await deps.keySpaceRepair.moveTo(to);
+}
+
+/** Returns whether another pass could move more. A change in progress defers a record. */
+async function handOffRecords(deps: HandoffDeps, deadline: Deadline): Promise<boolean> {
+  const { replica, decisions, ports } = deps;
+  const tasks = [...replica.liveTasks()].filter((task) => needsHandoff(deps, task));
+  // Copying files can be slow, so tasks without files go first.
+  const ordered = tasks.toSorted((a, b) => fileCount(a) - fileCount(b));
+  const results = await mapConcurrent(ordered, limits.voteMovesMax, async (task) => {
+    if (deadline.isPast() || !needsHandoff(deps, task)) return false;
+    const isMoved = await handOffRecord(deps, task);
+    if (isMoved) deadline.progressed();
+    return isMoved;
+  });
+  if (results.includes(true)) return true;
+  if (!tasks.some(({ id }) => decisions.isBusy(id))) return false;
+  await sleep(ports.clock, pollEveryMs);
+  return true;
+}
+
+function needsHandoff(deps: HandoffDeps, { id, working }: LiveTask): boolean {
+  const { value } = working.decided;
+  // A drained node may never return, so it also hands over the tasks that run elsewhere.
+  const isElsewhere = value.phase === "CLAIMED" && value.owner !== deps.options.nodeId;
+  if (value.phase !== "OPEN" && !(isElsewhere && deps.session.isCordoned)) return false;
+  if (!traitsOf(working).isHandedOff || working.removed) return false;
+  return !deps.pendingSubmissions.has(id) && dependsOnThisNode(deps, working);
+}
+
+/**
+ * Whether this node is the only voter, or is drained and completes the quorum. An undrained node
+ * does not shrink a quorum, or stopping a whole cluster would leave every vote with the last node.
+ */
+function dependsOnThisNode(deps: HandoffDeps, record: TaskRecord): boolean {
+  const { members, options, session } = deps;
+  const voters = votersOf(record);
+  if (!voters.includes(options.nodeId)) return false;
+  if (voters.length === 1) return true;
+  const others = voters.filter((id) => id !== options.nodeId && members.isAlive(id));
+  return session.isCordoned && others.length === 1 && members.others().some(acceptsTasks(members));
+}
+
+function acceptsTasks(members: Members): (id: NodeId) => boolean {
+  return (id) => members.find(id)?.member.cordoned === false;
 }
 
 function fileCount({ working }: LiveTask): number {
   return working.decided.spec.files.length;
 }
 
-/** The task stays here if the successor does not store it in time. */
-async function handOffTask(
-  deps: HandoffDeps,
-  task: LiveTask,
-  isTimeLeft: () => boolean,
-): Promise<void> {
-  const { members, decisions, ports } = deps;
-  const successor = members.handoffTarget(task.id, task.working.decided.spec);
-  if (successor === undefined) return;
+function successorsOf({ members }: HandoffDeps, record: TaskRecord): readonly NodeId[] {
+  return members.successors(record, { isHandoff: true });
+}
+
+/** The record stays here if its successor does not store it in time. */
+async function handOffRecord(deps: HandoffDeps, task: LiveTask): Promise<boolean> {
   try {
-    if (!(await seedVoters(deps, task, [successor])) || !isTimeLeft()) return;
-    await decisions.decide(task, { command: { kind: "move", to: [successor] } });
+    return await moveVoters(deps, task, successorsOf(deps, task.working));
   } catch (error) {
-    ports.log.warn("could not hand over a task", {
+    deps.ports.log.warn("could not hand over a task", {
       task: task.id,
       reason: errorMessage(error),
     });
+    return false;
   }
 }

@@ -22,6 +22,7 @@ import type { Members } from "../membership/members.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
+import { moveVoters } from "../replication/move-voters.ts";
 
 interface CreatorDeps {
   readonly ports: EnginePorts;
@@ -49,11 +50,17 @@ export interface Creator {
    * @throws STORE_UNAVAILABLE, TASK_UNDECIDED, NODE_STOPPING
    */
   create(spec: TaskSpec, retryOf?: TaskId): Promise<TaskRecord>;
+  /**
+   * The origin of a task is always one of its first voters, so a leaving node moves that vote
+   * before it acknowledges the task. True from the start of the create until the move has ended.
+   */
+  isHandingOver(id: TaskId): boolean;
 }
 
 interface State {
   readonly deps: CreatorDeps;
   readonly commit: Commit;
+  readonly handingOver: Set<TaskId>;
 }
 
 /** A tentative create. It includes a claim if a local worker is free to run the task. */
@@ -65,8 +72,11 @@ interface TentativeCreate {
 
 export function createCreator(deps: CreatorDeps): Creator {
   const commit = createCommit(deps.members.rpc);
-  const state: State = { deps, commit };
-  return { create: (spec, retryOf) => create(state, spec, retryOf) };
+  const state: State = { deps, commit, handingOver: new Set() };
+  return {
+    create: (spec, retryOf) => create(state, spec, retryOf),
+    isHandingOver: (id) => state.handingOver.has(id),
+  };
 }
 
 async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<TaskRecord> {
@@ -82,7 +92,7 @@ async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<T
         ? members.votersFor(id, spec, unresponsive)
         : await votersWithFiles(state.deps, id, spec, unresponsive);
     const tentative = begin(state, { id, seq, spec, voters, ...(retryOf && { retryOf }) });
-    const result = await persist(state, tentative);
+    const result = await (session.isLeaving ? persistAndHandOver : persist)(state, tentative);
     if (result.kind === "counts") return tentative.task.published ?? tentative.task.working;
     if (result.kind === "unsure") throw unconfirmed(tentative.task.id);
     await abandon(state, tentative);
@@ -176,6 +186,24 @@ async function persist(
   // The only voter could lose its disk, so copy the record to another node before responding.
   if (register.voters.length === 1) await members.copy(record);
   return result;
+}
+
+async function persistAndHandOver(state: State, tentative: TentativeCreate): Promise<CreateResult> {
+  const { deps, handingOver } = state;
+  const { task } = tentative;
+  handingOver.add(task.id);
+  try {
+    const result = await persist(state, tentative);
+    if (result.kind !== "counts" || deps.replica.live(task.id) !== task) return result;
+    // The task exists whether or not the move succeeds. The vote mover retries it.
+    await moveVoters(deps, task, deps.members.successors(task.working)).catch((error: unknown) =>
+      deps.ports.log.warn("could not move a vote", { task: task.id, error }),
+    );
+    deps.picker.reconsider(task.id);
+    return result;
+  } finally {
+    handingOver.delete(task.id);
+  }
 }
 
 /** Deletes an abandoned create. Its tombstone is written before the next id is tried. */

@@ -1,4 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
+import { evacuateFeature } from "../../core/membership/removal.ts";
 import { quorum } from "../../core/register/value.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
@@ -30,12 +31,14 @@ interface KeySpaceRepairDeps {
 }
 
 /**
- * Maintains the key space: replaces voters that stay unreachable, grows it to three voters once
- * three nodes are fit, and retries pending submissions.
+ * Maintains the key space: replaces voters that depart or stay unreachable, grows it to three
+ * voters once three nodes are fit, and retries pending submissions.
  */
 export interface KeySpaceRepair {
   /** Call periodically. At most one move runs at a time. */
   tick(): void;
+  /** Moves the key space now, for a handoff. Logs a failure instead of throwing. */
+  moveTo(voters: readonly NodeId[]): Promise<void>;
 }
 
 const replaceVoterAfterMs = 60_000;
@@ -49,6 +52,8 @@ interface State {
   isMoving: boolean;
   /** When this node first saw the key space sealed (monotonic). */
   sealedSince: number | undefined;
+  /** When this node first saw that a voter is departing (monotonic). */
+  departingSince: number | undefined;
   /** When this node first found that it should take over the key space (monotonic). */
   takeoverSince: number | undefined;
 }
@@ -58,6 +63,7 @@ export function createKeySpaceRepair(deps: KeySpaceRepairDeps): KeySpaceRepair {
     deps,
     isMoving: false,
     sealedSince: undefined,
+    departingSince: undefined,
     takeoverSince: undefined,
   };
   const pending = createPendingQueue(deps);
@@ -66,20 +72,22 @@ export function createKeySpaceRepair(deps: KeySpaceRepairDeps): KeySpaceRepair {
       pending.tryAll();
       if (!state.isMoving) repairIfNeeded(state);
     },
+    moveTo: (voters) => move(state, voters).catch((error: unknown) => warn(deps, error)),
   };
 }
 
+function warn({ ports }: KeySpaceRepairDeps, error: unknown): void {
+  ports.log.warn("could not move the key space", { reason: errorMessage(error) });
+}
+
 function repairIfNeeded(state: State): void {
-  const { log } = state.deps.ports;
   const needsTakeover = shouldTakeOver(state.deps);
   if (!needsTakeover) state.takeoverSince = undefined;
   const work = needsTakeover ? takeOver(state) : moveIfNeeded(state);
   if (work === undefined) return;
   state.isMoving = true;
   work
-    .catch((error: unknown) =>
-      log.warn("could not move the key space", { reason: errorMessage(error) }),
-    )
+    .catch((error: unknown) => warn(state.deps, error))
     .finally(() => {
       state.isMoving = false;
     });
@@ -101,6 +109,8 @@ function targetVoters(state: State): readonly NodeId[] | undefined {
   const since = isSealed ? (state.sealedSince ?? ports.clock.monotonic()) : undefined;
   state.sealedSince = since;
   const isStuck = since !== undefined && ports.clock.monotonic() - since >= delayMs;
+  const successors = successorsIfDue(state, current);
+  if (successors !== undefined) return successors.length > 0 ? successors : undefined;
   const unreachable = current.voters.filter(
     (id) => (members.awayMs(id) ?? 0) >= replaceVoterAfterMs + delayMs,
   );
@@ -109,6 +119,26 @@ function targetVoters(state: State): readonly NodeId[] | undefined {
   const to = members.votersFor(keySpace.id, {}, new Set(unreachable));
   if (to.length >= 3) return to;
   return isStuck ? current.voters : undefined;
+}
+
+/**
+ * Undefined if no voter is departing or no node could take over, and empty while it is another
+ * voter's turn. Version 0.1.0 does not react to a departure, so it gets no turn.
+ */
+function successorsIfDue(state: State, { voters }: KeyVoters): readonly NodeId[] | undefined {
+  const { members, ports, options, replica, keySpace } = state.deps;
+  const now = ports.clock.monotonic();
+  const record = replica.live(keySpace.id)?.working;
+  state.departingSince = voters.some(members.isDeparting)
+    ? (state.departingSince ?? now)
+    : undefined;
+  if (state.departingSince === undefined || record === undefined) return undefined;
+  const before = voters.slice(0, voters.indexOf(options.nodeId)).filter((id) => {
+    return members.isAlive(id) && members.find(id)?.member.features?.includes(evacuateFeature);
+  });
+  if (now - state.departingSince < before.length * rankDelayMs) return [];
+  const to = members.successors(record);
+  return to.length > 0 ? to : undefined;
 }
 
 async function move({ deps }: State, to: readonly NodeId[]): Promise<void> {

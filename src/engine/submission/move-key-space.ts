@@ -55,7 +55,7 @@ export async function moveKeySpace(
   await deps.merger.merge(await unsettled(deps, highestBallotDrafts(responses.flat())));
   const newSynced = await countPassing(to, to, async (voter) => voter === self || syncWith(voter));
   if (newSynced < quorum(to.length)) return false;
-  const result = await decisions.decide(task, { command: { kind: "move", to } });
+  const result = await decisions.decide(task, { command: { kind: "move", to }, epoch });
   return result.kind === "decided";
 }
 

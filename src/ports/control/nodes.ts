@@ -1,4 +1,5 @@
 import type { NodeView, Rotation } from "../../core/membership/node-view.ts";
+import type { EvacuationProgress, Removal, RemovalPreview } from "../../core/membership/removal.ts";
 
 /** Manages the members of the cluster. */
 export interface NodeControl {
@@ -16,10 +17,20 @@ export interface NodeControl {
    */
   drain(nameOrId: string): Promise<NodeView>;
   /**
-   * Permanently removes the node's identity and gives up the attempts that it was running.
+   * Marks the nodes as leaving. They then move their votes and files in the background.
+   * @throws NODE_UNKNOWN, NODE_AWAY, TRANSITION_ILLEGAL, FEATURE_UNSUPPORTED
+   */
+  evacuate(namesOrIds: readonly string[]): Promise<readonly NodeView[]>;
+  /** @throws NODE_UNKNOWN, NODE_AWAY, TRANSITION_ILLEGAL, FEATURE_UNSUPPORTED */
+  evacuationProgress(nameOrId: string): Promise<EvacuationProgress>;
+  /** Without nodes, reports the tasks that have no quorum already. @throws NODE_UNKNOWN */
+  previewRemoval(namesOrIds: readonly string[]): Promise<RemovalPreview>;
+  /**
+   * Permanently removes the node's identity, gives up the attempts that it was running, and waits
+   * for a limited time until its votes have moved.
    * @throws NODE_UNKNOWN, TRANSITION_ILLEGAL
    */
-  removeNode(nameOrId: string): Promise<NodeView>;
+  removeNode(nameOrId: string): Promise<Removal>;
   /** The token with which another machine can join the cluster. */
   joinToken(): string;
   /**

@@ -27,6 +27,8 @@ const refusedHere: Readonly<Record<string, number>> = {
   "POST /task/": 504,
   "PUT /worker/{id}/resume": 409,
   "DELETE /node/{id}": 409,
+  "POST /cluster/evacuation": 409,
+  "GET /node/{id}/evacuation": 409,
   "DELETE /token/{id}": 404,
   "DELETE /secret/{name}": 404,
 };

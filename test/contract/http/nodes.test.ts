@@ -37,7 +37,7 @@ describe("a node", () => {
     expect(await ask("PUT", "/node/badger/cordon")).toMatchObject({ cordoned: true });
     expect(await ask("PUT", "/node/badger/uncordon")).toMatchObject({ cordoned: false });
     expect(await ask("PUT", "/node/badger/drain")).toMatchObject({ cordoned: true });
-    expect(await ask("DELETE", "/node/badger")).toEqual({ id: "12D3KooWpeer" });
+    expect(await ask("DELETE", "/node/badger")).toMatchObject({ id: "12D3KooWpeer", remaining: 0 });
     expect(await ask("GET", "/node/")).toMatchObject([{ name: "rabbit" }]);
   });
 });

@@ -10,7 +10,8 @@ export type Case = readonly [path: string, expected: number | ErrorCode, body?: 
 
 /** Of each operation: asked well, asked wrongly, and at the edge of what it takes. */
 export interface OperationCases {
-  readonly right: readonly [path: string, status: number, body?: unknown];
+  /** A refusal only if the operation needs a second live node. */
+  readonly right: Case;
   readonly wrong: Case;
   readonly boundary: Case;
   /** Where what it takes or answers has another form too. */
@@ -284,6 +285,21 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     right: ["/node/rabbit/uncordon", 200],
     wrong: ["/node/otter/uncordon", "NODE_UNKNOWN"],
     boundary: ["/node/rabbit/uncordon", 200],
+  },
+  "POST /cluster/evacuation": {
+    right: ["/cluster/evacuation?nodes=rabbit", "TRANSITION_ILLEGAL"],
+    wrong: ["/cluster/evacuation?nodes=otter", "NODE_UNKNOWN"],
+    boundary: ["/cluster/evacuation?nodes=", "QUERY_INVALID"],
+  },
+  "GET /node/{id}/evacuation": {
+    right: ["/node/rabbit/evacuation", "TRANSITION_ILLEGAL"],
+    wrong: ["/node/otter/evacuation", "NODE_UNKNOWN"],
+    boundary: ["/node/%00/evacuation", "NODE_UNKNOWN"],
+  },
+  "GET /cluster/removal": {
+    right: ["/cluster/removal?nodes=rabbit", 200],
+    wrong: ["/cluster/removal?nodes=rabbit,otter", "NODE_UNKNOWN"],
+    boundary: ["/cluster/removal", 200],
   },
   "DELETE /node/{id}": {
     right: ["/node/badger", 200],

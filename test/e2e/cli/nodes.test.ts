@@ -6,11 +6,12 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 import type { TaskFilter } from "../../../src/core/task/filter.ts";
-import { createCli, type Cli } from "../../support/cli.ts";
+import { createCli, launcher, type Cli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
 import { expectFailed } from "../../support/refusal.ts";
 import { startRest, type Rest } from "../../support/rest.ts";
 import { shownTask, shownWorker } from "../../support/shown.ts";
+import { startOnTerminal } from "../../support/terminal.ts";
 
 const held = shownTask({ state: "HELD", reason: "badger is away", node: "badger" });
 
@@ -75,6 +76,52 @@ test("drain waits, too, for tasks of a node that tells of no workers", async () 
     err: "badger is still running 1 task\n",
   });
   expect(asked[0]).toEqual({ nodes: ["badger"], states: ["CLAIMED", "RUNNING", "HELD"] });
+});
+
+const losses = {
+  votes: 5,
+  stranded: 2,
+  strandedIds: [held.id],
+  strandedRecords: 0,
+  blocked: 0,
+  blockedBy: [],
+  filesLost: 3,
+};
+
+test("drain, doctor and rm node report what depends on a node", async () => {
+  rest.control.previewRemoval = async () => losses;
+  rest.control.count = async () => 0;
+  const [drain, doctor] = await Promise.all([
+    cli.blanket("drain", "badger"),
+    cli.blanket("doctor"),
+  ]);
+  expect(drain.err).toMatch(/votes on 5 .* results of 3 .*--evacuate/);
+  expect(doctor.out).toMatch(
+    new RegExp(`^bad +votes +2 tasks stranded.*${held.id.slice(0, 8)}`, "m"),
+  );
+
+  const asked = startOnTerminal([launcher, "rm", "node", "badger"], { BLANKET_URL: rest.url });
+  await eventually("it asks", () => asked.out().includes("[y/N]"));
+  asked.type("n\n");
+  expect(await asked.ended).toBe(2);
+  expect(await rest.control.nodes()).toHaveLength(2);
+
+  expect(await cli.blanket("rm", "node", "badger")).toMatchObject({
+    code: 0,
+    err: expect.stringMatching(
+      /2 unfinished tasks would be stranded.* 3 ended tasks would be lost/,
+    ),
+  });
+});
+
+test("rm node waits while votes move, and fails if they stop", async () => {
+  const remaining = [9, 4, 4];
+  rest.control.removeNode = async (id) => ({ id, ...losses, remaining: remaining.shift() ?? 0 });
+  expect(await cli.blanket("rm", "node", "badger")).toMatchObject({
+    code: 1,
+    out: "",
+    err: expect.stringContaining("4 votes could not be moved"),
+  });
 });
 
 test("ls filters nodes and workers by their own states", async () => {

@@ -44,7 +44,7 @@ export const registerBugs: Bugs = {
     changes: [
       {
         file: "src/engine/recovery/failover.ts",
-        text: "  await deps.decisions.decide(task, { command });",
+        text: "  await deps.decisions.decide(task, { command, epoch });",
         fault: `  const { working } = task;
   const { value, spec } = working.decided;
   const chain = [...working.chain, { voters: command.to, init: value }];

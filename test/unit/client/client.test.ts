@@ -164,7 +164,7 @@ describe("workers, types and nodes", () => {
     expect(await client.cordonNode("badger", true)).toMatchObject({ cordoned: true });
     expect(await client.cordonNode("badger", false)).toMatchObject({ cordoned: false });
     expect(await client.drainNode("badger")).toMatchObject({ cordoned: true });
-    expect(await client.removeNode("badger")).toEqual({ id: "12D3KooWpeer" });
+    expect(await client.removeNode("badger")).toMatchObject({ id: "12D3KooWpeer" });
     expect(await client.joinToken()).toEqual({ token: "blanket1_token" });
   });
 

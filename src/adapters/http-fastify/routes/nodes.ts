@@ -4,10 +4,13 @@ import {
   cordonNode,
   createJoinToken,
   drainNode,
+  evacuateNodes,
   findNode,
   listNodes,
+  previewRemoval,
   removeNode,
   rotateSecret,
+  showEvacuation,
   uncordonNode,
 } from "../../../contract/routes/nodes.ts";
 import type { NodeControl } from "../../../ports/control/nodes.ts";
@@ -20,11 +23,17 @@ export function serveNodes(app: FastifyInstance, { control }: RouteDeps<NodeCont
   serve(app, cordonNode, ({ params }) => control.cordon(params.id, true));
   serve(app, uncordonNode, ({ params }) => control.cordon(params.id, false));
   serve(app, drainNode, ({ params }) => control.drain(params.id));
-  serve(app, removeNode, async ({ params }) => ({ id: (await control.removeNode(params.id)).id }));
   serve(app, rotateSecret, (request, reply) => {
     refuseAnybody(request);
     void reply.header("cache-control", "no-store");
     return control.rotateSecret();
+  });
+  serve(app, evacuateNodes, ({ query }) => control.evacuate(query.nodes.split(",")));
+  serve(app, showEvacuation, ({ params }) => control.evacuationProgress(params.id));
+  serve(app, previewRemoval, ({ query }) => control.previewRemoval(query.nodes?.split(",") ?? []));
+  serve(app, removeNode, async ({ params }, reply) => {
+    const removal = await control.removeNode(params.id);
+    return reply.code(removal.remaining > 0 ? 202 : 200).send(removal);
   });
   serve(app, createJoinToken, (request, reply) => {
     refuseAnybody(request);

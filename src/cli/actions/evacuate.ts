@@ -1,0 +1,70 @@
+import { setTimeout as sleep } from "node:timers/promises";
+
+import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
+import type { EvacuationProgress } from "../../core/membership/removal.ts";
+import { progressText } from "../present/removal.ts";
+import { createProgress } from "../terminal/progress.ts";
+import { say } from "../terminal/terminal.ts";
+
+const pollEveryMs = 250;
+/** How often progress is printed if stderr is not a terminal. */
+const lineEveryMs = 5_000;
+
+/** Evacuates the nodes, and returns once all of them are safe to remove at the same time. */
+export async function evacuate(
+  client: Client,
+  names: readonly string[],
+): Promise<readonly NodeView[]> {
+  const nodes = await client.evacuateNodes(names).catch(explainOldNode);
+  const progress = createProgress();
+  let printed = { text: "", at: 0 };
+  try {
+    for (;;) {
+      const all = await Promise.all(nodes.map((node) => progressOf(client, node)));
+      if (all.every((each) => each?.isSafe)) return nodes;
+      const text = nodes
+        .map(({ name }, index) => {
+          const each = all[index];
+          return each === undefined ? `${name}: not responding` : progressText(name, each);
+        })
+        .join("; ");
+      progress.tell(text);
+      if (!progress.isShown && text !== printed.text && Date.now() - printed.at >= lineEveryMs) {
+        say(text);
+        printed = { text, at: Date.now() };
+      }
+      await sleep(pollEveryMs);
+    }
+  } finally {
+    progress.end();
+  }
+}
+
+/** Undefined if the node is alive but too busy to respond. */
+async function progressOf(
+  client: Client,
+  { id, name }: NodeView,
+): Promise<EvacuationProgress | undefined> {
+  try {
+    return await client.evacuationProgress(id);
+  } catch (error) {
+    if (!(error instanceof BlanketError) || error.code !== "NODE_AWAY") throw error;
+    const state = (await client.nodes()).find((node) => node.id === id)?.state;
+    if (state === "alive" || state === "suspect") return undefined;
+    throw new BlanketError(
+      "NODE_AWAY",
+      `${name} became unreachable before its evacuation finished; start it and repeat this command, or run \`blanket rm node ${name}\` to see what would be lost.`,
+      { node: name },
+    );
+  }
+}
+
+function explainOldNode(error: unknown): never {
+  if (!(error instanceof BlanketError) || error.code !== "ROUTE_UNKNOWN") throw error;
+  throw new BlanketError(
+    "FEATURE_UNSUPPORTED",
+    "this node's version cannot evacuate nodes; upgrade every node first.",
+  );
+}

@@ -1,0 +1,81 @@
+import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
+import type { Removal, RemovalPreview } from "../../core/membership/removal.ts";
+import { counted, removalLosses } from "../present/removal.ts";
+import { confirm, say } from "../terminal/terminal.ts";
+
+/** Undefined if the node is too old to have a preview. */
+export function previewIfSupported(
+  client: Client,
+  names: readonly string[],
+  signal?: AbortSignal,
+): Promise<RemovalPreview | undefined> {
+  return client.previewRemoval(names, signal).catch((error: unknown) => {
+    if (error instanceof BlanketError && error.code === "ROUTE_UNKNOWN") return undefined;
+    throw error;
+  });
+}
+
+/** Warns of any losses. Only a terminal is asked, so that scripts need no new flag. */
+export async function confirmRemoval(
+  client: Client,
+  given: readonly string[],
+  isConfirmed: boolean,
+): Promise<void> {
+  const names = await removable(client, given);
+  const preview = names.length === 0 ? undefined : await previewIfSupported(client, names);
+  if (preview === undefined) return;
+  const losses = removalLosses(preview);
+  const list = names.join(", ");
+  if (losses.length > 0) {
+    say(`warning: without ${list}, ${losses.join(", and ")}.`);
+    say(`To avoid that, start ${list} and run \`blanket drain ${names.join(" ")} --evacuate\`.`);
+  }
+  if (isConfirmed || !process.stdin.isTTY || !process.stderr.isTTY) return;
+  if (losses.length === 0) say("No task would be stranded or lose its files.");
+  await confirm(`Permanently remove ${list}?`);
+}
+
+/** Leaves out unknown and live nodes, whose removal fails with its own error. */
+async function removable(client: Client, names: readonly string[]): Promise<readonly string[]> {
+  const nodes = await client.nodes();
+  const kept: string[] = [];
+  for (const name of new Set(names)) {
+    const matches = nodes.filter((node) => node.name === name || node.id.startsWith(name));
+    const isStopped = matches.some(({ state }) => state === "dead" || state === "left");
+    // Removed nodes and former voters are not listed.
+    if (isStopped || (matches.length === 0 && (await isKnown(client, name)))) kept.push(name);
+  }
+  return kept;
+}
+
+function isKnown(client: Client, name: string): Promise<boolean> {
+  return previewIfSupported(client, [name]).then(
+    () => true,
+    (error: unknown) => {
+      if (error instanceof BlanketError && error.code === "NODE_UNKNOWN") return false;
+      throw error;
+    },
+  );
+}
+
+/** Repeats the request while votes keep moving. @throws TASK_UNDECIDED if they stop */
+export async function removeNode(client: Client, name: string): Promise<Pick<Removal, "id">> {
+  let before = Number.POSITIVE_INFINITY;
+  let target = name;
+  for (;;) {
+    const { id, remaining = 0 } = await client.removeNode(target);
+    if (remaining === 0) return { id };
+    if (remaining >= before) {
+      throw new BlanketError(
+        "TASK_UNDECIDED",
+        `${name} was removed, but ${counted(remaining, "vote")} could not be moved yet; check \`blanket doctor\`, then run \`blanket rm node ${id}\` again.`,
+        { id, remaining },
+      );
+    }
+    say(`${name}: ${counted(remaining, "vote")} to move`);
+    before = remaining;
+    // Another node may have the same name.
+    target = id;
+  }
+}

@@ -1,0 +1,49 @@
+import type { EvacuationProgress, RemovalPreview } from "../../core/membership/removal.ts";
+import { countText } from "./count.ts";
+
+export function counted(count: number, noun: string): string {
+  return `${countText(count)} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/** One phrase for each kind of loss that removing nodes would cause. */
+export function removalLosses(preview: RemovalPreview): readonly string[] {
+  const { stranded, strandedRecords, blocked, blockedBy, filesLost } = preview;
+  return [
+    stranded > 0 && `${counted(stranded, "unfinished task")} would be stranded (HELD permanently)`,
+    strandedRecords > 0 &&
+      `${counted(strandedRecords, "other record")}, such as secrets, could no longer be changed`,
+    blocked > 0 &&
+      `${counted(blocked, "unfinished task")} would be HELD until the return of ${blockedBy.join(" or ")}`,
+    filesLost > 0 && `the logs and results of ${counted(filesLost, "ended task")} would be lost`,
+  ].filter((phrase) => phrase !== false);
+}
+
+/** The note that follows a plain drain; undefined if the node holds nothing. */
+export function holdingsNote(
+  name: string,
+  preview: RemovalPreview | "uncounted",
+): string | undefined {
+  const advice = `if it will not return, run \`blanket drain ${name} --evacuate\` before you stop it`;
+  if (preview === "uncounted") return `${name} may still hold votes, logs and results; ${advice}`;
+  const { votes, stranded, blocked, filesLost } = preview;
+  const needed = stranded + blocked;
+  const quorum = needed > 0 ? ` (${countText(needed)} cannot be decided without it)` : "";
+  const held = [
+    votes > 0 && `votes on ${counted(votes, "unfinished task")}${quorum}`,
+    filesLost > 0 && `has the only logs and results of ${counted(filesLost, "ended task")}`,
+  ].filter((phrase) => phrase !== false);
+  if (held.length === 0) return undefined;
+  return `${name} still ${held.join(" and ")}; ${advice}`;
+}
+
+export function progressText(name: string, progress: EvacuationProgress): string {
+  const { isSafe, running, votes, files, problem } = progress;
+  if (isSafe) return `${name}: done`;
+  const left = [
+    running > 0 && `${counted(running, "task")} running`,
+    votes > 0 && `${counted(votes, "vote")} to move`,
+    files > 0 && `the files of ${counted(files, "task")} to copy`,
+    problem !== undefined && `waiting: ${problem}`,
+  ].filter((phrase) => phrase !== false);
+  return `${name}: ${left.join(", ") || "syncing with the other nodes"}`;
+}

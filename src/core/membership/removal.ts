@@ -1,0 +1,40 @@
+/** The consequences of permanently removing some nodes now. */
+export interface RemovalPreview {
+  /** Unfinished tasks that these nodes vote on. */
+  readonly votes: number;
+  /** Those of them that would lose their quorum permanently. */
+  readonly stranded: number;
+  /** The ids of the first few stranded tasks. */
+  readonly strandedIds: readonly string[];
+  /** Other records, such as secrets, that would lose their quorum permanently. */
+  readonly strandedRecords: number;
+  /** Tasks that would have no quorum until an unreachable node returns. */
+  readonly blocked: number;
+  /** The names of those unreachable nodes. */
+  readonly blockedBy: readonly string[];
+  /** Ended tasks whose logs and results exist only on these nodes. */
+  readonly filesLost: number;
+}
+
+/** The result of removing a node. The counts of the preview are from before any vote moved. */
+export interface Removal extends RemovalPreview {
+  readonly id: string;
+  /** Votes that can move but have not moved yet. */
+  readonly remaining: number;
+}
+
+/** The work that a leaving node has left, as counted by that node. */
+export interface EvacuationProgress {
+  /** Nothing depends on the node any more, and the remaining nodes have all of its records. */
+  readonly isSafe: boolean;
+  readonly running: number;
+  /** Records that it votes on, and submissions that it holds undecided. */
+  readonly votes: number;
+  /** Tasks whose logs, results or uploads it has yet to copy. */
+  readonly files: number;
+  /** Why it cannot finish without an operator. */
+  readonly problem?: string;
+}
+
+/** A node with this feature moves the votes of departing nodes, and can be evacuated. */
+export const evacuateFeature = "evacuate";

@@ -1,0 +1,80 @@
+import type { NodeId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import type { Removal, RemovalPreview } from "../../core/membership/removal.ts";
+import { sleep } from "../../core/sleep.ts";
+import { traitsOf } from "../../core/task/kind.ts";
+import { votersOf } from "../../core/task/record.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { KeySpace } from "../consensus/key-space.ts";
+import type { Copies } from "../copies/copies.ts";
+import type { Members } from "../membership/members.ts";
+import type { MembershipLoop } from "../membership/membership-loop.ts";
+import type { Replica } from "../replica/replica.ts";
+import { hasQuorum, movableRecords, openRecords } from "./held-votes.ts";
+
+export interface RemovalDeps {
+  readonly ports: EnginePorts;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+  readonly membership: MembershipLoop;
+  readonly keySpace: KeySpace;
+  readonly copies: Copies;
+}
+
+const pollEveryMs = 100;
+
+/** Without `nodes`, reports the records that have no quorum already. */
+export async function previewRemoval(
+  deps: RemovalDeps,
+  nodes: readonly NodeId[],
+): Promise<RemovalPreview> {
+  const { members } = deps;
+  const removed = new Set(nodes);
+  const stays = (id: NodeId): boolean => !removed.has(id) && !members.isRetired(id);
+  const records = openRecords(deps, nodes.length === 0 ? undefined : removed).map(
+    ({ working }) => working,
+  );
+  const tasks = records.filter((record) => traitsOf(record).isListed);
+  const stranded = tasks.filter((task) => !hasQuorum(votersOf(task), stays));
+  const blocked = tasks
+    .map(votersOf)
+    .filter((voters) => hasQuorum(voters, stays))
+    .filter((voters) => !hasQuorum(voters, (id) => stays(id) && members.isAlive(id)));
+  const unreachable = [...new Set(blocked.flat())].filter(
+    (id) => stays(id) && !members.isAlive(id),
+  );
+  return {
+    votes: tasks.length,
+    stranded: stranded.length,
+    strandedIds: stranded.slice(0, limits.strandedNamedMax).map(({ id }) => id),
+    strandedRecords:
+      records.filter((record) => !hasQuorum(votersOf(record), stays)).length - stranded.length,
+    blocked: blocked.length,
+    blockedBy: unreachable.map(members.nameOf).toSorted(),
+    filesLost: nodes.length === 0 ? 0 : await deps.copies.onlyOn(nodes),
+  };
+}
+
+/** Removes a node permanently, and waits for a limited time until its votes have moved. */
+export async function removeNode(deps: RemovalDeps, id: NodeId): Promise<Removal> {
+  const { clock } = deps.ports;
+  const deadline = clock.monotonic() + limits.removalWaitMsMax;
+  const preview = await previewRemoval(deps, [id]);
+  await deps.membership.retire(id);
+  for (;;) {
+    const remaining = movableRecords(deps, new Set([id])).length + Number(willKeysMove(deps, id));
+    const isOver = clock.monotonic() >= deadline || deps.session.phase !== "ready";
+    if (remaining === 0 || isOver) return { id, ...preview, remaining };
+    await sleep(clock, pollEveryMs);
+  }
+}
+
+/** Whether the node votes on keys, and the key space can be moved or taken over now. */
+function willKeysMove({ keySpace, members }: RemovalDeps, node: NodeId): boolean {
+  const voters = keySpace.voters()?.voters ?? [];
+  if (!voters.includes(node)) return false;
+  if (hasQuorum(voters, members.isAlive)) return true;
+  return !hasQuorum(voters, (id) => !members.isRetired(id)) && members.areAllAlive();
+}
