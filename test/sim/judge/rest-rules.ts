@@ -2,7 +2,7 @@ import { hasTags } from "../../../src/core/placement/eligible.ts";
 import { quorum } from "../../../src/core/register/value.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
-import { holderOf, votersOf, type Cluster } from "../cluster.ts";
+import { holderOf, keySpace, votersOf, type Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
 import { runsNow } from "./start-rules.ts";
 import type { TaskBook } from "./task-facts.ts";
@@ -22,6 +22,25 @@ export function restFault(rest: Rest): string | undefined {
     if (fault !== undefined) return fault;
   }
   return undefined;
+}
+
+/**
+ * After an orderly change, no task is HELD, and no open record on the machine's disk names a voter
+ * that is gone (I15). That includes the key space.
+ */
+export function strandedFault(
+  cluster: Cluster,
+  machine: Machine,
+  listed: readonly TaskView[],
+): string | undefined {
+  const held = listed.find(({ state }) => state === "HELD");
+  if (held !== undefined) return `${held.id} is HELD: ${held.reason ?? ""}`;
+  const open = listed.filter(({ state }) => !isFinal(state)).map(({ id }) => id);
+  const orphan = [...open, keySpace].find((id) => {
+    const record = machine.disk().get("task", id);
+    return record === undefined || votersOf(cluster, record).includes(undefined);
+  });
+  return orphan && `${orphan} still has a voter that was removed`;
 }
 
 function unequalLists({ lists, cluster }: Rest): string | undefined {

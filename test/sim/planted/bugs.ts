@@ -1,4 +1,5 @@
 import type { Bugs } from "./bug.ts";
+import { changeBugs } from "./change-bugs.ts";
 import { leaseBugs } from "./lease-bugs.ts";
 import { plant } from "./plant.ts";
 import { recordBugs } from "./record-bugs.ts";
@@ -15,6 +16,7 @@ export const bugs: Bugs = {
   ...recordBugs,
   ...shownBugs,
   ...rotationBugs,
+  ...changeBugs,
 };
 
 export const bugNames = Object.keys(bugs);

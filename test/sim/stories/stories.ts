@@ -1,5 +1,6 @@
 import { createScene } from "../scene.ts";
 import { witness, type Life } from "../simulate.ts";
+import { changeStories } from "./change-stories.ts";
 import { clockStories } from "./clock-stories.ts";
 import { diskStories } from "./disk-stories.ts";
 import { memberStories } from "./member-stories.ts";
@@ -15,6 +16,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...ownerStories,
   ...memberStories,
   ...moveStories,
+  ...changeStories,
   ...clockStories,
   ...diskStories,
   ...versionStories,

@@ -19,6 +19,7 @@ const refusals: ReadonlySet<string> = new Set([
   "NODE_UNKNOWN",
   "NODE_SYNCING",
   "TASK_UNDECIDED",
+  "FEATURE_UNSUPPORTED",
   // An edit whose time goes with another one that the user had not seen.
   "FIELD_INVALID",
 ]);

@@ -7,7 +7,7 @@ import type { Client } from "./client.ts";
 
 /** Who looks after the machines, and after held tasks. Asks any node, and does not wait. */
 export interface Operator {
-  /** Cordons or drains some node, or lets it take work again. */
+  /** Cordons, drains or evacuates some node, or lets it take work again. */
   cordon(): void;
   /** Removes for good what went with its disk or its key, as soon as a node has heard of it. */
   removeLost(): void;
@@ -21,7 +21,7 @@ export function createOperator(world: World, client: Client): Operator {
   const { chance, machines, trace } = world;
 
   function order(verb: keyof typeof nodeOrders, node: NodeId): void {
-    const act = (control: Control) => nodeOrders[verb](control, node);
+    const act = (control: Control): Promise<unknown> => nodeOrders[verb](control, node);
     client.ask(chance.pick(machines), [verb, node], act, (_shown, { machine }) => {
       trace.count(machine.name, verb, () => node);
     });
@@ -30,7 +30,9 @@ export function createOperator(world: World, client: Client): Operator {
   return {
     cordon() {
       const machine = chance.pick(machines);
-      const verb = isCordoned(machine) ? "uncordon" : chance.pick(["cordon", "drain"] as const);
+      const verb = isCordoned(machine)
+        ? "uncordon"
+        : chance.pick(["cordon", "drain", "evacuate"] as const);
       order(verb, machine.nodeId());
     },
     removeLost() {
@@ -58,6 +60,7 @@ const nodeOrders = {
   cordon: (control: Control, node: NodeId) => control.cordon(node, true),
   uncordon: (control: Control, node: NodeId) => control.cordon(node, false),
   drain: (control: Control, node: NodeId) => control.drain(node),
+  evacuate: (control: Control, node: NodeId) => control.evacuate([node]),
   "rm node": (control: Control, node: NodeId) => control.removeNode(node),
 };
 
