@@ -6,9 +6,20 @@
 import { runBench } from "../run-bench.ts";
 import { five, serf, ten } from "./crowd.ts";
 import { cutCable } from "./cut-cable.ts";
+import { evacuation } from "./evacuation.ts";
 import { reconcile } from "./reconcile.ts";
 import { sharedAccepted } from "./shared-accepted.ts";
 import { sharedLatency } from "./shared-latency.ts";
 import { sharedWork } from "./shared-work.ts";
 
-await runBench([sharedWork, sharedLatency, sharedAccepted, five, cutCable, serf, ten, reconcile]);
+await runBench([
+  sharedWork,
+  sharedLatency,
+  sharedAccepted,
+  five,
+  cutCable,
+  serf,
+  ten,
+  reconcile,
+  evacuation,
+]);
