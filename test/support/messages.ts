@@ -11,8 +11,8 @@ import { ada, ballot, ben, claimed, contentOf, fresh, noon } from "./values.ts";
 
 const tail = {
   attempt: 1,
-  stdout: { sizeBytes: 9_000, bytes: new Uint8Array([1, 2]) },
-  stderr: { sizeBytes: 0, bytes: new Uint8Array() },
+  stdout: { sizeBytes: 9_000, bytes: Buffer.of(1, 2) },
+  stderr: { sizeBytes: 0, bytes: Buffer.of() },
   order: [{ stdout: 1, stderr: 0 }],
 };
 

@@ -42,7 +42,7 @@ export interface TaskDirectories {
   tailPathOf(id: TaskId): string;
   /** Frees the place for a copy of an attempt that ran elsewhere, and returns its path. */
   makeRoomForCopy(id: TaskId, attempt: number): Promise<string>;
-  /** Renames `from` to the attempt's directory. Synchronous, so that no attempt starts meanwhile. */
+  /** Renames `from` to the attempt's directory. Synchronous, so no attempt starts meanwhile. */
   moveIn(from: string, id: TaskId, attempt: number): void;
   /** The directories to sync after `moveIn`. */
   parents(): readonly string[];

@@ -21,10 +21,12 @@ import { sendFiles, sendTail, type SendDeps } from "./send.ts";
  */
 export interface Copies extends Loop, Resettable, Pick<CopyReceiver, "receive"> {
   /**
-   * The tasks whose files this leaving node may still have to copy away. It is 0 only if all of them
-   * are on a live node that stays, or if this node is not leaving.
+   * The tasks whose files this leaving node may still have to copy away. It is 0 only if all of
+   * them are on a live node that stays, or if this node is not leaving.
    */
   remaining(): number;
+  /** Why the last try to copy some task's files failed, if a retry alone may not fix that. */
+  problem(): string | undefined;
   /** The ended tasks of which some logs and results exist only on these nodes. */
   onlyOn(nodes: readonly NodeId[]): Promise<number>;
   /**
@@ -57,10 +59,11 @@ const chunkTasks = 200;
 export function createCopies(deps: SendDeps): Copies {
   const { replica, members, session } = deps;
   const receiver = createCopyReceiver(deps);
+  const failures = new Map<TaskId, string>();
   const state: State = {
     deps,
-    tails: queueFor(deps, sendTail),
-    directories: queueFor(deps, sendFiles),
+    tails: queueFor(deps, sendTail, new Map()),
+    directories: queueFor(deps, sendFiles, failures),
     isStarted: false,
     scannedIn: undefined,
     cancelScan: undefined,
@@ -69,6 +72,7 @@ export function createCopies(deps: SendDeps): Copies {
   function forget(): void {
     state.tails.clear();
     state.directories.clear();
+    failures.clear();
     state.scannedIn = undefined;
   }
 
@@ -98,6 +102,10 @@ export function createCopies(deps: SendDeps): Copies {
       const { size } = new Set([state.tails, state.directories, receiver].flatMap((q) => q.ids()));
       return state.cancelScan === undefined && state.isStarted ? size : Math.max(1, size);
     },
+    problem() {
+      const [first] = failures;
+      return first && `the files of ${first[0]} cannot be copied: ${first[1].replace(/\.$/, "")}`;
+    },
     onlyOn: (nodes) => countOnlyOn(deps, nodes),
     logEnd: ({ id, decided }) => readLogEnd(deps, id, Math.max(1, decided.value.n)),
     filesDeleted(id) {
@@ -106,13 +114,18 @@ export function createCopies(deps: SendDeps): Copies {
   };
 }
 
-function queueFor(deps: SendDeps, send: typeof sendTail): CopyQueue {
+/** `failures` holds the error of each task whose last try threw one. */
+function queueFor(deps: SendDeps, send: typeof sendTail, failures: Map<TaskId, string>): CopyQueue {
   const { ports, session } = deps;
   return createCopyQueue(ports.clock, limits.copiesSentMax, async (id) => {
     try {
-      return session.phase === "ready" && session.isRecovered && (await send(deps, id));
+      const isDone = session.phase === "ready" && session.isRecovered && (await send(deps, id));
+      failures.delete(id);
+      return isDone;
     } catch (error) {
-      ports.log.warn("failed to copy a task's files", { task: id, reason: errorMessage(error) });
+      const reason = errorMessage(error);
+      if (!failures.has(id)) ports.log.warn("failed to copy a task's files", { task: id, reason });
+      failures.set(id, reason);
       return false;
     }
   });
@@ -175,7 +188,7 @@ function scheduleScan(state: State, delayMs = scanDelayMs): void {
   });
 }
 
-/** Queues every task whose files on this node may need a copy. False if it is too early for that. */
+/** Queues every task whose files on this node may need a copy. False if it is too early. */
 async function scan(state: State): Promise<boolean> {
   const { deps } = state;
   const { ports, replica, session } = deps;

@@ -1,3 +1,4 @@
+import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import {
@@ -25,7 +26,7 @@ export interface SendDeps extends HoldingsDeps {
   readonly merger: Merger;
 }
 
-/** Copies the tail of a failed task's log until two nodes have it. False if that must be retried. */
+/** Copies the tail of a failed task's log until two nodes have it. False asks for a retry. */
 export async function sendTail(deps: SendDeps, id: TaskId): Promise<boolean> {
   const { ports, options } = deps;
   const record = await refreshHolding(deps, id);
@@ -78,13 +79,17 @@ async function copyUntilEnough(
   return false;
 }
 
-/** Returns whether one of the nodes has taken the copy. */
+/**
+ * Returns whether one of the nodes has taken the copy.
+ * @throws the last node's error if all of them have tried and failed
+ */
 async function offer(
-  { members, merger, ports }: SendDeps,
+  { members, merger }: SendDeps,
   targets: readonly NodeId[],
   request: CopyRequest,
 ): Promise<boolean> {
   const waitMs = request.kind === "keep-copy" ? transferMsMax([request]) : limits.tailCopyMsMax;
+  const refusals: BlanketError[] = [];
   for (const node of targets) {
     const response = await members.rpc.call(node, request, waitMs);
     if (response?.kind === "records") {
@@ -92,9 +97,11 @@ async function offer(
       return true;
     }
     if (response?.kind !== "refused") continue;
-    const fields = { task: request.id, node: members.nameOf(node), reason: response.message };
-    ports.log.warn("a node could not store a copy of a task's files", fields);
+    const message = `${members.nameOf(node)} cannot store them: ${response.message}`;
+    refusals.push(new BlanketError(response.code, message, response.details));
   }
+  const last = refusals[targets.length - 1];
+  if (last !== undefined) throw last;
   return false;
 }
 

@@ -67,7 +67,7 @@ function count(deps: ProgressDeps): EvacuationProgress {
     votes: voterSets.length + countUndecided(deps),
     files: deps.copies.remaining(),
   };
-  const problem = problemOf(members, voterSets);
+  const problem = problemOf(members, voterSets) ?? deps.copies.problem();
   const isDone = Object.values(work).every((left) => left === 0);
   const isCurrent = session.isLeaving && session.isRecovered && session.phase === "ready";
   const isSafe = isDone && isCurrent && problem === undefined;
