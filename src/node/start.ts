@@ -40,6 +40,7 @@ import { keepAlive } from "./keep-alive.ts";
 import { openLocalPolicy } from "./local/local-policy.ts";
 import { findLocalUsers, type LocalUsers } from "./local/local-users.ts";
 import { admitTaskUser } from "./local/task-user.ts";
+import { assertNoRunningOriginal } from "./running-original.ts";
 import { withSecondNode } from "./second-node.ts";
 import { sha256 } from "./sha256.ts";
 import { typesPerTurn } from "./types-per-turn.ts";
@@ -160,6 +161,8 @@ async function openPorts(
   const user = await admitTaskUser(log, dataDirectory, taskUser);
   const cluster = await claimCluster({ log }, config, store);
   const { nodeId, keyPath } = await claimIdentity({ log, store }, dataDirectory);
+  const privateKey = await readFile(keyPath);
+  await assertNoRunningOriginal({ clock, store }, { dataDirectory, nodeId, privateKey, cluster });
   const libraryPath = environment["LD_LIBRARY_PATH"];
   const runner = createKeeperRunner(
     { clock, log },
@@ -172,7 +175,7 @@ async function openPorts(
   const network = createLibp2pNetwork(
     { clock, log, metrics, random },
     {
-      privateKey: await readFile(keyPath),
+      privateKey,
       secret: cluster.secret,
       listen: config.listen,
       advertise: config.advertise,

@@ -5,7 +5,6 @@
  *
  * @module-tag smoke
  */
-import { once } from "node:events";
 import { cpSync, rmSync } from "node:fs";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
@@ -61,17 +60,19 @@ test("a machine and its copy end up as two nodes", { timeout: 2 * noticedMs }, a
   otter.process.kill("SIGSTOP");
   const copy = await copyOf(otter.dataDirectory);
   otter.process.kill("SIGCONT");
-  const ended = once(otter.process, "exit");
+  const [original] = await idsOf("otter");
+  expect(await (await startOn(copy, "fox")).ended).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("is a copy of the data directory of otter"),
+  });
   await startOn(copy, "fox");
-  // The copy has been started once more: the others know it for the later one.
-  await ended;
-  otter = await otter.restart([]);
   const bothIds = async () => {
     const [one, other] = await Promise.all([idsOf("otter"), idsOf("fox")]);
     return one.length === 1 && other.length === 1 && [...one, ...other];
   };
   const ids = await eventually("both are there", bothIds, noticedMs);
   expect(new Set(ids).size).toBe(2);
+  expect(ids[0]).toBe(original);
 });
 
 async function members(): Promise<readonly NodeView[]> {
