@@ -8,7 +8,8 @@ import { BlanketError } from "../../core/errors.ts";
 import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 
-export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems">;
+export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems"> &
+  Partial<Pick<TaskTypeView, "nodes">>;
 
 /**
  * Checks a type file, or the type files in a directory, with the code that a node uses.

@@ -7,13 +7,14 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { differingNodes, typeDifference } from "../present/type-difference.ts";
 import { harmless } from "../present/width.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Validate extends Command {
   static override summary = "Check task types for errors.";
   static override description =
-    "Prints each problem as FILE:LINE:COLUMN: MESSAGE. Exits with code 1 if any type is invalid. Checking a path needs no node. `blanket task-validate` is an alias.";
+    "Prints each problem as FILE:LINE:COLUMN: MESSAGE. Exits with code 1 if any type is invalid. Also names the nodes on which a type's file differs, which is not an error. Checking a path needs no node. `blanket task-validate` is an alias.";
   static override examples = ["blanket validate", "blanket validate bash_task"];
   static override args = {
     type: wordArgument({
@@ -35,15 +36,12 @@ export class Validate extends Command {
         types.push(...validateFiles(word));
       } else types.push(await connect(flags).taskType(word));
     }
-    const answers = types.map(({ name, configFile, valid, problems }) => ({
-      name,
-      configFile,
-      valid,
-      problems,
-    }));
-    await print(
-      flags.json ? asJson(answers) : answers.map(reportType).join("") || "no task types\n",
-    );
+    const answers = types.map((type) => {
+      const { name, configFile, valid, problems } = type;
+      const differsOn = differingNodes(type);
+      return { name, configFile, valid, problems, ...(differsOn.length > 0 && { differsOn }) };
+    });
+    await print(flags.json ? asJson(answers) : types.map(reportType).join("") || "no task types\n");
     if (types.some(({ valid }) => !valid)) process.exitCode = 1;
   }
 }
@@ -52,8 +50,11 @@ function isPath(word: string): boolean {
   return /\/|^\.\.?$|\.toml$/i.test(word);
 }
 
-function reportType({ name, configFile, valid, problems }: TypeReport): string {
+function reportType(type: TypeReport): string {
+  const { name, configFile, valid, problems } = type;
   const lines = problems.map((problem) => placedProblem(configFile, problem));
   if (valid) lines.unshift(`${name} is valid`);
+  const difference = typeDifference(type);
+  if (difference !== undefined) lines.push(`the file of ${name} ${difference}`);
   return lines.map((line) => `${harmless(line)}\n`).join("");
 }

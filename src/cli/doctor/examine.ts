@@ -3,6 +3,7 @@ import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { countText } from "../present/count.ts";
+import { typeDifference } from "../present/type-difference.ts";
 import { clockFindings, keeperFindings, peerFindings, recordFindings } from "./examine-others.ts";
 import { voteFindings } from "./examine-votes.ts";
 import type { Finding } from "./finding.ts";
@@ -151,7 +152,16 @@ function typeFindings({ types, status }: Answers, node: NodeView | undefined): r
   return [
     { about: "types", state: "ok", text: `${able} of ${types.length} can run here` },
     ...told,
+    ...types.flatMap(differenceFindings),
   ];
+}
+
+/** Only a note, because machines can need different files. */
+function differenceFindings(type: TaskTypeView): readonly Finding[] {
+  const difference = typeDifference(type);
+  if (difference === undefined) return [];
+  const text = `the file of ${type.name} ${difference}; copy one version to all of them`;
+  return [{ about: "types", state: "note", text }];
 }
 
 /** Explains why a valid type cannot run on a node with these tags. */

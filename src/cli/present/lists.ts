@@ -12,6 +12,7 @@ import { renderRows, renderTable, type ListScreen } from "./table.ts";
 import { taskDetail } from "./task-detail.ts";
 import { fitNames, taskName } from "./task-name.ts";
 import { age } from "./times.ts";
+import { typeDifference } from "./type-difference.ts";
 import { fit } from "./width.ts";
 
 /** The share of the terminal for a tags column that is not the last column. */
@@ -81,10 +82,17 @@ export function renderTypes(types: readonly TaskTypeView[], screen: ListScreen):
     tagText(Array.isArray(type.tags) ? type.tags : []),
     timeoutText(type.timeout),
     ...ifWide(screen, type.configFile, Object.keys(type.nodes).join(",")),
-    type.valid ? plainText(type.description) : (type.problems[0]?.message ?? ""),
+    typeRemark(type),
   ]);
   const more = ifWide(screen, "FILE", "NODES");
   return renderTable(["NAME", "VALID", "TAGS", "TIMEOUT", ...more, "DESCRIPTION"], rows, screen);
+}
+
+/** A difference between nodes comes first, because a narrow terminal cuts the end. */
+function typeRemark(type: TaskTypeView): string {
+  const text = type.valid ? plainText(type.description) : (type.problems[0]?.message ?? "");
+  const difference = typeDifference(type);
+  return difference === undefined ? text : `[${difference}] ${text}`.trimEnd();
 }
 
 /** The type's file gives either seconds or a duration such as `1h`. */

@@ -10,6 +10,7 @@ const member = Type.Object({
   addresses: texts,
   groups: Type.Immutable(Type.Array(Type.Object({ tags: texts, slots: count }))),
   types: namedTexts,
+  invalidTypes: Type.Optional(namedTexts),
   cordoned: Type.Boolean(),
   leaving: Type.Optional(Type.Boolean()),
   syncing: Type.Boolean(),

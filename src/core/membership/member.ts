@@ -24,6 +24,8 @@ export interface Member {
   readonly groups: readonly MemberGroup[];
   /** Maps the name of each task type to its digest. Types that fail to load are omitted. */
   readonly types: Readonly<Record<string, string>>;
+  /** The same for the types that fail to load. Version 0.1.0 omits it. */
+  readonly invalidTypes?: Readonly<Record<string, string>>;
   /** An operator has told the node to accept no new tasks. */
   readonly cordoned: boolean;
   /** The node is being evacuated: it is cordoned and hands over its votes and files. */

@@ -23,7 +23,7 @@ export function createTypeApi(deps: TypeApiDeps): TypeControl {
   function nodesWith(name: string): Record<string, string> {
     const nodes: Record<string, string> = {};
     for (const id of members.others()) {
-      const digest = digestAt(id, name);
+      const digest = digestAt(id, name) ?? members.find(id)?.member.invalidTypes?.[name];
       if (digest !== undefined) nodes[members.nameOf(id)] = digest;
     }
     return nodes;

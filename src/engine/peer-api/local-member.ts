@@ -2,6 +2,7 @@ import { limits } from "../../core/limits.ts";
 import type { Vitals } from "../../core/membership/member.ts";
 import type { MemberFacts } from "../../core/membership/state.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
+import { isTypeName } from "../../core/task-type/type-name.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { firstThatFit } from "../base/frame-size.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -33,8 +34,13 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
   return {
     facts() {
       const { isCordoned, isSyncing, served, storeProblem } = session;
-      const valid = ports.types.all().filter((entry) => typeFault(entry) === undefined);
-      const types = valid.slice(0, limits.memberTypesMax);
+      const all = ports.types.all();
+      const types = all
+        .filter((entry) => typeFault(entry) === undefined)
+        .slice(0, limits.memberTypesMax);
+      const invalid = all
+        .filter((entry) => typeFault(entry) !== undefined && isTypeName(entry.name))
+        .slice(0, limits.memberTypesMax - types.length);
       const groups = workers
         .summary()
         .map(({ tags, total }) => ({ tags: [...tags], slots: total }));
@@ -43,6 +49,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         addresses: ports.network.addresses(),
         groups: firstThatFit(groups, limits.memberGroupsBytesMax),
         types: Object.fromEntries(types.map(({ name, digest }) => [name, digest])),
+        invalidTypes: Object.fromEntries(invalid.map(({ name, digest }) => [name, digest])),
         cordoned: isCordoned,
         leaving: session.isLeaving,
         // Tasks cannot start until the REST API is listening.

@@ -101,6 +101,10 @@ it.each<[string, Partial<Answers>]>([
     "no response yet, not in sync yet",
     { nodes: [rabbit, { ...otter, rttMs: null, equalAt: null }] },
   ],
+  [
+    "differs on otter (from badger, rabbit)",
+    { types: [{ ...type, nodes: { rabbit: "beef", otter: "f00d", badger: "beef" } }] },
+  ],
   ["exists only on otter", { types: [{ ...type, nodes: { otter: "beef" } }] }],
 ])("notes what is no fault: %s", (text, answers) => {
   const told = examine({ ...sound, ...answers }).filter(({ state }) => state !== "ok");
