@@ -71,8 +71,11 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
     joinToken: options.joinToken,
     async rotateSecret() {
       const rotation = await rotateSecret(deps);
-      // A node that joins from now on has only the new secret.
-      await deps.secretKeys.reencrypt();
+      // A node that joins from now on starts with only the new secret. If a value cannot change
+      // now, the background loop retries, and members still pass on the former secrets.
+      await deps.secretKeys.reencrypt().catch((error: unknown) => {
+        deps.ports.log.warn("could not encrypt a secret with the new key", { error });
+      });
       return rotation;
     },
     cordon,

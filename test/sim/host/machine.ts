@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 
 import { createNodeCipher } from "../../../src/adapters/cipher-node/cipher-node.ts";
+import { knownSecrets } from "../../../src/core/access/keyring.ts";
 import { supportedFeatures } from "../../../src/core/features.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
 import type { NodeRetention } from "../../../src/core/task/retention.ts";
@@ -159,10 +160,11 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     const log = traceLog(trace, name);
     const store = openSimStore({ timeline, process, disk, log, asStored: options.asStored });
     const random = createSeededRandom(chance.below(2 ** 31));
+    const keyring = openSimKeyring(disk, process);
     const ports = {
       clock: clock.of(process),
       random,
-      cipher: createNodeCipher({ random }, () => ["secret"]),
+      cipher: createNodeCipher({ random }, () => knownSecrets(keyring.read())),
       store,
       runner: connectRunner(timeline, keeper, process, lagMs, clock),
       files: onDisk(files, disk, process),
@@ -171,7 +173,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       metrics,
       hash: (bytes: Uint8Array) => hash("sha256", bytes, "buffer"),
       host: () => hostStatus,
-      keyring: openSimKeyring(disk, process),
+      keyring,
       network: network.attach(process, nodeId(), name),
     };
     const { tags, slots, seeds, retention = {} } = options;

@@ -80,3 +80,12 @@ test("a removed node stays out, also with a new identity, and a non-member is cu
   expect(await ask("rabbit", (control) => control.nodes())).toHaveLength(2);
   expect(knownSecrets(machines.badger.disk().keyring)).toHaveLength(1);
 });
+
+test("names an absent member, even if a stored secret cannot change without it", async () => {
+  const { machines, ask, sees } = await startVirtualCluster({ otter: {}, rabbit: {} });
+  await ask("otter", (control) => control.setSecret("PASSWORD", "hunter2hunter2", "test"));
+  machines.otter.killDaemon();
+  await sees("rabbit", "otter", "dead");
+  const rotation = await ask("rabbit", (control) => control.rotateSecret());
+  expect(rotation).toMatchObject({ nodes: ["rabbit"], away: ["otter"] });
+});
