@@ -19,8 +19,7 @@ export function readVariables(document: TaskTypeDocument, note: Note): readonly 
       const key = `environment.${presence}[${index}]`;
       checkName(entry.name, `${key}.name`, seen, note);
       const kind = entry.type ?? "string";
-      const value =
-        "value" in entry ? readValue(entry.value, kind, `${key}.value`, note) : undefined;
+      const value = "value" in entry ? readValue(entry, kind, `${key}.value`, note) : undefined;
       return {
         name: entry.name,
         kind,
@@ -39,13 +38,18 @@ function checkName(name: string, key: string, seen: Set<string>, note: Note): vo
   seen.add(name);
 }
 
-function readValue(value: unknown, kind: Variable["kind"], key: string, note: Note): string {
+function readValue(
+  { name, value }: { readonly name: string; readonly value: unknown },
+  kind: Variable["kind"],
+  key: string,
+  note: Note,
+): string {
   const text = scalarText(value);
   if (text.kind === "refused") {
     note(key, `${key} ${text.why}.`);
     return "";
   }
-  const fault = kindFault(kind, text.text);
+  const fault = kindFault(name, kind, text.text);
   if (fault !== undefined) note(key, `${key} ${fault}.`);
   return text.text;
 }

@@ -102,7 +102,7 @@ function missingAdvice(name: string, environment: Environment): string {
 function wrongKinds(type: TaskType, environment: Environment): EnvironmentProblem[] {
   return type.variables.flatMap(({ name, kind }) => {
     const value = Object.hasOwn(environment, name) ? environment[name] : undefined;
-    const fault = value === undefined ? undefined : kindFault(kind, value);
+    const fault = value === undefined ? undefined : kindFault(name, kind, value);
     return fault === undefined ? [] : [invalid(name, `${type.name}: ${name} ${fault}.`)];
   });
 }

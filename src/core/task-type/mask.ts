@@ -1,4 +1,4 @@
-import type { Environment } from "./environment.ts";
+type Environment = Readonly<Record<string, string>>;
 
 /** The replacement for a value that looks secret. */
 export const masked = "***";
@@ -27,11 +27,53 @@ const addressPassword = /(:\/\/[^\s/:@]*:)[^\s/@]+@/g;
  */
 export function maskSecrets(environment: Environment): Environment {
   return Object.fromEntries(
-    Object.entries(environment).map(([name, value]) => [
-      name,
-      isSecretName(name) ? masked : value.replace(addressPassword, `$1${masked}@`),
-    ]),
+    Object.entries(environment).map(([name, value]) => [name, maskValue(name, value)]),
   );
+}
+
+/** One variable's value as it may be shown. */
+export function maskValue(name: string, value: string): string {
+  return isSecretName(name) ? masked : value.replace(addressPassword, `$1${masked}@`);
+}
+
+type Table = Readonly<Record<string, unknown>>;
+
+/**
+ * Masks a task type file for display. The file may be invalid, so this also covers the usual wrong
+ * ways to write a default: `NAME = "value"`, `"NAME=value"` and a misspelled `value` key.
+ */
+export function maskTypeDocument({ secrets, ...document }: Table): Table {
+  // `secrets` lists names, not values.
+  const shown = Array.isArray(secrets) ? secrets.map(maskAny) : masked;
+  return { ...maskTable(document), ...(secrets === undefined ? {} : { secrets: shown }) };
+}
+
+function maskTable(table: Table): Table {
+  const { name } = table;
+  const declaresSecret = typeof name === "string" && isSecretName(name);
+  return Object.fromEntries(
+    Object.entries(table).map(([key, value]) => {
+      const isValue = declaresSecret && !["name", "description", "type", "command"].includes(key);
+      return [key, isValue || isSecretName(key) ? masked : maskAny(value)];
+    }),
+  );
+}
+
+function maskAny(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(maskItem);
+  if (typeof value === "object" && value !== null) return maskTable(value as Table);
+  if (typeof value !== "string") return value;
+  // In a command, `$PASSWORD` and `{{.PASSWORD}}` only name the secret.
+  return value.replace(addressPassword, (whole, start: string) =>
+    /^(?:\$\w+|\$\{\w+\}|\{\{\.\w+\}\})@$/.test(whole.slice(start.length))
+      ? whole
+      : `${start}${masked}@`,
+  );
+}
+
+function maskItem(item: unknown): unknown {
+  const name = typeof item === "string" ? /^(\w+)=/.exec(item)?.[1] : undefined;
+  return name !== undefined && isSecretName(name) ? `${name}=${masked}` : maskAny(item);
 }
 
 /**

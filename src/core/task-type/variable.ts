@@ -1,3 +1,4 @@
+import { maskValue } from "./mask.ts";
 import type { VariableKind } from "./task-type.ts";
 
 const namePattern = /^[A-Za-z_][A-Za-z0-9_]*$/;
@@ -67,9 +68,9 @@ const kindWords: Readonly<Record<VariableKind, string>> = {
 };
 
 /** Returns a phrase to follow the variable's name if `value` is not of this kind. */
-export function kindFault(kind: VariableKind, value: string): string | undefined {
+export function kindFault(name: string, kind: VariableKind, value: string): string | undefined {
   if (kindPatterns[kind].test(value)) return undefined;
-  return `must be ${kindWords[kind]}, but is ${shortened(value)}`;
+  return `must be ${kindWords[kind]}, but is ${shortened(maskValue(name, value))}`;
 }
 
 function shortened(value: string): string {

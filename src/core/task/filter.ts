@@ -1,5 +1,6 @@
 import { userTags } from "../features.ts";
 import type { TaskId } from "../ids.ts";
+import { maskSecrets } from "../task-type/mask.ts";
 import type { TaskRecord } from "./record.ts";
 import type { TaskState } from "./state.ts";
 
@@ -113,7 +114,10 @@ export function tagsMatch(
   return maxTags === undefined || tags.every((tag) => maxTags.includes(tag));
 }
 
-/** Applies `search`. A label is searched as `key=value`. */
+/**
+ * Applies `search`. A label is searched as `key=value`. Variables are searched as they are shown,
+ * or a series of searches would reveal a masked value.
+ */
 export function containsText(record: TaskRecord, wanted: string): boolean {
   const text = wanted.toLowerCase();
   const { type, name = "", key = "", labels = {}, tags, environment } = record.decided.spec;
@@ -125,6 +129,6 @@ export function containsText(record: TaskRecord, wanted: string): boolean {
     key,
     ...pairs,
     ...userTags(tags),
-    ...Object.values(environment),
+    ...Object.values(maskSecrets(environment)),
   ].some((place) => place.toLowerCase().includes(text));
 }

@@ -1,6 +1,7 @@
 import type { FastifyInstance } from "fastify";
 
 import { findTaskType, listTaskTypes } from "../../../contract/routes/task-types.ts";
+import { maskTypeDocument } from "../../../core/task-type/mask.ts";
 import type { ClusterType, TypeControl } from "../../../ports/control/task-types.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
@@ -12,7 +13,7 @@ export function serveTaskTypes(app: FastifyInstance, { control }: RouteDeps<Type
 /** The file's keys come first, so that they cannot override the metadata. */
 function answerOf({ document, name, configFile, digest, loadedAt, ...view }: ClusterType) {
   return {
-    ...document,
+    ...maskTypeDocument(document ?? {}),
     name,
     configFile,
     versionHash: digest,
