@@ -4,6 +4,8 @@ import type { Http } from "./http.ts";
 
 export interface TokenOptions {
   readonly scope: Scope;
+  /** Restricts the token to these task types. */
+  readonly types?: readonly string[] | undefined;
   readonly name?: string | undefined;
   /** Seconds, or a duration such as `30d`. */
   readonly expires?: string | undefined;

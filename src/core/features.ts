@@ -12,6 +12,7 @@ export const supportedFeatures: readonly string[] = [
   "rotation",
   "secret",
   "evacuate",
+  "restricted-tokens",
 ];
 
 /** A spec, or anything else that may require features. */

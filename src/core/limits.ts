@@ -256,6 +256,10 @@ export const limits = {
   peerAddressesMax: 8,
   /** Access tokens per cluster, including revoked ones. Every node keeps all of them in memory. */
   accessTokensMax: 10_000,
+  /** Task types that one token can be restricted to, so that it fits in a frame. */
+  tokenTypesMax: 100,
+  /** Recent uploads by restricted tokens that a node remembers, about 300 bytes each. */
+  restrictedUploadsMax: 20_000,
   /** Client addresses that the rate limits on requests and invalid tokens track at once. */
   callersCountedMax: 10_000,
   /** How long a local caller's name and groups are cached, and so how late a change applies. */

@@ -5,6 +5,7 @@ import { createExportApi } from "./api/export-import.ts";
 import { createExternalWorkerApi } from "./api/external-workers.ts";
 import { createLogApi } from "./api/logs.ts";
 import { createNodeApi } from "./api/nodes.ts";
+import { createRestrictedApi } from "./api/restricted.ts";
 import { createSecretApi } from "./api/secrets.ts";
 import { createStatusApi } from "./api/status.ts";
 import { createSubmitApi } from "./api/submit.ts";
@@ -30,7 +31,7 @@ export function createControl(services: NamedServices, storeGuard: StoreGuard): 
     stateOf: presenter.stateOf,
     nameOf: members.nameOf,
   });
-  return {
+  const api = {
     ...createSubmitApi(services),
     ...createTaskApi({ ...services, listing, nodeApi, storeGuard }),
     ...createLogApi(streaming),
@@ -44,4 +45,5 @@ export function createControl(services: NamedServices, storeGuard: StoreGuard): 
     ...createSecretApi(services),
     ...createStatusApi(services),
   };
+  return { ...api, ...createRestrictedApi(services, api) };
 }

@@ -100,6 +100,7 @@ async function build(
     resultsDirectory: join(config.dataDirectory, "results"),
     uploadBytesMax: config.uploadBytesMax,
     logBytesMax: config.logBytesMax,
+    strictEnvironment: config.strictEnvironment,
     retention: config.retention,
     daemonPid: process.pid,
     features: supportedFeatures,

@@ -123,6 +123,7 @@ export function createFakeControl(): FakeControl {
 
   const fake: FakeControl = {
     ...createFakeAccess(),
+    restrictedTo: () => fake,
     submissions: [],
     lists: [],
     edits: [],

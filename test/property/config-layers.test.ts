@@ -32,6 +32,7 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   localAccess: fc.constantFrom("all", "owner", "token"),
   localGroup: fc.option(fc.string(), { nil: undefined }),
   taskUser: fc.option(fc.string(), { nil: undefined }),
+  strictEnvironment: fc.boolean(),
   readOnly: fc.boolean(),
   requestsPerSecondMax: fc.nat(),
   tlsCertificate: fc.option(fc.string(), { nil: undefined }),

@@ -3,6 +3,8 @@ import type { Static } from "typebox";
 
 import { httpStatus } from "../../contract/rest/http-status.ts";
 import type { ErrorAnswer } from "../../contract/routes/shared.ts";
+import { restrictionOf } from "../../core/access/caller.ts";
+import { withoutOtherTasks } from "../../core/access/restriction.ts";
 import { BlanketError, type ErrorCode } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { Log } from "../../ports/log.ts";
@@ -26,9 +28,10 @@ interface ErrorPorts {
 export function refuse(
   { log, metrics }: ErrorPorts,
   error: unknown,
-  { method, routeOptions }: FastifyRequest,
+  { method, routeOptions, caller }: FastifyRequest,
 ): Refusal {
-  const { code, message, details } = toBlanketError(error);
+  const known = toBlanketError(error);
+  const { code, message, details } = restrictionOf(caller) ? withoutOtherTasks(known) : known;
   const status = httpStatus(code);
   if (status === 500) log.error("request failed", { method, route: routeOptions.url, error });
   else if (status !== 404) metrics.count("requests_refused_total", [code]);

@@ -16,6 +16,7 @@ import { closeAnswered, guardRequests, timeAnswers } from "./hooks.ts";
 import { deferContinue } from "./incoming/expect-continue.ts";
 import { prefixLinks } from "./incoming/path-prefix.ts";
 import { checkAttemptRevisions } from "./incoming/preconditions.ts";
+import { enforceRestrictions } from "./incoming/restriction.ts";
 import { serveAccess } from "./routes/access.ts";
 import { serveBlobs } from "./routes/blobs.ts";
 import { serveBulk } from "./routes/bulk.ts";
@@ -147,6 +148,7 @@ async function build(
   validateQueries(app);
   guardRequests(app, createGuard(hostNames), stopping);
   admitCallers(app, deps, options);
+  enforceRestrictions(app, deps.control);
   deferContinue(app, deps.control);
   checkAttemptRevisions(app, deps.control);
   auditChanges(app, deps.log);

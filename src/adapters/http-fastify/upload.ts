@@ -8,6 +8,7 @@ import type { FileReference } from "../../core/task/spec.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import { decodeBody } from "./body.ts";
 import { acceptForms, type MultipartFile, type MultipartValue } from "./incoming/form-parts.ts";
+import { controlFor } from "./incoming/restriction.ts";
 
 /** A multipart submission whose files have been stored. */
 export interface Upload {
@@ -54,7 +55,8 @@ export async function readUpload(request: FastifyRequest, deps: UploadDeps): Pro
       }
       data = { value: await readData(part) };
     } else {
-      files.push(await storeFile(part, paths, files.length, deps));
+      if (files.length >= limits.uploadFilesMax) throw tooManyFiles();
+      files.push(await storeFile(request, part, paths, deps));
     }
   }
   if (data !== undefined) return { data: data.value, files };
@@ -107,9 +109,9 @@ async function readData(part: MultipartFile | MultipartValue): Promise<unknown> 
 }
 
 async function storeFile(
+  request: FastifyRequest,
   part: MultipartFile | MultipartValue,
   paths: UploadPaths,
-  count: number,
   deps: UploadDeps,
 ): Promise<FileReference> {
   // The name `./data` allows a file named like the part with the task's fields.
@@ -119,24 +121,18 @@ async function storeFile(
       `the form field ${JSON.stringify(path)} is not a file; use -F ${path}=@FILE for a file, and put the task's fields in data.`,
     );
   }
-  if (count >= limits.uploadFilesMax) {
-    throw new BlanketError(
-      "UPLOAD_TOO_LARGE",
-      `an upload is limited to ${limits.uploadFilesMax} files; upload their directory with \`blanket run -f DIR\`.`,
-      { filesMax: limits.uploadFilesMax },
-    );
-  }
-  return storeUpload(path, part.file, deps);
+  return storeUpload(request, path, part.file, deps);
 }
 
 /** @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE */
 export async function storeUpload(
+  request: FastifyRequest,
   path: string,
   chunks: AsyncIterable<Uint8Array>,
   { control, uploadBytesMax }: UploadDeps,
 ): Promise<FileReference> {
   const tooLarge = () => fileTooLarge(path, uploadBytesMax);
-  const blob = await control.upload(bounded(chunks, uploadBytesMax, tooLarge));
+  const blob = await controlFor(request, control).upload(bounded(chunks, uploadBytesMax, tooLarge));
   return { path, ...blob };
 }
 
@@ -184,6 +180,14 @@ async function* bounded(
 function sizeText(bytes: number): string {
   const mib = bytes / 1_048_576;
   return mib >= 1 ? `${Math.floor(mib)} MiB` : `${bytes} bytes`;
+}
+
+function tooManyFiles(): BlanketError {
+  return new BlanketError(
+    "UPLOAD_TOO_LARGE",
+    `an upload is limited to ${limits.uploadFilesMax} files; upload their directory with \`blanket run -f DIR\`.`,
+    { filesMax: limits.uploadFilesMax },
+  );
 }
 
 function dataTooLarge(): BlanketError {

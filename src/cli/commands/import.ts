@@ -93,6 +93,9 @@ const refusals: ReadonlySet<ErrorCode> = new Set([
   "FILE_UNKNOWN",
   "KEY_REUSED",
   "FEATURE_UNSUPPORTED",
+  "ENVIRONMENT_INVALID",
+  "TYPE_UNKNOWN",
+  "TYPE_INVALID",
 ]);
 
 async function importLine(

@@ -19,7 +19,14 @@ const tokenFlags = {
     kind: "text",
     value: "SCOPE",
     summary:
-      "Scope of the new token: read, submit or admin. read can only view. submit can also submit and change tasks, which lets it run commands. admin can do everything.",
+      "Scope of the new token: read, submit or admin. read can only view. submit can also submit and change tasks, which lets it run any command unless --types restricts it. admin can do everything.",
+  },
+  types: {
+    kind: "text",
+    value: "TYPES",
+    summary:
+      "Restrict the new token to tasks of these types, separated by commas. It can set only the variables that a type declares, and upload only what the type allows.",
+    fallback: "unrestricted",
   },
   expires: {
     kind: "text",
@@ -53,6 +60,7 @@ export class Token extends Command {
     "blanket token | ssh otter blanket node --join -",
     "blanket token rotate > join.token",
     "blanket token create --scope submit --name ci --expires 30d",
+    "blanket token create --scope submit --types echo_task --name greeter",
     "blanket token ls",
     "blanket token rm ci",
   ];
@@ -104,12 +112,35 @@ async function createToken(flags: Flags): Promise<void> {
     if (flags.scope !== undefined) throw invalidFlag("--scope", flags.scope, advice);
     throw new BlanketError("COMMAND_INVALID", `--scope is required; ${advice}.`);
   }
-  const made = await connect(flags).createAccessToken({ scope, name, expires });
+  const types = flags.types?.split(",").map((type) => type.trim());
+  const client = connect(flags);
+  const made = await client
+    .createAccessToken({ scope, types, name, expires })
+    .catch(explainOldNode);
   await print(flags.json === true ? asJson(made) : `${made.token}\n`);
+  const restriction = types === undefined ? "" : `, restricted to ${types.join(", ")}`;
   say(
-    `Created token ${made.name} with scope ${scope}. It will not be shown again. Use it with --token or BLANKET_TOKEN.`,
+    `Created token ${made.name} with scope ${scope}${restriction}. It will not be shown again. Use it with --token or BLANKET_TOKEN.`,
   );
   if (made.untold.length > 0) say(untoldSentence(made));
+  if (types !== undefined) await warnOfUnknownTypes(client, types);
+}
+
+/** A 0.1.0 node rejects the field `types` as unknown. */
+function explainOldNode(error: unknown): never {
+  if (!(error instanceof BlanketError) || !/unknown field types\b/.test(error.message)) throw error;
+  throw new BlanketError(
+    "FEATURE_UNSUPPORTED",
+    "the node is too old to restrict a token to task types; upgrade it first.",
+    { features: ["restricted-tokens"] },
+  );
+}
+
+/** Only a warning, because the type may be installed later. */
+async function warnOfUnknownTypes(client: Client, types: readonly string[]): Promise<void> {
+  const known = await client.taskTypes().catch(() => undefined);
+  const unknown = types.filter((type) => known?.every(({ name }) => name !== type));
+  if (unknown.length > 0) say(`blanket: warning: no node has the task type ${unknown.join(", ")}.`);
 }
 
 async function listTokens(client: Client, { json }: Flags): Promise<void> {
@@ -134,11 +165,11 @@ async function removeTokens(client: Client, names: readonly string[], { json }: 
   });
 }
 
-function refuseCreateFlags({ scope, expires, name }: Flags): void {
-  if (scope === undefined && expires === undefined && name === undefined) return;
+function refuseCreateFlags({ scope, types, expires, name }: Flags): void {
+  if ([scope, types, expires, name].every((flag) => flag === undefined)) return;
   throw new BlanketError(
     "COMMAND_INVALID",
-    "--scope, --expires and --name apply only to `blanket token create`.",
+    "--scope, --types, --expires and --name apply only to `blanket token create`.",
   );
 }
 

@@ -29,6 +29,7 @@ const settings: Readonly<
   local_access: "localAccess",
   local_group: "localGroup",
   task_user: "taskUser",
+  strict_environment: "strictEnvironment",
   read_only: "readOnly",
   requests_per_second_max: "requestsPerSecondMax",
   tls_cert: "tlsCertificate",

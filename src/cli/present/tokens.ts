@@ -7,14 +7,20 @@ export function renderTokens(
   tokens: readonly TokenView[],
   screen: Screen & { readonly now: number },
 ): string {
-  const rows = tokens.map(({ id, name, scope, createdAt, createdBy, expiresAt }) => [
+  const hasTypes = tokens.some(({ types }) => types !== undefined);
+  const rows = tokens.map(({ id, name, scope, types, createdAt, createdBy, expiresAt }) => [
     name,
     scope,
     `${age(createdAt, screen.now)} ago by ${createdBy}`,
     expiresAt === null ? "never" : expiryText(Date.parse(expiresAt) - screen.now),
     id,
+    ...(hasTypes ? [types?.join(",") ?? "(all)"] : []),
   ]);
-  return renderTable(["NAME", "SCOPE", "MADE", "EXPIRES", "ID"], rows, screen);
+  return renderTable(
+    ["NAME", "SCOPE", "MADE", "EXPIRES", "ID", ...(hasTypes ? ["TYPES"] : [])],
+    rows,
+    screen,
+  );
 }
 
 function expiryText(leftMs: number): string {

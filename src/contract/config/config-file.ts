@@ -132,6 +132,11 @@ export const configFileSchema = Type.Object(
         "The Unix user that [runs tasks](security.md#run-tasks-as-another-user). The node must run as root.",
       unset: "the node's user",
     }),
+    strict_environment: truth({
+      description:
+        "Reject variables that a task's type does not declare, in every submission, edit, retry and import through this node.",
+      unset: "`false`",
+    }),
     read_only: truth({
       description: "Reject REST requests that change anything.",
       unset: "`false`",

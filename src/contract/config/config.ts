@@ -51,6 +51,8 @@ export interface NodeConfig {
   readonly taskUser: string | undefined;
   /** REST changes nothing. */
   readonly readOnly: boolean;
+  /** Tasks may set only the variables that their type declares. */
+  readonly strictEnvironment: boolean;
   /** Requests a second that one address of another machine may send; 0 is no limit. */
   readonly requestsPerSecondMax: number;
   /** Absolute paths of PEM files for REST; without them it is plain HTTP. */

@@ -12,6 +12,8 @@ export interface Operation {
   readonly operationId: string;
   readonly tags: readonly string[];
   readonly summary: string;
+  /** A token that is restricted to some task types may call it. */
+  readonly "x-restricted-tokens"?: true;
   readonly parameters: readonly Parameter[];
   readonly requestBody?: {
     readonly required: boolean;
@@ -39,6 +41,7 @@ export function describeOperation(route: Route, components: Components): Operati
     operationId: operationId(route),
     tags: [groups[route.path.split("/", 2)[1] ?? ""] ?? "Operations"],
     summary: route.summary,
+    ...(route.isForRestricted && { "x-restricted-tokens": true }),
     parameters: [
       ...parametersOf("path", route.params, components),
       ...parametersOf("query", route.query, components),

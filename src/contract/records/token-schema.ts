@@ -1,5 +1,6 @@
 import Type from "typebox";
 
+import { listOf } from "../schema/list-of.ts";
 import { milliseconds, text } from "./task-schemas.ts";
 
 /** An access token as stored and as replicated to other nodes. */
@@ -7,6 +8,7 @@ export const accessToken = Type.Object({
   id: text,
   name: text,
   scope: Type.Union([Type.Literal("read"), Type.Literal("submit"), Type.Literal("admin")]),
+  types: Type.Optional(listOf(text)),
   hash: text,
   createdAt: milliseconds,
   createdBy: text,

@@ -2,6 +2,8 @@ import type { Static } from "typebox";
 
 import type { NewToken } from "../../core/access/new-token.ts";
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
+import { limits } from "../../core/limits.ts";
+import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
 import type { NewTokenBody } from "../routes/access.ts";
 import { invalid } from "../schema/text-checks.ts";
 
@@ -9,7 +11,12 @@ import { invalid } from "../schema/text-checks.ts";
 const namePattern = /^[A-Za-z0-9](?:[\w.@-]{0,62}[A-Za-z0-9])?$/;
 
 /** @throws FIELD_INVALID */
-export function parseNewToken({ scope, name, expires }: Static<typeof NewTokenBody>): NewToken {
+export function parseNewToken({
+  scope,
+  types,
+  name,
+  expires,
+}: Static<typeof NewTokenBody>): NewToken {
   if (name !== undefined && !namePattern.test(name)) {
     throw invalid(
       "name",
@@ -26,7 +33,28 @@ export function parseNewToken({ scope, name, expires }: Static<typeof NewTokenBo
   }
   return {
     scope,
+    ...(types === undefined ? {} : { types: parseTypes(scope, types) }),
     ...(name === undefined ? {} : { name }),
     ...(lifeMs === undefined ? {} : { lifeMs }),
   };
+}
+
+function parseTypes(scope: NewToken["scope"], given: readonly string[]): readonly string[] {
+  if (scope === "admin") {
+    throw invalid(
+      "types",
+      "an admin token cannot be restricted to task types; use scope read or submit.",
+    );
+  }
+  const types = [...new Set(given)].toSorted();
+  if (types.length === 0 || types.length > limits.tokenTypesMax) {
+    throw invalid(
+      "types",
+      `types must list 1 to ${limits.tokenTypesMax} task types; omit it for an unrestricted token.`,
+    );
+  }
+  const wrong = types.find((type) => !isTypeName(type));
+  if (wrong === undefined) return types;
+  const shown = JSON.stringify(wrong.slice(0, 80));
+  throw invalid("types", `${shown} is not a valid task type name; ${typeNameAdvice}.`);
 }

@@ -18,6 +18,13 @@ const AccessToken = Type.Object(
       examples: ["ci"],
     }),
     scope: ScopeChoice,
+    types: Type.Optional(
+      Type.Array(Type.String(), {
+        description:
+          "The task types that the token is restricted to. Absent if it is unrestricted.",
+        examples: [["render"]],
+      }),
+    ),
     createdAt: Rfc3339,
     createdBy: Type.String({ examples: ["local"] }),
     expiresAt: Type.Union([Rfc3339, Type.Null()], {
@@ -36,6 +43,12 @@ const untold = Type.Array(Type.String(), {
 export const NewTokenBody = Type.Object(
   {
     scope: ScopeChoice,
+    types: Type.Optional(
+      Type.Array(Type.String(), {
+        description:
+          "Restricts a `read` or `submit` token to tasks of these types, with only the variables and uploads that each type allows. Default: unrestricted.",
+      }),
+    ),
     name: Type.Optional(Type.String({ description: "Default: derived from the token's id." })),
     expires: Type.Optional(
       Type.Union([Type.Number(), Type.String()], {
@@ -74,7 +87,7 @@ export const createAccessToken = {
       untold,
     }),
   },
-  errors: ["CALLER_FOREIGN", "TOKEN_EXISTS", "QUEUE_FULL"],
+  errors: ["CALLER_FOREIGN", "TOKEN_EXISTS", "QUEUE_FULL", "FEATURE_UNSUPPORTED"],
 } as const satisfies Route;
 
 export const removeAccessToken = {

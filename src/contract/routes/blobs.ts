@@ -45,6 +45,7 @@ export const findMissingBlobs = {
   method: "POST",
   path: "/blob/missing",
   scope: "submit",
+  isForRestricted: true,
   summary: "Find out which blobs must be uploaded. The node keeps the others for an hour.",
   body: BlobList,
   answers: {
@@ -62,6 +63,7 @@ export const putBlob = {
   method: "PUT",
   path: "/blob/:sha256",
   scope: "submit",
+  isForRestricted: true,
   summary: "Upload content by its SHA-256. It is deleted unless a task uses it within an hour.",
   params: Type.Object({ sha256: Sha256 }),
   body: plainBody("application/octet-stream", "The content.", exampleContent),

@@ -66,6 +66,7 @@ export const changeTasks = {
   method: "POST",
   path: "/task/bulk",
   scope: "submit",
+  isForRestricted: true,
   summary: "Cancel, remove, retry, pause or resume all tasks that match a filter.",
   body: BulkBody,
   answers: {

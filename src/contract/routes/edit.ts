@@ -60,6 +60,7 @@ const FileParams = Type.Object({
 
 const edits = {
   scope: "submit",
+  isForRestricted: true,
   headers: IfMatchHeader,
   answers: { 200: Task },
   answerHeaders: revisionTag,
@@ -101,6 +102,7 @@ export const readTaskFile = {
   method: "GET",
   path: "/task/:id/files/*",
   scope: "read",
+  isForRestricted: true,
   summary: "Download a file that was uploaded with a task.",
   params: FileParams,
   headers: RangeHeader,

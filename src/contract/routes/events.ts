@@ -7,6 +7,7 @@ export const followEvents = {
   method: "GET",
   path: "/events",
   scope: "read",
+  isForRestricted: true,
   summary: "Stream the cluster's events as server-sent events.",
   query: Type.Object(
     {

@@ -52,6 +52,7 @@ export const exportUpload = {
   method: "GET",
   path: "/task/:id/uploads/:sha256",
   scope: "read",
+  isForRestricted: true,
   summary: "Download one of a task's uploads as it is stored, for an export.",
   params: Type.Object({
     ...IdParams.properties,
@@ -69,6 +70,7 @@ export const listArchived = {
   method: "GET",
   path: "/task/archived",
   scope: "read",
+  isForRestricted: true,
   summary: "List the tasks archived on this node after their retention ended, oldest first.",
   query: Type.Object(
     {

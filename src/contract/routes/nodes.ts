@@ -80,6 +80,7 @@ export const listNodes = {
   method: "GET",
   path: "/node/",
   scope: "read",
+  isForRestricted: true,
   summary: "List the nodes of the cluster.",
   answers: { 200: Type.Array(Node) },
 } as const satisfies Route;

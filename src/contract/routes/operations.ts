@@ -22,6 +22,7 @@ export const showVersion = {
   method: "GET",
   path: "/version",
   scope: "read",
+  isForRestricted: true,
   summary: "Get this node's version and platform.",
   answers: { 200: Version },
 } as const satisfies Route;
@@ -99,6 +100,7 @@ export const showLiveness = {
   path: "/health/live",
   isHealthCheck: true,
   scope: "read",
+  isForRestricted: true,
   summary: "Check that the process is responding.",
   answers: { 200: Type.Object({ live: Type.Boolean() }) },
 } as const satisfies Route;

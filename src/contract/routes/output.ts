@@ -27,6 +27,7 @@ export const followLog = {
   method: "GET",
   path: "/task/:id/log",
   scope: "read",
+  isForRestricted: true,
   summary: "Stream a task's log as server-sent events, one per line.",
   params: IdParams,
   query: Type.Object(
@@ -80,6 +81,7 @@ export const tailLog = {
   method: "GET",
   path: "/task/:id/log/tail",
   scope: "read",
+  isForRestricted: true,
   summary: "Get the last lines of a task's log.",
   params: IdParams,
   query: Type.Object(
@@ -105,6 +107,7 @@ export const rawLog = {
   method: "GET",
   path: "/task/:id/log/raw",
   scope: "read",
+  isForRestricted: true,
   summary: "Get the raw bytes of a task's stdout or stderr.",
   params: IdParams,
   query: Type.Object(
@@ -134,6 +137,7 @@ export const logOrder = {
   method: "GET",
   path: "/task/:id/log/order",
   scope: "read",
+  isForRestricted: true,
   summary: "Get the byte offsets at which a task's output switched from stderr back to stdout.",
   params: IdParams,
   query: Type.Object({ attempt }, { additionalProperties: false }),
@@ -152,6 +156,7 @@ export const packResults = {
   method: "GET",
   path: "/task/:id/archive.tar.gz",
   scope: "read",
+  isForRestricted: true,
   summary: "Download a task's directory as a reproducible tar.gz.",
   params: IdParams,
   query: Type.Object({ attempt }, { additionalProperties: false }),
@@ -187,6 +192,7 @@ export const listResults = {
   method: "GET",
   path: "/results/:id",
   scope: "read",
+  isForRestricted: true,
   summary: "List a task's directory.",
   params: IdParams,
   query: ResultQuery,
@@ -199,6 +205,7 @@ export const showResult = {
   method: "GET",
   path: "/results/:id/*",
   scope: "read",
+  isForRestricted: true,
   summary: "Download a result file, or list a subdirectory.",
   params: Type.Object({
     ...IdParams.properties,

@@ -23,6 +23,11 @@ export interface Route {
   readonly isHealthCheck?: true;
   /** A running task may call it on itself, using `BLANKET_TASK_TOKEN`. */
   readonly isForTasks?: true;
+  /**
+   * A token that is restricted to some task types may call it. A task in the path is checked for
+   * the handler, which must reach all other tasks, types and uploads through `controlFor`.
+   */
+  readonly isForRestricted?: true;
   /** An object with one string for each `:name` in the path. */
   readonly params?: TSchema;
   /** An object; unknown parameters are rejected. Absent if the route takes none. */

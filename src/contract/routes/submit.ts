@@ -88,6 +88,7 @@ export const submitTask = {
   method: "POST",
   path: "/task/",
   scope: "submit",
+  isForRestricted: true,
   summary: "Submit a task or an array of tasks.",
   query: SubmitQuery,
   body: Type.Union([SubmitBody, Type.Array(SubmitBody, { maxItems: limits.submissionsMax })]),

@@ -36,6 +36,7 @@ export const listTaskTypes = {
   method: "GET",
   path: "/task_type/",
   scope: "read",
+  isForRestricted: true,
   summary: "List task types, sorted by name.",
   answers: { 200: Type.Array(TaskTypeAnswer) },
 } as const satisfies Route;
@@ -44,6 +45,7 @@ export const findTaskType = {
   method: "GET",
   path: "/task_type/:name",
   scope: "read",
+  isForRestricted: true,
   summary: "Get a task type.",
   params: Type.Object({
     name: Type.String({ description: "A task type's name.", examples: ["bash_task"] }),

@@ -68,6 +68,7 @@ function readType(name: string, document: TaskTypeDocument, note: Note): Omit<Ta
     documentation: document.documentation ?? "",
     variables: readVariables(document, note),
     secrets: [...new Set(document.secrets)],
+    ...(document.strict_environment === true && { isStrict: true }),
     filesToInclude: readFiles(document, note),
     onLost: document.on_lost ?? typeDefaults.onLost,
     retry: readRetry(document, note),

@@ -53,7 +53,11 @@ const environment = Type.Object(
       }),
     ),
   },
-  { ...closed, description: "The variables that the type declares. A task may also set others." },
+  {
+    ...closed,
+    description:
+      "The variables that the type declares. A task may also set others, unless strict_environment is set.",
+  },
 );
 
 const retry = Type.Object(
@@ -138,6 +142,19 @@ export const taskTypeSchema = Type.Object(
         maxItems: limits.typeSecretsMax,
         description:
           "The names of secrets, set with `blanket secret set`, that tasks get as variables. Default: none.",
+      }),
+    ),
+    strict_environment: Type.Optional(
+      Type.Boolean({
+        description: "Reject variables that the type does not declare. Default: false.",
+      }),
+    ),
+    allow_uploads: Type.Optional(
+      Type.Unsafe<boolean | string[]>({
+        type: ["boolean", "array"],
+        items: { type: "string", minLength: 1, holds: "path" },
+        description:
+          "The files and directories that a token restricted to this type may upload, or true for any. Default: false.",
       }),
     ),
     files_to_include: Type.Optional(

@@ -8,6 +8,8 @@ export interface AccessToken {
   /** Identifies the holder in tasks and in the log. */
   readonly name: string;
   readonly scope: Scope;
+  /** The task types that it is restricted to, sorted. Absent if it is unrestricted. */
+  readonly types?: readonly string[];
   /**
    * SHA-256 of the secret, in hexadecimal. The secret is 32 random bytes and cannot be guessed, so
    * a slow password hash would only slow down every request.

@@ -3,7 +3,13 @@ import type { Scope } from "./scope.ts";
 
 /** The identity that a credential proves. */
 export type Bearer =
-  | { readonly kind: "token"; readonly name: string; readonly scope: Scope }
+  | {
+      readonly kind: "token";
+      readonly name: string;
+      readonly scope: Scope;
+      /** The task types that the token is restricted to, if any. */
+      readonly types?: readonly string[];
+    }
   /** A running attempt, which may only make requests about its own task. */
   | { readonly kind: "task"; readonly id: TaskId };
 
@@ -30,3 +36,8 @@ export function callerName(caller: Caller): string {
 
 /** The names of callers without a token. */
 export const reservedNames: readonly string[] = ["local", "anybody"];
+
+/** The task types that the caller is restricted to. Undefined if it is unrestricted. */
+export function restrictionOf(caller: Caller | undefined): readonly string[] | undefined {
+  return caller?.kind === "token" ? caller.types : undefined;
+}

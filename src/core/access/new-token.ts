@@ -3,6 +3,8 @@ import type { Scope } from "./scope.ts";
 /** A request to create an access token. */
 export interface NewToken {
   readonly scope: Scope;
+  /** Restricts the token to these task types. Sorted and not empty. */
+  readonly types?: readonly string[];
   /** Defaults to a name derived from the id. */
   readonly name?: string;
   /** Lifetime in milliseconds. If absent, the token is valid until it is revoked. */

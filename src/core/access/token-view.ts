@@ -5,6 +5,8 @@ export interface TokenView {
   readonly id: string;
   readonly name: string;
   readonly scope: Scope;
+  /** The task types that it is restricted to. Absent if it is unrestricted. */
+  readonly types?: readonly string[];
   readonly createdAt: string;
   readonly createdBy: string;
   /** Null if the token is valid until it is revoked. */

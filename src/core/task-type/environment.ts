@@ -65,8 +65,9 @@ export function mergedEnvironment(type: TaskType, environment: Environment): Env
 
 /**
  * Returns every reason why a task of this type cannot run with this environment: missing required
- * variables, values of the wrong type, undefined variables in the command, and strings that are too
- * long to execute. An empty result means that the submission is valid.
+ * variables, values of the wrong type, undeclared variables if the type is strict, undefined
+ * variables in the command, and strings that are too long to execute. An empty result means that
+ * the submission is valid.
  */
 export function checkSubmission(
   type: TaskType,
@@ -77,6 +78,7 @@ export function checkSubmission(
     ...missingRequired(type, environment),
     ...wrongKinds(type, environment),
     ...overriddenSecrets(type, environment),
+    ...(type.isStrict ? undeclaredVariables(type, Object.keys(environment)) : []),
     ...undefinedNames(type, merged),
     ...tooLong(merged),
   ];
@@ -111,6 +113,27 @@ function overriddenSecrets(type: TaskType, environment: Environment): Environmen
   return type.secrets
     .filter((name) => Object.hasOwn(environment, name))
     .map((name) => invalid(name, `${name} is a secret of ${type.name}, so a task cannot set it.`));
+}
+
+/** A variable such as `BASH_ENV`, `LD_PRELOAD` or `PATH` can make any command run other code. */
+export function undeclaredVariables(
+  type: { readonly name: string; readonly variables: readonly { readonly name: string }[] },
+  names: readonly string[],
+): readonly EnvironmentProblem[] {
+  const declared = type.variables.map(({ name }) => name);
+  return names
+    .filter((name) => !declared.includes(name))
+    .map((name) => {
+      const close = didYouMean(name, declared);
+      const advice =
+        close === undefined
+          ? "remove it, or declare it in the type's file."
+          : `did you mean ${close}?`;
+      return invalid(
+        name,
+        `${type.name} accepts only the variables that it declares, and ${printable(name)} is not one of them: ${advice}`,
+      );
+    });
 }
 
 function undefinedNames(type: TaskType, merged: Environment): EnvironmentProblem[] {

@@ -33,6 +33,8 @@ export interface TaskType {
   readonly variables: readonly Variable[];
   /** The names of the secrets that its tasks get as variables. */
   readonly secrets: readonly string[];
+  /** A task may set only the declared variables. */
+  readonly isStrict?: true;
   /** Each glob is relative to the type file. The destination directory defaults to `.`. */
   readonly filesToInclude: readonly (readonly [glob: string, destination: string])[];
   readonly onLost: OnLost;

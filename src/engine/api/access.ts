@@ -15,6 +15,7 @@ import type { Tokens } from "../access/tokens.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, assertLoaded, type Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 
 interface AccessApiDeps {
@@ -37,6 +38,9 @@ export function createAccessApi(deps: AccessApiDeps): AccessControl {
     },
     async createAccessToken(requested, createdBy) {
       assertReady(deps);
+      if (requested.types !== undefined) {
+        assertClusterSupports(deps, { requires: ["restricted-tokens"] }, "a restricted token");
+      }
       const { token, secret } = newToken(deps, requested, createdBy);
       await tokens.merge([token]);
       const untold = await broadcastToken(deps, token);
@@ -67,9 +71,10 @@ function bearerOf(deps: AccessApiDeps, text: string): Bearer | undefined {
     if (session.isSyncing) throw stillSyncing(deps);
     return undefined;
   }
-  const secretMatches = isSameSecret(hashOf(deps, credential.secret), token.hash);
+  const { name, scope, types } = token;
+  const secretMatches = isSameSecret(hashOf(deps, credential.secret, types), token.hash);
   if (!secretMatches || !isValid(token, ports.clock.now())) return undefined;
-  return { kind: "token", name: token.name, scope: token.scope };
+  return { kind: "token", name, scope, ...(types && { types }) };
 }
 
 function stillSyncing({ options }: AccessApiDeps): BlanketError {
@@ -79,13 +84,17 @@ function stillSyncing({ options }: AccessApiDeps): BlanketError {
   );
 }
 
-function hashOf({ ports }: AccessApiDeps, secret: string): string {
-  return hexOf(ports.hash(canonicalBytes(["access token", secret])));
+/**
+ * The hash covers the restriction. Version 0.1.0 ignores `types`, so it computes another hash and
+ * rejects the token instead of granting it every type.
+ */
+function hashOf({ ports }: AccessApiDeps, secret: string, types: AccessToken["types"]): string {
+  return hexOf(ports.hash(canonicalBytes(["access token", secret, ...(types ?? [])])));
 }
 
 function newToken(
   deps: AccessApiDeps,
-  { scope, name, lifeMs }: NewToken,
+  { scope, types, name, lifeMs }: NewToken,
   createdBy: string,
 ): { readonly token: AccessToken; readonly secret: string } {
   const { ports, tokens } = deps;
@@ -96,7 +105,8 @@ function newToken(
     id,
     name: name ?? `token-${id.slice(0, 8)}`,
     scope,
-    hash: hashOf(deps, secret),
+    ...(types && { types }),
+    hash: hashOf(deps, secret, types),
     createdAt,
     createdBy,
     ...(lifeMs === undefined ? {} : { expiresAt: createdAt + lifeMs }),
@@ -152,11 +162,13 @@ function findToken({ tokens, ports }: AccessApiDeps, nameOrId: string): AccessTo
   );
 }
 
-function toView({ id, name, scope, createdAt, createdBy, expiresAt }: AccessToken): TokenView {
+function toView(token: AccessToken): TokenView {
+  const { id, name, scope, types, createdAt, createdBy, expiresAt } = token;
   return {
     id,
     name,
     scope,
+    ...(types && { types }),
     createdAt: rfc3339(createdAt),
     createdBy,
     expiresAt: expiresAt === undefined ? null : rfc3339(expiresAt),

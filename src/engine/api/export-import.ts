@@ -13,6 +13,7 @@ import type { Lookup } from "../replication/lookup.ts";
 import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
 import { importTask } from "../tasks/import-task.ts";
 import { importUnfinished } from "../tasks/import-unfinished.ts";
+import { assertDeclared, isStrict } from "./input-rules.ts";
 
 interface ExportApiDeps {
   readonly ports: EnginePorts;
@@ -49,6 +50,8 @@ export function createExportApi(deps: ExportApiDeps): ExportControl {
     },
     async importUnfinished(task, uploads) {
       assertReady(deps);
+      const { spec } = task.record.decided;
+      if (isStrict(deps, spec.type)) await assertDeclared(deps, spec);
       const { record, created } = await importUnfinished(deps, task.record, uploads);
       return { task: presenter.show(record), created, warnings: [] };
     },

@@ -26,6 +26,7 @@ import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { Editor } from "../tasks/edit.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
 import { explainTask } from "./explain.ts";
+import { assertDeclared, isStrict } from "./input-rules.ts";
 
 interface TaskApiDeps extends RemoveOnFullDiskDeps {
   readonly ports: EnginePorts;
@@ -79,7 +80,13 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       return removeEvenOnFullDisk(deps, idOrPrefix, isForced === true, remove);
     },
     edit: async (idOrPrefix, edit, revisions) =>
-      change(idOrPrefix, (id) => editor.edit(id, edit, revisions)),
+      change(idOrPrefix, async (id) => {
+        if (deps.options.strictEnvironment === true) {
+          const { type } = (await deps.lookup.record(id)).decided.spec;
+          await assertDeclared(deps, { ...edit, type });
+        }
+        return editor.edit(id, edit, revisions);
+      }),
     taskFile: async (idOrPrefix, path) =>
       openUpload(deps, await deps.lookup.record(idOrPrefix), path),
     pause: async (idOrPrefix, revisions) =>
@@ -112,6 +119,7 @@ async function retry(
   const { presenter, taskActions } = deps;
   assertReady(deps);
   const found = await deps.lookup.record(idOrPrefix);
+  if (isStrict(deps, found.decided.spec.type)) await assertDeclared(deps, found.decided.spec);
   const isFinished = found.decided.value.phase === "CLOSED" || found.forced;
   const resubmit = async (original: TaskRecord) =>
     presenter.show((await deps.submitter.retry(original, submittedBy)).record);

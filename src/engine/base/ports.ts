@@ -49,6 +49,8 @@ export interface EngineOptions {
   readonly uploadBytesMax: number;
   /** Size limit for an attempt's two logs together. Beyond it, their middle is cut out. */
   readonly logBytesMax: number;
+  /** Tasks may set only the variables that their type declares. */
+  readonly strictEnvironment?: boolean;
   /** Applies to ended tasks whose type does not set its own retention. */
   readonly retention: NodeRetention;
   readonly daemonPid: number;

@@ -20,6 +20,8 @@ export interface TaskReference {
   readonly name?: string;
   /** The id of the task that has the string as its idempotency key. */
   readonly keyId?: TaskId;
+  /** Tasks of other types are treated as if they did not exist. */
+  readonly types?: readonly string[];
 }
 
 /**
@@ -42,11 +44,12 @@ function idOfKey(hash: Hash, key: string): TaskId {
 
 /** Implements `Replica.resolve`. docs/rest.md describes the order of precedence. */
 export function resolveId(
-  rows: TaskIndex,
+  index: TaskIndex,
   damaged: ReadonlySet<TaskId>,
   reference: TaskReference,
 ): TaskId {
-  const { text, prefix, keyId } = reference;
+  const { text, prefix, keyId, types } = reference;
+  const rows = types === undefined ? index : rowsOfTypes(index, types);
   if (prefix !== undefined && isTaskId(prefix) && rows.get(prefix) !== undefined) return prefix;
   const byPrefix = prefix === undefined ? [] : rows.byPrefix(prefix, 3);
   const exact = new Set(candidates(rows, reference, byPrefix));
@@ -60,14 +63,28 @@ export function resolveId(
       { id: text, candidates: byPrefix },
     );
   }
+  // The type of a damaged task is unknown, and the number of all tasks must not show.
+  if (types !== undefined)
+    throw unknown(text, "`blanket ps -a` lists the tasks that this token can see");
   for (const id of damaged) {
     if (id === keyId || (prefix !== undefined && id.startsWith(prefix))) return id;
   }
-  throw unknown(rows, text);
+  throw unknown(text, listingHint(index.size()));
+}
+
+type Rows = Pick<TaskIndex, "get" | "byPrefix" | "byName">;
+
+function rowsOfTypes(index: TaskIndex, types: readonly string[]): Rows {
+  const isVisible = (id: TaskId) => types.includes(index.get(id)?.type ?? "");
+  return {
+    get: (id) => (isVisible(id) ? index.get(id) : undefined),
+    byPrefix: (prefix, limit) => index.byPrefix(prefix, Infinity).filter(isVisible).slice(0, limit),
+    byName: (name) => index.byName(name).filter(isVisible),
+  };
 }
 
 function candidates(
-  rows: TaskIndex,
+  rows: Rows,
   { text, name, keyId }: TaskReference,
   byPrefix: readonly TaskId[],
 ): readonly TaskId[] {
@@ -79,7 +96,7 @@ function candidates(
   return keyId === undefined || rows.get(keyId) === undefined ? byName : [...byName, keyId];
 }
 
-function ambiguous(rows: TaskIndex, text: string, ids: ReadonlySet<TaskId>): BlanketError {
+function ambiguous(rows: Rows, text: string, ids: ReadonlySet<TaskId>): BlanketError {
   const newest = [...ids]
     .flatMap((id) => rows.get(id) ?? [])
     .toSorted((a, b) => comparePositions(b, a))
@@ -95,10 +112,12 @@ function ambiguous(rows: TaskIndex, text: string, ids: ReadonlySet<TaskId>): Bla
   );
 }
 
-function unknown(rows: TaskIndex, text: string): BlanketError {
-  const count = rows.size();
+function listingHint(count: number): string {
   const listed = count === 1 ? "the only task" : `all ${count.toLocaleString("en")}`;
-  const hint = count === 0 ? "There are no tasks yet" : `\`blanket ps -a\` lists ${listed}`;
+  return count === 0 ? "There are no tasks yet" : `\`blanket ps -a\` lists ${listed}`;
+}
+
+function unknown(text: string, hint: string): BlanketError {
   const missing = isTaskIdPrefix(text.toLowerCase())
     ? `no task starts with ${text}`
     : `no task has the id, name or key ${JSON.stringify(text)}`;

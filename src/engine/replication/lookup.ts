@@ -29,21 +29,28 @@ export interface Lookup {
    * @throws TASK_UNKNOWN, ID_AMBIGUOUS, NODE_SYNCING, STORE_UNAVAILABLE
    */
   id(idOrPrefix: string): Promise<TaskId>;
-  /** @throws the same errors as `id`, and RECORD_DAMAGED */
-  record(idOrPrefix: string): Promise<TaskRecord>;
+  /**
+   * With `types`, tasks of other types are treated as if they did not exist.
+   * @throws the same errors as `id`, and RECORD_DAMAGED
+   */
+  record(idOrPrefix: string, types?: readonly string[]): Promise<TaskRecord>;
 }
 
 export function createLookup(deps: LookupDeps): Lookup {
   return {
     id: (idOrPrefix) => lookUp(deps, idOrPrefix),
-    record: (idOrPrefix) => findRecord(deps, idOrPrefix),
+    record: (idOrPrefix, types) => findRecord(deps, idOrPrefix, types),
   };
 }
 
-async function lookUp(deps: LookupDeps, idOrPrefix: string): Promise<TaskId> {
+async function lookUp(
+  deps: LookupDeps,
+  idOrPrefix: string,
+  types?: readonly string[],
+): Promise<TaskId> {
   assertLoaded(deps);
   const { replica, session, options, members } = deps;
-  const reference = parseTaskReference(deps.ports.hash, idOrPrefix);
+  const reference = { ...parseTaskReference(deps.ports.hash, idOrPrefix), ...(types && { types }) };
   // While a key's task is being written to replace a pending submission, neither is indexed.
   const task = replica.live(reference.keyId ?? (idOrPrefix as TaskId));
   if (task !== undefined && task.published === undefined) await task.committed;
@@ -73,8 +80,12 @@ function isUnknown(error: unknown): boolean {
   return error instanceof BlanketError && error.code === "TASK_UNKNOWN";
 }
 
-async function findRecord(deps: LookupDeps, idOrPrefix: string): Promise<TaskRecord> {
-  const record = await deps.replica.fetch(await lookUp(deps, idOrPrefix));
+async function findRecord(
+  deps: LookupDeps,
+  idOrPrefix: string,
+  types?: readonly string[],
+): Promise<TaskRecord> {
+  const record = await deps.replica.fetch(await lookUp(deps, idOrPrefix, types));
   if (record !== undefined) return record;
   throw new BlanketError("TASK_UNKNOWN", `task ${idOrPrefix} no longer exists.`, {
     id: idOrPrefix,

@@ -83,7 +83,7 @@ function checkedType({ types }: EnginePorts, submission: Submission): TaskType {
   return entry.type;
 }
 
-function typeInvalid({ name, configFile, problems }: TypeEntry): BlanketError {
+export function typeInvalid({ name, configFile, problems }: TypeEntry): BlanketError {
   const [first] = problems;
   const location = first === undefined ? `${configFile}.` : placedProblem(configFile, first);
   const all = problems.length > 1 ? ` \`blanket validate ${name}\` lists all problems.` : "";

@@ -38,6 +38,7 @@ export function defaultLayer(environment: Environment, machine: Machine): Settin
     localAccess: "all",
     localGroup: undefined,
     taskUser: undefined,
+    strictEnvironment: false,
     readOnly: false,
     requestsPerSecondMax: 1_000,
     tlsCertificate: undefined,

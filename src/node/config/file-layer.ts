@@ -52,6 +52,7 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     localAccess: given(file.local_access, (mode) => readLocalAccess(mode, named("local_access"))),
     localGroup: given(file.local_group, (name) => readAccountName(name, named("local_group"))),
     taskUser: given(file.task_user, (name) => readAccountName(name, named("task_user"))),
+    strictEnvironment: file.strict_environment,
     readOnly: file.read_only,
     requestsPerSecondMax: file.requests_per_second_max,
     tlsCertificate: pathAt("tls_cert"),

@@ -57,6 +57,7 @@ export function mergeLayers(layers: Layers): Settings & Pick<NodeConfig, "source
     localAccess: pick("localAccess"),
     localGroup: pick("localGroup"),
     taskUser: pick("taskUser"),
+    strictEnvironment: pick("strictEnvironment"),
     readOnly: pick("readOnly"),
     requestsPerSecondMax: pick("requestsPerSecondMax"),
     tlsCertificate: pick("tlsCertificate"),

@@ -135,6 +135,7 @@ function environmentLayer(environment: Environment, here: string, note: Note): L
     localAccess: read("BLANKET_LOCAL_ACCESS", readLocalAccess),
     localGroup: read("BLANKET_LOCAL_GROUP", readAccountName),
     taskUser: read("BLANKET_TASK_USER", readAccountName),
+    strictEnvironment: read("BLANKET_STRICT_ENVIRONMENT", readSwitch),
     readOnly: read("BLANKET_READ_ONLY", readSwitch),
     requestsPerSecondMax: read("BLANKET_REQUESTS_PER_SECOND_MAX", readRate),
     tlsCertificate: read("BLANKET_TLS_CERT", (path, named) => readPath(path, named, here)),

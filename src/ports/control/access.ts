@@ -14,7 +14,7 @@ export interface AccessControl {
   /**
    * Resolves once the token is on disk and has been sent to the reachable nodes. The secret `token`
    * is returned only this once.
-   * @throws TOKEN_EXISTS, FIELD_INVALID, QUEUE_FULL
+   * @throws TOKEN_EXISTS, FIELD_INVALID, QUEUE_FULL, FEATURE_UNSUPPORTED
    */
   createAccessToken(
     request: NewToken,

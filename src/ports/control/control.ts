@@ -4,6 +4,7 @@ import type { ExportControl } from "./export-import.ts";
 import type { ExternalControl } from "./external-workers.ts";
 import type { LogControl } from "./logs.ts";
 import type { NodeControl } from "./nodes.ts";
+import type { RestrictionControl } from "./restricted.ts";
 import type { SecretControl } from "./secrets.ts";
 import type { StatusControl } from "./status.ts";
 import type { SubmitControl } from "./submit.ts";
@@ -29,4 +30,5 @@ export interface Control
     NodeControl,
     AccessControl,
     SecretControl,
+    RestrictionControl,
     StatusControl {}

@@ -62,6 +62,7 @@ describe("docs/config.md", () => {
     local_access: "owner",
     local_group: "staff",
     task_user: "nobody",
+    strict_environment: "1",
     read_only: "1",
     requests_per_second_max: "1",
     tls_cert: "cert.pem",

@@ -8,6 +8,7 @@ import { limits } from "../../../core/limits.ts";
 import type { FileReference } from "../../../core/task/spec.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import { readJsonBody } from "../body.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { checkLength, storeUpload } from "../upload.ts";
@@ -19,7 +20,7 @@ export async function serveBlobs(app: FastifyInstance, deps: Deps): Promise<void
   const checkList = createBodyCheck(BlobList);
   serve(app, findMissingBlobs, async (request) => {
     const { blobs } = checkList(readJsonBody(request, '{"blobs": []}') ?? {});
-    const sizes = await deps.control.findUploads(blobs);
+    const sizes = await controlFor(request, deps.control).findUploads(blobs);
     const missing = [...new Set(blobs)].filter((sha256) => !sizes.has(sha256));
     return { missing, bytesMax: deps.uploadBytesMax };
   });
@@ -31,7 +32,7 @@ export async function serveBlobs(app: FastifyInstance, deps: Deps): Promise<void
       }
       checkLength(request, expected, deps.uploadBytesMax);
       // Wrong content is stored under its real hash, so it is harmless until it is pruned.
-      const { sha256, sizeBytes } = await storeUpload(expected, rawBody(request), deps);
+      const { sha256, sizeBytes } = await storeUpload(request, expected, rawBody(request), deps);
       if (sha256 === expected) return { sha256, sizeBytes };
       throw invalid(
         `the body has the SHA-256 ${sha256}, not ${expected}; check whether the file changed, and send it as the whole body.`,

@@ -13,6 +13,7 @@ import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { createBodyCheck } from "../validation.ts";
 
@@ -21,9 +22,9 @@ type Failure = Static<(typeof changeTasks.answers)[200]>["failures"][number];
 const example = '{"action": "cancel", "filter": {"types": "render"}}';
 
 export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): void {
-  const { control } = deps;
   const checkBody = createBodyCheck(BulkBody);
   serve(app, changeTasks, async (request) => {
+    const control = controlFor(request, deps.control);
     const { action, filter: given, dryRun = false } = checkBody(readJsonBody(request, example));
     const { filter: asked, page } = readFilter(action, given);
     const skipsRetried = action === "retry" && asked.retried === undefined;

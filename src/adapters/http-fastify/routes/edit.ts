@@ -19,6 +19,7 @@ import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
 import { sendFile } from "../file-answer.ts";
 import { revisionsOf } from "../incoming/preconditions.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { checkLength, readUpload, storeUpload } from "../upload.ts";
@@ -38,7 +39,10 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
     id: string,
     wanted: TaskEdit,
   ): Promise<TaskView> {
-    return withRevision(reply, await control.edit(id, wanted, revisionsOf(request)));
+    return withRevision(
+      reply,
+      await controlFor(request, control).edit(id, wanted, revisionsOf(request)),
+    );
   }
 
   serve(app, editTask, async (request, reply) => {
@@ -46,7 +50,10 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
       ? await readUpload(request, deps)
       : { data: readJsonBody(request, example), files: [] };
     if (data === undefined) throw emptyBody(example);
-    const wanted = { ...parseEdit(data), files: await allUploads(control, data, files) };
+    const wanted = {
+      ...parseEdit(data),
+      files: await allUploads(controlFor(request, control), data, files),
+    };
     return edit(request, reply, request.params.id, wanted);
   });
   const checkSchedule = createBodyCheck(ScheduleBody);
@@ -67,7 +74,7 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
       if (request.headers["content-type"] !== undefined) throw formInPlaceOfFile();
       const path = checkUploadPath(request.params["*"]);
       checkLength(request, path, deps.uploadBytesMax);
-      const file = await storeUpload(path, rawBody(request), deps);
+      const file = await storeUpload(request, path, rawBody(request), deps);
       return edit(request, reply, request.params.id, { files: [file] });
     });
   });

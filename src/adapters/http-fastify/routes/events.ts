@@ -7,18 +7,20 @@ import { BlanketError } from "../../../core/errors.ts";
 import type { EventPosition } from "../../../core/events/position.ts";
 import type { EventItem, EventControl } from "../../../ports/control/events.ts";
 import { formatEvent, sendEvents } from "../event-stream.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 export function serveEvents(
   app: FastifyInstance,
   { control, holds }: RouteDeps<EventControl>,
 ): void {
-  serve(app, followEvents, async ({ query, headers }, reply) => {
+  serve(app, followEvents, async (request, reply) => {
+    const { query, headers } = request;
     const names = parseEventNames(query.types);
     const behind = positionIn(headers["last-event-id"]);
     const hold = holds.hold(reply);
     try {
-      const events = await control.events(names, behind, hold.signal);
+      const events = await controlFor(request, control).events(names, behind, hold.signal);
       return sendEvents(reply, hold, formatted(events));
     } catch (error) {
       hold.release();

@@ -20,6 +20,7 @@ import { readJsonBody } from "../body.ts";
 import { refuseAnybody } from "../callers.ts";
 import { sendFile } from "../file-answer.ts";
 import { refuseStopping } from "../hooks.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { dataFirst, type UploadPart } from "../upload.ts";
 
@@ -46,11 +47,11 @@ export function serveExportImport(
     sendFile(reply, { node: await control.exportUpload(id, sha256), path: `${sha256}.bin` }),
   );
 
-  serve(app, listArchived, async ({ query }, reply) => {
-    const { filter, page } = parseTaskQuery(query);
+  serve(app, listArchived, async (request, reply) => {
+    const { filter, page } = parseTaskQuery(request.query);
     const hold = holds.hold(reply);
     try {
-      const tasks = await control.archived(filter, page, hold.signal);
+      const tasks = await controlFor(request, control).archived(filter, page, hold.signal);
       // Shutdown aborts the search, and a partial result must not look complete.
       refuseStopping(stopping);
       return tasks;

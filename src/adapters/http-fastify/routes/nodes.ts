@@ -15,10 +15,11 @@ import {
 } from "../../../contract/routes/nodes.ts";
 import type { NodeControl } from "../../../ports/control/nodes.ts";
 import { refuseAnybody } from "../callers.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 export function serveNodes(app: FastifyInstance, { control }: RouteDeps<NodeControl>): void {
-  serve(app, listNodes, () => control.nodes());
+  serve(app, listNodes, (request) => controlFor(request, control).nodes());
   serve(app, findNode, ({ params }) => control.node(params.id));
   serve(app, cordonNode, ({ params }) => control.cordon(params.id, true));
   serve(app, uncordonNode, ({ params }) => control.cordon(params.id, false));

@@ -9,6 +9,7 @@ import type { TaskView } from "../../../core/task/task-view.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import { submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import type { RequestOf, RouteDeps } from "../serve.ts";
 import { allUploads } from "./blobs.ts";
 
@@ -24,11 +25,12 @@ export async function submitList(
   bodies: readonly unknown[],
 ): Promise<readonly object[]> {
   refuseForList(request, bodies.length);
+  const control = controlFor(request, deps.control);
   const submittedBy = submitterOf(request);
   const outcomes = await mapConcurrent(bodies, limits.submittedAtOnceMax, async (body) => {
     try {
-      const submission = { ...parseSubmission(body), files: await allUploads(deps.control, body) };
-      const { task, created, warnings } = await deps.control.submit(submission, submittedBy);
+      const submission = { ...parseSubmission(body), files: await allUploads(control, body) };
+      const { task, created, warnings } = await control.submit(submission, submittedBy);
       return { status: submittedStatus(task, created), task: { ...task, warnings } };
     } catch (error) {
       const { status, body: refusal } = refuse(deps, error, request);

@@ -14,6 +14,7 @@ import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { audit } from "../audit.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RequestOf, type RouteDeps } from "../serve.ts";
 import { readUpload } from "../upload.ts";
 import { parseWait } from "../wait.ts";
@@ -33,7 +34,10 @@ export function serveSubmit(app: FastifyInstance, deps: Deps): void {
     const body = request.isMultipart() ? undefined : readJsonBody(request, example);
     if (Array.isArray(body)) return submitList(request, reply, deps, body);
     const submission = await readSubmission(request, deps, body);
-    const { task, created, warnings } = await control.submit(submission, submitterOf(request));
+    const { task, created, warnings } = await controlFor(request, control).submit(
+      submission,
+      submitterOf(request),
+    );
     const status = submittedStatus(task, created);
     reply.header("location", `/task/${task.id}`).code(status);
     audit(deps.log, request, reply);
@@ -49,14 +53,15 @@ async function readSubmission(
   deps: Deps,
   body: unknown,
 ): Promise<Submission> {
+  const control = controlFor(request, deps.control);
   const header = request.headers["idempotency-key"];
   const key = Array.isArray(header) ? header.join(", ") : header;
   if (!request.isMultipart()) {
     if (body === undefined) throw emptyBody(example);
-    return { ...parseSubmission(body, key), files: await allUploads(deps.control, body) };
+    return { ...parseSubmission(body, key), files: await allUploads(control, body) };
   }
   const { data, files } = await readUpload(request, deps);
-  return { ...parseSubmission(data, key), files: await allUploads(deps.control, data, files) };
+  return { ...parseSubmission(data, key), files: await allUploads(control, data, files) };
 }
 
 /** Delays a response until the task ends, the timeout passes or the client disconnects. */

@@ -3,11 +3,16 @@ import type { FastifyInstance } from "fastify";
 import { findTaskType, listTaskTypes } from "../../../contract/routes/task-types.ts";
 import { maskTypeDocument } from "../../../core/task-type/mask.ts";
 import type { ClusterType, TypeControl } from "../../../ports/control/task-types.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 
 export function serveTaskTypes(app: FastifyInstance, { control }: RouteDeps<TypeControl>): void {
-  serve(app, listTaskTypes, async () => (await control.types()).map(answerOf));
-  serve(app, findTaskType, async ({ params }) => answerOf(await control.type(params.name)));
+  serve(app, listTaskTypes, async (request) =>
+    (await controlFor(request, control).types()).map(answerOf),
+  );
+  serve(app, findTaskType, async (request) =>
+    answerOf(await controlFor(request, control).type(request.params.name)),
+  );
 }
 
 /** The file's keys come first, so that they cannot override the metadata. */

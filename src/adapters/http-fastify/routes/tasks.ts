@@ -22,6 +22,7 @@ import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
 import { revisionsOf } from "../incoming/preconditions.ts";
+import { controlFor } from "../incoming/restriction.ts";
 import { checkNote } from "../note.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { createBodyCheck } from "../validation.ts";
@@ -29,15 +30,17 @@ import { withRevision } from "./edit.ts";
 
 /** Task routes other than submission, editing and output. */
 export function serveTasks(app: FastifyInstance, { control }: RouteDeps<TaskControl>): void {
-  serve(app, listTasks, async ({ query, url }, reply) => {
+  serve(app, listTasks, async (request, reply) => {
+    const { query, url } = request;
+    const visible = controlFor(request, control);
     const { filter, page, count } = parseTaskQuery(query);
     if (!count) {
-      const tasks = await control.list(filter, page);
+      const tasks = await visible.list(filter, page);
       const last = tasks.length === page.limit ? tasks.at(-1) : undefined;
       if (last !== undefined) reply.header("link", `<${nextPage(url, last)}>; rel="next"`);
       return tasks;
     }
-    return reply.type("application/json; charset=utf-8").send(String(await control.count(filter)));
+    return reply.type("application/json; charset=utf-8").send(String(await visible.count(filter)));
   });
   serve(app, findTask, async ({ params }, reply) =>
     withRevision(reply, await control.find(params.id)),
@@ -62,7 +65,7 @@ export function serveTasks(app: FastifyInstance, { control }: RouteDeps<TaskCont
   );
   serve(app, retryTask, async (request, reply) => {
     const { params, query } = request;
-    const task = await control.retry(
+    const task = await controlFor(request, control).retry(
       params.id,
       submitterOf(request),
       query.force ?? false,

@@ -76,6 +76,7 @@ describe("defaults", () => {
       passEnvironment: [],
       uploadBytesMax: 1_073_741_824,
       insecure: false,
+      strictEnvironment: false,
       readOnly: false,
       requestsPerSecondMax: 1_000,
       localAccess: "all",

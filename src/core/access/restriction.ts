@@ -1,0 +1,118 @@
+// The rules for an access token that is restricted to some task types (docs/security.md). Such a
+// token must not be able to make a task run anything but its type's command.
+
+import { BlanketError } from "../errors.ts";
+import { undeclaredVariables } from "../task-type/environment.ts";
+import { pathBelow } from "../task/spec.ts";
+
+/** What a task type accepts from a restricted token. */
+export interface InputRules {
+  readonly name: string;
+  readonly variables: readonly { readonly name: string }[];
+  /** Files and directories that may be uploaded. `.` allows any. */
+  readonly uploadPaths: readonly string[];
+  readonly tags: readonly string[];
+}
+
+interface RuleKeys {
+  readonly environment?: Readonly<Record<string, InputRules["variables"]>>;
+  readonly allow_uploads?: boolean | readonly string[];
+  readonly tags?: readonly string[];
+}
+
+/** Reads a valid type file's document, which is all that a node has of another node's type. */
+export function inputRulesOf(name: string, document: object): InputRules {
+  const { environment = {}, allow_uploads: uploads = false, tags = [] } = document as RuleKeys;
+  const listed = typeof uploads === "boolean" ? [] : uploads;
+  return {
+    name,
+    variables: Object.values(environment).flat(),
+    uploadPaths:
+      uploads === true ? ["."] : listed.map((path) => path.replace(/^\.\/(?=.)|\/$/g, "")),
+    tags,
+  };
+}
+
+/** The parts of a submission, an edit or a retried task that can change what runs. */
+export interface TaskInput {
+  readonly environment?: object;
+  readonly files?: readonly { readonly path: string }[];
+  readonly removedFiles?: readonly string[];
+  readonly stdin?: string | null;
+  readonly cwd?: string | null;
+}
+
+/** @throws SCOPE_EXCEEDED */
+export function assertTypeAllowed(types: readonly string[], type: string): void {
+  if (types.includes(type)) return;
+  throw exceeded(
+    `this token is restricted to the task types ${types.join(", ")}; use another token for ${type}.`,
+    { type, types },
+  );
+}
+
+/** @throws SCOPE_EXCEEDED */
+export function assertInputAllowed(rules: InputRules, input: TaskInput): void {
+  const { environment = {}, files = [], removedFiles = [], stdin, cwd } = input;
+  const [undeclared] = undeclaredVariables(rules, Object.keys(environment));
+  if (undeclared !== undefined) {
+    throw exceeded(`with this token, ${undeclared.message}`, { variable: undeclared.name });
+  }
+  if (cwd !== undefined) {
+    throw exceeded(
+      "this token cannot set cwd, because the directory can decide what the command runs; leave it unset.",
+      { field: "cwd" },
+    );
+  }
+  const paths = [...files.map(({ path }) => path), ...removedFiles, ...(stdin ? [stdin] : [])];
+  const path = paths.find((one) => !mayUpload(rules, one));
+  if (path === undefined) return;
+  const { name, uploadPaths } = rules;
+  const allowed =
+    uploadPaths.length === 0 ? "no uploads" : `uploads only to ${uploadPaths.join(", ")}`;
+  throw exceeded(
+    `with this token, ${name} accepts ${allowed}; leave out ${path}, or add it to allow_uploads in the type's file.`,
+    { path },
+  );
+}
+
+/** An edit replaces all tags, and the type's tags decide which nodes may run it. */
+export function assertTagsKept(rules: InputRules, tags: readonly string[]): void {
+  const missing = rules.tags.filter((tag) => !tags.includes(tag));
+  if (missing.length === 0) return;
+  throw exceeded(
+    `this token cannot remove the tags that ${rules.name} requires; keep ${missing.join(", ")}.`,
+    { field: "tags" },
+  );
+}
+
+/** For an upload that arrives before its task. @throws SCOPE_EXCEEDED */
+export function assertAnyUploadAllowed(all: readonly InputRules[]): void {
+  if (all.some(({ uploadPaths }) => uploadPaths.length > 0)) return;
+  throw exceeded(
+    "this token cannot upload files, because none of its task types accepts uploads; set allow_uploads in the type's file.",
+    {},
+  );
+}
+
+function mayUpload({ uploadPaths }: InputRules, path: string): boolean {
+  return uploadPaths.some((place) => place === path || pathBelow(place, path) !== undefined);
+}
+
+function exceeded(message: string, details: BlanketError["details"]): BlanketError {
+  return new BlanketError("SCOPE_EXCEEDED", message, details);
+}
+
+/** Rewrites the errors that can name tasks of other types. */
+export function withoutOtherTasks(error: BlanketError): BlanketError {
+  if (error.code === "KEY_REUSED") {
+    const { key } = error.details;
+    const message = `the key ${String(key)} was already used with different content; use another key.`;
+    return new BlanketError(error.code, message, { key });
+  }
+  if (error.code !== "STORE_UNAVAILABLE") return error;
+  return new BlanketError(
+    error.code,
+    "the node cannot use its disk now; try again later, or use another node.",
+  );
+}
