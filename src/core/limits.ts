@@ -118,6 +118,20 @@ export const limits = {
   bulkAtOnceMax: 256,
   /** Concurrent REST connections: more than streams and waits combined, yet cheap to hold. */
   connectionsMax: 8_192,
+  /** The bytes of a multipart body that are not file content: `data`, headers and any preamble. */
+  formOverheadBytesMax: 2 * 1024 * 1024,
+  /** The rest of a body that is discarded after its response, so that the client can read that. */
+  discardedBytesMax: 64 * 1024 * 1024,
+  /** Memory for all request bodies that are still arriving: 64 bodies of the largest size. */
+  incompleteBodiesBytesMax: 32 * 1024 * 1024,
+  /** Memory for all responses that clients have not read yet: about 25,000 listed tasks. */
+  unreadResponsesBytesMax: 32 * 1024 * 1024,
+  /** A smaller response fits in the socket's buffer, so it does not count as unread. */
+  unreadResponseBytesMin: 64 * 1024,
+  /** How long a client may take to read a response while others need its memory. */
+  unreadResponseMsMax: 30_000,
+  /** How long a long list waits for any client to finish reading before it is refused. */
+  listWaitMsMax: 1_000,
   /** Concurrent waits (`?wait`) per node. */
   waitsMax: 4_096,
   /** One read of a log file. */

@@ -1,19 +1,64 @@
+import type { IncomingMessage } from "node:http";
+
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { parseJson } from "../../contract/rest/json-text.ts";
 import { decodeText } from "../../contract/text/decode-text.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import type { MeterBody } from "./memory/incomplete-bodies.ts";
 
 /**
  * Accepts JSON under any Content-Type, because `curl -d` labels its body as a form. Every type
  * except multipart is dropped before parsing and bodies reach handlers as bytes, so a handler that
  * ignores its body never fails on it.
  */
-export function acceptAnyBody(app: FastifyInstance): void {
+export function acceptAnyBody(app: FastifyInstance, meter: MeterBody): void {
   app.removeAllContentTypeParsers();
-  app.addContentTypeParser("*", { parseAs: "buffer" }, (_request, bytes, done) => {
-    done(null, bytes);
-  });
+  app.addContentTypeParser("*", (request, _payload, done) => readBody(request.raw, meter, done));
+}
+
+/** The memory of a buffered chunk beyond its content. It matters if a client sends single bytes. */
+const chunkOverheadBytes = 256;
+
+function readBody(
+  request: IncomingMessage,
+  meter: MeterBody,
+  done: (error: Error | null, body?: Uint8Array) => void,
+): void {
+  if (Number(request.headers["content-length"]) > limits.bodyBytesMax) return done(tooLarge());
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  const share = meter(finish);
+
+  function onData(chunk: Uint8Array): void {
+    bytes += chunk.length;
+    chunks.push(chunk);
+    if (bytes > limits.bodyBytesMax) finish(tooLarge());
+    else share.add(chunk.length + chunkOverheadBytes);
+  }
+
+  function onClose(): void {
+    finish(new BlanketError("BODY_MALFORMED", "the body was interrupted; send it again."));
+  }
+
+  function finish(error?: Error): void {
+    request.off("data", onData).off("end", finish).off("close", onClose);
+    share.release();
+    const received = chunks.splice(0);
+    if (error === undefined) done(null, Buffer.concat(received));
+    else done(error);
+  }
+
+  request.on("data", onData).on("end", finish).on("close", onClose);
+  if (request.destroyed) onClose();
+}
+
+function tooLarge(): BlanketError {
+  return new BlanketError(
+    "BODY_TOO_LARGE",
+    `the body is larger than ${limits.bodyBytesMax / 1_024} KiB; upload large content as a file (-F name=@file).`,
+  );
 }
 
 /** Call this from a request's first hook; see {@link acceptAnyBody}. */
@@ -27,9 +72,11 @@ function isMultipart(contentType: string): boolean {
   return /^\s*multipart\/form-data\s*(?:;|$)/i.test(contentType);
 }
 
-/** Returns undefined if the request has no body. @throws BODY_MALFORMED */
+/** Call it once. Returns undefined if the request has no body. @throws BODY_MALFORMED */
 export function readJsonBody(request: FastifyRequest, example: string): unknown {
   const { body } = request;
+  // The request may wait for hours, and must not keep the bytes meanwhile.
+  request.body = undefined;
   if (body instanceof Uint8Array && body.length > 0) return parseJson(decodeBody(body), example);
   if (!request.isMultipart()) return undefined;
   throw new BlanketError(

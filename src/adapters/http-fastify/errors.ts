@@ -6,7 +6,6 @@ import type { ErrorAnswer } from "../../contract/routes/shared.ts";
 import { restrictionOf } from "../../core/access/caller.ts";
 import { withoutOtherTasks } from "../../core/access/restriction.ts";
 import { BlanketError, type ErrorCode } from "../../core/errors.ts";
-import { limits } from "../../core/limits.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
 import { discardRest } from "./incoming/unread.ts";
@@ -92,18 +91,8 @@ function toBlanketError(error: unknown): BlanketError {
   return new BlanketError("INTERNAL", sentence, {}, error);
 }
 
-const kib = limits.bodyBytesMax / 1_024;
-
 /** Our codes and messages for the errors of fastify. */
 const frameworkErrors: Readonly<Record<string, readonly [ErrorCode, string]>> = {
-  FST_ERR_CTP_BODY_TOO_LARGE: [
-    "BODY_TOO_LARGE",
-    `the body is larger than ${kib} KiB; upload large content as a file (-F name=@file).`,
-  ],
-  FST_ERR_CTP_INVALID_CONTENT_LENGTH: [
-    "BODY_MALFORMED",
-    "the body's length does not match Content-Length; send it again.",
-  ],
   FST_ERR_BAD_URL: ["QUERY_INVALID", "the path has invalid percent-encoding; write % as %25."],
   FST_ERR_MAX_PARAM_LENGTH: ["ROUTE_UNKNOWN", "the path is too long."],
 };

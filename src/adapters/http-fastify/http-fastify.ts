@@ -17,6 +17,9 @@ import { deferContinue } from "./incoming/expect-continue.ts";
 import { prefixLinks } from "./incoming/path-prefix.ts";
 import { checkAttemptRevisions } from "./incoming/preconditions.ts";
 import { enforceRestrictions } from "./incoming/restriction.ts";
+import { discardUnusedBodies } from "./incoming/unread.ts";
+import { createBodyMeter } from "./memory/incomplete-bodies.ts";
+import { boundUnreadResponses } from "./memory/unread-responses.ts";
 import { serveAccess } from "./routes/access.ts";
 import { serveBlobs } from "./routes/blobs.ts";
 import { serveBulk } from "./routes/bulk.ts";
@@ -129,7 +132,6 @@ async function build(
   const handleError = createErrorHandler(deps);
   const app = fastify({
     logger: false,
-    bodyLimit: limits.bodyBytesMax,
     requestTimeout: requestTimeoutMs,
     keepAliveTimeout: keepAliveTimeoutMs,
     exposeHeadRoutes: true,
@@ -144,7 +146,8 @@ async function build(
   });
   app.server.maxConnections = limits.connectionsMax;
   app.setErrorHandler(handleError);
-  acceptAnyBody(app);
+  const meter = createBodyMeter(deps.clock);
+  acceptAnyBody(app, meter);
   validateQueries(app);
   guardRequests(app, createGuard(hostNames), stopping);
   admitCallers(app, deps, options);
@@ -155,18 +158,20 @@ async function build(
   prefixLinks(app);
   timeAnswers(app, deps.metrics);
   closeAnswered(app, stopping);
+  discardUnusedBodies(app);
+  const sendLongList = boundUnreadResponses(app, deps.clock);
   compressAnswers(app);
   const paths = collectPaths(app);
   const routes = collectRoutes(app);
   answerUnknownRoutes(app, paths);
-  acceptUploads(app);
+  acceptUploads(app, meter);
   const holds = createHolds(stopping);
   deps.metrics.gauge("streams_open", holds.open);
   const routeDeps = { ...deps, holds, stopping, uploadBytesMax };
   serveSubmit(app, routeDeps);
   await serveBlobs(app, routeDeps);
   serveExportImport(app, routeDeps);
-  serveTasks(app, routeDeps);
+  serveTasks(app, routeDeps, sendLongList);
   await serveEdits(app, routeDeps);
   serveBulk(app, routeDeps);
   serveOutput(app, routeDeps);

@@ -7,8 +7,14 @@ import { limits } from "../../core/limits.ts";
 import type { FileReference } from "../../core/task/spec.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import { decodeBody } from "./body.ts";
-import { acceptForms, type MultipartFile, type MultipartValue } from "./incoming/form-parts.ts";
+import {
+  acceptForms,
+  dataPart,
+  type MultipartFile,
+  type MultipartValue,
+} from "./incoming/form-parts.ts";
 import { controlFor } from "./incoming/restriction.ts";
+import type { MeterBody } from "./memory/incomplete-bodies.ts";
 
 /** A multipart submission whose files have been stored. */
 export interface Upload {
@@ -21,18 +27,17 @@ interface UploadDeps {
   readonly uploadBytesMax: number;
 }
 
-/** The part that holds the task's fields. */
-const dataPart = "data";
 const dataExample = `-F data='{"type": "bash_task"}'`;
 
-export function acceptUploads(app: FastifyInstance): void {
-  acceptForms(app, {
+export function acceptUploads(app: FastifyInstance, meter: MeterBody): void {
+  const formLimits = {
     fieldSize: limits.bodyBytesMax,
     // Only a backstop for the parser: `storeFile` enforces the limits with better messages.
     files: limits.uploadFilesMax + 2,
     fields: limits.uploadFilesMax,
     parts: 2 * limits.uploadFilesMax,
-  });
+  };
+  acceptForms(app, formLimits, meter);
 }
 
 /**

@@ -1,11 +1,18 @@
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 
-import { Busboy, type BusboyConfig, type BusboyHeaders } from "@fastify/busboy";
+import {
+  Busboy,
+  type BusboyConfig,
+  type BusboyFileStream,
+  type BusboyHeaders,
+  type BusboyInstance,
+} from "@fastify/busboy";
 import type { FastifyInstance } from "fastify";
 
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
+import type { MeterBody } from "../memory/incomplete-bodies.ts";
 
 export interface MultipartFile {
   readonly type: "file";
@@ -24,6 +31,9 @@ export interface MultipartValue {
   readonly valueTruncated: boolean;
 }
 
+/** The part that holds the task's fields. */
+export const dataPart = "data";
+
 type FormLimits = NonNullable<BusboyConfig["limits"]>;
 
 declare module "fastify" {
@@ -38,7 +48,7 @@ declare module "fastify" {
  * Leaves multipart bodies unread until a handler asks for their parts. Uses the parser directly,
  * because its fastify plugin rejects names such as `constructor`, which are valid file names.
  */
-export function acceptForms(app: FastifyInstance, formLimits: FormLimits): void {
+export function acceptForms(app: FastifyInstance, formLimits: FormLimits, meter: MeterBody): void {
   const forms = new WeakSet<IncomingMessage>();
   app.addContentTypeParser("multipart/form-data", (request, _payload, done) => {
     forms.add(request.raw);
@@ -48,13 +58,14 @@ export function acceptForms(app: FastifyInstance, formLimits: FormLimits): void 
     return forms.has(this.raw);
   });
   app.decorateRequest("parts", function () {
-    return readParts(this.raw, formLimits);
+    return readParts(this.raw, formLimits, meter);
   });
 }
 
 async function* readParts(
   request: IncomingMessage,
   formLimits: FormLimits,
+  meter: MeterBody,
 ): AsyncGenerator<MultipartFile | MultipartValue> {
   const headers = request.headers as BusboyHeaders;
   const parser = Busboy({ headers, limits: formLimits });
@@ -63,8 +74,10 @@ async function* readParts(
   const unread = new Set<Readable>();
   const fail = (error: unknown): void => {
     request.unpipe(parser);
+    stopCounting();
     for (const stream of [parts, ...unread]) stream.destroy(error as Error);
   };
+  const stopCounting = boundOverhead(request, parser, meter, fail);
   const failIfCut = (): void => {
     if (!request.readableEnded) fail(new Error("the request was interrupted"));
   };
@@ -83,7 +96,51 @@ async function* readParts(
   parser.on("error", fail).on("finish", () => parts.push(null));
   request.once("close", failIfCut).pipe(parser);
   if (request.destroyed) failIfCut();
-  yield* parts;
+  try {
+    yield* parts;
+  } finally {
+    stopCounting();
+  }
+}
+
+/**
+ * Counts the bytes of a body that do not go to an uploaded file. The parser would read a field, a
+ * header or a preamble of any size to its end. The count includes what the parser has not processed
+ * yet, which is a few chunks. Returns a function that stops counting.
+ */
+function boundOverhead(
+  request: IncomingMessage,
+  parser: BusboyInstance,
+  meter: MeterBody,
+  fail: (error: unknown) => void,
+): () => void {
+  const files: BusboyFileStream[] = [];
+  const share = meter(fail);
+  let received = 0;
+  let counted = 0;
+  const onData = (chunk: Uint8Array): void => {
+    const overhead = files.reduce((rest, { bytesRead }) => rest - bytesRead, received);
+    received += chunk.length;
+    if (overhead > limits.formOverheadBytesMax) return fail(tooMuchOverhead());
+    share.add(overhead + chunk.length - counted);
+    counted = overhead + chunk.length;
+  };
+  // `data` is held in memory even if it is sent as a file.
+  parser.on("file", (name, file) => void (name === dataPart || files.push(file)));
+  request.on("data", onData);
+  return () => {
+    request.off("data", onData);
+    share.release();
+  };
+}
+
+function tooMuchOverhead(): BlanketError {
+  const bytesMax = limits.formOverheadBytesMax;
+  return new BlanketError(
+    "BODY_TOO_LARGE",
+    `the form fields and headers of the upload exceed ${bytesMax / 1_048_576} MiB; send large content as a file (-F name=@file).`,
+    { bytesMax },
+  );
 }
 
 /**

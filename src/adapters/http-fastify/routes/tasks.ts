@@ -17,31 +17,26 @@ import {
   tellProgress,
 } from "../../../contract/routes/tasks.ts";
 import { checkCheckpoint } from "../../../contract/schema/text-checks.ts";
+import { limits } from "../../../core/limits.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
 import { revisionsOf } from "../incoming/preconditions.ts";
 import { controlFor } from "../incoming/restriction.ts";
+import type { SendLongList } from "../memory/unread-responses.ts";
 import { checkNote } from "../note.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { createBodyCheck } from "../validation.ts";
 import { withRevision } from "./edit.ts";
 
 /** Task routes other than submission, editing and output. */
-export function serveTasks(app: FastifyInstance, { control }: RouteDeps<TaskControl>): void {
-  serve(app, listTasks, async (request, reply) => {
-    const { query, url } = request;
-    const visible = controlFor(request, control);
-    const { filter, page, count } = parseTaskQuery(query);
-    if (!count) {
-      const tasks = await visible.list(filter, page);
-      const last = tasks.length === page.limit ? tasks.at(-1) : undefined;
-      if (last !== undefined) reply.header("link", `<${nextPage(url, last)}>; rel="next"`);
-      return tasks;
-    }
-    return reply.type("application/json; charset=utf-8").send(String(await visible.count(filter)));
-  });
+export function serveTasks(
+  app: FastifyInstance,
+  { control }: RouteDeps<TaskControl>,
+  sendLongList: SendLongList,
+): void {
+  serveList(app, control, sendLongList);
   serve(app, findTask, async ({ params }, reply) =>
     withRevision(reply, await control.find(params.id)),
   );
@@ -87,6 +82,26 @@ export function serveTasks(app: FastifyInstance, { control }: RouteDeps<TaskCont
     const { checkpoint, attempt } = readCheckpoint(given);
     checkCheckpoint(checkpoint);
     return control.checkpoint(request.params.id, checkpoint, attempt);
+  });
+}
+
+function serveList(app: FastifyInstance, control: TaskControl, sendLongList: SendLongList): void {
+  serve(app, listTasks, async (request, reply) => {
+    const visible = controlFor(request, control);
+    const { filter, page, count } = parseTaskQuery(request.query);
+    if (count) {
+      return reply
+        .type("application/json; charset=utf-8")
+        .send(String(await visible.count(filter)));
+    }
+    async function send(): Promise<void> {
+      const tasks = await visible.list(filter, page);
+      const last = tasks.length === page.limit ? tasks.at(-1) : undefined;
+      if (last !== undefined) reply.header("link", `<${nextPage(request.url, last)}>; rel="next"`);
+      void reply.send(tasks);
+    }
+    await (page.limit > limits.listPage ? sendLongList(send) : send());
+    return reply;
   });
 }
 
