@@ -2,7 +2,7 @@ import { link, lstat, mkdir, open, symlink, type FileHandle } from "node:fs/prom
 import { join, posix, resolve } from "node:path";
 
 import { BlanketError } from "../core/errors.ts";
-import { shownName } from "../core/file-name.ts";
+import { hasNul, shownName } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
 import { innerLinkTarget, outerLink } from "./inner-link.ts";
 import { bytesOf } from "./name-bytes.ts";
@@ -92,6 +92,8 @@ function problemOf(error: unknown): Problem {
   const code = error instanceof Error && "code" in error ? error.code : undefined;
   if (code === "EEXIST" || code === "ENOTDIR" || code === "EISDIR") return conflict;
   if (code === "ENAMETOOLONG") return loss("the name is too long for this file system");
+  if (code === "EMLINK") return loss("the file has too many hard links for this file system");
+  if (code === "EILSEQ") return loss("this file system does not accept the name");
   throw error;
 }
 
@@ -101,6 +103,9 @@ async function place(
 ): Promise<Problem> {
   const path = innerPath(entry.name);
   if (path === undefined) return loss("the path leads outside the directory");
+  if (hasNul(path) || ("target" in entry && hasNul(entry.target))) {
+    return loss("the name contains a NUL byte");
+  }
   switch (entry.kind) {
     case "directory":
       await mkdir(placeOf(state, path), { recursive: true });

@@ -1,7 +1,7 @@
 import type { TaskId } from "../core/ids.ts";
 import type { LogHole } from "../core/log/hole.ts";
 import type { LogTail } from "../core/log/tail.ts";
-import type { ExportedTask } from "../core/task/exported-task.ts";
+import type { ExportedTask, UnpackQuota } from "../core/task/exported-task.ts";
 import type { DirectoryEntry, LogStream } from "../core/task/results.ts";
 import type { FileReference } from "../core/task/spec.ts";
 
@@ -135,8 +135,9 @@ export interface Files {
   /**
    * Extracts a tarball from any source into the directory that `prepare` has just created.
    * @throws UPLOAD_INVALID if the tarball is invalid or cannot be unpacked whole, STORE_UNAVAILABLE
+   * @throws UPLOAD_TOO_LARGE if it exceeds the quota
    */
-  unpack(id: TaskId, archive: AsyncIterable<Uint8Array>): Promise<void>;
+  unpack(id: TaskId, archive: AsyncIterable<Uint8Array>, quota: UnpackQuota): Promise<void>;
   hasAttempt(id: TaskId, attempt: number): Promise<boolean>;
   /** Extracts another node's `pack`. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   stageCopy(archive: AsyncIterable<Uint8Array>): Promise<StagedCopy>;

@@ -35,11 +35,12 @@ export function createPacking(
       // Packing reports read errors.
       return tarBytesOf(directories.pathOf(id, attempt), isLate).catch(() => undefined);
     },
-    async unpack(id, archive) {
-      const { unpackArchive } = await import("../../archive/unpack.ts");
+    async unpack(id, archive, quota) {
+      const { unpackEntries } = await import("../../archive/unpack.ts");
+      const { readBoundedTarball } = await import("../../archive/bounded.ts");
       const path = directories.pathOf(id);
       try {
-        await unpackArchive(archive, path, { isStrict: true });
+        await unpackEntries(readBoundedTarball(archive, quota), path, { isStrict: true });
       } catch (error) {
         throw diskFault(error, path);
       }

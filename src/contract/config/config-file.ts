@@ -98,7 +98,7 @@ export const configFileSchema = Type.Object(
     upload_bytes_max: whole(
       {
         holds: "size",
-        description: "Maximum size of one uploaded file.",
+        description: "Maximum size of one uploaded file, and of the results of one imported task.",
         unset: `\`${limits.uploadBytesMax}\` (1 GiB)`,
       },
       { minimum: 1 },

@@ -3,14 +3,17 @@ import { Compile } from "typebox/compile";
 import { BlanketError } from "../../core/errors.ts";
 import { hasNul } from "../../core/file-name.ts";
 import { isTaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
 import {
   unfinishedFormat,
   type ImportedTaskBody,
   type ExportedTask,
 } from "../../core/task/exported-task.ts";
-import type { FileReference } from "../../core/task/spec.ts";
+import type { FileReference, TaskSpec } from "../../core/task/spec.ts";
 import { taskRecord } from "../records/task-schemas.ts";
 import { ImportBody } from "../routes/export-import.ts";
+import { exceedsBytes } from "../schema/text-checks.ts";
+import { partBytesMax } from "./upload-path.ts";
 
 const shape = Compile(ImportBody);
 const recordShape = Compile(taskRecord);
@@ -23,6 +26,7 @@ export function parseImportedTaskBody(body: unknown, isAll = false): ImportedTas
     const { record, nodes, format = 1 } = body;
     const { value, spec } = record.decided;
     const isValid = !record.removed && isTaskId(record.id) && spec.type !== "";
+    checkLengths(spec);
     if (isValid && value.phase === "CLOSED" && format === 1) return { record, nodes };
     if (
       isValid &&
@@ -41,10 +45,28 @@ export function parseImportedTaskBody(body: unknown, isAll = false): ImportedTas
   );
 }
 
+/** The index keeps these in memory, and the type is also a file name. */
+function checkLengths({ name = "", type, key = "" }: TaskSpec): void {
+  const fields = [
+    ["name", name, limits.nameBytesMax],
+    ["type", type, limits.typeNameBytesMax],
+    ["key", key, limits.keyBytesMax],
+  ] as const;
+  for (const [field, text, bytesMax] of fields) {
+    if (!exceedsBytes(text, bytesMax)) continue;
+    throw invalid(
+      `the task's ${field} is longer than ${bytesMax} bytes; send an unmodified line of an export.`,
+    );
+  }
+}
+
 /** The task may run later, and both fields then become parts of paths. */
 function isSafe({ path, sha256 }: FileReference): boolean {
   const isInside = !path.startsWith("/") && !path.split("/").includes("..") && !hasNul(path);
-  return isInside && isSha256(sha256);
+  const fits =
+    !exceedsBytes(path, limits.uploadPathBytesMax) &&
+    !path.split("/").some((part) => exceedsBytes(part, partBytesMax));
+  return isInside && fits && isSha256(sha256);
 }
 
 export function isSha256(text: string): boolean {

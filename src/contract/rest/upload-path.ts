@@ -19,7 +19,7 @@ export function isReservedPath(path: string): boolean {
 }
 
 /** NAME_MAX on common file systems. */
-const partBytesMax = 255;
+export const partBytesMax = 255;
 
 /** The paths of one upload. Rejects duplicates, and paths used as both a file and a directory. */
 export interface UploadPaths {

@@ -15,3 +15,9 @@ export type ExportedTask = TaskView &
 
 /** The `format` of an unfinished task's line. An ended task's line has none, which means 1. */
 export const unfinishedFormat = 2;
+
+/** The bytes that the tarballs of one imported task may use together. */
+export interface UnpackQuota {
+  readonly bytesMax: number;
+  usedBytes: number;
+}

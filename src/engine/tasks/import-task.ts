@@ -29,7 +29,7 @@ export interface ImportResult {
  * Imports a finished task and its results, which stay on this node. The task is closed, so no vote
  * is needed in either cluster. The record is stored last, so an interrupted import can be repeated.
  * Importing a known task changes nothing.
- * @throws TASK_GONE, UPLOAD_INVALID, NODE_SYNCING, STORE_UNAVAILABLE
+ * @throws TASK_GONE, UPLOAD_INVALID, UPLOAD_TOO_LARGE, NODE_SYNCING, STORE_UNAVAILABLE
  */
 export function importTask(
   deps: ImportTaskDeps,
@@ -95,12 +95,13 @@ async function unpackResults(
 ): Promise<TaskRecord | undefined> {
   const { files } = deps.ports;
   const { id } = record;
+  const quota = { bytesMax: deps.options.uploadBytesMax, usedBytes: 0 };
   // An interrupted import may have left files behind.
   await files.remove(id);
   try {
     for await (const { attempt, bytes } of archives) {
       await files.prepare({ id, attempt, files: [], include: [], includeFrom: "/" });
-      await files.unpack(id, bytes);
+      await files.unpack(id, bytes, quota);
     }
     const existing = await knownRecord(deps, record);
     if (existing !== undefined) await removeUnpacked(deps, id);

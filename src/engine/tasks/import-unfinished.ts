@@ -62,14 +62,15 @@ function requireSame(id: TaskId, { key, givenHash }: TaskSpec, known: TaskRecord
 }
 
 async function storeUploads(
-  { ports: { files } }: ImportTaskDeps,
+  { ports: { files }, options }: ImportTaskDeps,
   spec: TaskSpec,
   uploads: AsyncIterable<ImportedUpload>,
 ): Promise<void> {
   const wanted = new Map(spec.files.map((file) => [file.sha256, file]));
   for await (const { sha256, bytes } of uploads) {
     const file = wanted.get(sha256);
-    const stored = file && (await files.storeBlob(bytes, file.sizeBytes));
+    const stored =
+      file && (await files.storeBlob(bytes, Math.min(file.sizeBytes, options.uploadBytesMax)));
     if (stored?.sha256 === sha256) continue;
     throw new BlanketError(
       "UPLOAD_INVALID",
