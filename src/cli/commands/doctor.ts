@@ -8,7 +8,7 @@ import { renderFindings } from "../doctor/render-findings.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { print } from "../terminal/terminal.ts";
+import { print, printColoured } from "../terminal/terminal.ts";
 
 export class Doctor extends Command {
   static override summary = "Check a node for problems.";
@@ -40,7 +40,8 @@ export class Doctor extends Command {
       quorums,
       now: Date.now(),
     });
-    await print(flags.json ? asJson(findings) : renderFindings(findings, readScreen(process.env)));
+    if (flags.json) await print(asJson(findings));
+    else await printColoured(renderFindings(findings, readScreen(process.env)));
     if (findings.some(({ state }) => state === "bad")) process.exitCode = 1;
   }
 }

@@ -13,7 +13,7 @@ import { readNames } from "../flags/read-flag.ts";
 import { readPastTime } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { countText } from "../present/count.ts";
-import { print, say } from "../terminal/terminal.ts";
+import { print, printChunks, say } from "../terminal/terminal.ts";
 
 const exportFlags = {
   all: { kind: "switch", summary: "Also export unfinished tasks and their uploads." },
@@ -62,7 +62,7 @@ export class Export extends Command {
     // Counted first, so that a task that ends during the export is not missed by both.
     const leftBehind = flags.all ? 0 : await countUnfinished(client, options);
     if (args.dir === "-") {
-      for await (const chunk of await client.exportTasks(options)) await print(chunk);
+      await printChunks(await client.exportTasks(options));
       sayLeftBehind(leftBehind);
       return refuseDamage(await client.status());
     }

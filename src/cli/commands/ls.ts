@@ -35,7 +35,7 @@ import {
   type TaskList,
 } from "../ps/task-pages.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { print, say } from "../terminal/terminal.ts";
+import { print, printColoured, say } from "../terminal/terminal.ts";
 
 const lsFlags = {
   ...filterFlags,
@@ -90,7 +90,7 @@ export class Ls extends Command {
     else if (list.names.length === 0) await print(`no ${kind}\n`);
     else {
       const screen = { ...readScreen(process.env), now: Date.now() };
-      await print(list.render(screenFor(screen, form)));
+      await printColoured(list.render(screenFor(screen, form)));
       const { length } = list.rows;
       if (list.isCut)
         say(kind === "tasks" ? cutOff(length) : `showing only ${length} (omit -l for all)`);

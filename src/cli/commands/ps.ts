@@ -36,7 +36,7 @@ export class Ps extends Command {
       return untilQuit((signal) => watchPs(connect(flags), options, ownTerminal(), signal));
     }
     const screen = { ...readScreen(process.env), now: Date.now() };
-    for await (const part of ps(connect(flags), options, screen)) await print(part);
+    for await (const part of ps(connect(flags), options, screen)) await print(Buffer.from(part));
   }
 }
 

@@ -7,7 +7,7 @@ import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { renderTask } from "../present/show-task.ts";
 import { readScreen } from "../terminal/screen.ts";
-import { print } from "../terminal/terminal.ts";
+import { print, printColoured } from "../terminal/terminal.ts";
 
 export class Show extends Command {
   static override summary = "Show the details of a task.";
@@ -19,7 +19,7 @@ export class Show extends Command {
     const { args, flags } = await this.parse(Show);
     const client = connect(flags);
     const task = await client.task(await resolveId(client, args.id));
-    const { colour } = readScreen(process.env);
-    await print(flags.json ? asJson(task) : renderTask(task, { now: Date.now(), colour }));
+    if (flags.json) await print(asJson(task));
+    else await printColoured(renderTask(task, { ...readScreen(process.env), now: Date.now() }));
   }
 }

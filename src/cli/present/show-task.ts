@@ -1,8 +1,10 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
 import { colourOf, paint } from "./colour.ts";
+import { escapedLine } from "./escape.ts";
 import { missingFilesHint } from "./missing-files.ts";
 import { shortId } from "./short-id.ts";
+import type { Screen } from "./table.ts";
 import { endText, taskDetail } from "./task-detail.ts";
 import { age, ranFor } from "./times.ts";
 import { harmless } from "./width.ts";
@@ -12,7 +14,7 @@ type Row = readonly [label: string, value: string];
 /** One line per field. Unset fields are omitted. */
 export function renderTask(
   task: TaskView,
-  { now, colour }: { readonly now: number; readonly colour: boolean },
+  { now, colour, isTerminal }: Omit<Screen, "columns"> & { readonly now: number },
 ): string {
   const rows: readonly Row[] = [
     ["id", task.id],
@@ -38,7 +40,9 @@ export function renderTask(
     .map(([label, value]) => {
       const shown = label === last ? "" : label;
       last = label;
-      return `${shown.padEnd(width)}  ${value}\n`;
+      // The state has a colour, and no other control characters.
+      const text = isTerminal === true && label !== "state" ? escapedLine(value) : value;
+      return `${shown.padEnd(width)}  ${text}\n`;
     })
     .join("");
 }

@@ -5,6 +5,8 @@ export interface Screen {
   /** Terminal width. Undefined if output is piped, which means no limit. */
   readonly columns: number | undefined;
   readonly colour: boolean;
+  /** Users' text is escaped on a terminal, and unchanged in a pipe. */
+  readonly isTerminal?: boolean;
 }
 
 /** `isWide` adds columns. */

@@ -1,19 +1,25 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { escapedLine } from "./escape.ts";
 
 const action = /\{\{\s*(.*?)\s*\}\}/g;
 const escapes: Readonly<Record<string, string>> = { "\\t": "\t", "\\n": "\n", "\\\\": "\\" };
 
 /**
  * Renders one line per row for `--template '{{.id}} {{.state}}'`. Field names are the `--json` keys
- * and are case-insensitive. Non-string values are printed as JSON.
+ * and are case-insensitive. Non-string values are printed as JSON. On a terminal the values are
+ * escaped, but not the template, which may contain colours.
  *
  * @throws COMMAND_INVALID for an unknown field, or any action other than a field reference
  */
-export function renderTemplate(template: string, rows: readonly object[]): string {
+export function renderTemplate(
+  template: string,
+  rows: readonly object[],
+  isTerminal = false,
+): string {
   const text = template.replaceAll(/\\[tn\\]/g, (escape) => escapes[escape] ?? escape);
   checkActions(text);
-  return rows.map((row) => `${renderRow(text, row)}\n`).join("");
+  return rows.map((row) => `${renderRow(text, row, isTerminal)}\n`).join("");
 }
 
 function checkActions(text: string): void {
@@ -27,7 +33,7 @@ function checkActions(text: string): void {
   if (rest.includes("{{")) throw invalid("found {{ without a closing }}");
 }
 
-function renderRow(text: string, row: object): string {
+function renderRow(text: string, row: object, isTerminal: boolean): string {
   const entries = Object.entries(row);
   return text.replaceAll(action, (_whole, inner: string) => {
     const name = inner.slice(1).toLowerCase();
@@ -35,7 +41,8 @@ function renderRow(text: string, row: object): string {
     if (entry === undefined) throw unknownField(inner.slice(1), Object.keys(row));
     const value: unknown = entry[1];
     if (value === null) return "";
-    return typeof value === "string" ? value : JSON.stringify(value);
+    const shown = typeof value === "string" ? value : JSON.stringify(value);
+    return isTerminal ? escapedLine(shown) : shown;
   });
 }
 

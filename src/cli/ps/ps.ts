@@ -7,6 +7,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { readFilter, type Filter, type TimeReader } from "../flags/filter.ts";
 import type { GivenFlags, psFlags } from "../flags/flag-table.ts";
 import { readOutputForm, screenFor } from "../flags/output-form.ts";
+import { escaped, escapedKeepingColour } from "../present/escape.ts";
 import type { Screen } from "../present/table.ts";
 import { renderTemplate } from "../present/template.ts";
 import { renderPsTable } from "./ps-table.ts";
@@ -66,13 +67,14 @@ function formOf(given: GivenFlags<typeof psFlags>): PsOptions["form"] {
   return { kind: "table", output };
 }
 
-/** Yields the output of `blanket ps` in parts, oldest task first. */
+/** Yields the output of `blanket ps` in parts, oldest task first, escaped for the screen. */
 export async function* ps(
   source: PsSource,
   options: PsOptions,
   screen: Screen & { readonly now: number },
 ): AsyncGenerator<string> {
   const { form } = options;
+  const { isTerminal = false } = screen;
   const pages = selectedPages(listOf(source, options, screen.now), options.filter.limit);
   switch (form.kind) {
     case "table": {
@@ -80,14 +82,16 @@ export async function* ps(
         tableTasks(source, options, screen.now),
         source.nodes(),
       ]);
-      return yield renderPsTable(tasks, nodes, options, screenFor(screen, form.output));
+      const table = renderPsTable(tasks, nodes, options, screenFor(screen, form.output));
+      return yield isTerminal ? escapedKeepingColour(table) : table;
     }
     case "ids":
       return yield* asIdLines(pages);
     case "json":
-      return yield* asJsonArray(pages);
+      for await (const part of asJsonArray(pages)) yield isTerminal ? escaped(part) : part;
+      return;
     case "template":
-      for await (const page of pages) yield renderTemplate(form.template, page);
+      for await (const page of pages) yield renderTemplate(form.template, page, isTerminal);
   }
 }
 

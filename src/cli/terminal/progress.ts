@@ -1,3 +1,4 @@
+import { escapedLine } from "../present/escape.ts";
 import { fit } from "../present/width.ts";
 
 /** A status line that is redrawn in place. Does nothing if stderr is not a terminal. */
@@ -20,7 +21,7 @@ export function createProgress(): Progress {
     tell(text) {
       if (!isShown || Date.now() - toldAt < everyMs) return;
       // A line that wraps could not be erased.
-      process.stderr.write(eraseLine + fit(text, (process.stderr.columns || 80) - 1));
+      process.stderr.write(eraseLine + fit(escapedLine(text), (process.stderr.columns || 80) - 1));
       toldAt = Date.now();
       isThere = true;
     },

@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { escaped } from "../present/escape.ts";
 import { harmless } from "../present/width.ts";
 import { usageError } from "../usage-error.ts";
 import { exitCode } from "./exit-codes.ts";
@@ -9,8 +10,9 @@ export function reportFailure(error: unknown): number {
   // A usage error quotes an argument, which may be a misplaced URL with a password.
   const masked = (text: string) =>
     known.code === "COMMAND_INVALID" ? text.replaceAll(/:\/\/[^\s/:]*:\S*@/g, "://***@") : text;
-  process.stderr.write(`blanket: ${harmless(masked(known.message))}\n`);
-  if (process.env["DEBUG"]) process.stderr.write(`${masked(stackOf(error))}\n`);
+  const stack = process.env["DEBUG"] ? `${masked(stackOf(error))}\n` : "";
+  const text = `blanket: ${harmless(masked(known.message))}\n${stack}`;
+  process.stderr.write(process.stderr.isTTY ? escaped(text) : text);
   return exitCode(known.code);
 }
 

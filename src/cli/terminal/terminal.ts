@@ -2,10 +2,30 @@ import { once } from "node:events";
 import { createInterface } from "node:readline/promises";
 
 import { BlanketError } from "../../core/errors.ts";
+import { escaped, escapedKeepingColour } from "../present/escape.ts";
 import { reportFailure } from "./report-failure.ts";
 
-/** Writes data to stdout. Respects backpressure, so a long log does not accumulate in memory. */
-export async function print(data: string | Uint8Array): Promise<void> {
+/**
+ * Writes to stdout. On a terminal, text is escaped, because it may come from any user. Bytes, such
+ * as a log or a file, are written unchanged.
+ */
+export function print(data: string | Uint8Array): Promise<void> {
+  return write(typeof data === "string" && process.stdout.isTTY ? escaped(data) : data);
+}
+
+/** Like {@link print}, for a table or other text that may have colours. */
+export function printColoured(text: string): Promise<void> {
+  return write(process.stdout.isTTY ? escapedKeepingColour(text) : text);
+}
+
+/** Like {@link print}, for UTF-8 text that arrives in chunks. */
+export async function printChunks(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  const decoder = process.stdout.isTTY ? new TextDecoder() : undefined;
+  for await (const chunk of chunks) await print(decoder?.decode(chunk, { stream: true }) ?? chunk);
+}
+
+/** Respects backpressure, so a long log does not accumulate in memory. */
+async function write(data: string | Uint8Array): Promise<void> {
   if (data.length === 0 || process.stdout.write(data)) return;
   // The stream's error listener handles a closed pipe.
   await once(process.stdout, "drain").catch(() => undefined);
@@ -38,7 +58,7 @@ function unwritten(error: Error): BlanketError {
 
 /** Writes a message to stderr, so that it never mixes with data. */
 export function say(line: string): void {
-  process.stderr.write(`${line}\n`);
+  process.stderr.write(`${process.stderr.isTTY ? escaped(line) : line}\n`);
 }
 
 export async function readStdin(): Promise<string> {
@@ -59,7 +79,7 @@ export async function confirm(question: string): Promise<void> {
   const asking = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C, Ctrl-D and end of input all mean no.
   const closed = once(asking, "close").then(() => "");
-  const answered = asking.question(`${question} [y/N] `).catch(() => "");
+  const answered = asking.question(`${escaped(question)} [y/N] `).catch(() => "");
   const answer = await Promise.race([answered, closed]);
   asking.close();
   if (/^y(?:es)?$/i.test(answer.trim())) return;

@@ -1,3 +1,4 @@
+import { escapedKeepingColour } from "../present/escape.ts";
 import type { Screen } from "../present/table.ts";
 import { readScreen } from "../terminal/screen.ts";
 
@@ -33,7 +34,7 @@ export async function onPage(
   terminal.write(enter);
   try {
     await act((lines) => {
-      const page = lines.map((line) => line + clearLine).join("\r\n");
+      const page = lines.map((line) => escapedKeepingColour(line) + clearLine).join("\r\n");
       terminal.write(home + page + clearBelow);
     });
   } finally {
