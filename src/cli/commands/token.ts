@@ -128,7 +128,7 @@ async function createToken(flags: Flags): Promise<void> {
 
 /** A 0.1.0 node rejects the field `types` as unknown. */
 function explainOldNode(error: unknown): never {
-  if (!(error instanceof BlanketError) || !/unknown field types\b/.test(error.message)) throw error;
+  if (!(error instanceof BlanketError) || !error.message.includes('no field "types"')) throw error;
   throw new BlanketError(
     "FEATURE_UNSUPPORTED",
     "the node is too old to restrict a token to task types; upgrade it first.",
