@@ -181,6 +181,16 @@ export const limits = {
   durationMsMax: 3_650 * 24 * 3_600_000,
   /** A time, duration or size as text. Longer than any real one; bounds the work of matching it. */
   valueCharactersMax: 100,
+  /** A schedule's expression. One that lists every value of all six fields has about 600. */
+  whenCharactersMax: 1_000,
+  /** The shortest interval of a schedule. Each tick is a synced write on a majority of voters. */
+  scheduleIntervalMsMin: 1_000,
+  /** Parsed cron expressions in memory, at about 1 KB each. Parsing one again takes microseconds. */
+  expressionsCachedMax: 2_048,
+  /** Distinct date fields of cron expressions in memory. croner needs up to 80 KB for each. */
+  datePatternsCachedMax: 128,
+  /** Time zones in memory, each with an Intl formatter. Few clusters use more. */
+  zonesCachedMax: 128,
   /** Smaller unix times (before March 1973) are mistaken durations, clock times or dates. */
   unixSecondsMin: 100_000_000,
   /** The year 5138. A larger unix time is probably in milliseconds. */
