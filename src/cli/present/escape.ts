@@ -1,6 +1,6 @@
 // oxlint-disable no-control-regex
 
-/** Characters that a terminal obeys or that reorder the text around them, except tab and newline. */
+/** Characters that a terminal obeys or that reorder text, except tab and newline. */
 const unsafe = /[\0-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
 
 /** The codes of `paint`. */
