@@ -17,6 +17,8 @@ export interface TaskOwner {
   readonly groupId: number;
 }
 
+/** Linux's O_PATH, which Node.js does not export: refers to a file without any permission on it. */
+export const pathOnly = 0o10000000;
 const directoryFlags = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
 
 export function isRoot(): boolean {
@@ -42,7 +44,7 @@ export async function withPinned<T>(
   directory: string,
   act: (pinned: string) => Promise<T>,
 ): Promise<T> {
-  const file = openSync(bytesOf(directory), directoryFlags);
+  const file = openSync(bytesOf(directory), directoryFlags | pathOnly);
   try {
     const pinned = `/proc/self/fd/${file}`;
     const real = `${nameOf(readlinkSync(pinned, "buffer"))}/`;

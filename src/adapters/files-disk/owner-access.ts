@@ -4,10 +4,8 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
 import { errnoOf } from "./fault.ts";
-import { isRoot, withPinned } from "./other-user.ts";
+import { isRoot, pathOnly, withPinned } from "./other-user.ts";
 
-/** Linux's O_PATH, which Node.js does not export: refers to a file without any permission on it. */
-const pathOnly = 0o10000000;
 /** The kernel's own limit for one lookup. */
 const linksMax = 40;
 
@@ -60,7 +58,9 @@ export function atEntry<T>(
   act: (path: Buffer) => Promise<T>,
 ): Promise<T> {
   if (!isRoot() || path === root || dirname(path) === root) return asOwner(root, path, act);
-  return withPinned(root, dirname(path), (parent) => act(bytesOf(`${parent}/${basename(path)}`)));
+  const below = (parent: string): Promise<T> => act(bytesOf(`${parent}/${basename(path)}`));
+  // Root can be denied too, in a container that drops its capabilities.
+  return asOwner(root, path, () => withPinned(root, dirname(path), below));
 }
 
 export function lstatBelow(root: string, path: string): Promise<Stats> {
@@ -72,7 +72,8 @@ export async function* namesBelow(root: string, directory: string): AsyncGenerat
   // Node.js supports this encoding here, but its types do not say so.
   const options = { encoding: "buffer" as BufferEncoding };
   const list = (path: Buffer | string) => opendir(path, options);
-  for await (const { name } of await (isRoot() ? withPinned : asOwner)(root, directory, list)) {
+  const listPinned = () => withPinned(root, directory, list);
+  for await (const { name } of await asOwner(root, directory, isRoot() ? listPinned : list)) {
     yield nameOf(name as unknown as Buffer);
   }
 }
