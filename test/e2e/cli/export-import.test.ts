@@ -76,9 +76,10 @@ test("ended tasks come to another cluster as they were, once", async () => {
 
   for (const id of [failed, retried]) {
     const [before, after] = [await shown(old, id), await shown(young, id)];
-    const { resultDir: _there, voters: _voters, ...facts } = before;
+    const { resultDir: _there, voters: _voters, copies: _copies, ...facts } = before;
     expect(after).toMatchObject(facts);
     expect(after.node).toBe("rabbit");
+    expect(after.copies).toEqual([{ node: "otter", holds: "all" }]);
     expect(await young.output("logs", id)).toBe(await old.output("logs", id));
   }
   expect(await young.output("logs", retried, "--attempt", "1")).toBe("attempt 1\n");

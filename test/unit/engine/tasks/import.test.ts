@@ -68,7 +68,7 @@ it("is shown as it was, with its files and the name of its node", async () => {
   const task = await carried();
   const { created, task: taken } = await take(task);
   expect(created).toBe(true);
-  const { record, nodes, resultDir: _resultDir, voters: _voters, ...facts } = task;
+  const { record, nodes, resultDir: _resultDir, voters: _voters, copies: _copies, ...facts } = task;
   expect(taken).toMatchObject({ ...facts, node: "rabbit", defaultEnv: { API_KEY: "***" } });
   expect(record.decided.spec.environment).toEqual({ API_KEY: "hush" });
   expect(Object.values(nodes)).toEqual(["rabbit"]);
