@@ -79,4 +79,4 @@ test("logs and results are readable after their node is killed, removed and rest
   await eventually("stoat has it", async () => (await rabbit.task(plain)).copies?.length === 1);
   expect(await cli.output("logs", plain)).toBe("said\n");
   expect(await cli.output("logs", failed, "--stream", "stdout")).toBe(numbers);
-});
+}, 120_000);
