@@ -26,7 +26,12 @@ export async function renderCommandReference(): Promise<string> {
   const shared = groups.map(({ heading, flags }) => `### ${heading}\n\n${flagTable(flags)}`);
   const sections = byGroup(await makeOutlines()).flatMap(([heading, commands]) => [
     `## ${heading}`,
-    ...commands.map(([id, outline]) => renderSection(id, outline)),
+    ...commands.flatMap(([id, outline]) => [
+      renderSection(id, outline),
+      ...Object.entries(outline.subcommands ?? {}).map(([word, subcommand]) =>
+        renderSection(`${id} ${word}`, subcommand),
+      ),
+    ]),
   ]);
   return `${["## Shared flags", ...shared, ...sections].join("\n\n")}\n`;
 }

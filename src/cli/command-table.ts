@@ -1,6 +1,8 @@
 import type { Command } from "@oclif/core/command";
 import type { Config } from "@oclif/core/config";
 
+import { scheduleCommands } from "./schedule/subcommands.ts";
+
 type CommandClass = typeof Command & (new (argv: string[], config: Config) => Command);
 
 type CommandLoaders = Readonly<Record<string, () => Promise<CommandClass>>>;
@@ -21,6 +23,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     cancel: async () => (await import("./commands/cancel.ts")).Cancel,
     retry: async () => (await import("./commands/retry.ts")).Retry,
     rm: async () => (await import("./commands/rm.ts")).Rm,
+    schedule: async () => (await import("./commands/schedule.ts")).Schedule,
     progress: async () => (await import("./commands/progress.ts")).Progress,
   },
   Inspect: {
@@ -55,4 +58,9 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
 
 export const commands: CommandLoaders = Object.fromEntries(
   Object.values(commandGroups).flatMap((group) => Object.entries(group)),
+);
+
+/** Subcommands that have their own flags and help, under ids such as `schedule next`. */
+export const subcommands: CommandLoaders = Object.fromEntries(
+  Object.entries(scheduleCommands).map(([name, load]) => [`schedule ${name}`, load]),
 );

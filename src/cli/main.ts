@@ -6,7 +6,7 @@ import { didYouMean } from "../core/did-you-mean.ts";
 import { BlanketError } from "../core/errors.ts";
 import { version } from "../core/version.ts";
 import { aliases } from "./command-aliases.ts";
-import { commands } from "./command-table.ts";
+import { commands, subcommands } from "./command-table.ts";
 import { reportFailure } from "./terminal/report-failure.ts";
 import { readScreen } from "./terminal/screen.ts";
 import { print } from "./terminal/terminal.ts";
@@ -49,11 +49,15 @@ async function dispatch(argv: readonly string[]): Promise<void> {
   if (first === "--version" || first === "-v") return runCommand("version", rest);
   // `blanket` without a command starts a node.
   if (first === undefined || first.startsWith("-")) return runCommand("node", argv);
-  return runCommand(aliases[first] ?? first, rest);
+  const id = aliases[first] ?? first;
+  const subcommand = `${id} ${rest[0]}`;
+  return Object.hasOwn(subcommands, subcommand)
+    ? runCommand(subcommand, rest.slice(1))
+    : runCommand(id, rest);
 }
 
 async function runCommand(id: string, argv: readonly string[]): Promise<void> {
-  const load = Object.hasOwn(commands, id) ? commands[id] : undefined;
+  const load = new Map(Object.entries({ ...commands, ...subcommands })).get(id);
   if (load === undefined) throw unknownCommand(id);
   // Do this before any slow step: `ps` and /proc expose arguments, including join tokens.
   if (id === "node") process.title = "blanket node";
@@ -81,9 +85,10 @@ function asksForHelp(argv: readonly string[]): boolean {
 }
 
 async function showHelp(argv: readonly string[]): Promise<void> {
-  const [first] = argv.filter((word) => !["help", "--help", "-h"].includes(word));
+  const [first, second] = argv.filter((word) => !["help", "--help", "-h"].includes(word));
   const { readOutlines } = await import("./outline/read-outlines.ts");
   const { renderCommands, renderHelp } = await import("./outline/help.ts");
+  const { subcommandOf } = await import("./outline/outline.ts");
   const outlines = await readOutlines();
   const { columns } = readScreen(process.env);
   if (first === undefined) return print(renderCommands(outlines, columns));
@@ -91,5 +96,5 @@ async function showHelp(argv: readonly string[]): Promise<void> {
   const id = first.startsWith("-") ? "node" : (aliases[first] ?? first);
   const outline = Object.hasOwn(outlines, id) ? outlines[id] : undefined;
   if (outline === undefined) throw unknownCommand(id);
-  return print(renderHelp(outline, columns));
+  return print(renderHelp(subcommandOf(outline, second) ?? outline, columns));
 }

@@ -183,9 +183,13 @@ export const limits = {
   valueCharactersMax: 100,
   /** A schedule's expression. One that lists every value of all six fields has about 600. */
   whenCharactersMax: 1_000,
+  /** Times that `schedule next` lists. A day has 86,400 seconds. */
+  ticksListedMax: 100_000,
+  /** A crontab to import. Debian's cron reads at most 10,000 lines. */
+  crontabBytesMax: 1024 * 1024,
   /** The shortest interval of a schedule. Each tick is a synced write on a majority of voters. */
   scheduleIntervalMsMin: 1_000,
-  /** Parsed cron expressions in memory, at about 1 KB each. Parsing one again takes microseconds. */
+  /** Parsed cron expressions in memory, at about 1 KB each. Parsing takes microseconds. */
   expressionsCachedMax: 2_048,
   /** Distinct date fields of cron expressions in memory. croner needs up to 80 KB for each. */
   datePatternsCachedMax: 128,

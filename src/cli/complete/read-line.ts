@@ -1,5 +1,10 @@
 import { aliases } from "../command-aliases.ts";
-import type { Outline, OutlinedFlag, Outlines } from "../outline/outline.ts";
+import {
+  subcommandOf,
+  type Outline,
+  type OutlinedFlag,
+  type Outlines,
+} from "../outline/outline.ts";
 import { valuesOf, type Candidate, type Values } from "./values.ts";
 
 /** The completion context at the cursor. */
@@ -27,7 +32,21 @@ export function readLine(outlines: Outlines, line: string): Place {
   const id = isNode ? "node" : (aliases[first] ?? first);
   const outline = Object.hasOwn(outlines, id) ? outlines[id] : undefined;
   if (outline === undefined) return placeOf(typed, {});
-  return placeIn(id, outline, isNode ? words : words.slice(1), typed);
+  const place = outline.subcommands === undefined ? placeIn : placeInSubcommand;
+  return place(id, outline, isNode ? words : words.slice(1), typed);
+}
+
+function placeInSubcommand(
+  id: string,
+  outline: Outline,
+  words: readonly string[],
+  typed: string,
+): Place {
+  const [word, ...rest] = words;
+  if (word === undefined) return placeOf(typed, { words: commandsOf(outline.subcommands ?? {}) });
+  const subcommand = subcommandOf(outline, word);
+  if (subcommand === undefined) return placeOf(typed, {});
+  return placeIn(`${id} ${word}`, subcommand, rest, typed);
 }
 
 function placeOf(typed: string, values: Values): Place {

@@ -45,6 +45,11 @@ export function renderHelp(outline: Outline, columns: number | undefined): strin
     description === "" ? "" : `${paragraphs.join("\n\n")}\n`,
     `USAGE\n  blanket ${usage}\n`,
     list(
+      "SUBCOMMANDS",
+      Object.entries(outline.subcommands ?? {}).map(([word, { summary: text }]) => [word, text]),
+      columns,
+    ),
+    list(
       "ARGUMENTS",
       args.map((argument) => [labelOf(argument), argument.summary]),
       columns,

@@ -12,6 +12,8 @@ export interface Outline {
   readonly args: readonly OutlinedArgument[];
   readonly flags: readonly OutlinedFlag[];
   readonly examples: readonly string[];
+  /** Keyed by the second word. Set if the subcommands have their own flags. */
+  readonly subcommands?: Outlines;
 }
 
 export interface OutlinedArgument {
@@ -41,6 +43,10 @@ export function byGroup(
   commands: readonly (readonly [id: string, outline: Outline])[],
 ])[] {
   return [...Map.groupBy(Object.entries(outlines), ([, { group }]) => group)];
+}
+
+export function subcommandOf({ subcommands = {} }: Outline, word = ""): Outline | undefined {
+  return Object.hasOwn(subcommands, word) ? subcommands[word] : undefined;
 }
 
 export function outlineOf(id: string, group: string, command: typeof Command): Outline {

@@ -25,9 +25,9 @@ export type NominalTime = {
 export interface Timetable {
   /** The first tick strictly after `after`; undefined if there is none. */
   next(after: number): number | undefined;
-  /** Works for any instant. For a timing that does not depend on the zone, `wall` is the instant. */
+  /** Works for any instant. If the timing does not depend on the zone, `wall` is the instant. */
   nominal(instant: number): NominalTime;
-  /** The inverse of `nominal`. A wall time that a clock change skips gives the instant of the change. */
+  /** The inverse of `nominal`. A skipped wall time gives the instant of the clock change. */
   instant(nominal: NominalTime): number;
   /** In words, such as "at 02:30 every day". */
   describe(): string;

@@ -184,6 +184,21 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket submit echo_taks", 2],
     boundary: ["blanket submit echo_task --priority 1000000001", 2],
   },
+  schedule: {
+    right: ["blanket schedule --help", 0],
+    wrong: ["blanket schedule nxet", 2],
+    boundary: ["blanket schedule --json next", 2],
+  },
+  "schedule import": {
+    right: ["echo '@daily true' | blanket schedule import - --dry-run", 0],
+    wrong: ["blanket schedule import missing --dry-run", 2],
+    boundary: ["blanket schedule import /dev/null --dry-run", 0],
+  },
+  "schedule next": {
+    right: ["blanket schedule next '30 2 * * *'", 0],
+    wrong: ["blanket schedule next '0 0 * * fri-mon'", 2],
+    boundary: ["blanket schedule next @reboot", 0],
+  },
   secret: {
     right: ["printf hunter2 | blanket secret set DB_PASSWORD", 0],
     wrong: ["blanket secret set DB_PASSWORD=hunter2", 2],

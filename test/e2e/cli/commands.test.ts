@@ -8,7 +8,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
-import { commands } from "../../../src/cli/command-table.ts";
+import { commands, subcommands } from "../../../src/cli/command-table.ts";
 import { readLine } from "../../../src/cli/complete/read-line.ts";
 import { shells } from "../../../src/cli/complete/values.ts";
 import { makeOutlines } from "../../../src/cli/outline/make-outlines.ts";
@@ -50,7 +50,7 @@ test.each(Object.entries(commandCases))(
   "%s ends with the codes of the contract",
   async (name, cases) => {
     const [id = ""] = name.split(" ");
-    const flags = (await commands[id]?.())?.flags ?? {};
+    const flags = (await (subcommands[name] ?? commands[id])?.())?.flags ?? {};
     const asksNode = "url" in flags;
     const [line] = cases.right;
     const all: readonly Case[] = [

@@ -9,10 +9,11 @@ import { parse } from "@oclif/core/parser";
 import { expect, test } from "vitest";
 
 import { aliases } from "../../../src/cli/command-aliases.ts";
-import { commands } from "../../../src/cli/command-table.ts";
+import { commands, subcommands } from "../../../src/cli/command-table.ts";
 import { commandLines } from "../../support/command-lines.ts";
 
 const folder = new URL("../../../src/cli/commands", import.meta.url);
+const all = { ...commands, ...subcommands };
 
 test("the table has the commands of the folder", () => {
   const files = readdirSync(folder).map((file) => file.replace(/\.ts$/, ""));
@@ -20,7 +21,7 @@ test("the table has the commands of the folder", () => {
   expect(Object.keys(commands)).toEqual(expect.arrayContaining(Object.values(aliases)));
 });
 
-test.each(Object.entries(commands))(
+test.each(Object.entries(all))(
   "%s has a summary, and so has each of its flags and arguments",
   async (id, load) => {
     const { summary, flags, args } = await load();
@@ -35,16 +36,21 @@ test.each(Object.entries(commands))(
   },
 );
 
-test.each(Object.entries(commands))("%s has examples that it takes", async (id, load) => {
+test.each(Object.entries(all))("%s has examples that it takes", async (id, load) => {
   const examples = ((await load()).examples ?? []).map(String);
   const lines = await Promise.all(examples.map(commandLines));
   const names = lines.map((words) => words.map(([name = ""]) => aliases[name] ?? name));
   for (const [index, example] of examples.entries()) {
-    expect([example, names[index]]).toEqual([example, expect.arrayContaining([id])]);
+    expect([example, names[index]]).toEqual([example, expect.arrayContaining([id.split(" ")[0]])]);
   }
   expect(examples).not.toEqual([]);
   for (const [name = "", ...argv] of lines.flat()) {
-    const { flags = {}, args = {} } = (await commands[aliases[name] ?? name]?.()) ?? {};
-    await expect(parse([...argv], { flags, args, strict: true }), name).resolves.toBeDefined();
+    const subcommand = subcommands[`${name} ${argv[0]}`];
+    const { flags = {}, args = {} } =
+      (await (subcommand ?? commands[aliases[name] ?? name])?.()) ?? {};
+    await expect(
+      parse(argv.slice(subcommand === undefined ? 0 : 1), { flags, args, strict: true }),
+      name,
+    ).resolves.toBeDefined();
   }
 });
