@@ -66,6 +66,7 @@ const engineModules = [
   "submission",
   "tasks",
   "named",
+  "schedules",
   "recovery",
   "evacuation",
   "peer-api",

@@ -30,6 +30,7 @@ import {
 } from "./log.ts";
 import type { UploadFile } from "./multipart.ts";
 import { nodeRequests, type NodeRequests } from "./nodes.ts";
+import { scheduleRequests, type ScheduleRequests } from "./schedules.ts";
 import { secretRequests, type SecretRequests } from "./secrets.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
 import { submitTask, type NewTask, type SubmittedTask } from "./submit.ts";
@@ -67,7 +68,8 @@ export interface FetchedArchive {
  * REST client for one node. A unique prefix, name or key works in place of a task id. Every method
  * throws the node's error with its code, or NODE_UNREACHABLE if the node does not respond.
  */
-export interface Client extends BlobRequests, NodeRequests, AccessRequests, SecretRequests {
+export interface Client
+  extends BlobRequests, NodeRequests, AccessRequests, SecretRequests, ScheduleRequests {
   readonly url: string;
   /** Retries transient failures if the task has an idempotency key. */
   submit(task: NewTask, files?: readonly UploadFile[]): Promise<SubmittedTask>;
@@ -168,6 +170,7 @@ export function createClient(options: ClientOptions): Client {
     ...nodeRequests(http),
     ...accessRequests(http),
     ...secretRequests(http),
+    ...scheduleRequests(http),
     close: http.close,
   };
 }

@@ -17,6 +17,7 @@ export interface TaskQuery {
   readonly node?: string | undefined;
   readonly nodes?: readonly string[] | undefined;
   readonly name?: string | undefined;
+  readonly schedule?: string | undefined;
   /** Each is `KEY` or `KEY=VALUE`, and all must match. */
   readonly label?: readonly string[] | undefined;
   readonly search?: string | undefined;

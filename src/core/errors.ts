@@ -38,6 +38,7 @@ export const errorKinds = {
   FILE_UNKNOWN: "unknown",
   TOKEN_UNKNOWN: "unknown",
   SECRET_UNKNOWN: "unknown",
+  SCHEDULE_UNKNOWN: "unknown",
   ROUTE_UNKNOWN: "unknown",
   TRANSITION_ILLEGAL: "conflict",
   KEY_REUSED: "conflict",

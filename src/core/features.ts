@@ -11,6 +11,7 @@ export const supportedFeatures: readonly string[] = [
   "copies",
   "rotation",
   "secret",
+  "schedule",
   "evacuate",
   "restricted-tokens",
 ];

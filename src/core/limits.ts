@@ -9,6 +9,24 @@ export const limits = {
   secretBytesMax: 32 * 1024,
   /** Secrets that one task type lists. The keeper searches the task's output for each. */
   typeSecretsMax: 64,
+  /** A schedule's task in canonical bytes. Its record holds it twice, beside the queue. */
+  scheduleTaskBytesMax: 12 * 1024,
+  /** Ticks that wait in one schedule, and so the ticks of one backfill. Each tick rewrites them. */
+  queuedTicksMax: 1_000,
+  /** Ticks that one change of a schedule turns into runs. */
+  outboxTicksMax: 50,
+  /** A schedule's entries about ticks that did not run. Older ones are dropped. */
+  skippedEntriesMax: 20,
+  /** Backfilled ranges that a schedule remembers after their runs are deleted. */
+  backfilledRangesMax: 20,
+  /** The largest `keepRuns`. Each tick looks at the index row of every kept run. */
+  keepRunsMax: 10_000,
+  /** Runs in a schedule's view. */
+  recentRunsShown: 10,
+  /**
+   * Schedules that a node advances at once. More would delay the first without helping the last.
+   */
+  schedulesAdvancingMax: 64,
   /** A JSON request body: enough for a maximal spec with heavy escaping. */
   bodyBytesMax: 512 * 1024,
   /**

@@ -6,6 +6,7 @@ import { createExternalWorkerApi } from "./api/external-workers.ts";
 import { createLogApi } from "./api/logs.ts";
 import { createNodeApi } from "./api/nodes.ts";
 import { createRestrictedApi } from "./api/restricted.ts";
+import { createScheduleApi } from "./api/schedules.ts";
 import { createSecretApi } from "./api/secrets.ts";
 import { createStatusApi } from "./api/status.ts";
 import { createSubmitApi } from "./api/submit.ts";
@@ -14,12 +15,12 @@ import { createTaskApi } from "./api/tasks.ts";
 import { createWorkerApi } from "./api/workers.ts";
 import { createStreamSlots } from "./base/stream-slots.ts";
 import { createExternalPoll } from "./dispatch/external-poll.ts";
-import type { NamedServices } from "./named-services.ts";
 import { createListing } from "./query/listing.ts";
 import type { StoreGuard } from "./recovery/store-guard.ts";
+import type { ScheduleServices } from "./schedule-services.ts";
 
 /** Builds the API that REST calls, one part for each resource. */
-export function createControl(services: NamedServices, storeGuard: StoreGuard): Control {
+export function createControl(services: ScheduleServices, storeGuard: StoreGuard): Control {
   const { ports, replica, members, presenter } = services;
   const streaming = { ...services, streamSlots: createStreamSlots() };
   const nodeApi = createNodeApi(services);
@@ -43,6 +44,7 @@ export function createControl(services: NamedServices, storeGuard: StoreGuard): 
     ...nodeApi,
     ...createAccessApi(services),
     ...createSecretApi(services),
+    ...createScheduleApi(services),
     ...createStatusApi(services),
   };
   return { ...api, ...createRestrictedApi(services, api) };

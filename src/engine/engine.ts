@@ -6,13 +6,14 @@ import type { EngineOptions, EnginePorts, ServedAt } from "./base/ports.ts";
 import { createClusterServices } from "./cluster-services.ts";
 import { createControl } from "./control.ts";
 import { checkJoin } from "./membership/join-check.ts";
-import { createNamedServices, type NamedServices } from "./named-services.ts";
+import { createNamedServices } from "./named-services.ts";
 import { type NodeCallbacks, createNodeServices, type NodeServices } from "./node-services.ts";
 import { handOff } from "./recovery/handoff.ts";
 import { loadSession } from "./recovery/load-session.ts";
 import { isUnrecorded, recoverUnrecorded } from "./recovery/recover-unrecorded.ts";
 import { recover, type Recovered } from "./recovery/recover.ts";
 import { createStoreGuard } from "./recovery/store-guard.ts";
+import { createScheduleServices, type ScheduleServices } from "./schedule-services.ts";
 import { type TaskServices, createTaskServices } from "./task-services.ts";
 import { endRuns } from "./tasks/end-runs.ts";
 
@@ -89,7 +90,7 @@ function createServices(
   ports: EnginePorts,
   options: EngineOptions,
   disowned: NodeCallbacks["disowned"],
-): NamedServices {
+): ScheduleServices {
   const node = createNodeServices(ports, options, {
     disowned,
     dropExpiredKey: (next) => tasks.expiredKeys.dropPredecessor(next),
@@ -101,7 +102,9 @@ function createServices(
     },
   });
   node.replica.onPublished(({ record }) => void recoverUnrecorded(tasks, record.id));
-  const services: NamedServices = createNamedServices(createClusterServices(tasks));
+  const services: ScheduleServices = createScheduleServices(
+    createNamedServices(createClusterServices(tasks)),
+  );
   return services;
 }
 

@@ -3,7 +3,7 @@ import { createNamedRecords } from "./named/named-records.ts";
 import { createSecretKeys } from "./named/secret-keys.ts";
 import { createNamedTakeover } from "./named/takeover.ts";
 
-/** The cluster services, plus named records and the features that are built on them. */
+/** The cluster services, plus those of the module `named`. */
 export type NamedServices = ReturnType<typeof createNamedServices>;
 
 export function createNamedServices(cluster: ClusterServices) {

@@ -15,6 +15,7 @@ import { createSystemRandom } from "../adapters/random-system/random-system.ts";
 import { createKeeperRunner } from "../adapters/runner-keeper/runner-keeper.ts";
 import { openLevelStore } from "../adapters/store-level/store-level.ts";
 import { createTomlTypes } from "../adapters/types-toml/types-toml.ts";
+import { timetable } from "../calendar/calendar.ts";
 import { withKeyring, type KeptCluster } from "../contract/config/cluster.ts";
 import type { NodeConfig, NodeOptions, RunningNode } from "../contract/config/config.ts";
 import { peerAddressOf } from "../contract/config/peer-address.ts";
@@ -189,6 +190,7 @@ async function openPorts(
   const ports: EnginePorts = {
     clock,
     random,
+    calendar: { timetable },
     cipher: createNodeCipher({ random }, () => knownSecrets(keyring.read())),
     network,
     keyring,

@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { createNodeCipher } from "../../src/adapters/cipher-node/cipher-node.ts";
 import { openLevelStore } from "../../src/adapters/store-level/store-level.ts";
 import { createTomlTypes } from "../../src/adapters/types-toml/types-toml.ts";
+import { timetable } from "../../src/calendar/calendar.ts";
 import { supportedFeatures } from "../../src/core/features.ts";
 import type { NodeId } from "../../src/core/ids.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
@@ -98,6 +99,7 @@ async function start(ground: Ground, options: Partial<EngineOptions>): Promise<E
     log,
     metrics,
     random: createSeededRandom(7),
+    calendar: { timetable },
     cipher: createNodeCipher({ random: createSeededRandom(8) }, () => ["secret"]),
     types: createTomlTypes({ clock, log }, { directories: [ground.types] }),
     hash: (bytes) => createHash("sha256").update(bytes).digest(),

@@ -30,6 +30,8 @@ export function shownTask(fields: Partial<TaskView> = {}): TaskView {
     files: [],
     voters: ["rabbit"],
     submittedBy: "local",
+    schedule: null,
+    scheduledAt: null,
     retryOf: null,
     retriedBy: null,
     copies: null,

@@ -31,6 +31,7 @@ import { serveExternalWorkers } from "./routes/external.ts";
 import { serveNodes } from "./routes/nodes.ts";
 import { serveOperations } from "./routes/operations.ts";
 import { serveOutput, withRawBytes } from "./routes/output.ts";
+import { serveSchedules } from "./routes/schedules.ts";
 import { serveSecrets } from "./routes/secrets.ts";
 import { serveSubmit } from "./routes/submit.ts";
 import { serveTaskTypes } from "./routes/task-types.ts";
@@ -183,6 +184,7 @@ async function build(
   serveOperations(app, routeDeps);
   serveAccess(app, routeDeps);
   serveSecrets(app, routeDeps);
+  serveSchedules(app, routeDeps);
   serveDescription(app, routes);
   return app;
 }

@@ -26,7 +26,7 @@ export class Secret extends Command {
   static override usage = "secret set NAME|ls|rm NAME…";
   static override examples = [
     "blanket secret set DB_PASSWORD",
-    "head -c 24 /dev/urandom | base64 | blanket secret set SESSION_KEY",
+    'printf %s "$API_KEY" | blanket secret set API_KEY',
     "blanket secret ls",
     "blanket secret rm DB_PASSWORD",
   ];

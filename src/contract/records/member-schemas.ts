@@ -1,6 +1,6 @@
 import Type from "typebox";
 
-import { count, milliseconds, namedTexts, nodeId, text, texts } from "./task-schemas.ts";
+import { count, milliseconds, namedTexts, nodeId, text, texts } from "./spec-schemas.ts";
 
 const member = Type.Object({
   id: nodeId,

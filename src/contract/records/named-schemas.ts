@@ -1,11 +1,102 @@
-import Type from "typebox";
+import Type, { type Static } from "typebox";
+
+import type { NamedValues } from "../../core/named/values.ts";
+import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
+import type { NamedHeader } from "../../core/task/spec.ts";
+import { listOf } from "../schema/list-of.ts";
+import type { Agrees } from "../schema/type-equality.ts";
+import {
+  count,
+  fileReference,
+  milliseconds,
+  namedTexts,
+  nodeId,
+  taskId,
+  taskSpec,
+  text,
+  texts,
+  userFields,
+  voters,
+} from "./spec-schemas.ts";
 
 // The values of named records, as stored and sent: do not rename their fields.
 
-const text = Type.String();
-
-const changed = { updatedAt: Type.Number(), updatedBy: text };
+const changed = { updatedAt: milliseconds, updatedBy: text };
+const flag = Type.Optional(Type.Literal(true));
+const range = { from: milliseconds, to: milliseconds };
 
 const secret = Type.Object({ value: Type.Object({ keyId: text, data: text }), ...changed });
 
-export const named = Type.Object({ kind: text, name: text, secret: Type.Optional(secret) });
+const scheduleDefinition = Type.Object({
+  when: text,
+  timezone: text,
+  task: Type.Object({
+    type: text,
+    environment: namedTexts,
+    tags: texts,
+    files: listOf(fileReference),
+    ...Type.Partial(Type.Omit(userFields, ["notBefore", "expires"])).properties,
+  }),
+  overlap: Type.Enum([...overlapPolicies]),
+  catchUp: Type.Enum([...catchUpPolicies]),
+  catchUpWindowMs: milliseconds,
+  jitterMs: milliseconds,
+  startAt: Type.Optional(milliseconds),
+  endAt: Type.Optional(milliseconds),
+  nodes: Type.Optional(Type.Union([count, Type.Literal("all")])),
+  keepRuns: count,
+  source: Type.Optional(text),
+});
+
+const outbox = Type.Object({
+  origin: nodeId,
+  boot: count,
+  createdAt: milliseconds,
+  voters,
+  spec: taskSpec,
+  failure: Type.Optional(text),
+  runs: listOf(
+    Type.Object({
+      seq: count,
+      scheduledAt: milliseconds,
+      notBefore: Type.Optional(milliseconds),
+      node: Type.Optional(text),
+      fast: Type.Optional(nodeId),
+    }),
+  ),
+});
+
+const schedule = Type.Object({
+  definition: scheduleDefinition,
+  paused: Type.Boolean(),
+  anchor: milliseconds,
+  createdAt: milliseconds,
+  ...changed,
+  cursor: Type.Object({ wall: milliseconds, isRepeat: flag }),
+  queue: listOf(milliseconds),
+  isReplacing: flag,
+  outbox: Type.Optional(outbox),
+  lastRuns: listOf(taskId),
+  firedAt: Type.Optional(milliseconds),
+  lastSuccessAt: Type.Optional(milliseconds),
+  skipped: listOf(
+    Type.Object({
+      kind: Type.Enum(["skipped", "missed"]),
+      ...range,
+      count,
+      isEstimate: flag,
+      reason: text,
+    }),
+  ),
+  backfilled: listOf(Type.Object(range)),
+  boots: Type.Optional(namedTexts),
+});
+
+const values = Type.Object({ secret, schedule });
+
+/**
+ * Its static type is `never`, so that the build fails, if these schemas and core's types differ.
+ */
+export const named = Type.Unsafe<
+  Agrees<Static<typeof values>, NamedValues> extends true ? NamedHeader : never
+>(Type.Object({ kind: text, name: text, ...Type.Partial(values).properties }));

@@ -5,20 +5,16 @@ import type { StoreTables, TableName } from "../../core/stored-tables.ts";
 import type { Agrees } from "../schema/type-equality.ts";
 import { memberUpdate } from "./member-schemas.ts";
 import {
-  ballot,
   count,
   milliseconds,
   namedTexts,
   nodeId,
-  outcome,
-  spec,
   taskId,
-  taskRecord,
   text,
   texts,
-  value,
   voters,
-} from "./task-schemas.ts";
+} from "./spec-schemas.ts";
+import { ballot, outcome, spec, taskRecord, value } from "./task-schemas.ts";
 import { accessToken } from "./token-schema.ts";
 
 // Table and field names are the on-disk format: do not rename them. A new field must be optional;

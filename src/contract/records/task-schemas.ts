@@ -1,28 +1,22 @@
 import Type, { type TSchema } from "typebox";
 
-import type { NodeId, TaskId } from "../../core/ids.ts";
+import type { NodeId } from "../../core/ids.ts";
 import { compiledOnce } from "../schema/compiled-once.ts";
 import { named } from "./named-schemas.ts";
+import {
+  count,
+  milliseconds,
+  namedTexts,
+  nodeId,
+  taskId,
+  taskSpec,
+  text,
+  texts,
+  voters,
+} from "./spec-schemas.ts";
 
 // Task schemas shared by the store and the wire protocol: do not rename their fields. Unknown
 // fields are accepted and preserved, because a newer version may have written them.
-
-export const nodeId = Type.Unsafe<NodeId>(Type.String({ minLength: 1 }));
-
-export const taskId = Type.Unsafe<TaskId>(Type.String({ minLength: 1 }));
-
-export const count = Type.Integer({ minimum: 0 });
-
-/** Unix milliseconds, or a duration in milliseconds. */
-export const milliseconds = Type.Number();
-
-export const text = Type.String();
-
-export const texts = Type.Immutable(Type.Array(text));
-
-export const voters = Type.Immutable(Type.Array(nodeId));
-
-export const namedTexts = Type.Record(text, text);
 
 /** A map keyed by attempt number. The keys are encoded as strings, as in JavaScript objects. */
 export function byAttempt<T extends TSchema>(schema: T) {
@@ -104,62 +98,8 @@ export const ballot = Type.Object({
   boot: count,
 });
 
-export const fileReference = Type.Object({
-  path: text,
-  sha256: text,
-  sizeBytes: count,
-  unpack: Type.Optional(Type.Literal(true)),
-  executable: Type.Optional(Type.Literal(true)),
-});
-
-export const userFields = Type.Object({
-  name: Type.Optional(text),
-  labels: Type.Optional(namedTexts),
-  priority: Type.Integer(),
-  notBefore: Type.Optional(milliseconds),
-  expires: Type.Optional(milliseconds),
-  timeoutMs: Type.Optional(milliseconds),
-  onLost: Type.Union([Type.Literal("hold"), Type.Literal("rerun"), Type.Literal("skip")]),
-  retries: Type.Optional(count),
-  cwd: Type.Optional(text),
-  stdin: Type.Optional(text),
-});
-
 export const spec = compiledOnce(
-  Type.Object({
-    type: text,
-    environment: namedTexts,
-    tags: texts,
-    key: Type.Optional(text),
-    // Request fingerprint: detects reuse of an idempotency key with different fields.
-    givenHash: Type.Optional(text),
-    nonce: Type.Optional(text),
-    ...userFields.properties,
-    requires: Type.Optional(texts),
-    retry: Type.Object({
-      attempts: count,
-      backoff: Type.Union([
-        Type.Literal("constant"),
-        Type.Literal("linear"),
-        Type.Literal("exponential"),
-      ]),
-      delayMs: milliseconds,
-      delayMsMax: milliseconds,
-      jitterPercent: Type.Number(),
-      onExit: Type.Optional(Type.Immutable(Type.Array(Type.Integer()))),
-    }),
-    files: Type.Immutable(Type.Array(fileReference)),
-    retention: Type.Optional(
-      Type.Object({
-        successMs: Type.Optional(milliseconds),
-        errorMs: Type.Optional(milliseconds),
-        keep: Type.Optional(Type.Union([Type.Literal("nothing"), Type.Literal("archive")])),
-        copies: Type.Optional(count),
-      }),
-    ),
-    submittedBy: text,
-    named: Type.Optional(named),
-  }),
+  Type.Object({ ...taskSpec.properties, named: Type.Optional(named) }),
 );
 
 /** The start of an attempt. */

@@ -1,7 +1,7 @@
 import Type from "typebox";
 
 import { listOf } from "../schema/list-of.ts";
-import { milliseconds, text } from "./task-schemas.ts";
+import { milliseconds, text } from "./spec-schemas.ts";
 
 /** An access token as stored and as replicated to other nodes. */
 export const accessToken = Type.Object({

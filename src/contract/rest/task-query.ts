@@ -59,11 +59,18 @@ export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTas
   };
 }
 
-function parseDetails({ name, label, retried }: Static<typeof listTasks.query>): TaskFilter {
+function parseDetails({
+  name,
+  schedule,
+  label,
+  retried,
+}: Static<typeof listTasks.query>): TaskFilter {
   if (name === "") throw emptyParameter("name", "a name");
+  if (schedule === "") throw emptyParameter("schedule", "a schedule's name");
   const labels = label === undefined ? undefined : [label].flat().map(parseLabel);
   return {
     ...(name === undefined ? {} : { name }),
+    ...(schedule === undefined ? {} : { schedule }),
     ...(labels === undefined ? {} : { labels }),
     ...(retried === undefined ? {} : { retried }),
   };

@@ -108,6 +108,8 @@ export const Task = Type.Object(
         "The nodes that vote on changes to the task. A majority of them must be reachable.",
     }),
     submittedBy: Type.String({ examples: ["local"] }),
+    schedule: maybeText("The schedule, if this task is one of its runs."),
+    scheduledAt: maybeText("The time of the tick that this run is for, in RFC 3339."),
     retryOf: maybeText("The original task, if this one is a manual retry."),
     retriedBy: maybeText("The newest manual retry of this task, if the cluster still has one."),
     revision: Type.Integer({

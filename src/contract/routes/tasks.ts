@@ -23,6 +23,9 @@ export const sharedFilters = {
   name: Type.Optional(
     Type.String({ description: "Only tasks with exactly this name.", examples: ["nightly-build"] }),
   ),
+  schedule: Type.Optional(
+    Type.String({ description: "Only the runs of this schedule.", examples: ["backup"] }),
+  ),
   label: Type.Optional(
     Type.Union([Type.String(), Type.Array(Type.String())], {
       description:

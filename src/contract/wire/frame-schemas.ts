@@ -2,17 +2,8 @@ import Type, { type Static, type TLiteral, type TObject, type TUnion } from "typ
 
 import type { PeerMessage } from "../../core/peer/message.ts";
 import { memberMessage, vitals } from "../records/member-schemas.ts";
-import {
-  byAttempt,
-  chain,
-  count,
-  outcome,
-  started,
-  taskId,
-  taskRecord,
-  text,
-  value,
-} from "../records/task-schemas.ts";
+import { count, taskId, text } from "../records/spec-schemas.ts";
+import { byAttempt, chain, outcome, started, taskRecord, value } from "../records/task-schemas.ts";
 import { listOf } from "../schema/list-of.ts";
 import type { Agrees } from "../schema/type-equality.ts";
 import { answer, question } from "./rpc-schemas.ts";

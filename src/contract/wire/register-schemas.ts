@@ -1,16 +1,7 @@
 import Type from "typebox";
 
-import {
-  ballot,
-  count,
-  milliseconds,
-  nodeId,
-  spec,
-  taskId,
-  text,
-  value,
-  voters,
-} from "../records/task-schemas.ts";
+import { count, milliseconds, nodeId, taskId, text, voters } from "../records/spec-schemas.ts";
+import { ballot, spec, value } from "../records/task-schemas.ts";
 
 const content = Type.Object({ hash: text, spec });
 const place = { id: taskId, epoch: count };

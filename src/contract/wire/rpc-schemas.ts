@@ -3,18 +3,16 @@ import Type from "typebox";
 import { errorKinds, type ErrorCode } from "../../core/errors.ts";
 import { keyring } from "../records/keyring-schema.ts";
 import {
-  ballot,
   count,
   fileReference,
   milliseconds,
   namedTexts,
-  spec,
   taskId,
-  taskRecord,
   text,
   texts,
   userFields,
-} from "../records/task-schemas.ts";
+} from "../records/spec-schemas.ts";
+import { ballot, spec, taskRecord } from "../records/task-schemas.ts";
 import { accessToken } from "../records/token-schema.ts";
 import { listOf } from "../schema/list-of.ts";
 import { registerReply, registerRequest } from "./register-schemas.ts";

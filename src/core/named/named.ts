@@ -1,7 +1,7 @@
 import { taskIdOf, type Hash, type TaskId } from "../ids.ts";
 import { noType } from "../task/kind.ts";
 import type { TaskRecord } from "../task/record.ts";
-import { noRetry, withRequirements, type TaskSpec } from "../task/spec.ts";
+import { type FileReference, noRetry, withRequirements, type TaskSpec } from "../task/spec.ts";
 import type { NamedKind, NamedValues } from "./values.ts";
 
 export function namedId(hash: Hash, kind: NamedKind, name: string): TaskId {
@@ -12,8 +12,8 @@ export function valueIn<K extends NamedKind>(
   record: TaskRecord | undefined,
   kind: K,
 ): NamedValues[K] | undefined {
-  const values: Partial<NamedValues> | undefined = record?.decided.spec.named;
-  return values?.[kind];
+  // The value is in the field that the kind names, and is absent if the record was deleted.
+  return (record?.decided.spec.named as Partial<NamedValues> | undefined)?.[kind];
 }
 
 /** False for other kinds of records, and for a named record that was deleted. */
@@ -28,17 +28,25 @@ export function namedSpec<K extends NamedKind>(
   name: string,
   value: NamedValues[K] | undefined,
 ): TaskSpec {
+  const values: Partial<NamedValues> = value === undefined ? {} : { [kind]: value };
   const spec: TaskSpec = {
     type: noType,
     key: name,
-    named: { kind, name, ...(value === undefined ? {} : { [kind]: value }) },
+    named: { kind, name, ...values },
     environment: {},
     tags: [],
     priority: 0,
     onLost: "hold",
     retry: noRetry,
-    files: [],
+    files: filesOf(values),
     submittedBy: "",
   };
   return withRequirements(spec, [kind]);
+}
+
+/**
+ * The uploads that a value refers to. As the spec's files, they are kept on the record's voters.
+ */
+function filesOf({ schedule }: Partial<NamedValues>): readonly FileReference[] {
+  return schedule?.definition.task.files ?? [];
 }

@@ -1,3 +1,5 @@
+import type { Schedule } from "../schedule/schedule.ts";
+
 /** A value that only members of the cluster can read. */
 export type Encrypted = {
   /** Identifies the cluster secret from which the key was derived. */
@@ -19,12 +21,7 @@ export type Secret = {
  */
 export type NamedValues = {
   readonly secret: Secret;
+  readonly schedule: Schedule;
 };
 
 export type NamedKind = keyof NamedValues;
-
-/**
- * The content of a named record. The value is in the field that `kind` names, and is absent if the
- * record was deleted. `kind` may come from a later version.
- */
-export type Named = { readonly kind: string; readonly name: string } & Partial<NamedValues>;

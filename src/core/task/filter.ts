@@ -24,6 +24,8 @@ export interface TaskFilter {
   readonly until?: number;
   /** The task has exactly this name. */
   readonly name?: string;
+  /** The task is a run of this schedule. */
+  readonly schedule?: string;
   /** The task has all of these labels. */
   readonly labels?: readonly LabelFilter[];
   /** Whether another task is a manual retry of this one. */
@@ -76,15 +78,19 @@ export interface TaskSummary {
   readonly createdAt: number;
   /** 0 if the task has not ended. */
   readonly finishedAt: number;
-  readonly details: Pick<TaskRecord["decided"]["spec"], "name" | "labels"> | undefined;
+  readonly details: Pick<TaskRecord["decided"]["spec"], "name" | "labels" | "schedule"> | undefined;
 }
 
 /** Applies every field except `states`, `nodes`, `retried` and `search`. */
 export function summaryMatches(task: TaskSummary, filter: TaskFilter): boolean {
   if (filter.types !== undefined && !filter.types.includes(task.type)) return false;
-  if (filter.name !== undefined && filter.name !== task.details?.name) return false;
-  if (filter.labels?.some((label) => !hasLabel(task, label)) === true) return false;
-  return timesMatch(task, filter) && tagsMatch(task.tags, filter);
+  return detailsMatch(task, filter) && timesMatch(task, filter) && tagsMatch(task.tags, filter);
+}
+
+function detailsMatch(task: TaskSummary, { name, schedule, labels = [] }: TaskFilter): boolean {
+  if (name !== undefined && name !== task.details?.name) return false;
+  if (schedule !== undefined && schedule !== task.details?.schedule?.name) return false;
+  return labels.every((label) => hasLabel(task, label));
 }
 
 function hasLabel({ details }: TaskSummary, { key, value }: LabelFilter): boolean {

@@ -3,7 +3,6 @@ import { BlanketError } from "../errors.ts";
 import { type Requirements, userTags, featureTag } from "../features.ts";
 import { hexOf, type Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
-import type { Named } from "../named/values.ts";
 import type { Retention } from "./retention.ts";
 import type { UserFields } from "./user-fields.ts";
 
@@ -82,9 +81,18 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly retention?: Retention;
   /** The name of the submitter's access token, or `local`. */
   readonly submittedBy: string;
+  /** Set in a schedule's run: the schedule, and the time of the tick in Unix milliseconds. */
+  readonly schedule?: { readonly name: string; readonly at: number };
   /** Set only in a named record, which is not a task. */
-  readonly named?: Named;
+  readonly named?: NamedHeader;
 }
+
+/** Identifies a named record. `core/named/` reads the value that is stored beside these fields. */
+export type NamedHeader = {
+  /** May come from a later version. */
+  readonly kind: string;
+  readonly name: string;
+};
 
 /**
  * Checks the options against the rest of the spec, and applies `retries` to its retry policy.

@@ -55,6 +55,9 @@ export interface TaskView extends UserFieldsView {
   readonly files: readonly FileReference[];
   readonly voters: readonly string[];
   readonly submittedBy: string;
+  /** For a run of a schedule: its name, and the time of the tick. */
+  readonly schedule: string | null;
+  readonly scheduledAt: string | null;
   readonly retryOf: string | null;
   /** The newest manual retry of this task that the cluster still has. */
   readonly retriedBy: string | null;

@@ -62,6 +62,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     files: spec.files,
     voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
     submittedBy: spec.submittedBy,
+    ...scheduleFields(record),
     retryOf: record.retryOf ?? null,
     retriedBy: context.retriedBy ?? null,
     revision: value.rev,
@@ -81,6 +82,10 @@ function copiesOf(record: TaskRecord, context: ViewFacts): readonly CopyView[] |
     ...viewsOf(holdersOf(record, attempt), "all"),
     ...viewsOf(tailHoldersOf(record, attempt), "tail"),
   ];
+}
+
+function scheduleFields({ decided: { spec } }: TaskRecord) {
+  return { schedule: spec.schedule?.name ?? null, scheduledAt: timeText(spec.schedule?.at) };
 }
 
 function progressFields({ state, progress }: ViewFacts) {

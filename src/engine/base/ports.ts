@@ -1,5 +1,6 @@
 import type { Hash, NodeId } from "../../core/ids.ts";
 import type { NodeRetention } from "../../core/task/retention.ts";
+import type { Calendar } from "../../ports/calendar.ts";
 import type { Cipher } from "../../ports/cipher.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { HostStatus, VersionInfo } from "../../ports/control/status.ts";
@@ -18,6 +19,7 @@ export interface EnginePorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly cipher: Cipher;
+  readonly calendar: Calendar;
   readonly store: Store;
   readonly runner: Runner;
   readonly files: Files;

@@ -1,3 +1,4 @@
+import { rfc3339 } from "../../core/rfc3339.ts";
 import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
 import { checkSubmission, typeEnvironment } from "../../core/task-type/environment.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
@@ -84,6 +85,10 @@ export function planRun(
         BLANKET_TASK_TOKEN: taskCredential(deps, record.id, attempt),
         BLANKET_PROGRESS_FILE: `${directory}/blanket.progress`,
         ...(record.checkpoint && { BLANKET_CHECKPOINT: record.checkpoint.text }),
+        ...(spec.schedule && {
+          BLANKET_SCHEDULE: spec.schedule.name,
+          BLANKET_SCHEDULED_AT: rfc3339(spec.schedule.at).replace(".000Z", "Z"),
+        }),
         BLANKET_APP_TASK_ID: record.id,
         BLANKET_APP_RESULTS_DIRECTORY: options.resultsDirectory,
         BLANKET_APP_TASK_RESULTS_DIRECTORY: directory,

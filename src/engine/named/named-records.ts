@@ -3,16 +3,17 @@ import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import { namedId, namedSpec, valueIn } from "../../core/named/named.ts";
 import type { NamedKind, NamedValues } from "../../core/named/values.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
-import { specHash } from "../../core/task/spec.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { specHash, type TaskSpec } from "../../core/task/spec.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import type { ChangeResult, Decisions } from "../consensus/decisions.ts";
+import { replicateBlobs } from "../files/replicate-blobs.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords, storeRecords } from "../membership/record-rpc.ts";
-import type { LiveTask, Replica } from "../replica/replica.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { Merger } from "../replication/merge-records.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
@@ -31,7 +32,7 @@ interface NamedRecordsDeps {
 /** Computes a record's next value from its current one. Undefined means that it does not exist. */
 export type Update<K extends NamedKind> = (
   value: NamedValues[K] | undefined,
-) => NamedValues[K] | undefined;
+) => NamedValues[K] | undefined | Promise<NamedValues[K] | undefined>;
 
 export interface Updated<K extends NamedKind> {
   readonly before: NamedValues[K] | undefined;
@@ -46,6 +47,16 @@ export interface NamedRecords {
    * @throws TASK_UNDECIDED, FEATURE_UNSUPPORTED, SPEC_TOO_LARGE
    */
   update<K extends NamedKind>(kind: K, name: string, update: Update<K>): Promise<Updated<K>>;
+  /**
+   * Proposes one change, which applies only if `base` is still the latest revision. The clocks of a
+   * quorum must have reached `notBefore`. The value must not refer to new uploads.
+   */
+  propose<K extends NamedKind>(
+    base: TaskRecord,
+    kind: K,
+    value: NamedValues[K],
+    notBefore?: number,
+  ): Promise<ChangeResult>;
 }
 
 interface Target<K extends NamedKind> {
@@ -64,6 +75,8 @@ export function createNamedRecords(deps: NamedRecordsDeps): NamedRecords {
       const id = namedId(deps.ports.hash, kind, name);
       return locks.run(id, () => updateRecord(deps, { id, kind, name }, update));
     },
+    propose: (base, kind, value, notBefore) =>
+      propose(deps, base, namedSpec(kind, base.decided.spec.named?.name ?? "", value), notBefore),
   };
 }
 
@@ -77,11 +90,13 @@ async function updateRecord<K extends NamedKind>(
   assertClusterSupports(deps, { requires: [kind] }, `the ${kind} ${name}`);
   await refresh(deps, target);
   for (let tries = 0; tries < triesMax; tries += 1) {
-    const task = deps.replica.live(id);
-    const before = valueIn(task?.working, kind);
-    const after = update(before);
-    if (sameData(before, after)) return { before, after };
-    const record = await (task ? edit(deps, target, task, after) : create(deps, target, after));
+    const base = deps.replica.live(id)?.working;
+    const before = valueIn(base, kind);
+    const after = await update(before);
+    if (sameData(before, after)) return { before, after: before };
+    const spec = namedSpec(kind, name, after);
+    assertSpecSize(spec);
+    const record = await (base ? edit(deps, target, base, spec) : create(deps, target, spec));
     if (record === undefined) continue;
     await share(deps, record);
     return { before, after };
@@ -103,13 +118,11 @@ async function refresh(deps: NamedRecordsDeps, target: Target<NamedKind>): Promi
 }
 
 /** Returns undefined if another node created the record first. */
-async function create<K extends NamedKind>(
+async function create(
   { keyedSubmitter }: NamedRecordsDeps,
-  target: Target<K>,
-  value: NamedValues[K] | undefined,
+  target: Target<NamedKind>,
+  spec: TaskSpec,
 ): Promise<TaskRecord | undefined> {
-  const spec = namedSpec(target.kind, target.name, value);
-  assertSpecSize(spec);
   try {
     const { record, created } = await keyedSubmitter.submitPaused(target.id, spec);
     return created ? record : undefined;
@@ -120,25 +133,40 @@ async function create<K extends NamedKind>(
 }
 
 /** Returns undefined if another change was decided first. */
-async function edit<K extends NamedKind>(
-  { ports, decisions }: NamedRecordsDeps,
-  target: Target<K>,
-  task: LiveTask,
-  value: NamedValues[K] | undefined,
+async function edit(
+  deps: NamedRecordsDeps,
+  target: Target<NamedKind>,
+  base: TaskRecord,
+  spec: TaskSpec,
 ): Promise<TaskRecord | undefined> {
-  const { decided } = task.working;
-  const { nonce } = decided.spec;
-  // The nonce tells the node that created the record that its submission won.
-  const spec = { ...namedSpec(target.kind, target.name, value), ...(nonce && { nonce }) };
-  assertSpecSize(spec);
-  const hash = specHash(ports.hash, spec);
-  const op = hexOf(ports.random.bytes(8));
-  const result = await decisions.decide(task, {
-    command: { kind: "edit", op, rev: decided.value.rev, specHash: hash, paused: true },
-    content: { hash, spec },
-  });
+  const isSame = sameData(base.decided.spec.files, spec.files);
+  if (!isSame && !(await replicateBlobs(deps, votersOf(base), spec.files))) {
+    throw undecided(target, "its files could not be copied to a quorum of its voters");
+  }
+  const result = await propose(deps, base, spec);
   assertDecided(target, result);
   return result.applied ? result.record : undefined;
+}
+
+async function propose(
+  { ports, replica, decisions }: NamedRecordsDeps,
+  { id, decided }: TaskRecord,
+  next: TaskSpec,
+  notBefore?: number,
+): Promise<ChangeResult> {
+  const task = replica.live(id);
+  // The store is being read again.
+  if (task === undefined) return { kind: "undecided" };
+  const { nonce } = decided.spec;
+  // The nonce tells the node that created the record that its submission won.
+  const spec = { ...next, ...(nonce && { nonce }) };
+  const hash = specHash(ports.hash, spec);
+  const op = hexOf(ports.random.bytes(8));
+  return decisions.decide(task, {
+    command: { kind: "edit", op, rev: decided.value.rev, specHash: hash, paused: true },
+    content: { hash, spec },
+    ...(notBefore === undefined ? {} : { notBefore }),
+  });
 }
 
 /** A broadcast would follow anyway, but the user's next request may reach another node sooner. */

@@ -1,6 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { valueIn } from "../../core/named/named.ts";
 import type { NamedKind, NamedValues } from "../../core/named/values.ts";
+import { recordKindOf } from "../../core/task/kind.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 
 /** A named record that exists, as it is on this node's disk. */
@@ -20,13 +21,13 @@ export interface NamedIndex {
   /** Indexes a record that is on disk. Ignores other kinds of records. */
   put(record: TaskRecord): void;
   /** Calls `listener` with the name of each record of this kind that is loaded or changed. */
-  onChange(kind: NamedKind, listener: (name: string) => void): void;
+  onChange(kind: NamedKind, listener: (name: string, record: TaskRecord) => void): void;
   reset(): void;
 }
 
 export function createNamedIndex(): NamedIndex {
   const kinds = new Map<string, Map<string, TaskRecord>>();
-  const listeners = new Map<string, readonly ((name: string) => void)[]>();
+  const listeners = new Map<string, readonly ((name: string, record: TaskRecord) => void)[]>();
   return {
     get: (kind, name) => valueIn(kinds.get(kind)?.get(name), kind),
     all: (kind) =>
@@ -39,10 +40,10 @@ export function createNamedIndex(): NamedIndex {
     records: () => [...kinds.values()].flatMap((records) => [...records.values()]),
     put(record) {
       const { named } = record.decided.spec;
-      if (named === undefined) return;
+      if (named === undefined || recordKindOf(record) !== "named") return;
       const records = kinds.get(named.kind) ?? new Map<string, TaskRecord>();
       kinds.set(named.kind, records.set(named.name, record));
-      for (const listener of listeners.get(named.kind) ?? []) listener(named.name);
+      for (const listener of listeners.get(named.kind) ?? []) listener(named.name, record);
     },
     onChange: (kind, listener) =>
       void listeners.set(kind, [...(listeners.get(kind) ?? []), listener]),

@@ -6,6 +6,7 @@ import { comparePositions } from "../../core/task/filter.ts";
 import { hasHoldings } from "../../core/task/holder.ts";
 import { finishedAt, leavesAt } from "../../core/task/leaves-at.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import { ownState, type TaskState } from "../../core/task/state.ts";
 import { createIdGroups, type IdGroups } from "./id-groups.ts";
 import { createPrefixIndex, type PrefixIndex } from "./prefix-index.ts";
@@ -36,6 +37,7 @@ interface RowDetails {
   readonly name?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly retryOf?: TaskId;
+  readonly schedule?: NonNullable<TaskSpec["schedule"]>;
   readonly hasKey?: true;
   /** Its files have been copied, or its retention asks for that. */
   readonly hasCopies?: true;
@@ -54,6 +56,8 @@ export interface TaskIndex {
   byPrefix(prefix: string, limit: number): readonly TaskId[];
   /** The tasks with exactly this name, in no particular order. */
   byName(name: string): readonly TaskId[];
+  /** The runs of a schedule, in no particular order. */
+  bySchedule(name: string): readonly Row[];
   /** The newest task that is a manual retry of this one. */
   retriedBy(id: TaskId): TaskId | undefined;
   bucket(bucket: Bucket): readonly Row[];
@@ -71,6 +75,7 @@ interface State {
   readonly lists: Map<Bucket, SortedList<Row>>;
   readonly prefixes: PrefixIndex;
   readonly names: IdGroups;
+  readonly schedules: IdGroups;
   /** Manual retries, by the id of the original task. */
   readonly retries: IdGroups;
   readonly unordered: Row[];
@@ -82,12 +87,13 @@ export function createTaskIndex(): TaskIndex {
   const rows = new Map<TaskId, Row>();
   const lists = new Map<Bucket, SortedList<Row>>();
   const prefixes = createPrefixIndex();
-  const [names, retries] = [createIdGroups(), createIdGroups()];
+  const [names, schedules, retries] = [createIdGroups(), createIdGroups(), createIdGroups()];
   const state: State = {
     rows,
     lists,
     prefixes,
     names,
+    schedules,
     retries,
     unordered: [],
     interned: new Map(),
@@ -112,6 +118,7 @@ export function createTaskIndex(): TaskIndex {
     },
     byPrefix: (prefix, limit) => prefixes.find(prefix, limit),
     byName: names.get,
+    bySchedule: (name) => schedules.get(name).flatMap((id) => rows.get(id) ?? []),
     retriedBy: (id) => retriedBy(state, id),
     bucket: (bucket) => lists.get(bucket)?.items ?? [],
     firstSince: (bucket, createdAt, id = "") =>
@@ -120,7 +127,7 @@ export function createTaskIndex(): TaskIndex {
     blobs: () => new Set([...rows.values()].flatMap((row) => row.blobs)),
     size: () => rows.size,
     clear() {
-      for (const each of [rows, lists, prefixes, names, retries]) each.clear();
+      for (const each of [rows, lists, prefixes, names, schedules, retries]) each.clear();
       state.unordered.length = 0;
     },
   };
@@ -138,8 +145,13 @@ function put(state: State, record: TaskRecord): Row {
   return row;
 }
 
-function regroup({ names, retries }: State, change: "add" | "remove", { id, details }: Row): void {
+function regroup(
+  { names, schedules, retries }: State,
+  change: "add" | "remove",
+  { id, details }: Row,
+): void {
   if (details?.name !== undefined) names[change](details.name, id);
+  if (details?.schedule !== undefined) schedules[change](details.schedule.name, id);
   if (details?.retryOf !== undefined) retries[change](details.retryOf, id);
 }
 
@@ -220,11 +232,11 @@ function flagsOf(record: TaskRecord): RowDetails | undefined {
 
 function detailsOf(record: TaskRecord): RowDetails | undefined {
   const { retryOf } = record;
-  const { name, labels } = record.decided.spec;
+  const { name, labels, schedule } = record.decided.spec;
   const flags = flagsOf(record);
-  if (name === undefined && labels === undefined && retryOf === undefined) return flags;
+  if ((name ?? labels ?? retryOf ?? schedule) === undefined) return flags;
   // A deep copy, because a decoded string is a slice that keeps its whole record in memory.
-  return JSON.parse(JSON.stringify({ name, labels, retryOf, ...flags })) as RowDetails;
+  return JSON.parse(JSON.stringify({ name, labels, retryOf, schedule, ...flags })) as RowDetails;
 }
 
 function ownerOf(state: State, value: Value): NodeId | undefined {

@@ -42,12 +42,22 @@ export interface Submitter {
   submit(submission: Submission, submittedBy: string): Promise<Accepted>;
   /** Creates a copy of a finished task. @throws NODE_AWAY if no reachable node has its files */
   retry(original: TaskRecord, submittedBy: string): Promise<Accepted>;
+  /** Creates a task from a spec that has been checked, and has no key. */
+  submitSpec(spec: TaskSpec): Promise<Accepted>;
+  /** Reasons why a task with this spec may not start soon. */
+  warningsFor(spec: TaskSpec): readonly string[];
 }
 
 export function createSubmitter(deps: SubmitterDeps): Submitter {
   return {
     submit: async (submission, submittedBy) => submit(deps, submission, submittedBy),
     retry: async (original, submittedBy) => retry(deps, original, submittedBy),
+    async submitSpec(spec) {
+      assertQueueNotFull(deps);
+      assertClusterSupports(deps, spec);
+      return accept(deps, spec);
+    },
+    warningsFor: (spec) => warningsFor(deps, spec),
   };
 }
 

@@ -5,6 +5,7 @@ import type { ExternalControl } from "./external-workers.ts";
 import type { LogControl } from "./logs.ts";
 import type { NodeControl } from "./nodes.ts";
 import type { RestrictionControl } from "./restricted.ts";
+import type { ScheduleControl } from "./schedules.ts";
 import type { SecretControl } from "./secrets.ts";
 import type { StatusControl } from "./status.ts";
 import type { SubmitControl } from "./submit.ts";
@@ -30,5 +31,6 @@ export interface Control
     NodeControl,
     AccessControl,
     SecretControl,
+    ScheduleControl,
     RestrictionControl,
     StatusControl {}

@@ -133,6 +133,13 @@ async function askInSomeState(
   { path, ...asked }: ExampleRequest,
 ): Promise<Answer> {
   const shown = `/${exampleId.slice(0, 8)}`;
+  if (path.startsWith("/schedule/backup") && method !== "PUT") {
+    const body = JSON.stringify({
+      when: "@daily",
+      task: { type: "bash_task", environment: { DEFAULT_COMMAND: "make backup" } },
+    });
+    await ask("PUT", "/schedule/backup", { body });
+  }
   let answer = undefined;
   for (const state of path.includes(shown) ? offeredStates : [undefined]) {
     const named = state === undefined ? shown : `/${await taskIn(state)}`;

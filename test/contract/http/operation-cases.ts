@@ -1,22 +1,6 @@
-import type { ErrorCode } from "../../../src/core/errors.ts";
 import { endedTask, taskIdAt } from "../../support/stored.ts";
-
-/**
- * What is asked, and what comes: a status, or the code of a refusal. In paths, SUCCESS, RUNNING and
- * what else live-rest.ts offers stand for the id of a new task in that state. A body is sent as
- * JSON, a text as it is.
- */
-export type Case = readonly [path: string, expected: number | ErrorCode, body?: unknown];
-
-/** Of each operation: asked well, asked wrongly, and at the edge of what it takes. */
-export interface OperationCases {
-  /** A refusal only if the operation needs a second live node. */
-  readonly right: Case;
-  readonly wrong: Case;
-  readonly boundary: Case;
-  /** Where what it takes or answers has another form too. */
-  readonly other?: Case;
-}
+import type { OperationCases } from "./case.ts";
+import { namedCases } from "./named-cases.ts";
 
 const type = "bash_task";
 const whole = "ffffffff-ffff-8fff-bfff-ffffffffffff";
@@ -335,16 +319,8 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     boundary: ["/token/ci", "TOKEN_UNKNOWN"],
   },
   ...justAsked("/secret/"),
-  "PUT /secret/{name}": {
-    right: ["/secret/DB_PASSWORD", 201, { value: "hunter2" }],
-    wrong: ["/secret/db-password", "FIELD_INVALID", { value: "hunter2" }],
-    boundary: ["/secret/DB_PASSWORD", "SPEC_TOO_LARGE", { value: "x".repeat(32_769) }],
-  },
-  "DELETE /secret/{name}": {
-    right: ["/secret/DB_PASSWORD", 200],
-    wrong: ["/secret/OTHER", "SECRET_UNKNOWN"],
-    boundary: ["/secret/DB_PASSWORD", "SECRET_UNKNOWN"],
-  },
+  ...justAsked("/schedule/"),
+  ...namedCases,
   ...justAsked("/version"),
   ...justAsked("/config/"),
   ...justAsked("/ops/status/"),

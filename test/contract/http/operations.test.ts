@@ -10,7 +10,8 @@ import type { OpenapiDocument } from "../../../src/contract/openapi/document.ts"
 import type { ErrorCode } from "../../../src/core/errors.ts";
 import { readDescription, type DescribedOperation } from "../../support/description.ts";
 import { offeredStates, startLiveRest, type LiveRest } from "../../support/live-rest.ts";
-import { operationCases, type Case } from "./operation-cases.ts";
+import type { Case } from "./case.ts";
+import { operationCases } from "./operation-cases.ts";
 
 let live: LiveRest;
 let described: ReturnType<typeof readDescription>;

@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 
 import { createNodeCipher } from "../../../src/adapters/cipher-node/cipher-node.ts";
+import { timetable } from "../../../src/calendar/calendar.ts";
 import { knownSecrets } from "../../../src/core/access/keyring.ts";
 import { supportedFeatures } from "../../../src/core/features.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
@@ -164,6 +165,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     const ports = {
       clock: clock.of(process),
       random,
+      calendar: { timetable },
       cipher: createNodeCipher({ random }, () => knownSecrets(keyring.read())),
       store,
       runner: connectRunner(timeline, keeper, process, lagMs, clock),

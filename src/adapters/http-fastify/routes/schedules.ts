@@ -1,0 +1,66 @@
+import type { FastifyInstance } from "fastify";
+
+import {
+  checkScheduleName,
+  mergePatch,
+  parseBackfill,
+  parseSchedule,
+} from "../../../contract/rest/schedule.ts";
+import {
+  BackfillBody,
+  backfillSchedule,
+  editSchedule,
+  getSchedule,
+  listSchedules,
+  removeSchedule,
+  runSchedule,
+  setSchedule,
+} from "../../../contract/routes/schedules.ts";
+import type { ScheduleSettings } from "../../../core/schedule/change.ts";
+import { toDefinitionView } from "../../../core/schedule/view.ts";
+import type { ScheduleControl } from "../../../ports/control/schedules.ts";
+import type { SubmitControl } from "../../../ports/control/submit.ts";
+import { readJsonBody } from "../body.ts";
+import { submitterOf } from "../callers.ts";
+import { serve, type RouteDeps } from "../serve.ts";
+import { createBodyCheck } from "../validation.ts";
+import { allUploads } from "./blobs.ts";
+
+type Deps = RouteDeps<ScheduleControl & Pick<SubmitControl, "findUploads">>;
+
+const example = '{"when": "30 2 * * *", "task": {"type": "backup"}}';
+
+export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
+  async function settingsOf(body: unknown): Promise<ScheduleSettings> {
+    const { definition, task, ...paused } = parseSchedule(body);
+    const files = await allUploads(control, (body as { readonly task: unknown }).task);
+    return { definition: { ...definition, task: { ...task, files } }, ...paused };
+  }
+
+  serve(app, listSchedules, () => control.schedules());
+  serve(app, getSchedule, (request) => control.schedule(request.params.name));
+  serve(app, setSchedule, async (request, reply) => {
+    const name = checkScheduleName(request.params.name);
+    const settings = await settingsOf(readJsonBody(request, example));
+    const { schedule, ...saved } = await control.setSchedule(name, settings, submitterOf(request));
+    return reply.code(saved.result === "created" ? 201 : 200).send({ ...schedule, ...saved });
+  });
+  serve(app, editSchedule, async (request) => {
+    const patch = readJsonBody(request, '{"paused": true}');
+    const { schedule, ...saved } = await control.editSchedule(
+      request.params.name,
+      (before) => settingsOf(mergePatch(toDefinitionView(before), patch)),
+      submitterOf(request),
+    );
+    return { ...schedule, ...saved };
+  });
+  serve(app, removeSchedule, (request) => control.removeSchedule(request.params.name));
+  serve(app, runSchedule, async (request, reply) =>
+    reply.code(201).send(await control.runSchedule(request.params.name, submitterOf(request))),
+  );
+  const checkBackfill = createBodyCheck(BackfillBody);
+  serve(app, backfillSchedule, (request) => {
+    const body = readJsonBody(request, '{"from": "2026-11-01", "to": "2026-11-07"}') ?? {};
+    return control.backfillSchedule(request.params.name, parseBackfill(checkBackfill(body)));
+  });
+}

@@ -1,0 +1,80 @@
+import type {
+  BackfillView,
+  DefinitionView,
+  ScheduleView,
+  TemplateView,
+} from "../core/schedule/view.ts";
+import type { TaskView } from "../core/task/task-view.ts";
+import type { Http } from "./http.ts";
+
+/** A duration in seconds or as a string such as `10m`, or a time in RFC 3339 or unix seconds. */
+type Amount = string | number;
+
+/** The task of each run. Upload its files first, and list them in `uploads`. */
+export type ScheduleTask = Pick<TemplateView, "type"> &
+  Partial<Omit<TemplateView, "timeout">> & { readonly timeout?: Amount };
+
+/** The body of `PUT /schedule/:name`. @see docs/rest.md#schedules */
+export interface NewSchedule extends Partial<
+  Pick<DefinitionView, "timezone" | "overlap" | "catchUp" | "nodes" | "keepRuns" | "source">
+> {
+  readonly when: string;
+  readonly task: ScheduleTask;
+  readonly catchUpWindow?: Amount;
+  readonly jitter?: Amount;
+  readonly startAt?: Amount | null;
+  readonly endAt?: Amount | null;
+  readonly paused?: boolean;
+}
+
+/** A JSON Merge Patch: an absent field is unchanged, and null restores its default. */
+type Patch<T> = T extends readonly unknown[]
+  ? T
+  : T extends object
+    ? { readonly [Key in keyof T]?: Patch<T[Key]> | null }
+    : T;
+
+export type ScheduleEdit = Patch<NewSchedule>;
+
+export interface SavedSchedule extends ScheduleView {
+  readonly result: "created" | "changed" | "unchanged";
+  /** Reasons why its runs may not start. */
+  readonly warnings: readonly string[];
+}
+
+export interface BackfillOptions {
+  readonly from: Amount;
+  readonly to?: Amount;
+  /** Also run the ticks that have run before. */
+  readonly again?: boolean;
+}
+
+export interface ScheduleRequests {
+  schedules(): Promise<readonly ScheduleView[]>;
+  schedule(name: string): Promise<ScheduleView>;
+  /** Creates or replaces a schedule. */
+  setSchedule(name: string, schedule: NewSchedule): Promise<SavedSchedule>;
+  editSchedule(name: string, edit: ScheduleEdit): Promise<SavedSchedule>;
+  removeSchedule(name: string): Promise<ScheduleView>;
+  /** Starts a run now. Returns one task, or one for each of the schedule's nodes. */
+  runSchedule(name: string): Promise<readonly TaskView[]>;
+  backfillSchedule(name: string, options: BackfillOptions): Promise<BackfillView>;
+}
+
+const pathOf = (name: string): string => `/schedule/${encodeURIComponent(name)}`;
+const jsonOf = (data: object) => ({ kind: "text", text: JSON.stringify(data) }) as const;
+
+export function scheduleRequests(http: Http): ScheduleRequests {
+  return {
+    schedules: () => http.json({ method: "GET", path: "/schedule/" }),
+    schedule: (name) => http.json({ method: "GET", path: pathOf(name) }),
+    setSchedule: (name, schedule) =>
+      http.json({ method: "PUT", path: pathOf(name), body: jsonOf(schedule) }),
+    editSchedule: (name, edit) =>
+      http.json({ method: "PATCH", path: pathOf(name), body: jsonOf(edit) }),
+    removeSchedule: (name) => http.json({ method: "DELETE", path: pathOf(name) }),
+    runSchedule: (name) => http.json({ method: "POST", path: `${pathOf(name)}/run` }),
+    backfillSchedule: (name, options) =>
+      http.json({ method: "POST", path: `${pathOf(name)}/backfill`, body: jsonOf(options) }),
+  };
+}

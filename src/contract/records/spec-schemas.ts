@@ -1,0 +1,78 @@
+import Type from "typebox";
+
+import type { NodeId, TaskId } from "../../core/ids.ts";
+
+// The parts of a task's spec, as stored and sent: do not rename their fields.
+
+export const nodeId = Type.Unsafe<NodeId>(Type.String({ minLength: 1 }));
+
+export const taskId = Type.Unsafe<TaskId>(Type.String({ minLength: 1 }));
+
+export const count = Type.Integer({ minimum: 0 });
+
+/** Unix milliseconds, or a duration in milliseconds. */
+export const milliseconds = Type.Number();
+
+export const text = Type.String();
+
+export const texts = Type.Immutable(Type.Array(text));
+
+export const voters = Type.Immutable(Type.Array(nodeId));
+
+export const namedTexts = Type.Record(text, text);
+
+export const fileReference = Type.Object({
+  path: text,
+  sha256: text,
+  sizeBytes: count,
+  unpack: Type.Optional(Type.Literal(true)),
+  executable: Type.Optional(Type.Literal(true)),
+});
+
+export const userFields = Type.Object({
+  name: Type.Optional(text),
+  labels: Type.Optional(namedTexts),
+  priority: Type.Integer(),
+  notBefore: Type.Optional(milliseconds),
+  expires: Type.Optional(milliseconds),
+  timeoutMs: Type.Optional(milliseconds),
+  onLost: Type.Union([Type.Literal("hold"), Type.Literal("rerun"), Type.Literal("skip")]),
+  retries: Type.Optional(count),
+  cwd: Type.Optional(text),
+  stdin: Type.Optional(text),
+});
+
+export const taskSpec = Type.Object({
+  type: text,
+  environment: namedTexts,
+  tags: texts,
+  key: Type.Optional(text),
+  // Request fingerprint: detects reuse of an idempotency key with different fields.
+  givenHash: Type.Optional(text),
+  nonce: Type.Optional(text),
+  ...userFields.properties,
+  requires: Type.Optional(texts),
+  retry: Type.Object({
+    attempts: count,
+    backoff: Type.Union([
+      Type.Literal("constant"),
+      Type.Literal("linear"),
+      Type.Literal("exponential"),
+    ]),
+    delayMs: milliseconds,
+    delayMsMax: milliseconds,
+    jitterPercent: Type.Number(),
+    onExit: Type.Optional(Type.Immutable(Type.Array(Type.Integer()))),
+  }),
+  files: Type.Immutable(Type.Array(fileReference)),
+  retention: Type.Optional(
+    Type.Object({
+      successMs: Type.Optional(milliseconds),
+      errorMs: Type.Optional(milliseconds),
+      keep: Type.Optional(Type.Union([Type.Literal("nothing"), Type.Literal("archive")])),
+      copies: Type.Optional(count),
+    }),
+  ),
+  submittedBy: text,
+  schedule: Type.Optional(Type.Object({ name: text, at: milliseconds })),
+});

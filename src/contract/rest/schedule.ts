@@ -1,0 +1,146 @@
+import type { Static } from "typebox";
+import { Compile } from "typebox/compile";
+
+import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
+import type { BackfillRequest } from "../../core/schedule/change.ts";
+import {
+  atBoot,
+  type ScheduleDefinition,
+  scheduleDefaults,
+  type TaskTemplate,
+} from "../../core/schedule/schedule.ts";
+import { type BackfillBody, ScheduleFields } from "../routes/schedules.ts";
+import { relaxChoices } from "../schema/relax.ts";
+import { invalid } from "../schema/text-checks.ts";
+import { parseSubmission } from "./submission.ts";
+import { describeValidationError } from "./validation-error.ts";
+
+/** The parsed body of `PUT /schedule/:name`. The task's uploads are resolved separately. */
+export interface ParsedSchedule {
+  readonly definition: Omit<ScheduleDefinition, "task">;
+  readonly task: Omit<TaskTemplate, "files">;
+  readonly paused?: boolean;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const shape = Compile(ScheduleFields);
+const example = '{"when": "30 2 * * *", "task": {"type": "backup"}}';
+
+/** A run is named after its schedule, and `last` and `all` select tasks. @throws FIELD_INVALID */
+export function checkScheduleName(name: string): string {
+  const isValid = /^[A-Za-z0-9][\w.-]*$/.test(name) && name.length <= limits.nameBytesMax;
+  if (isValid && name !== "last" && name !== "all") return name;
+  throw invalid(
+    "name",
+    `${JSON.stringify(name.slice(0, 80))} is not a valid name for a schedule; use up to ${limits.nameBytesMax} letters, digits and _ . -, starting with a letter or digit, and not "last" or "all".`,
+  );
+}
+
+/**
+ * Validates a decoded request body. The calendar checks `when` and `timezone` later.
+ * @throws BODY_MALFORMED, FIELD_INVALID, ENVIRONMENT_INVALID
+ */
+export function parseSchedule(body: unknown): ParsedSchedule {
+  const { task, ...others } = withoutNulls(objectOf(body));
+  const given = relaxChoices(ScheduleFields, others);
+  if (!shape.Check(given)) {
+    const { sentence, field } = describeValidationError(
+      ScheduleFields,
+      shape.Errors(given),
+      given,
+      "field",
+    );
+    throw invalid(field ?? "when", sentence);
+  }
+  const { paused } = given;
+  return {
+    definition: parseDefinition(given),
+    task: parseTemplate(task),
+    ...(paused === undefined ? {} : { paused }),
+  };
+}
+
+function parseDefinition(given: Static<typeof ScheduleFields>): ParsedSchedule["definition"] {
+  const { catchUpWindow, jitter, startAt, endAt, paused: _paused, ...plain } = given;
+  const when = given.when.trim().replaceAll(/\s+/g, " ");
+  const definition = {
+    ...scheduleDefaults,
+    ...plain,
+    when: when.toLowerCase() === atBoot ? atBoot : when,
+    ...(catchUpWindow === undefined
+      ? {}
+      : { catchUpWindowMs: durationOf("catchUpWindow", catchUpWindow) }),
+    ...(jitter === undefined ? {} : { jitterMs: durationOf("jitter", jitter) }),
+    ...(startAt === undefined ? {} : { startAt: timeOf("startAt", startAt) }),
+    ...(endAt === undefined ? {} : { endAt: timeOf("endAt", endAt) }),
+  };
+  if ((definition.endAt ?? Infinity) < (definition.startAt ?? 0)) {
+    throw invalid("endAt", "endAt is before startAt, so no tick would ever be due; swap them.");
+  }
+  return definition;
+}
+
+function parseTemplate(task: unknown): ParsedSchedule["task"] {
+  if (!isObject(task)) throw invalid("task", `the field task must be an object, as in ${example}.`);
+  const { key, notBefore, expires, ...template } = parseSubmission(task);
+  if (key !== undefined) {
+    throw invalid(
+      "task.key",
+      "a schedule's task cannot have a key; each tick already runs only once.",
+    );
+  }
+  if (notBefore === undefined && expires === undefined) return template;
+  const field = notBefore === undefined ? "expires" : "notBefore";
+  throw invalid(
+    `task.${field}`,
+    `a schedule's task cannot have ${field}; use the schedule's startAt and endAt.`,
+  );
+}
+
+/** @throws FIELD_INVALID */
+export function parseBackfill({
+  from,
+  to,
+  again = false,
+}: Static<typeof BackfillBody>): BackfillRequest {
+  return { from: timeOf("from", from), to: to === undefined ? Infinity : timeOf("to", to), again };
+}
+
+/** JSON Merge Patch (RFC 7396). @throws BODY_MALFORMED if the patch is not an object */
+export function mergePatch(target: object, patch: unknown): Fields {
+  const changes = Object.entries(objectOf(patch)).map(([name, value]): [string, unknown] => {
+    const before: unknown = Object.hasOwn(target, name) ? (target as Fields)[name] : undefined;
+    return [name, isObject(value) ? mergePatch(isObject(before) ? before : {}, value) : value];
+  });
+  return withoutNulls({ ...target, ...Object.fromEntries(changes) });
+}
+
+function isObject(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function objectOf(body: unknown): Fields {
+  if (isObject(body)) return body;
+  throw new BlanketError("BODY_MALFORMED", `the body must be a JSON object, such as ${example}.`);
+}
+
+function withoutNulls(fields: Fields): Fields {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
+}
+
+function durationOf(field: string, given: string | number): number {
+  return parseDuration(given) ?? refuse(field, given, `duration; ${adviseOnDuration(given)}`);
+}
+
+function timeOf(field: string, given: string | number): number {
+  return parseTime(given) ?? refuse(field, given, `time; ${adviseOnTime(given)}`);
+}
+
+function refuse(field: string, given: unknown, expected: string): never {
+  const shown = JSON.stringify(given).slice(0, 80);
+  throw invalid(field, `${field} is ${shown}, which is not a valid ${expected}.`);
+}

@@ -1,0 +1,273 @@
+import { Type } from "typebox";
+
+import { limits } from "../../core/limits.ts";
+import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
+import { scheduleStates } from "../../core/schedule/view.ts";
+import type { Route } from "./route.ts";
+import { exampleId, Rfc3339, taskFaults } from "./shared.ts";
+import { SubmitBody } from "./submit.ts";
+import { Task } from "./task.ts";
+
+const closed = { additionalProperties: false } as const;
+const orNull = <T extends Type.TSchema>(schema: T, description: string) =>
+  Type.Union([schema, Type.Null()], { description });
+const duration = (description: string, example: string) =>
+  Type.Union([Type.Number(), Type.String()], {
+    description: `${description} Seconds, or a duration such as "10m".`,
+    examples: [example],
+  });
+const time = (description: string) =>
+  Type.Union([Type.String(), Type.Number()], {
+    description: `${description} RFC 3339 or unix seconds.`,
+    examples: ["2026-11-24T10:00:00Z"],
+  });
+
+const when = Type.String({
+  description:
+    "A cron expression, a macro such as `@daily`, `@every 90s`, `@at TIME`, `@reboot` or an ISO 8601 repeat.",
+  examples: ["30 2 * * *"],
+});
+const timezone = Type.String({
+  description: "An IANA time zone. Default: UTC.",
+  examples: ["Europe/Berlin"],
+});
+const overlap = Type.Enum([...overlapPolicies], {
+  description: "What happens to a tick while the previous run has not ended. Default: skip.",
+});
+const catchUp = Type.Enum([...catchUpPolicies], {
+  description: "Which ticks still run after no node could start them on time. Default: latest.",
+});
+const nodes = Type.Union(
+  [Type.Integer({ minimum: 1, maximum: limits.membersMax }), Type.Literal("all")],
+  {
+    description: "Each tick makes one run on each of this many eligible nodes, or on all of them.",
+  },
+);
+const keepRuns = Type.Integer({
+  minimum: 1,
+  maximum: limits.keepRunsMax,
+  description: "How many ended runs to keep. Default: 100.",
+});
+const source = Type.String({
+  maxLength: 1_024,
+  description: "Identifies the file that manages the schedule. `apply` and `import` set it.",
+});
+const paused = Type.Boolean({ description: "Whether ticks are ignored. Default: unchanged." });
+
+const Template = Type.Omit(SubmitBody, ["key", "notBefore", "expires"], {
+  description:
+    "The task of each run, as for `POST /task/`, without `key`, `notBefore` and `expires`.",
+  examples: [{ type: "bash_task", environment: { DEFAULT_COMMAND: "make backup" } }],
+});
+
+/** The fields other than `task`, which has its own parser. A null field counts as absent. */
+export const ScheduleFields = Type.Object(
+  {
+    when,
+    timezone: Type.Optional(timezone),
+    overlap: Type.Optional(overlap),
+    catchUp: Type.Optional(catchUp),
+    catchUpWindow: Type.Optional(
+      duration("Older ticks are not caught up. 0 means no limit. Default: 1h.", "1h"),
+    ),
+    jitter: Type.Optional(duration("Delays each run by a random time below this.", "30s")),
+    startAt: Type.Optional(time("No tick is due before this time.")),
+    endAt: Type.Optional(time("No tick is due after this time.")),
+    nodes: Type.Optional(nodes),
+    keepRuns: Type.Optional(keepRuns),
+    source: Type.Optional(source),
+    paused: Type.Optional(paused),
+  },
+  closed,
+);
+
+const NewSchedule = Type.Object(
+  { ...ScheduleFields.properties, task: Template },
+  {
+    ...closed,
+    title: "NewSchedule",
+    examples: [
+      {
+        when: "30 2 * * *",
+        timezone: "Europe/Berlin",
+        task: { type: "bash_task", environment: { DEFAULT_COMMAND: "make backup" } },
+      },
+    ],
+  },
+);
+
+const ScheduleEdit = Type.Object(
+  { ...Type.Partial(ScheduleFields).properties, task: Type.Optional(Type.Partial(Template)) },
+  {
+    ...closed,
+    title: "ScheduleEdit",
+    description: "A JSON Merge Patch (RFC 7396) of the schedule: null restores a default.",
+    examples: [{ paused: true }],
+  },
+);
+
+const RunSummary = Type.Object({
+  id: Type.String({ examples: [exampleId] }),
+  state: Task.properties.state,
+  scheduledAt: Rfc3339,
+  node: orNull(Type.String(), "The node that started it."),
+  finishedAt: orNull(Rfc3339, "When it ended."),
+  duration: orNull(Type.Number(), "In seconds."),
+});
+
+const SkippedTicks = Type.Object({
+  kind: Type.Enum(["skipped", "missed"], {
+    description: "`skipped` by a policy or a user, or `missed` because no node could start them.",
+  }),
+  from: Rfc3339,
+  to: Rfc3339,
+  count: Type.Integer(),
+  isEstimate: Type.Boolean({ description: "Whether `count` is only a lower bound." }),
+  reason: Type.String({ examples: ["the previous run had not ended"] }),
+});
+
+/** Mirrors `ScheduleView` in core. */
+const Schedule = Type.Object(
+  {
+    name: Type.String({ examples: ["backup"] }),
+    when,
+    timezone,
+    task: Template,
+    overlap,
+    catchUp,
+    catchUpWindow: Type.Number({ description: "In seconds; 0 means no limit." }),
+    jitter: Type.Number({ description: "In seconds." }),
+    startAt: orNull(Rfc3339, "No tick is due before this time."),
+    endAt: orNull(Rfc3339, "No tick is due after this time."),
+    nodes: orNull(nodes, "On how many nodes each tick runs, if its runs are pinned."),
+    keepRuns,
+    source: orNull(source, "The file that manages the schedule."),
+    paused: Type.Boolean(),
+    state: Type.Enum([...scheduleStates], {
+      description: "HELD means that this node reaches no quorum of the schedule's voters.",
+    }),
+    reason: orNull(Type.String(), "Why the next tick will not start a run."),
+    description: Type.String({ description: "`when` in words.", examples: ["at 02:30"] }),
+    next: Type.Array(Rfc3339, { description: "The next three ticks." }),
+    recentRuns: Type.Array(RunSummary, { description: "The latest runs, newest first." }),
+    lastSuccessAt: orNull(Rfc3339, "When a run last ended in success."),
+    typicalDuration: orNull(Type.Number(), "The median of the recent successful runs, in seconds."),
+    queued: Type.Integer({ description: "How many ticks wait for the previous run." }),
+    skipped: Type.Array(SkippedTicks, {
+      description: "The latest ticks that did not run, newest first.",
+    }),
+    voters: Type.Array(Type.String(), { description: "The nodes that decide its ticks." }),
+    createdAt: Rfc3339,
+    updatedAt: Rfc3339,
+    updatedBy: Type.String({ examples: ["local"] }),
+  },
+  { title: "Schedule" },
+);
+
+const SavedSchedule = Type.Interface(
+  [Schedule],
+  {
+    result: Type.Enum(["created", "changed", "unchanged"]),
+    warnings: Type.Array(Type.String(), {
+      description: "Reasons why its runs may not start.",
+      examples: [[]],
+    }),
+  },
+  { title: "SavedSchedule" },
+);
+
+const params = Type.Object({
+  name: Type.String({ description: "The schedule's name.", examples: ["backup"] }),
+});
+const changeFaults = ["FEATURE_UNSUPPORTED", "TASK_UNDECIDED"] as const;
+
+export const listSchedules = {
+  method: "GET",
+  path: "/schedule/",
+  scope: "read",
+  summary: "List schedules, sorted by name.",
+  answers: { 200: Type.Array(Schedule) },
+} as const satisfies Route;
+
+export const getSchedule = {
+  method: "GET",
+  path: "/schedule/:name",
+  scope: "read",
+  summary: "Get a schedule with its next ticks and its latest runs.",
+  params,
+  answers: { 200: Schedule },
+  errors: ["SCHEDULE_UNKNOWN"],
+} as const satisfies Route;
+
+export const setSchedule = {
+  method: "PUT",
+  path: "/schedule/:name",
+  scope: "submit",
+  summary: "Create or replace a schedule. Sending the same schedule again changes nothing.",
+  params,
+  body: NewSchedule,
+  answers: { 200: SavedSchedule, 201: SavedSchedule },
+  errors: [...taskFaults, ...changeFaults, "NODE_AWAY"],
+} as const satisfies Route;
+
+export const editSchedule = {
+  method: "PATCH",
+  path: "/schedule/:name",
+  scope: "submit",
+  summary: "Change, pause or resume a schedule.",
+  params,
+  body: ScheduleEdit,
+  answers: { 200: SavedSchedule },
+  errors: ["SCHEDULE_UNKNOWN", ...taskFaults, ...changeFaults, "NODE_AWAY"],
+} as const satisfies Route;
+
+export const removeSchedule = {
+  method: "DELETE",
+  path: "/schedule/:name",
+  scope: "submit",
+  summary: "Delete a schedule. Its runs remain.",
+  params,
+  answers: { 200: Schedule },
+  errors: ["SCHEDULE_UNKNOWN", ...changeFaults],
+} as const satisfies Route;
+
+export const runSchedule = {
+  method: "POST",
+  path: "/schedule/:name/run",
+  scope: "submit",
+  summary: "Start a run now, even if the schedule is paused or another run has not ended.",
+  params,
+  answers: { 201: Type.Array(Task, { description: "One run, or one for each of its nodes." }) },
+  errors: ["SCHEDULE_UNKNOWN", ...taskFaults, ...changeFaults, "QUEUE_FULL", "NODE_AWAY"],
+} as const satisfies Route;
+
+export const BackfillBody = Type.Object(
+  {
+    from: time("The start of the range, inclusive."),
+    to: Type.Optional(time("The end of the range, inclusive. Default: now.")),
+    again: Type.Optional(Type.Boolean({ description: "Also run the ticks that have run before." })),
+  },
+  {
+    ...closed,
+    title: "Backfill",
+    examples: [{ from: "2025-01-01T00:00:00Z", to: "2025-01-03T00:00:00Z" }],
+  },
+);
+
+export const backfillSchedule = {
+  method: "POST",
+  path: "/schedule/:name/backfill",
+  scope: "submit",
+  summary: "Run the ticks of a past range, each once.",
+  params,
+  body: BackfillBody,
+  answers: {
+    200: Type.Object({
+      queued: Type.Array(Rfc3339, { description: "The ticks that will run, oldest first." }),
+      alreadyRun: Type.Integer({
+        description: "How many ticks were left out because they have run.",
+      }),
+    }),
+  },
+  errors: ["SCHEDULE_UNKNOWN", "QUEUE_FULL", ...changeFaults],
+} as const satisfies Route;

@@ -1,0 +1,178 @@
+// The changes that users make to a schedule.
+
+import { canonicalBytes, type Canonical } from "../canonical.ts";
+import { sameData } from "../compare.ts";
+import { BlanketError } from "../errors.ts";
+import { limits } from "../limits.ts";
+import { rfc3339 } from "../rfc3339.ts";
+import { atBoot, type Schedule, type ScheduleDefinition, type TimeRange } from "./schedule.ts";
+import { skipTicks } from "./step.ts";
+import { firstTicks, ticksOf, timingOf } from "./ticks.ts";
+import type { Timetable, Timing } from "./timetable.ts";
+
+export interface ChangeFacts {
+  readonly name: string;
+  readonly now: number;
+  readonly by: string;
+  timetable(timing: Timing): Timetable;
+}
+
+/**
+ * A definition, and whether the schedule is paused. If `paused` is absent, that does not change.
+ */
+export interface ScheduleSettings {
+  readonly definition: ScheduleDefinition;
+  readonly paused?: boolean;
+}
+
+/** A cursor this far ahead came from a wrong clock. Debian's cron draws the same line. */
+export const cursorAheadMsMax = 3 * 3_600_000;
+
+/**
+ * Creates or changes a schedule. Returns `before` if nothing changes. A new timing, or a resume,
+ * applies from now on: it makes no past tick due.
+ * @throws FIELD_INVALID, SPEC_TOO_LARGE
+ */
+export function withSettings(
+  before: Schedule | undefined,
+  { definition, paused = before?.paused ?? false }: ScheduleSettings,
+  facts: ChangeFacts,
+): Schedule {
+  if (before?.paused === paused && sameData(before.definition, definition)) return before;
+  assertSize(definition);
+  const { now, by } = facts;
+  const changed = { definition, paused, updatedAt: now, updatedBy: by };
+  if (before === undefined) {
+    const empty = { queue: [], lastRuns: [], skipped: [], createdAt: now };
+    return { ...empty, ...changed, ...newTiming(definition, now, facts) };
+  }
+  const after = { ...(paused && !before.paused ? withoutQueue(before) : before), ...changed };
+  const timetable = facts.timetable(timingOf(facts.name, before));
+  const cursor = timetable.instant(before.cursor);
+  // The cursor never goes back by a little, or a node with a slow clock could repeat a tick.
+  const from = cursor - now > cursorAheadMsMax ? now : Math.max(cursor, now);
+  if (!hasSameTiming(before.definition, definition)) {
+    return { ...after, ...newTiming(definition, from, facts) };
+  }
+  if (before.definition.endAt !== definition.endAt || (before.paused && !paused)) {
+    return { ...after, cursor: timetable.nominal(from) };
+  }
+  return after;
+}
+
+function hasSameTiming(a: ScheduleDefinition, b: ScheduleDefinition): boolean {
+  return a.when === b.when && a.timezone === b.timezone && a.startAt === b.startAt;
+}
+
+function newTiming(
+  definition: ScheduleDefinition,
+  from: number,
+  facts: ChangeFacts,
+): Pick<Schedule, "anchor" | "cursor" | "backfilled"> {
+  const anchor = definition.startAt ?? from - (from % 1_000);
+  const timetable = facts.timetable(timingOf(facts.name, { definition, anchor }));
+  if (definition.when !== atBoot && ticksOf({ definition }, timetable)(from) === undefined) {
+    throw neverDue(definition, timetable.next(from) === undefined);
+  }
+  return { anchor, cursor: timetable.nominal(from), backfilled: [] };
+}
+
+function neverDue({ when, endAt }: ScheduleDefinition, isOver: boolean): BlanketError {
+  const shown = JSON.stringify(when);
+  if (isOver || endAt === undefined) {
+    const message = `${shown} has no time in the future; give a later time.`;
+    return new BlanketError("FIELD_INVALID", message, { field: "when" });
+  }
+  const message = `${shown} is not due before its end time, ${rfc3339(endAt)}; give a later end time.`;
+  return new BlanketError("FIELD_INVALID", message, { field: "endAt" });
+}
+
+function withoutQueue(schedule: Schedule): Schedule {
+  const { isReplacing: _dropped, ...rest } = schedule;
+  // The dropped ticks have not run, so a later backfill must not leave them out.
+  const backfilled = rest.backfilled.flatMap((range) => {
+    const dropped = rest.queue.filter((tick) => range.from <= tick && tick <= range.to);
+    const to = Math.min(range.to + 1, ...dropped) - 1;
+    return to < range.from ? [] : [{ ...range, to }];
+  });
+  return { ...skipTicks(rest, rest.queue, "the schedule was paused"), queue: [], backfilled };
+}
+
+function assertSize({ task }: ScheduleDefinition): void {
+  const bytes = canonicalBytes(task as unknown as Canonical).length;
+  const bytesMax = limits.scheduleTaskBytesMax;
+  if (bytes <= bytesMax) return;
+  throw new BlanketError(
+    "SPEC_TOO_LARGE",
+    `the schedule's task is ${Math.ceil(bytes / 1_024)} KiB, but the limit is ${bytesMax / 1_024} KiB; upload large content as a file, or put it in a task type.`,
+    { bytes, bytesMax },
+  );
+}
+
+export interface BackfillRequest extends TimeRange {
+  /** Also run the ticks that have run before. */
+  readonly again: boolean;
+}
+
+export interface Backfill {
+  readonly schedule: Schedule;
+  readonly queued: readonly number[];
+  /** How many ticks of the range were left out, because they have run or are about to. */
+  readonly alreadyRun: number;
+}
+
+/**
+ * Queues the past ticks of an inclusive range. `ran` has the ticks of the runs that still exist.
+ * @throws FIELD_INVALID, QUEUE_FULL
+ */
+export function withBackfill(
+  before: Schedule,
+  { from, to, again }: BackfillRequest,
+  { now, timetable, ran }: { now: number; timetable: Timetable; ran: ReadonlySet<number> },
+): Backfill {
+  const until = Math.min(to, now);
+  const ticks = firstTicks(
+    (after) => timetable.next(after),
+    from - 1,
+    until,
+    limits.queuedTicksMax + 1,
+  );
+  assertBackfillable(ticks, { from, to: until });
+  const cursor = before.paused ? now : timetable.instant(before.cursor);
+  const pending = new Set([
+    ...before.queue,
+    ...(before.outbox?.runs ?? []).map((run) => run.scheduledAt),
+  ]);
+  const hasRun = (tick: number): boolean =>
+    pending.has(tick) ||
+    ran.has(tick) ||
+    before.backfilled.some((range) => range.from <= tick && tick <= range.to);
+  // A tick after the cursor is about to be handled as usual.
+  const isNew = (tick: number): boolean => (again ? !before.queue.includes(tick) : !hasRun(tick));
+  const queued = ticks.filter((tick) => tick <= cursor && isNew(tick));
+  const alreadyRun = ticks.length - queued.length;
+  if (queued.length === 0) return { schedule: before, queued, alreadyRun };
+  const { isReplacing: _ended, queue, ...rest } = before;
+  if (queue.length + queued.length > limits.queuedTicksMax) {
+    const message = `${queue.length} ticks are already queued, and the limit is ${limits.queuedTicksMax}; wait until they have run.`;
+    throw new BlanketError("QUEUE_FULL", message, { queuedTicksMax: limits.queuedTicksMax });
+  }
+  const range = { from, to: Math.min(until, cursor) };
+  const backfilled = [...before.backfilled, range].slice(-limits.backfilledRangesMax);
+  return { schedule: { ...rest, queue: [...queue, ...queued], backfilled }, queued, alreadyRun };
+}
+
+function assertBackfillable(ticks: readonly number[], { from, to }: TimeRange): void {
+  const { queuedTicksMax } = limits;
+  const last = ticks[queuedTicksMax - 1];
+  if (ticks.length > queuedTicksMax && last !== undefined) {
+    const message = `the range has more than ${queuedTicksMax} ticks; backfill up to ${rfc3339(last)} first.`;
+    throw new BlanketError("FIELD_INVALID", message, { field: "to", queuedTicksMax });
+  }
+  if (ticks.length > 0) return;
+  const problem =
+    from > to
+      ? "the range must start in the past, and before it ends"
+      : `the schedule has no tick from ${rfc3339(from)} to ${rfc3339(to)}`;
+  throw new BlanketError("FIELD_INVALID", `${problem}; check from and to.`, { field: "from" });
+}

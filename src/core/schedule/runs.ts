@@ -1,0 +1,72 @@
+import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
+import { initialValue, type Value } from "../register/value.ts";
+import type { TaskRecord } from "../task/record.ts";
+import { noRetry, specHash, type TaskSpec, withRequirements } from "../task/spec.ts";
+import type { Outbox, PlannedRun, TaskTemplate } from "./schedule.ts";
+
+/** Every node has this tag, followed by its name. */
+const nodeTagPrefix = "node:";
+
+/** The name of the node that a task with these tags is pinned to, if any. */
+export function pinnedNode(tags: readonly string[]): string | undefined {
+  return tags.find((tag) => tag.startsWith(nodeTagPrefix))?.slice(nodeTagPrefix.length);
+}
+
+/** The spec of one run. It is named after its schedule unless the template names it. */
+export function runSpec(
+  base: TaskSpec,
+  schedule: string,
+  { scheduledAt, notBefore, node }: Omit<PlannedRun, "seq">,
+): TaskSpec {
+  const tags = node === undefined ? base.tags : [...new Set([...base.tags, nodeTagPrefix + node])];
+  const spec = {
+    name: schedule,
+    ...base,
+    tags,
+    schedule: { name: schedule, at: scheduledAt },
+    ...(notBefore === undefined ? {} : { notBefore }),
+  };
+  return withRequirements(spec, [...(base.requires ?? []), "schedule"]);
+}
+
+/** The spec of a run whose task type could not be consulted. */
+export function uncheckedSpec(template: TaskTemplate, submittedBy: string): TaskSpec {
+  return { priority: 0, onLost: "hold", retry: noRetry, ...template, submittedBy };
+}
+
+export function runId(hash: Hash, { origin, boot }: Outbox, { seq }: PlannedRun): TaskId {
+  return taskIdOf(hash, { kind: "origin", origin, boot, seq });
+}
+
+/** The first records of an outbox's runs. Every node computes the same ones. */
+export function runRecords(hash: Hash, schedule: string, outbox: Outbox): readonly TaskRecord[] {
+  const { origin, boot, voters, failure } = outbox;
+  return outbox.runs.map((run, index) => {
+    const spec = runSpec(outbox.spec, schedule, run);
+    const init = initialValue(specHash(hash, spec));
+    // Lists and queues are ordered by creation time.
+    const createdAt = outbox.createdAt + index;
+    const value = failure === undefined ? init : failed(init, createdAt, failure);
+    return {
+      id: runId(hash, outbox, run),
+      origin,
+      boot,
+      seq: run.seq,
+      createdAt,
+      ...(run.fast === undefined ? {} : { fast: run.fast }),
+      chain: [{ voters, init }],
+      decided: { epoch: 0, value, spec },
+      started: {},
+      ended: {},
+      late: {},
+      removed: false,
+      forced: false,
+    };
+  });
+}
+
+/** No voter creates a register for a record that is closed, so nothing else can be decided. */
+function failed({ n, rev, specHash: hash, ops }: Value, at: number, reason: string): Value {
+  const outcome = { kind: "error", at, reason } as const;
+  return { phase: "CLOSED", seq: 1, n, rev, specHash: hash, ops, why: "done", outcome };
+}

@@ -1,0 +1,119 @@
+import type { NodeId, TaskId } from "../ids.ts";
+import type { TaskSpec } from "../task/spec.ts";
+import type { Submission } from "../task/submission.ts";
+import type { NominalTime } from "./timetable.ts";
+
+// Times are Unix milliseconds. @see docs/protocol.md#schedules
+
+/** What happens to a tick while the previous run has not ended. */
+export const overlapPolicies = ["skip", "queue", "replace", "allow"] as const;
+/** Which ticks still run after no node could start them on time. */
+export const catchUpPolicies = ["latest", "none", "all"] as const;
+
+/** The expression of a schedule that runs once per boot of a machine, and has no ticks. */
+export const atBoot = "@reboot";
+
+export type TaskTemplate = Omit<Submission, "key" | "notBefore" | "expires" | "requires">;
+
+/** The part of a schedule that users write. */
+export interface ScheduleDefinition {
+  readonly when: string;
+  readonly timezone: string;
+  readonly task: TaskTemplate;
+  readonly overlap: (typeof overlapPolicies)[number];
+  readonly catchUp: (typeof catchUpPolicies)[number];
+  /** 0 means no limit. */
+  readonly catchUpWindowMs: number;
+  /** Each run is delayed by a random time below this. */
+  readonly jitterMs: number;
+  /** Both bounds are inclusive. */
+  readonly startAt?: number;
+  readonly endAt?: number;
+  /** Each tick makes one run for each of this many nodes, pinned to that node. */
+  readonly nodes?: number | "all";
+  readonly keepRuns: number;
+  /** Identifies the file that manages the schedule, if any. */
+  readonly source?: string;
+}
+
+export const scheduleDefaults = {
+  timezone: "UTC",
+  overlap: "skip",
+  catchUp: "latest",
+  catchUpWindowMs: 3_600_000,
+  jitterMs: 0,
+  keepRuns: 100,
+} as const;
+
+/** Consecutive ticks that did not run. */
+export interface SkippedTicks {
+  /** `skipped` by a policy or a user, or `missed` because no node could start them in time. */
+  readonly kind: "skipped" | "missed";
+  /** The first and the last of them. */
+  readonly from: number;
+  readonly to: number;
+  readonly count: number;
+  /** There were too many to count, so `count` is a lower bound. */
+  readonly isEstimate?: true;
+  readonly reason: string;
+}
+
+export interface TimeRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** One run in the outbox. */
+export interface PlannedRun {
+  readonly seq: number;
+  readonly scheduledAt: number;
+  readonly notBefore?: number;
+  /** The name of the node that it is pinned to. */
+  readonly node?: string;
+  readonly fast?: NodeId;
+}
+
+/**
+ * Runs that were decided, and may not exist yet. It fixes every field of their records, so any
+ * node can create them, any number of times.
+ */
+export interface Outbox {
+  /** With each run's `seq`, these give its id and its tombstone. */
+  readonly origin: NodeId;
+  readonly boot: number;
+  readonly createdAt: number;
+  readonly voters: readonly NodeId[];
+  readonly spec: Omit<TaskSpec, "named">;
+  /** Why the runs cannot start. They are created as failed. */
+  readonly failure?: string;
+  readonly runs: readonly PlannedRun[];
+}
+
+/** A schedule's whole state. It is one register, so an edit and a tick cannot interleave. */
+export interface Schedule {
+  readonly definition: ScheduleDefinition;
+  readonly paused: boolean;
+  /** `@every` counts from this time. */
+  readonly anchor: number;
+  readonly createdAt: number;
+  readonly updatedAt: number;
+  readonly updatedBy: string;
+  /** Every tick up to this time has been run, queued or skipped. */
+  readonly cursor: NominalTime;
+  /** Ticks that wait for the previous run, in the order in which they will start. */
+  readonly queue: readonly number[];
+  /** The runs that have not ended are to be cancelled, for the tick in the queue. */
+  readonly isReplacing?: true;
+  readonly outbox?: Outbox;
+  /** The runs of the latest outbox, and when they were decided. */
+  readonly lastRuns: readonly TaskId[];
+  readonly firedAt?: number;
+  /** When a run last ended in success. It is stored because it outlasts the run's retention. */
+  readonly lastSuccessAt?: number;
+  /** Oldest first. Only the newest are kept. */
+  readonly skipped: readonly SkippedTicks[];
+  /** The ranges that were backfilled since the timing last changed. Only the newest are kept. */
+  readonly backfilled: readonly TimeRange[];
+  /** For `@reboot`: the kernel's boot id that each node has last handled. */
+  readonly boots?: Readonly<Record<string, string>>;
+}

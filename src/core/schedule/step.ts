@@ -1,0 +1,140 @@
+import { limits } from "../limits.ts";
+import type { Schedule, SkippedTicks } from "./schedule.ts";
+import { firstTicks, lastTicks, type NextTick, ticksOf } from "./ticks.ts";
+import type { Timetable } from "./timetable.ts";
+
+export interface StepFacts {
+  readonly now: number;
+  /** Since when this node has been running and has had a quorum for the schedule. */
+  readonly ableSince: number;
+  /** Whether an earlier run has not ended. */
+  readonly isBusy: boolean;
+  readonly timetable: Timetable;
+}
+
+/** The schedule's next state, and the ticks whose runs must go into its outbox. */
+export interface Step {
+  readonly schedule: Schedule;
+  readonly fired: readonly number[];
+}
+
+/** A tick is missed if it is older than this. Cron also starts a job anywhere in its minute. */
+const latenessMsMax = 60_000;
+/** An interruption up to this long, such as a failover, makes a tick late but not missed. */
+const interruptionMsMax = 2_000;
+
+/** Handles the ticks that are due. Returns the same `schedule` if there is nothing to do. */
+export function stepSchedule(before: Schedule, facts: StepFacts): Step {
+  const schedule = before.paused ? before : withDueTicks(before, facts);
+  const { overlap, nodes } = schedule.definition;
+  if (schedule.queue.length === 0 || (facts.isBusy && overlap !== "allow")) {
+    return { schedule, fired: [] };
+  }
+  const count = overlap === "allow" && nodes === undefined ? limits.outboxTicksMax : 1;
+  const { isReplacing: _done, queue, ...rest } = schedule;
+  return { schedule: { ...rest, queue: queue.slice(count) }, fired: queue.slice(0, count) };
+}
+
+/** Moves the cursor past every due tick, and queues or skips each. */
+function withDueTicks(before: Schedule, facts: StepFacts): Schedule {
+  const { now, timetable } = facts;
+  const next = ticksOf(before, timetable);
+  const cursor = timetable.instant(before.cursor);
+  const first = next(cursor);
+  if (first === undefined || first > now) return before;
+  const missedUntil = Math.max(cursor, facts.ableSince - interruptionMsMax, now - latenessMsMax);
+  const onTime = firstTicks(next, missedUntil, now, Infinity);
+  const missed = { next, after: cursor, until: missedUntil };
+  const caughtUp = first > missedUntil ? [] : ticksToCatchUp(before, missed, now, onTime);
+  const recorded = withMissed(before, { ...missed, until: (caughtUp[0] ?? missedUntil + 1) - 1 });
+  const isAll = before.definition.catchUp === "all";
+  const queued = isAll ? { ...recorded, queue: [...recorded.queue, ...caughtUp] } : recorded;
+  // A queue that has advanced since the previous tick is draining, so even `skip` can join it.
+  const isDraining = queued.queue.length > 0 && (before.firedAt ?? 0) > cursor;
+  const due = isAll ? onTime : [...caughtUp, ...onTime];
+  const after = due.reduce((each, tick) => withTick(each, tick, facts.isBusy, isDraining), queued);
+  const [last = first] = onTime.length > 0 ? onTime.slice(-1) : lastTicks(next, cursor, now, 1);
+  return { ...after, cursor: timetable.nominal(last) };
+}
+
+/** The ticks in (after, until]. */
+interface TickRange {
+  readonly next: NextTick;
+  readonly after: number;
+  readonly until: number;
+}
+
+function ticksToCatchUp(
+  { definition: { catchUp, catchUpWindowMs }, queue }: Schedule,
+  { next, after, until }: TickRange,
+  now: number,
+  onTime: readonly number[],
+): readonly number[] {
+  const from = catchUpWindowMs === 0 ? after : Math.max(after, now - catchUpWindowMs - 1);
+  switch (catchUp) {
+    case "none":
+      return [];
+    case "latest":
+      return onTime.length > 0 ? [] : lastTicks(next, from, until, 1);
+    case "all": {
+      const room = limits.queuedTicksMax - queue.length - onTime.length;
+      return room > 0 ? lastTicks(next, from, until, room) : [];
+    }
+  }
+}
+
+function withMissed(schedule: Schedule, { next, after, until }: TickRange): Schedule {
+  const ticks = firstTicks(next, after, until, limits.queuedTicksMax + 1);
+  const [from] = ticks;
+  if (from === undefined) return schedule;
+  const [to = from] = lastTicks(next, after, until, 1);
+  const isEstimate = ticks.length > limits.queuedTicksMax;
+  const reason = `no node could start it on time, and it is not caught up (catch-up: ${schedule.definition.catchUp})`;
+  const count = ticks.length;
+  return withSkipped(schedule, {
+    kind: "missed",
+    from,
+    to,
+    count,
+    reason,
+    ...(isEstimate && { isEstimate }),
+  });
+}
+
+/** Applies the overlap policy to one tick. */
+function withTick(
+  schedule: Schedule,
+  tick: number,
+  isBusy: boolean,
+  isDraining: boolean,
+): Schedule {
+  const { definition, queue } = schedule;
+  if (definition.overlap === "skip" && isBusy && !isDraining) {
+    return skipTicks(schedule, [tick], "the previous run had not ended");
+  }
+  // A queue without the flag is a backfill or a catch-up, which a new tick must not discard.
+  if (definition.overlap === "replace" && isBusy && (queue.length === 0 || schedule.isReplacing)) {
+    const replaced = skipTicks(schedule, queue, "a later tick replaced it");
+    return { ...replaced, queue: [tick], isReplacing: true };
+  }
+  if (queue.length < limits.queuedTicksMax) return { ...schedule, queue: [...queue, tick] };
+  return skipTicks(schedule, [tick], `${limits.queuedTicksMax} ticks were already queued`);
+}
+
+/** Records that these ticks will not run. */
+export function skipTicks(schedule: Schedule, ticks: readonly number[], reason: string): Schedule {
+  if (ticks.length === 0) return schedule;
+  const [from, to] = [Math.min(...ticks), Math.max(...ticks)];
+  return withSkipped(schedule, { kind: "skipped", from, to, count: ticks.length, reason });
+}
+
+/** Extends the newest entry if it has the same reason and no run was started since. */
+function withSkipped(schedule: Schedule, added: SkippedTicks): Schedule {
+  const { skipped, firedAt = 0 } = schedule;
+  const last = skipped.at(-1);
+  if (last?.kind === "skipped" && last.reason === added.reason && firedAt < last.to) {
+    const merged = { ...last, to: Math.max(last.to, added.to), count: last.count + added.count };
+    return { ...schedule, skipped: [...skipped.slice(0, -1), merged] };
+  }
+  return { ...schedule, skipped: [...skipped, added].slice(-limits.skippedEntriesMax) };
+}

@@ -1,0 +1,49 @@
+import type { Schedule } from "./schedule.ts";
+import type { Timetable, Timing } from "./timetable.ts";
+
+/** Returns the first tick strictly after a time. */
+export type NextTick = (after: number) => number | undefined;
+
+export function timingOf(
+  name: string,
+  { definition: { when, timezone }, anchor }: Pick<Schedule, "definition" | "anchor">,
+): Timing {
+  return { when, timezone, seed: name, anchor };
+}
+
+/** The timetable's ticks between the schedule's start and end times. */
+export function ticksOf(
+  { definition }: Pick<Schedule, "definition">,
+  timetable: Timetable,
+): NextTick {
+  const { startAt = -Infinity, endAt = Infinity } = definition;
+  return (after) => {
+    const tick = timetable.next(Math.max(after, startAt - 1));
+    return tick !== undefined && tick <= endAt ? tick : undefined;
+  };
+}
+
+/** The first `count` ticks in (after, until]. */
+export function firstTicks(next: NextTick, after: number, until: number, count: number): number[] {
+  const ticks: number[] = [];
+  while (ticks.length < count) {
+    const tick = next(ticks.at(-1) ?? after);
+    if (tick === undefined || tick > until) break;
+    ticks.push(tick);
+  }
+  return ticks;
+}
+
+/** The last `count` ticks in (after, until], oldest first. The range may hold millions of ticks. */
+export function lastTicks(next: NextTick, after: number, until: number, count: number): number[] {
+  const all = firstTicks(next, after, until, count + 1);
+  if (all.length <= count) return all;
+  // Binary search for the earliest time that is followed by at most `count` ticks.
+  let [low, high] = [after, until];
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2);
+    if (firstTicks(next, middle, until, count + 1).length > count) low = middle;
+    else high = middle;
+  }
+  return firstTicks(next, high, until, count);
+}

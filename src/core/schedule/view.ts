@@ -1,0 +1,141 @@
+import { rfc3339 } from "../rfc3339.ts";
+import { maskSecrets } from "../task-type/mask.ts";
+import type { FileReference } from "../task/spec.ts";
+import type { TaskView } from "../task/task-view.ts";
+import type { Schedule, ScheduleDefinition, SkippedTicks, TaskTemplate } from "./schedule.ts";
+
+export const scheduleStates = ["ACTIVE", "PAUSED", "HELD", "FINISHED"] as const;
+
+/** A schedule's task as `POST /task/` takes it, and the files that were uploaded with it. */
+export type TemplateView = Omit<TaskTemplate, "timeoutMs" | "files"> & {
+  /** In seconds. */
+  readonly timeout?: number;
+  readonly uploads?: readonly Omit<FileReference, "sizeBytes">[];
+};
+
+/** A definition as `PUT /schedule/:name` takes it. Durations are in seconds. */
+export interface DefinitionView extends Pick<
+  ScheduleDefinition,
+  "when" | "timezone" | "overlap" | "catchUp" | "keepRuns"
+> {
+  readonly task: TemplateView;
+  readonly catchUpWindow: number;
+  readonly jitter: number;
+  readonly startAt: string | null;
+  readonly endAt: string | null;
+  readonly nodes: number | "all" | null;
+  readonly source: string | null;
+}
+
+export interface RunSummary extends Pick<TaskView, "id" | "state" | "node" | "finishedAt"> {
+  readonly scheduledAt: string;
+  /** In seconds; null unless the run has started and ended. */
+  readonly duration: number | null;
+}
+
+export interface SkippedView extends Pick<SkippedTicks, "kind" | "count" | "reason"> {
+  readonly from: string;
+  readonly to: string;
+  readonly isEstimate: boolean;
+}
+
+/** What a node computes about a schedule from its runs, its timetable and the cluster. */
+export interface ScheduleStatus {
+  readonly state: (typeof scheduleStates)[number];
+  /** Why the next tick will not start a run, or null. */
+  readonly reason: string | null;
+  readonly description: string;
+  /** Up to three times. */
+  readonly next: readonly string[];
+  /** Newest first. */
+  readonly recentRuns: readonly RunSummary[];
+  readonly lastSuccessAt: string | null;
+  readonly voters: readonly string[];
+}
+
+/** A schedule as the REST API returns it. */
+export interface ScheduleView extends DefinitionView, ScheduleStatus {
+  readonly name: string;
+  readonly paused: boolean;
+  /** The median duration of the recent successful runs, in seconds. */
+  readonly typicalDuration: number | null;
+  /** How many ticks wait for the previous run. */
+  readonly queued: number;
+  /** Newest first. */
+  readonly skipped: readonly SkippedView[];
+  readonly createdAt: string;
+  readonly updatedAt: string;
+  readonly updatedBy: string;
+}
+
+/** The result of a backfill. */
+export interface BackfillView {
+  /** The ticks that will run, oldest first. */
+  readonly queued: readonly string[];
+  readonly alreadyRun: number;
+}
+
+export function toScheduleView(
+  name: string,
+  schedule: Schedule,
+  status: ScheduleStatus,
+): ScheduleView {
+  const definition = toDefinitionView(schedule.definition);
+  const { task } = definition;
+  return {
+    name,
+    ...definition,
+    task: { ...task, environment: maskSecrets(task.environment) },
+    paused: schedule.paused,
+    ...status,
+    typicalDuration: typicalDuration(status.recentRuns),
+    queued: schedule.queue.length,
+    skipped: schedule.skipped.map(toSkippedView).toReversed(),
+    createdAt: rfc3339(schedule.createdAt),
+    updatedAt: rfc3339(schedule.updatedAt),
+    updatedBy: schedule.updatedBy,
+  };
+}
+
+/** Parsing the result gives the same definition. Nothing in it is masked. */
+export function toDefinitionView(definition: ScheduleDefinition): DefinitionView {
+  const { when, timezone, overlap, catchUp, keepRuns, startAt, endAt } = definition;
+  const { timeoutMs, files, ...task } = definition.task;
+  const uploads = files.map(({ sizeBytes: _size, ...upload }) => upload);
+  return {
+    when,
+    timezone,
+    task: {
+      ...task,
+      ...(timeoutMs === undefined ? {} : { timeout: timeoutMs / 1_000 }),
+      ...(uploads.length === 0 ? {} : { uploads }),
+    },
+    overlap,
+    catchUp,
+    catchUpWindow: definition.catchUpWindowMs / 1_000,
+    jitter: definition.jitterMs / 1_000,
+    startAt: startAt === undefined ? null : rfc3339(startAt),
+    endAt: endAt === undefined ? null : rfc3339(endAt),
+    nodes: definition.nodes ?? null,
+    keepRuns,
+    source: definition.source ?? null,
+  };
+}
+
+function toSkippedView({ kind, from, to, count, isEstimate, reason }: SkippedTicks): SkippedView {
+  return {
+    kind,
+    from: rfc3339(from),
+    to: rfc3339(to),
+    count,
+    isEstimate: isEstimate === true,
+    reason,
+  };
+}
+
+function typicalDuration(runs: readonly RunSummary[]): number | null {
+  const durations = runs.flatMap(({ state, duration }) =>
+    state === "SUCCESS" ? (duration ?? []) : [],
+  );
+  return durations.toSorted((a, b) => a - b)[Math.floor(durations.length / 2)] ?? null;
+}

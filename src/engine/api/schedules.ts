@@ -1,0 +1,154 @@
+import { sameData } from "../../core/compare.ts";
+import { didYouMean } from "../../core/did-you-mean.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { mapConcurrent } from "../../core/map-concurrent.ts";
+import { namedId } from "../../core/named/named.ts";
+import { rfc3339 } from "../../core/rfc3339.ts";
+import {
+  type Backfill,
+  type ScheduleSettings,
+  withBackfill,
+  withSettings,
+} from "../../core/schedule/change.ts";
+import { runSpec } from "../../core/schedule/runs.ts";
+import type { Schedule } from "../../core/schedule/schedule.ts";
+import { timingOf } from "../../core/schedule/ticks.ts";
+import { type ScheduleView, toScheduleView } from "../../core/schedule/view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import type { SavedSchedule, ScheduleControl } from "../../ports/control/schedules.ts";
+import type { EngineOptions } from "../base/ports.ts";
+import { assertLoaded, assertReady, type Session } from "../base/session.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
+import type { NamedRecords } from "../named/named-records.ts";
+import type { TaskPresenter } from "../query/task-view.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
+import type { RunPlanner } from "../schedules/plan-runs.ts";
+import { scheduleStatus, type ScheduleStatusDeps } from "../schedules/status.ts";
+import { checkedSpec } from "../submission/checked-spec.ts";
+import type { Submitter } from "../submission/submit.ts";
+import { assertDeclared } from "./input-rules.ts";
+
+interface ScheduleApiDeps extends ScheduleStatusDeps {
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly named: NamedIndex;
+  readonly presenter: TaskPresenter;
+  readonly submitter: Submitter;
+  readonly namedRecords: NamedRecords;
+  readonly runPlanner: RunPlanner;
+}
+
+/** Schedules whose runs are read from disk at once for a list. */
+const readsMax = 16;
+
+export function createScheduleApi(deps: ScheduleApiDeps): ScheduleControl {
+  const { named, namedRecords } = deps;
+  return {
+    async schedules() {
+      assertLoaded(deps);
+      return mapConcurrent(named.all("schedule"), readsMax, ({ name, value }) =>
+        show(deps, name, value),
+      );
+    },
+    schedule: async (name) => show(deps, name, find(deps, name)),
+    setSchedule: (name, settings, by) => save(deps, name, by, () => settings),
+    editSchedule: (name, edit, by) =>
+      save(deps, name, by, (before) => edit(existing(deps, name, before).definition)),
+    async removeSchedule(name) {
+      const { before } = await namedRecords.update("schedule", name, () => undefined);
+      return show(deps, name, existing(deps, name, before));
+    },
+    runSchedule: (name, by) => runNow(deps, name, by),
+    async backfillSchedule(name, request) {
+      let result: Omit<Backfill, "schedule"> = { queued: [], alreadyRun: 0 };
+      await namedRecords.update("schedule", name, (value) => {
+        const before = existing(deps, name, value);
+        const timetable = deps.ports.calendar.timetable(timingOf(name, before));
+        const ran = new Set(
+          deps.runHistory.runs(name).flatMap(({ details }) => details?.schedule?.at ?? []),
+        );
+        const backfill = withBackfill(before, request, {
+          now: deps.scheduleClock.now(),
+          timetable,
+          ran,
+        });
+        result = backfill;
+        return backfill.schedule;
+      });
+      return { queued: result.queued.map(rfc3339), alreadyRun: result.alreadyRun };
+    },
+  };
+}
+
+async function show(deps: ScheduleApiDeps, name: string, value: Schedule): Promise<ScheduleView> {
+  const id = namedId(deps.ports.hash, "schedule", name);
+  return toScheduleView(name, value, await scheduleStatus(deps, { id, name, value }));
+}
+
+function find(deps: ScheduleApiDeps, name: string): Schedule {
+  assertLoaded(deps);
+  return existing(deps, name, deps.named.get("schedule", name));
+}
+
+function existing(
+  { named }: ScheduleApiDeps,
+  name: string,
+  schedule: Schedule | undefined,
+): Schedule {
+  if (schedule !== undefined) return schedule;
+  const meant = didYouMean(
+    name,
+    named.all("schedule").map((each) => each.name),
+  );
+  const advice = meant === undefined ? "run `blanket schedule ls`." : `did you mean ${meant}?`;
+  const message = `there is no schedule ${JSON.stringify(name.slice(0, 80))}; ${advice}`;
+  throw new BlanketError("SCHEDULE_UNKNOWN", message, { name });
+}
+
+async function save(
+  deps: ScheduleApiDeps,
+  name: string,
+  by: string,
+  settingsFor: (before: Schedule | undefined) => ScheduleSettings | Promise<ScheduleSettings>,
+): Promise<SavedSchedule> {
+  const { ports, namedRecords, scheduleClock, submitter } = deps;
+  let warnings: readonly string[] = [];
+  const { before, after } = await namedRecords.update("schedule", name, async (current) => {
+    const settings = await settingsFor(current);
+    const facts = { name, by, now: scheduleClock.now(), timetable: ports.calendar.timetable };
+    const next = withSettings(current, settings, facts);
+    // An unchanged task is not checked again, so that a schedule whose type is gone can be paused.
+    if (sameData(current?.definition.task, next.definition.task)) return next;
+    if (deps.options.strictEnvironment === true) await assertDeclared(deps, next.definition.task);
+    const spec = await checkedSpec(deps, next.definition.task, by);
+    assertClusterSupports(deps, spec);
+    warnings = submitter.warningsFor(spec);
+    return next;
+  });
+  const schedule = await show(deps, name, existing(deps, name, after));
+  const result = before === undefined ? "created" : before === after ? "unchanged" : "changed";
+  return { schedule, result, warnings };
+}
+
+/** Submits the schedule's task outside its register, whatever its state and its policies. */
+async function runNow(
+  deps: ScheduleApiDeps,
+  name: string,
+  by: string,
+): Promise<readonly TaskView[]> {
+  const { scheduleClock, runPlanner, submitter, presenter } = deps;
+  assertReady(deps);
+  const schedule = find(deps, name);
+  const spec = await checkedSpec(deps, schedule.definition.task, by);
+  const scheduledAt = scheduleClock.now();
+  const nodes = runPlanner.nodesFor(schedule, spec, scheduledAt);
+  if (nodes?.length === 0) {
+    const message = `no live node can run the task of ${name}; check \`blanket ls nodes\`.`;
+    throw new BlanketError("NODE_AWAY", message, { name });
+  }
+  const runs = nodes?.map((node) => ({ scheduledAt, node })) ?? [{ scheduledAt }];
+  const accepted = await Promise.all(
+    runs.map((run) => submitter.submitSpec(runSpec(spec, name, run))),
+  );
+  return presenter.showAll(accepted.map(({ record }) => record));
+}

@@ -1,0 +1,25 @@
+import type { NamedServices } from "./named-services.ts";
+import { createAdvancer } from "./schedules/advance.ts";
+import { createOutboxDelivery } from "./schedules/deliver.ts";
+import { createRunPlanner } from "./schedules/plan-runs.ts";
+import { createRunPruner } from "./schedules/prune-runs.ts";
+import { createRunHistory } from "./schedules/run-history.ts";
+import { createScheduleClock } from "./schedules/schedule-clock.ts";
+import { createScheduler } from "./schedules/scheduler.ts";
+
+/** The named services, plus those of the module `schedules`. */
+export type ScheduleServices = ReturnType<typeof createScheduleServices>;
+
+export function createScheduleServices(named: NamedServices) {
+  const { lifecycle } = named;
+  const services = {
+    ...named,
+    scheduleClock: lifecycle.add(createScheduleClock(named)),
+    runHistory: createRunHistory(named),
+    runPlanner: createRunPlanner(named),
+  };
+  const advancer = createAdvancer({ ...services, delivery: createOutboxDelivery(named) });
+  lifecycle.add(createScheduler({ ...services, advancer }));
+  lifecycle.add(createRunPruner(services));
+  return services;
+}

@@ -1,0 +1,190 @@
+import type { TaskId } from "../../core/ids.ts";
+import { valueIn } from "../../core/named/named.ts";
+import { hasTags } from "../../core/placement/eligible.ts";
+import { pinnedNode, runId } from "../../core/schedule/runs.ts";
+import { atBoot, type Schedule } from "../../core/schedule/schedule.ts";
+import { skipTicks, type Step, stepSchedule } from "../../core/schedule/step.ts";
+import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
+import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { errorMessage } from "../base/session.ts";
+import type { NamedRecords } from "../named/named-records.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { TaskActions } from "../tasks/task-actions.ts";
+import type { OutboxDelivery } from "./deliver.ts";
+import type { RunPlanner } from "./plan-runs.ts";
+import type { RunHistory } from "./run-history.ts";
+import type { ScheduleClock } from "./schedule-clock.ts";
+
+interface AdvancerDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly replica: Replica;
+  readonly taskActions: TaskActions;
+  readonly namedRecords: NamedRecords;
+  readonly scheduleClock: ScheduleClock;
+  readonly runHistory: RunHistory;
+  readonly runPlanner: RunPlanner;
+  readonly delivery: OutboxDelivery;
+}
+
+/** Does a schedule's work: decides its due ticks, creates their runs, and empties its outbox. */
+export interface Advancer {
+  /** When this node may next have work for the schedule; undefined if only a change brings any. */
+  dueInMs(record: TaskRecord): number | undefined;
+  /** Returns false if the work must be tried again. `ableSince` is as in `StepFacts`. */
+  advance(id: TaskId, ableSince: number): Promise<boolean>;
+}
+
+/** A schedule as it is on this node's disk. */
+interface Current {
+  readonly record: TaskRecord;
+  readonly name: string;
+  readonly schedule: Schedule;
+}
+
+/** Bookkeeping waits this long, so that a frequent schedule can do it with its next tick. */
+const tidyAfterMs = 10_000;
+/** A run also stops blocking the queue when its node is lost, which changes no record. */
+const queuePollMs = 1_000;
+
+export function createAdvancer(deps: AdvancerDeps): Advancer {
+  return {
+    dueInMs(record) {
+      const current = currentOf(record);
+      return current && dueInMs(deps, current);
+    },
+    async advance(id, ableSince) {
+      await deps.replica.live(id)?.committed;
+      const current = currentOf(deps.replica.live(id)?.published);
+      return current === undefined || advance(deps, current, ableSince);
+    },
+  };
+}
+
+function currentOf(record: TaskRecord | undefined): Current | undefined {
+  const schedule = valueIn(record, "schedule");
+  const name = record?.decided.spec.named?.name;
+  return record && schedule && name !== undefined ? { record, name, schedule } : undefined;
+}
+
+function dueInMs(deps: AdvancerDeps, current: Current): number | undefined {
+  const { options, delivery, runHistory } = deps;
+  const { record, name, schedule } = current;
+  const { outbox, queue, definition } = schedule;
+  if (isNewBoot(deps, schedule)) return 0;
+  if (!votersOf(record).includes(options.nodeId)) return undefined;
+  if (outbox !== undefined && !delivery.hasArrived(outbox)) return 0;
+  const canDequeue = (): boolean =>
+    definition.overlap === "allow" || runHistory.unfinished(name).length === 0;
+  if (queue.length > 0 && canDequeue()) return 0;
+  const tickInMs = nextTickInMs(deps, current);
+  if (queue.length > 0) return Math.min(tickInMs, queuePollMs);
+  if (tickInMs > tidyAfterMs && tidied(deps, current) !== schedule) return tidyAfterMs;
+  return tickInMs === Infinity ? undefined : tickInMs;
+}
+
+function nextTickInMs({ ports, scheduleClock }: AdvancerDeps, { name, schedule }: Current): number {
+  if (schedule.paused) return Infinity;
+  const timetable = ports.calendar.timetable(timingOf(name, schedule));
+  const tick = ticksOf(schedule, timetable)(timetable.instant(schedule.cursor));
+  return tick === undefined ? Infinity : Math.max(0, tick - scheduleClock.now());
+}
+
+async function advance(deps: AdvancerDeps, current: Current, ableSince: number): Promise<boolean> {
+  const { scheduleClock, runHistory, delivery, namedRecords } = deps;
+  const { record, name, schedule } = current;
+  // The next change replaces the outbox, so its runs must exist first.
+  if (!(await delivery.deliver(record))) return false;
+  await runHistory.fetchMissing(schedule.lastRuns);
+  const now = scheduleClock.now();
+  const unfinished = runHistory.unfinished(name);
+  if (schedule.isReplacing) cancelAll(deps, unfinished);
+  const tidy = tidied(deps, current);
+  const next = isNewBoot(deps, schedule)
+    ? await afterBoot(deps, { ...current, schedule: tidy }, now)
+    : await afterTicks(deps, { ...current, schedule: tidy }, { now, ableSince, unfinished });
+  if (next === schedule) return true;
+  // A timer may fire early. Bookkeeping alone is not worth a change just before a tick.
+  if (next === tidy && nextTickInMs(deps, current) < tidyAfterMs / 2) return true;
+  // A quorum of clocks must agree that `now` has come, for a skip as well as for a run.
+  const result = await namedRecords.propose(record, "schedule", next, now);
+  if (result.kind !== "decided") return false;
+  if (result.applied && next.isReplacing) cancelAll(deps, unfinished);
+  return !result.applied || delivery.deliver(result.record);
+}
+
+/** The schedule without its delivered outbox, and with the time of its latest success. */
+function tidied({ runHistory }: AdvancerDeps, { name, schedule }: Current): Schedule {
+  const { outbox, ...rest } = schedule;
+  const lastSuccessAt = runHistory.lastSuccessAt(name);
+  const isNewer = lastSuccessAt > (schedule.lastSuccessAt ?? 0);
+  if (isNewer) return { ...rest, lastSuccessAt };
+  return outbox === undefined ? schedule : rest;
+}
+
+async function afterTicks(
+  deps: AdvancerDeps,
+  current: Current,
+  facts: { now: number; ableSince: number; unfinished: readonly TaskRecord[] },
+): Promise<Schedule> {
+  const { name, schedule } = current;
+  const { overlap, nodes } = schedule.definition;
+  const { unfinished } = facts;
+  // A slow run on one node must not make the other nodes skip theirs.
+  const isPerNode = nodes === "all" && overlap === "skip" && schedule.queue.length === 0;
+  const timetable = deps.ports.calendar.timetable(timingOf(name, schedule));
+  const isBusy = unfinished.length > 0 && !isPerNode;
+  const step = stepSchedule(schedule, { ...facts, timetable, isBusy });
+  const busy = isPerNode
+    ? unfinished.flatMap(({ decided }) => pinnedNode(decided.spec.tags) ?? [])
+    : [];
+  const reason = `the previous run had not ended on ${busy.toSorted().slice(0, 5).join(", ")}`;
+  const after = busy.length === 0 ? step.schedule : skipTicks(step.schedule, step.fired, reason);
+  return withRuns(deps, current, { ...step, schedule: after }, { now: facts.now, without: busy });
+}
+
+/** Whether an `@reboot` schedule is for this machine, and has not handled its current boot. */
+function isNewBoot({ ports, options }: AdvancerDeps, { definition, boots }: Schedule): boolean {
+  if (definition.when !== atBoot || !hasTags(definition.task.tags, new Set(options.tags)))
+    return false;
+  return boots?.[options.name] !== ports.runner.kernelBootId();
+}
+
+/** The boot during which a node first sees the schedule is recorded, but starts no run. */
+function afterBoot(deps: AdvancerDeps, current: Current, now: number): Promise<Schedule> {
+  const { name: node } = deps.options;
+  const { boots = {}, paused } = current.schedule;
+  const schedule = {
+    ...current.schedule,
+    boots: { ...boots, [node]: deps.ports.runner.kernelBootId() },
+  };
+  const fired = paused || !Object.hasOwn(boots, node) ? [] : [now];
+  return withRuns(deps, current, { schedule, fired }, { now, only: node });
+}
+
+async function withRuns(
+  { ports, runPlanner }: AdvancerDeps,
+  { record }: Current,
+  { schedule, fired }: Step,
+  placement: Parameters<RunPlanner["plan"]>[3],
+): Promise<Schedule> {
+  const outbox =
+    fired.length === 0 ? undefined : await runPlanner.plan(record, schedule, fired, placement);
+  if (outbox === undefined) return schedule;
+  const lastRuns = outbox.runs.map((run) => runId(ports.hash, outbox, run));
+  return { ...schedule, outbox, lastRuns, firedAt: placement.now };
+}
+
+/** Does not wait: the end of each run wakes the schedule. */
+function cancelAll({ ports, taskActions }: AdvancerDeps, runs: readonly TaskRecord[]): void {
+  for (const { id, decided } of runs) {
+    if (decided.value.phase === "CLAIMED" && decided.value.stop) continue;
+    taskActions.cancel(id).catch((error: unknown) =>
+      ports.log.debug("could not cancel a run to replace it", {
+        task: id,
+        reason: errorMessage(error),
+      }),
+    );
+  }
+}

@@ -1,0 +1,149 @@
+import { BlanketError, errorKinds } from "../../core/errors.ts";
+import type { NodeId } from "../../core/ids.ts";
+import { type Needs, needsOf } from "../../core/placement/eligible.ts";
+import { rendezvousOrder } from "../../core/placement/rank.ts";
+import { runId, uncheckedSpec } from "../../core/schedule/runs.ts";
+import type { Outbox, PlannedRun, Schedule } from "../../core/schedule/schedule.ts";
+import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
+import { checkedSpec } from "../submission/checked-spec.ts";
+import { assertQueueNotFull } from "../submission/submit.ts";
+
+interface RunPlannerDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+}
+
+/** Constraints on the nodes that a tick's runs are pinned to, by node name. */
+interface Placement {
+  readonly now: number;
+  readonly without?: readonly string[];
+  readonly only?: string;
+}
+
+/** Turns ticks into runs: checks the task against its type, and chooses nodes and numbers. */
+export interface RunPlanner {
+  /**
+   * Undefined if `placement` leaves no node. A task that cannot be submitted gives failed runs.
+   * @throws NODE_AWAY if the node that has the task type does not respond
+   */
+  plan(
+    record: TaskRecord,
+    schedule: Schedule,
+    ticks: readonly number[],
+    placement: Placement,
+  ): Promise<Outbox | undefined>;
+  /**
+   * The names of the nodes that get a run each. Undefined if the schedule does not pin its runs.
+   */
+  nodesFor(schedule: Schedule, spec: TaskSpec, tick: number): readonly string[] | undefined;
+}
+
+export function createRunPlanner(deps: RunPlannerDeps): RunPlanner {
+  return {
+    plan: (record, schedule, ticks, placement) => plan(deps, record, schedule, ticks, placement),
+    nodesFor: (schedule, spec, tick) => nodesFor(deps, schedule, spec, tick),
+  };
+}
+
+async function plan(
+  deps: RunPlannerDeps,
+  record: TaskRecord,
+  schedule: Schedule,
+  ticks: readonly number[],
+  { now, without = [], only }: Placement,
+): Promise<Outbox | undefined> {
+  const { options, session } = deps;
+  const checked = await check(deps, schedule);
+  const { spec } = checked;
+  const pinned = only === undefined ? nodesFor(deps, schedule, spec, ticks[0] ?? now) : [only];
+  const failure = checked.failure ?? (pinned?.length === 0 ? noNode(spec) : undefined);
+  const nodes =
+    failure === undefined ? pinned?.filter((node) => !without.includes(node)) : undefined;
+  if (nodes?.length === 0) return undefined;
+  const outbox: Outbox = {
+    origin: options.nodeId,
+    boot: session.boot,
+    createdAt: now,
+    voters: votersOf(record),
+    spec,
+    ...(failure === undefined ? {} : { failure }),
+    runs: [],
+  };
+  const runs = ticks.flatMap((tick) =>
+    (nodes ?? [undefined]).map((node) => planRun(deps, schedule, outbox, tick, node)),
+  );
+  return { ...outbox, runs };
+}
+
+async function check(
+  deps: RunPlannerDeps,
+  { definition: { task }, updatedBy }: Schedule,
+): Promise<{ readonly spec: TaskSpec; readonly failure?: string }> {
+  try {
+    assertQueueNotFull(deps);
+    return { spec: await checkedSpec(deps, task, updatedBy) };
+  } catch (error) {
+    if (!(error instanceof BlanketError) || errorKinds[error.code] === "unavailable") throw error;
+    return { spec: uncheckedSpec(task, updatedBy), failure: `could not start: ${error.message}` };
+  }
+}
+
+function noNode({ type, tags }: TaskSpec): string {
+  const tagged = tags.length === 0 ? "" : ` and the tags ${tags.join(", ")}`;
+  return `could not start: no live node accepts tasks and has the task type ${type}${tagged}`;
+}
+
+function nodesFor(
+  { ports, members }: RunPlannerDeps,
+  { definition: { nodes } }: Schedule,
+  spec: TaskSpec,
+  tick: number,
+): readonly string[] | undefined {
+  if (nodes === undefined) return undefined;
+  const eligible = members.eligible(runNeeds(spec));
+  const chosen =
+    nodes === "all"
+      ? eligible
+      : rendezvousOrder(ports.hash, String(tick), eligible).slice(0, nodes);
+  return chosen.map(members.nameOf).toSorted();
+}
+
+function runNeeds(spec: TaskSpec): Needs {
+  return { ...needsOf(spec), requires: [...(spec.requires ?? []), "schedule"] };
+}
+
+function planRun(
+  deps: RunPlannerDeps,
+  { definition: { jitterMs } }: Schedule,
+  outbox: Outbox,
+  scheduledAt: number,
+  node: string | undefined,
+): PlannedRun {
+  const { session, ports } = deps;
+  session.seq += 1;
+  const run = { seq: session.seq, scheduledAt, ...(node === undefined ? {} : { node }) };
+  if (outbox.failure !== undefined) return run;
+  const notBefore = scheduledAt + Math.floor(ports.random.float() * jitterMs);
+  if (notBefore > outbox.createdAt) return { ...run, notBefore };
+  const fast = node === undefined ? runnerFor(deps, outbox, run) : undefined;
+  return fast === undefined ? run : { ...run, fast };
+}
+
+/** The node that may claim the run in one round trip. Runs spread like those of other tasks. */
+function runnerFor(
+  { ports, members }: RunPlannerDeps,
+  outbox: Outbox,
+  run: PlannedRun,
+): NodeId | undefined {
+  if (outbox.voters.length === 1) return undefined;
+  const eligible = members.eligible(runNeeds(outbox.spec));
+  return rendezvousOrder(ports.hash, runId(ports.hash, outbox, run), eligible)[0];
+}

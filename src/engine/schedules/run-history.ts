@@ -1,0 +1,81 @@
+import type { TaskId } from "../../core/ids.ts";
+import { pinnedNode } from "../../core/schedule/runs.ts";
+import { comparePositions } from "../../core/task/filter.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { Members } from "../membership/members.ts";
+import { fetchRecords } from "../membership/record-rpc.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Row } from "../replica/task-index.ts";
+import type { Merger } from "../replication/merge-records.ts";
+
+interface RunHistoryDeps {
+  readonly replica: Replica;
+  readonly named: NamedIndex;
+  readonly members: Members;
+  readonly merger: Merger;
+}
+
+/** The runs of each schedule, from their own records. No lock is stored, so none can get stuck. */
+export interface RunHistory {
+  /** Newest first. */
+  runs(schedule: string): readonly Row[];
+  /** The runs that the overlap policy counts. */
+  unfinished(schedule: string): readonly TaskRecord[];
+  /** When the latest successful run ended, in Unix milliseconds; 0 if there is none. */
+  lastSuccessAt(schedule: string): number;
+  /** Asks the other nodes for those of the runs that this node lacks. */
+  fetchMissing(ids: readonly TaskId[]): Promise<void>;
+}
+
+/** A node that stopped cleanly is probably restarting, and its tasks are still running. */
+const restartMsMax = 30_000;
+/** Short, because the tick waits, and the run may have been deleted long ago. */
+const fetchMsMax = 300;
+
+export function createRunHistory(deps: RunHistoryDeps): RunHistory {
+  const { replica, members, merger } = deps;
+  const { rows } = replica;
+  return {
+    runs: (schedule) => rows.bySchedule(schedule).toSorted((a, b) => comparePositions(b, a)),
+    unfinished: (schedule) =>
+      rows
+        .bySchedule(schedule)
+        .flatMap(({ finishedAt, record }) => (finishedAt === 0 && record ? [record] : []))
+        .filter((record) => !record.forced && !isOnLostNode(deps, schedule, record)),
+    lastSuccessAt: (schedule) =>
+      rows
+        .bySchedule(schedule)
+        .reduce(
+          (last, row) => (row.bucket === "SUCCESS" ? Math.max(last, row.finishedAt) : last),
+          0,
+        ),
+    async fetchMissing(ids) {
+      const missing = ids.filter((id) => rows.get(id) === undefined && !replica.removed.has(id));
+      if (missing.length === 0) return;
+      const fetches = members
+        .others()
+        .map((node) => fetchRecords(members.rpc, node, missing, fetchMsMax));
+      await merger.merge((await Promise.all(fetches)).flatMap(({ records }) => records));
+    },
+  };
+}
+
+/**
+ * A run that depends on a lost node may never end, and must not stop the schedule. A `rerun` task
+ * still counts: it moves to another node, and its leases keep it from overlapping.
+ */
+function isOnLostNode(
+  { members, named }: RunHistoryDeps,
+  schedule: string,
+  { decided: { value, spec } }: TaskRecord,
+): boolean {
+  // A schedule that is itself pinned to a lost node waits for it, so that runs do not pile up.
+  const isSpread = named.get("schedule", schedule)?.definition.nodes !== undefined;
+  const pinned = isSpread ? pinnedNode(spec.tags) : undefined;
+  const owner = value.phase === "CLAIMED" && spec.onLost !== "rerun" ? value.owner : undefined;
+  const node = pinned === undefined ? owner : members.idOf(pinned);
+  const awayMs = node && members.awayMs(node);
+  if (node === undefined || awayMs === undefined) return false;
+  return members.find(node)?.status !== "left" || awayMs > restartMsMax;
+}

@@ -1,0 +1,55 @@
+import { type Loop, createPeriodic } from "../base/lifecycle.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import type { Members } from "../membership/members.ts";
+
+interface ScheduleClockDeps {
+  readonly ports: Pick<EnginePorts, "clock">;
+  readonly session: Session;
+  readonly members: Members;
+}
+
+/** The time by which this node judges ticks, in Unix milliseconds. */
+export interface ScheduleClock extends Loop {
+  /** The local time, or cluster time if the local clock is clearly ahead of it. */
+  now(): number;
+  /**
+   * Since when this node has run without interruption. A restart, a failed store, a suspended
+   * machine and a jump of the clock are interruptions.
+   */
+  runningSince(): number;
+}
+
+/** Cluster time lags by the delay of the latest probes, so a small difference means nothing. */
+const aheadMsMax = 500;
+const heartbeatMs = 2_000;
+/** A longer time between two heartbeats is an interruption. */
+const gapMsMax = heartbeatMs + 4_000;
+
+export function createScheduleClock({ ports, session, members }: ScheduleClockDeps): ScheduleClock {
+  let beatAt = -Infinity;
+  let since = 0;
+
+  function now(): number {
+    const [local, cluster] = [ports.clock.now(), members.time()];
+    return Math.floor(local - cluster > aheadMsMax ? cluster : local);
+  }
+
+  function beat(): number {
+    const time = now();
+    if (session.phase !== "ready" || Math.abs(time - beatAt) > gapMsMax) since = time;
+    beatAt = time;
+    return since;
+  }
+
+  const heartbeat = createPeriodic(ports.clock, heartbeatMs, () => void beat());
+  return {
+    now,
+    runningSince: beat,
+    start() {
+      beat();
+      heartbeat.start();
+    },
+    stop: () => heartbeat.stop(),
+  };
+}

@@ -1,0 +1,35 @@
+import type { BackfillRequest, ScheduleSettings } from "../../core/schedule/change.ts";
+import type { ScheduleDefinition } from "../../core/schedule/schedule.ts";
+import type { BackfillView, ScheduleView } from "../../core/schedule/view.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+
+export interface SavedSchedule {
+  readonly schedule: ScheduleView;
+  readonly result: "created" | "changed" | "unchanged";
+  /** Reasons why its runs may not start. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Manages schedules. A method that takes a name throws SCHEDULE_UNKNOWN unless it creates one, and
+ * a change may throw FEATURE_UNSUPPORTED or TASK_UNDECIDED.
+ */
+export interface ScheduleControl {
+  /** Sorted by name. */
+  schedules(): Promise<readonly ScheduleView[]>;
+  schedule(name: string): Promise<ScheduleView>;
+  /** Creates or replaces a schedule. @throws FIELD_INVALID, and the errors of a submission */
+  setSchedule(name: string, settings: ScheduleSettings, by: string): Promise<SavedSchedule>;
+  /** `edit` runs again if the schedule changes meanwhile. */
+  editSchedule(
+    name: string,
+    edit: (before: ScheduleDefinition) => Promise<ScheduleSettings>,
+    by: string,
+  ): Promise<SavedSchedule>;
+  /** Its runs remain. */
+  removeSchedule(name: string): Promise<ScheduleView>;
+  /** Starts one run now, or one for each of the schedule's nodes. */
+  runSchedule(name: string, by: string): Promise<readonly TaskView[]>;
+  /** @throws FIELD_INVALID, QUEUE_FULL */
+  backfillSchedule(name: string, request: BackfillRequest): Promise<BackfillView>;
+}

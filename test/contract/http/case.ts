@@ -1,0 +1,18 @@
+import type { ErrorCode } from "../../../src/core/errors.ts";
+
+/**
+ * What is asked, and what comes: a status, or the code of a refusal. In paths, SUCCESS, RUNNING and
+ * what else live-rest.ts offers stand for the id of a new task in that state. A body is sent as
+ * JSON, a text as it is.
+ */
+export type Case = readonly [path: string, expected: number | ErrorCode, body?: unknown];
+
+/** Of each operation: asked well, asked wrongly, and at the edge of what it takes. */
+export interface OperationCases {
+  /** A refusal only if the operation needs a second live node. */
+  readonly right: Case;
+  readonly wrong: Case;
+  readonly boundary: Case;
+  /** Where what it takes or answers has another form too. */
+  readonly other?: Case;
+}

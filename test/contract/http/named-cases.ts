@@ -1,0 +1,51 @@
+import type { OperationCases } from "./case.ts";
+
+const task = { type: "bash_task" };
+
+/** The operations on named records. They run in this order, on one node. */
+export const namedCases: Readonly<Record<string, OperationCases>> = {
+  "PUT /secret/{name}": {
+    right: ["/secret/DB_PASSWORD", 201, { value: "hunter2" }],
+    wrong: ["/secret/db-password", "FIELD_INVALID", { value: "hunter2" }],
+    boundary: ["/secret/DB_PASSWORD", "SPEC_TOO_LARGE", { value: "x".repeat(32_769) }],
+  },
+  "DELETE /secret/{name}": {
+    right: ["/secret/DB_PASSWORD", 200],
+    wrong: ["/secret/OTHER", "SECRET_UNKNOWN"],
+    boundary: ["/secret/DB_PASSWORD", "SECRET_UNKNOWN"],
+  },
+  "PUT /schedule/{name}": {
+    right: ["/schedule/backup", 201, { when: "@daily", task }],
+    wrong: ["/schedule/backup", "FIELD_INVALID", { when: "0 0 30 2 *", task }],
+    boundary: ["/schedule/backup", 200, { when: "@daily", task }],
+  },
+  "GET /schedule/{name}": {
+    right: ["/schedule/backup", 200],
+    wrong: ["/schedule/backups", "SCHEDULE_UNKNOWN"],
+    boundary: ["/schedule/backup?all=true", "QUERY_INVALID"],
+  },
+  "PATCH /schedule/{name}": {
+    right: ["/schedule/backup", 200, { paused: true }],
+    wrong: ["/schedule/backup", "FIELD_INVALID", { timezone: "Berlin" }],
+    boundary: ["/schedule/backup", "FIELD_INVALID", { task: null }],
+  },
+  "POST /schedule/{name}/run": {
+    right: ["/schedule/backup/run", 201],
+    wrong: ["/schedule/backups/run", "SCHEDULE_UNKNOWN"],
+    boundary: ["/schedule/backup/run?wait=1", "QUERY_INVALID"],
+  },
+  "POST /schedule/{name}/backfill": {
+    right: ["/schedule/backup/backfill", 200, { from: "2020-01-01", to: "2020-01-02" }],
+    wrong: ["/schedule/backup/backfill", "FIELD_INVALID", { from: "2020-01-02", to: "2020-01-01" }],
+    boundary: [
+      "/schedule/backup/backfill",
+      "FIELD_INVALID",
+      { from: "2020-01-01", to: "2023-01-01" },
+    ],
+  },
+  "DELETE /schedule/{name}": {
+    right: ["/schedule/backup", 200],
+    wrong: ["/schedule/backups", "SCHEDULE_UNKNOWN"],
+    boundary: ["/schedule/backup", "SCHEDULE_UNKNOWN"],
+  },
+};
