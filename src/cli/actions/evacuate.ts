@@ -3,12 +3,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
-import type { EvacuationProgress } from "../../core/membership/removal.ts";
+import { recountDelayMs, type EvacuationProgress } from "../../core/membership/removal.ts";
 import { progressText } from "../present/removal.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { say } from "../terminal/terminal.ts";
 
-const pollEveryMs = 250;
 /** How often progress is printed if stderr is not a terminal. */
 const lineEveryMs = 5_000;
 
@@ -35,7 +34,7 @@ export async function evacuate(
         say(text);
         printed = { text, at: Date.now() };
       }
-      await sleep(pollEveryMs);
+      await sleep(recountDelayMs(Math.max(...all.map((each) => each?.votes ?? 0))));
     }
   } finally {
     progress.end();

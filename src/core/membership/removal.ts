@@ -36,5 +36,10 @@ export interface EvacuationProgress {
   readonly problem?: string;
 }
 
+/** Counting votes scans every open record, so a large backlog is counted less often. */
+export function recountDelayMs(votes: number): number {
+  return Math.min(200 + votes / 25, 2_000);
+}
+
 /** A node with this feature moves the votes of departing nodes, and can be evacuated. */
 export const evacuateFeature = "evacuate";

@@ -1,6 +1,10 @@
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import type { Removal, RemovalPreview } from "../../core/membership/removal.ts";
+import {
+  recountDelayMs,
+  type Removal,
+  type RemovalPreview,
+} from "../../core/membership/removal.ts";
 import { sleep } from "../../core/sleep.ts";
 import { traitsOf } from "../../core/task/kind.ts";
 import { votersOf } from "../../core/task/record.ts";
@@ -22,8 +26,6 @@ export interface RemovalDeps {
   readonly keySpace: KeySpace;
   readonly copies: Copies;
 }
-
-const pollEveryMs = 100;
 
 /** Without `nodes`, reports the records that have no quorum already. */
 export async function previewRemoval(
@@ -67,7 +69,7 @@ export async function removeNode(deps: RemovalDeps, id: NodeId): Promise<Removal
     const remaining = movableRecords(deps, new Set([id])).length + Number(willKeysMove(deps, id));
     const isOver = clock.monotonic() >= deadline || deps.session.phase !== "ready";
     if (remaining === 0 || isOver) return { id, ...preview, remaining };
-    await sleep(clock, pollEveryMs);
+    await sleep(clock, recountDelayMs(remaining));
   }
 }
 

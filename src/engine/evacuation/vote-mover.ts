@@ -1,7 +1,7 @@
 import { supports } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { evacuateFeature } from "../../core/membership/removal.ts";
+import { evacuateFeature, recountDelayMs } from "../../core/membership/removal.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { Loop } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -29,11 +29,8 @@ interface VoteMoverDeps {
   readonly keySpaceRepair: KeySpaceRepair;
 }
 
-/**
- * The interval between scans while there is work. It also delays the first scan, so that nodes that
- * are marked together do not hand their votes to each other.
- */
-const activeEveryMs = 200;
+/** Keeps nodes that are marked together from handing their votes to each other. */
+const firstScanAfterMs = 200;
 const idleEveryMs = 2_000;
 /** After this long without progress, every voter proposes, not only the one whose turn it is. */
 const stalledAfterMs = 5_000;
@@ -96,14 +93,14 @@ function noticeDepartures(state: State): void {
   state.changedAt = ports.clock.monotonic();
   state.progressAt = state.changedAt;
   state.queues = [[], []];
-  schedule(state, activeEveryMs);
+  schedule(state, firstScanAfterMs);
 }
 
 function schedule(state: State, delayMs: number): void {
   state.cancel?.();
   if (state.departing.length === 0) return;
   state.cancel = state.deps.ports.clock.after(delayMs, () => {
-    schedule(state, tick(state) ? activeEveryMs : idleEveryMs);
+    schedule(state, tick(state) ? recountDelayMs(state.backlog) : idleEveryMs);
   });
 }
 

@@ -63,7 +63,7 @@ export interface Members {
   runnerFor(id: TaskId, needs: Needs): NodeId | undefined;
   /**
    * Chooses a task's voters: this node and two other fit nodes, or only this node if fewer than two
-   * others are fit.
+   * others are fit or it is leaving.
    * @see docs/protocol.md#choosing-voters
    */
   votersFor(id: TaskId, required: Requirements, without: ReadonlySet<NodeId>): readonly NodeId[];
@@ -225,6 +225,8 @@ function votersFor(
   without: ReadonlySet<NodeId>,
 ): readonly NodeId[] {
   const { self } = state.deps;
+  // Its vote moves at once, and a lone voter needs no other node to agree to that.
+  if (known(state).get(self)?.member.leaving === true) return [self];
   const [second, third] = fitFor(state, id, required, without);
   return second === undefined || third === undefined ? [self] : [self, second, third];
 }
