@@ -173,7 +173,10 @@ test("a dead node that is removed is gone for good, and comes back as a new one"
   const [before] = (await shownBy(badger)).filter(({ name }) => name === "badger");
   await badger.kill("SIGKILL");
   await sees(rabbit, "badger dead");
-  expect(await cli.output("rm", "node", "badger")).toContain("badger was permanently removed");
+  expect(await cli.blanket("rm", "node", "badger")).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("badger was permanently removed"),
+  });
   for (const node of [rabbit, otter]) {
     await eventually("it is in no list", async () => (await seen(node)).length === 2);
   }
@@ -209,7 +212,7 @@ test("one of three that stays alone says how to settle what it holds, and that w
   await rabbit.reaches(await settle(wanted, "retry"), "SUCCESS");
   await rabbit.reaches(await settle(unwanted, "cancel"), "LOST");
 
-  for (const name of ["otter", "badger"]) await cli.output("rm", "node", name);
+  expect(await cli.blanket("rm", "node", "otter", "badger")).toMatchObject({ code: 0 });
   const keyed = await rabbit.request("POST", "/task/", bashTask("exit 0", { key: "weekly" }));
   await rabbit.reaches(((await keyed.json()) as TaskView).id, "SUCCESS");
   expect((await listed(rabbit)).filter((line) => line.endsWith(" HELD"))).toEqual([]);
