@@ -15,6 +15,7 @@ import type { Members } from "../membership/members.ts";
 import { fetchRecords, storeRecords } from "../membership/record-rpc.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Merger } from "../replication/merge-records.ts";
+import { moveVoters } from "../replication/move-voters.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
 
@@ -99,6 +100,7 @@ async function updateRecord<K extends NamedKind>(
     const record = await (base ? edit(deps, target, base, spec) : create(deps, target, spec));
     if (record === undefined) continue;
     await share(deps, record);
+    if (base === undefined) await spread(deps, record);
     return { before, after };
   }
   throw undecided(target, "other requests keep changing it");
@@ -172,6 +174,18 @@ async function propose(
 /** A broadcast would follow anyway, but the user's next request may reach another node sooner. */
 async function share({ members }: NamedRecordsDeps, record: TaskRecord): Promise<void> {
   await Promise.all(members.others().map((node) => storeRecords(members.rpc, node, [record])));
+}
+
+/**
+ * A new record has the key space's voters. In a larger cluster it moves to voters of its own, so
+ * that the work on schedules is shared. If the move fails, the record works where it is.
+ */
+async function spread(deps: NamedRecordsDeps, record: TaskRecord): Promise<void> {
+  const task = deps.replica.live(record.id);
+  const to = deps.members.votersFor(record.id, record.decided.spec, new Set());
+  if (task === undefined || to.length < 3 || to.every((id) => votersOf(record).includes(id)))
+    return;
+  await moveVoters(deps, task, to);
 }
 
 function assertDecided(

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 
+import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const three = { rabbit: {}, otter: {}, badger: {} };
@@ -56,4 +57,19 @@ test("without a quorum nothing changes, until the lost nodes are removed", async
   await cluster.pass(10_000);
   expect(await setAt(cluster, "badger")).toMatchObject({ created: false });
   expect(await setAt(cluster, "badger", "NEW")).toMatchObject({ created: true });
+});
+
+test("in a larger cluster, records spread over all nodes", async () => {
+  const cluster = await startVirtualCluster({ ...three, fox: {}, hare: {} });
+  await cluster.pass(10_000);
+  const task = { type: "plain", environment: {}, tags: [], files: [] };
+  const definition = { ...scheduleDefaults, when: "@daily", task };
+  const voters = new Set();
+  for (let index = 0; index < 10; index += 1) {
+    const { schedule } = await cluster.ask("rabbit", (control) =>
+      control.setSchedule(`s${index}`, { definition }, "test"),
+    );
+    for (const voter of schedule.voters) voters.add(voter);
+  }
+  expect(voters.size).toBe(5);
 });
