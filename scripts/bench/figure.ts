@@ -36,5 +36,6 @@ export function verdict({ value, budget }: Row): string {
   if (budget === undefined) return "";
   const bound = "atLeast" in budget ? budget.atLeast : budget.atMost;
   const isMet = "atLeast" in budget ? value >= bound : value <= bound;
-  return isMet ? "met" : `missed: ${(value / bound).toFixed(2)} × the budget`;
+  if (isMet) return "met";
+  return bound === 0 ? "missed" : `missed: ${(value / bound).toFixed(2)} × the budget`;
 }

@@ -12,6 +12,7 @@ import { memory } from "./memory.ts";
 import { output } from "./output.ts";
 import { psStart } from "./ps-start.ts";
 import { runBench } from "./run-bench.ts";
+import { schedules } from "./schedules.ts";
 import { throughput } from "./throughput.ts";
 
 await runBench([
@@ -24,4 +25,5 @@ await runBench([
   psStart,
   memory,
   manyTasks,
+  schedules,
 ]);
