@@ -115,7 +115,7 @@ function refusalOf(action: () => unknown): BlanketError | undefined {
 
 function warningsOn({ name, value }: { name: string; value: string }): string[] {
   if (name === "MAILTO" && value !== "") {
-    return ["MAILTO sends no mail; output goes to the task's log, and --notify reports failures."];
+    return ["MAILTO sends no mail; output goes to each run's log. Use notifications for failures."];
   }
   return [];
 }
@@ -205,6 +205,10 @@ function warningsOnCommand(entry: Pick<CrontabEntry, "command" | "stdin" | "user
     [command.endsWith("\\"), "it ends with \\, but cron has no continuation lines."],
     [stdin !== null && /\+["']?$/.test(command), "% ends the command; write \\% to keep it."],
     [/^[*?]\s/.test(command), "cron has five fields, so the sixth is a part of the command."],
+    [
+      command.includes("\u00A0"),
+      "it has a no-break space, which a shell does not read as a space.",
+    ],
     [user === null && /^root\s/.test(command), "if root is a user column, pass --system."],
   ];
   return suspicions.filter(([applies]) => applies).map(([, message]) => message);

@@ -1,5 +1,5 @@
 import { readFileSync, statfsSync } from "node:fs";
-import { loadavg } from "node:os";
+import { loadavg, userInfo } from "node:os";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 
 import type { HostStatus } from "../ports/control/status.ts";
@@ -18,7 +18,7 @@ const windowMs = 60_000;
 /** How long a disk's figures are believed. */
 const diskMs = 5_000;
 
-export function createHostProbe(dataDirectory: string): HostProbe {
+export function createHostProbe(dataDirectory: string, taskUser = ownUser()): HostProbe {
   const openFilesMax = readOpenFilesMax();
   const delays = monitorEventLoopDelay({ resolution: sampleEveryMs });
   delays.enable();
@@ -47,6 +47,7 @@ export function createHostProbe(dataDirectory: string): HostProbe {
         load: loadavg().map(hundredths),
         disk,
         openFilesMax,
+        taskUser,
       };
     },
     stop: () => void delays.disable(),
@@ -89,4 +90,13 @@ function readOpenFilesMax(): number {
 
 function hundredths(value: number): number {
   return Math.round(value * 100) / 100;
+}
+
+/** A user id without an account, as in some containers, has no name. */
+function ownUser(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return String(process.getuid?.());
+  }
 }

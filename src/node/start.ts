@@ -153,7 +153,7 @@ async function openPorts(
   const log = createPinoLog({ level: "info" });
   for (const note of config.notes) log.info(note);
   const metrics = createPrometheusMetrics();
-  const host = createHostProbe(dataDirectory);
+  const host = createHostProbe(dataDirectory, taskUser?.name);
   stops.push(async () => host.stop());
   const store = await openLevelStore(
     { log, clock, metrics },

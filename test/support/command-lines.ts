@@ -10,6 +10,7 @@ const programs = {
   blanket: `for word; do printf '%s\\0' "$word"; done > "heard/$$"; trap '' PIPE; echo 0e4f || :`,
   "0e4f": "exit 0",
   ssh: 'shift; exec "$@"',
+  crontab: "exit 0",
   jq: "cat",
   tar: "cat",
 };

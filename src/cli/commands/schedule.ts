@@ -12,7 +12,7 @@ export class Schedule extends Command {
   static override usage = "schedule SUBCOMMAND";
   static override examples = [
     'blanket schedule next "30 2 * * *" --tz Europe/Berlin',
-    "blanket schedule import jobs.crontab --dry-run",
+    "crontab -l | blanket schedule import -",
   ];
   static override flags = {};
 

@@ -31,7 +31,7 @@ export class Secret extends Command {
     "blanket secret rm DB_PASSWORD",
   ];
   static override args = {
-    action: wordArgument({
+    operation: wordArgument({
       multiple: true,
       description: "set followed by a name, ls, or rm followed by names.",
     }),
@@ -40,7 +40,7 @@ export class Secret extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Secret);
-    const [action = "ls", ...names] = args.action ?? [];
+    const [action = "ls", ...names] = args.operation ?? [];
     const { json: isJson } = flags;
     if (action === "set") await setSecret(connect(flags), names, isJson);
     else if (action === "ls" && names.length === 0) await listSecrets(connect(flags), isJson);

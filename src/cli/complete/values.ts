@@ -30,6 +30,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
   EVENTS: eventNames,
   KIND: ["tasks", "types", "workers", "nodes"],
   ACTION: ["rotate", "create", "ls", "rm"],
+  OPERATION: ["set", "ls", "rm"],
   INSTALL: ["install"],
   CHANGE: workerChanges,
   SHELL: shells,

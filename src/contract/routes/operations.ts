@@ -48,6 +48,7 @@ const Status = Type.Object(
     load: Type.Array(Type.Number()),
     disk: Disk,
     openFilesMax: Type.Integer(),
+    taskUser: Type.Optional(Type.String({ description: "The Unix user that runs tasks." })),
     node: Type.String({ description: "The node's name.", examples: ["rabbit"] }),
     ready: Type.Boolean(),
     syncing: Type.Boolean(),

@@ -13,6 +13,8 @@ export interface HostStatus {
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number };
   /** The process's file descriptor limit, or 0 if it is unknown. */
   readonly openFilesMax: number;
+  /** The Unix user that runs tasks. */
+  readonly taskUser?: string;
 }
 
 /** The node's health, for `/ops/status/`. */

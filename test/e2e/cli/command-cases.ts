@@ -190,7 +190,7 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     boundary: ["blanket schedule --json next", 2],
   },
   "schedule import": {
-    right: ["echo '@daily true' | blanket schedule import - --dry-run", 0],
+    right: ["echo '@daily true' | blanket schedule import -", 0],
     wrong: ["blanket schedule import missing --dry-run", 2],
     boundary: ["blanket schedule import /dev/null --dry-run", 0],
   },
@@ -200,9 +200,24 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     boundary: ["blanket schedule next @reboot", 0],
   },
   secret: {
+    right: ["blanket secret", 0],
+    wrong: ["blanket secret rotate", 2],
+    boundary: ["blanket secret ''", 2],
+  },
+  "secret ls": {
+    right: ["blanket secret ls", 0],
+    wrong: ["blanket secret ls DB_PASSWORD", 2],
+    boundary: [`blanket secret ls ${nobody}`, 3],
+  },
+  "secret rm": {
+    right: ["printf hunter2 | blanket secret set OLD && blanket secret rm OLD", 0],
+    wrong: ["blanket secret rm", 2],
+    boundary: ["blanket secret rm NEVER_SET", 4],
+  },
+  "secret set": {
     right: ["printf hunter2 | blanket secret set DB_PASSWORD", 0],
     wrong: ["blanket secret set DB_PASSWORD=hunter2", 2],
-    boundary: ["blanket secret rm NEVER_SET", 4],
+    boundary: ["printf '' | blanket secret set DB_PASSWORD", 2],
   },
   token: {
     right: ["blanket token", 0],

@@ -44,6 +44,7 @@ test.each([
   "@daily echo $(date +%F)",
   "0 0 3 * * * backup",
   "@daily root backup",
+  "@daily backup\u00A0--all",
   "MAILTO=ops",
 ])("%s gets a warning", (text) => {
   expect(parseCrontab(text, "user")).toMatchObject({ errors: [], warnings: [{ line: 1 }] });

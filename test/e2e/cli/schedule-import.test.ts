@@ -1,0 +1,104 @@
+/** @module-tag smoke */
+import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { tmpdir, userInfo } from "node:os";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+import { createCli } from "../../support/cli.ts";
+import { startTestNode } from "../../support/node.ts";
+
+let node;
+let home;
+beforeAll(async () => {
+  home = realpathSync(mkdtempSync(join(tmpdir(), "blanket-home-")));
+  node = await startTestNode({
+    args: ["--name", "rabbit", "--slots", "8"],
+    environment: { HOME: home, SHELL: "/bin/false" },
+  });
+});
+afterAll(async () => {
+  await node.dispose();
+  rmSync(home, { recursive: true });
+});
+
+async function imported(lines, ...flags) {
+  const args = ["schedule", "import", "-", "--json", ...flags];
+  const { child, ended } = createCli(node.url).start(args, { TZ: "Asia/Tokyo" });
+  child.stdin.end(lines.join("\n"));
+  const { code, out, err } = await ended;
+  return { code, err, ...JSON.parse(out) };
+}
+
+const json = async (method, path) => (await node.request(method, path)).json();
+const scheduleOf = ({ name }) => json("GET", `/schedule/${name}`);
+const written = (name) => readFileSync(join(home, name), "utf8");
+
+async function run({ name }) {
+  const [{ id }] = await json("POST", `/schedule/${name}/run`);
+  return node.reaches(id, "SUCCESS", "ERROR");
+}
+
+test.concurrent("jobs get cron's shell, directory, input and variables", async () => {
+  const { code, entries } = await imported([
+    `@yearly echo "$0 $SHELL $PWD" '{{.Names}} 5\\%' > plain`,
+    "@yearly cat > input%it's%%$HOME",
+    "@yearly (sleep 2.5; touch late) & exit 3",
+    "SHELL=/bin/bash",
+    "PATH=$HOME/bin:$PATH",
+    'GREETING="good  morning"',
+    "CRON_TZ=Europe/Lisbon",
+    '@yearly echo "$0 $PATH $GREETING" > variables',
+  ]);
+  expect(code).toBe(0);
+  const runs = await Promise.all(entries.map(run));
+  expect(runs.map(({ exitCode, timeout }) => [exitCode, timeout])).toEqual(
+    [0, 0, 3, 0].map((exitCode) => [exitCode, 0]),
+  );
+  expect(written("plain")).toBe(`/bin/sh /bin/sh ${home} {{.Names}} 5%\n`);
+  expect(written("input")).toBe("it's\n\n$HOME\n");
+  expect(written("late")).toBe("");
+  expect(written("variables")).toBe("/bin/bash $HOME/bin:$PATH good  morning\n");
+  const policies = { overlap: "allow", catchUp: "none", task: { tags: ["node:rabbit"] } };
+  expect(await scheduleOf(entries[0])).toMatchObject({ ...policies, timezone: "Asia/Tokyo" });
+  expect(await scheduleOf(entries[3])).toMatchObject({ timezone: "Europe/Lisbon" });
+});
+
+test.concurrent("importing again makes no duplicates, and only @reboot stays pinned", async () => {
+  const lines = ["0 1 1 1 * again", "0 2 1 1 * again", "@reboot again"];
+  const { entries } = await imported(lines);
+  const results = async (...args) => (await imported(...args)).entries.map(({ result }) => result);
+  expect(await results(["# moved", ...lines.toReversed()])).toEqual(Array(3).fill("unchanged"));
+  expect(await results(lines, "--anywhere")).toEqual(["changed", "changed", "unchanged"]);
+  const saved = (await json("GET", "/schedule/")).filter(({ name }) => name.includes("again"));
+  expect(saved.map(({ name, task }) => [name, task.tags])).toEqual(
+    entries.map(({ name }, index) => [name, index === 2 ? ["node:rabbit"] : []]),
+  );
+});
+
+test.concurrent("bad lines and other users' entries are named, and the rest imported", async () => {
+  const lines = [
+    `@yearly ${userInfo().username} touch mine`,
+    "@yearly stranger touch theirs",
+    "61",
+  ];
+  const { code, err, entries, errors } = await imported(lines, "--system");
+  expect([code, entries.length, errors.map(({ line }) => line)]).toEqual([2, 1, [2, 3]]);
+  expect(err).toMatch(/stdin:2: .*stranger.*--ignore-user/);
+  await run(entries[0]);
+  const forced = await imported([lines[1]], "--system", "--ignore-user");
+  await run(forced.entries[0]);
+  expect(["mine", "theirs"].map((name) => existsSync(join(home, name)))).toEqual([true, true]);
+});
+
+test.concurrent("an anacron job catches up without a window", async () => {
+  const lines = ["RANDOM_DELAY=45", "@monthly 15 cron.monthly true"];
+  const { entries } = await imported(lines, "--anacron", "--paused");
+  expect(await scheduleOf(entries[0])).toMatchObject({
+    when: "15 0 1 * *",
+    catchUp: "latest",
+    catchUpWindow: 0,
+    jitter: 2_700,
+    paused: true,
+  });
+});
