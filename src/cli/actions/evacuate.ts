@@ -10,6 +10,7 @@ import { say } from "../terminal/terminal.ts";
 
 /** How often progress is printed if stderr is not a terminal. */
 const lineEveryMs = 5_000;
+const silenceMsMax = 60_000;
 
 /** Evacuates the nodes, and returns once all of them are safe to remove at the same time. */
 export async function evacuate(
@@ -41,7 +42,7 @@ export async function evacuate(
   }
 }
 
-/** Undefined if the node is alive but too busy to respond. */
+/** Undefined if the node may only be too busy to respond. */
 async function progressOf(
   client: Client,
   { id, name }: NodeView,
@@ -50,14 +51,20 @@ async function progressOf(
     return await client.evacuationProgress(id);
   } catch (error) {
     if (!(error instanceof BlanketError) || error.code !== "NODE_AWAY") throw error;
-    const state = (await client.nodes()).find((node) => node.id === id)?.state;
-    if (state === "alive" || state === "suspect") return undefined;
+    const seen = (await client.nodes()).find((node) => node.id === id);
+    if (seen !== undefined && mayBeBusy(seen)) return undefined;
     throw new BlanketError(
       "NODE_AWAY",
       `${name} became unreachable before its evacuation finished; start it and repeat this command, or run \`blanket rm node ${name}\` to see what would be lost.`,
       { node: name },
     );
   }
+}
+
+/** An overloaded node can miss enough probes to count as dead for a while. */
+function mayBeBusy({ state, evidence, lastSeenAt }: NodeView): boolean {
+  if (state === "alive" || state === "suspect") return true;
+  return evidence === "unanswered" && Date.now() - Date.parse(lastSeenAt) < silenceMsMax;
 }
 
 function explainOldNode(error: unknown): never {

@@ -1,5 +1,6 @@
 import { Command } from "@oclif/core/command";
 
+import { BlanketError } from "../../core/errors.ts";
 import { previewIfSupported } from "../actions/remove-nodes.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
@@ -28,7 +29,11 @@ export class Doctor extends Command {
       client.nodes(),
       client.taskTypes(),
       client.config(),
-      previewIfSupported(client, []),
+      // A node that is still loading its store cannot count, and its status says so.
+      previewIfSupported(client, []).catch((error: unknown) => {
+        if (error instanceof BlanketError && error.code === "STORE_UNAVAILABLE") return undefined;
+        throw error;
+      }),
     ]);
     const findings = examine({
       url: client.url,

@@ -5,6 +5,7 @@
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 
+import { BlanketError } from "../../../src/core/errors.ts";
 import type { TaskFilter } from "../../../src/core/task/filter.ts";
 import { createCli, launcher, type Cli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -111,6 +112,15 @@ test("drain, doctor and rm node report what depends on a node", async () => {
     err: expect.stringMatching(
       /2 unfinished tasks would be stranded.* 3 ended tasks would be lost/,
     ),
+  });
+});
+
+test("doctor still reports on a node that cannot count stranded tasks yet", async () => {
+  rest.control.previewRemoval = () =>
+    Promise.reject(new BlanketError("STORE_UNAVAILABLE", "wait."));
+  expect(await cli.blanket("doctor")).toMatchObject({
+    out: expect.stringContaining("keeper"),
+    err: "",
   });
 });
 
