@@ -12,6 +12,7 @@ export const supportedFeatures: readonly string[] = [
   "rotation",
   "secret",
   "schedule",
+  "notify",
   "evacuate",
   "restricted-tokens",
 ];

@@ -21,6 +21,8 @@ export const limits = {
   backfilledRangesMax: 20,
   /** The largest `keepRuns`. Each tick looks at the index row of every kept run. */
   keepRunsMax: 10_000,
+  /** Channels in one `notify`. Each event stores one receipt for each in the record. */
+  notifyChannelsMax: 8,
   /** Runs in a schedule's view. */
   recentRunsShown: 10,
   /**

@@ -34,6 +34,7 @@ export function shownTask(fields: Partial<TaskView> = {}): TaskView {
     scheduledAt: null,
     retryOf: null,
     retriedBy: null,
+    notify: null,
     copies: null,
     revision: 0,
     name: null,

@@ -6,7 +6,7 @@ import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { OnLost } from "../../core/task/user-fields.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
-import { invalidFlag, readWholeNumber } from "./read-flag.ts";
+import { invalidFlag, readList, readWholeNumber, refuseFlags } from "./read-flag.ts";
 import { readDurationFlag, resolveTimeFlag } from "./read-time.ts";
 
 /** The flags for a task's options, shared by the commands that create or change a task. */
@@ -52,6 +52,23 @@ export const userFieldFlags = {
     summary:
       "Read stdin to its end, and send it as the task's input. Without this flag, stdin is not read.",
   },
+  notify: {
+    kind: "texts",
+    value: "CHANNELS",
+    summary:
+      "Send messages to these channels of the nodes' config, instead of the type's. Pass '' for none.",
+  },
+  "notify-on": {
+    kind: "texts",
+    value: "EVENTS",
+    summary:
+      "The events to send: success, failure, recovery, lost, missed, overdue. Default: failure, recovery, lost, missed.",
+  },
+  "notify-overdue": {
+    kind: "text",
+    value: "DURATION",
+    summary: "Also send a message if the task waits or runs longer than this.",
+  },
 } as const satisfies FlagTable;
 
 /** The upload that `--stdin` makes. */
@@ -78,6 +95,7 @@ const readers: {
     ifGiven(retries, (text) => readWholeNumber("--retries", text, 0, limits.attemptsMax - 1)),
   cwd: ({ cwd }) => ifGiven(cwd, (text) => (text === "" ? text : resolve(text))),
   stdin: ({ stdin }) => (stdin === true ? stdinFile : undefined),
+  notify: readNotifyFlags,
 };
 
 /** Returns the request fields for the flags that were given. @throws COMMAND_INVALID */
@@ -100,6 +118,21 @@ function readOnLost(text: string): OnLost {
   const choice = (["hold", "rerun", "skip"] as const).find((word) => word === text.toLowerCase());
   if (choice === undefined) throw invalidFlag("--on-lost", text, "use hold, rerun or skip");
   return choice;
+}
+
+function readNotifyFlags(flags: Flags): UserFieldsBody["notify"] {
+  const { notify, "notify-on": on, "notify-overdue": overdue } = flags;
+  if (notify === undefined) {
+    refuseFlags(flags, ["notify-on", "notify-overdue"], "needs a channel; add --notify CHANNEL");
+    return undefined;
+  }
+  return {
+    ...(on === undefined ? {} : { on: readList(on) }),
+    to: readList(notify),
+    ...(overdue === undefined
+      ? {}
+      : { overdue: readDurationFlag("--notify-overdue", overdue) / 1_000 }),
+  };
 }
 
 function readExpiry(text: string, now: number): string {

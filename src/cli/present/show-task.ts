@@ -1,5 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
+import { describeNotify } from "../notify/present.ts";
 import { colourOf, paint } from "./colour.ts";
 import { escapedLine } from "./escape.ts";
 import { missingFilesHint } from "./missing-files.ts";
@@ -90,7 +91,7 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
 function optionRows(task: TaskView): readonly Row[] {
   const { tags, priority, key, timeout, onLost, retryOf } = task;
   // A 0.1.0 node sends none of these.
-  const { name, labels, retries, cwd, stdin, retriedBy }: Partial<TaskView> = task;
+  const { name, labels, retries, cwd, stdin, retriedBy, notify }: Partial<TaskView> = task;
   const pairs = Object.entries(labels ?? {}).map(([label, value]) => `${label}=${value}`);
   return [
     ...(name ? [["name", harmless(name)] as const] : []),
@@ -103,6 +104,7 @@ function optionRows(task: TaskView): readonly Row[] {
     ["timeout", timeout === 0 ? "none" : formatDuration(timeout * 1_000)],
     ...(retries ? [["retries", String(retries)] as const] : []),
     ["if lost", onLost],
+    ...(notify ? [["notify", describeNotify(notify)] as const] : []),
     ...(retryOf === null ? [] : [["retry of", retryOf] as const]),
     ...(retriedBy ? [["retried by", retriedBy] as const] : []),
   ];

@@ -40,6 +40,9 @@ export const userFields = Type.Object({
   retries: Type.Optional(count),
   cwd: Type.Optional(text),
   stdin: Type.Optional(text),
+  notify: Type.Optional(
+    Type.Object({ on: texts, to: texts, overdueMs: Type.Optional(milliseconds) }),
+  ),
 });
 
 export const taskSpec = Type.Object({

@@ -45,7 +45,7 @@ export function checkScheduleName(name: string): string {
  * @throws BODY_MALFORMED, FIELD_INVALID, ENVIRONMENT_INVALID
  */
 export function parseSchedule(body: unknown): ParsedSchedule {
-  const { task, ...others } = withoutNulls(objectOf(body));
+  const { task, ...others } = withoutNulls(withNotifyInTask(body));
   const given = relaxChoices(ScheduleFields, others);
   if (!shape.Check(given)) {
     const { sentence, field } = describeValidationError(
@@ -62,6 +62,16 @@ export function parseSchedule(body: unknown): ParsedSchedule {
     task: parseTemplate(task),
     ...(paused === undefined ? {} : { paused }),
   };
+}
+
+/** `notify` beside `task` is short for `task.notify`. @throws BODY_MALFORMED, FIELD_INVALID */
+export function withNotifyInTask(body: unknown): Fields {
+  const { notify, ...fields } = objectOf(body);
+  const { task = {} } = fields;
+  if (notify === undefined || !isObject(task)) return fields;
+  if ((task["notify"] ?? null) === null) return { ...fields, task: { ...task, notify } };
+  if (notify === null) return fields;
+  throw invalid("notify", "both notify and task.notify are set; send only one of them.");
 }
 
 function parseDefinition(given: Static<typeof ScheduleFields>): ParsedSchedule["definition"] {

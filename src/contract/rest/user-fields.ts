@@ -11,6 +11,7 @@ import {
   changeUserFields,
 } from "../../core/task/user-fields.ts";
 import { Rfc3339 } from "../routes/shared.ts";
+import { notifySchema, readNotify } from "../schema/notify.ts";
 import { invalid, exceedsBytes, hasControlCharacter } from "../schema/text-checks.ts";
 
 /**
@@ -138,6 +139,28 @@ const restFields = {
       description: "The uploaded file that the command reads as its standard input.",
     }),
     parse: (given) => parseLine("stdin", given, limits.uploadPathBytesMax),
+  }),
+  notify: restField({
+    field: "notify",
+    body: notifySchema,
+    description:
+      "Which events send a message, and to which channels. Replaces the type's `[notify]` table; an empty `to` sends nothing.",
+    onNull: "sends nothing",
+    view: Type.Union(
+      [
+        Type.Object({
+          on: Type.Array(Type.String()),
+          to: Type.Array(Type.String()),
+          overdue: Type.Optional(Type.Number({ description: "In seconds." })),
+        }),
+        Type.Null(),
+      ],
+      { description: "Which events send a message, and to which channels." },
+    ),
+    parse: (given) =>
+      readNotify(given, (key, sentence) => {
+        throw invalid(key, sentence);
+      }),
   }),
 } satisfies Record<keyof UserFieldsView, unknown>;
 

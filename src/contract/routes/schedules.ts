@@ -3,6 +3,7 @@ import { Type } from "typebox";
 import { limits } from "../../core/limits.ts";
 import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
 import { scheduleStates } from "../../core/schedule/view.ts";
+import { notifySchema } from "../schema/notify.ts";
 import type { Route } from "./route.ts";
 import { exampleId, Rfc3339, taskFaults } from "./shared.ts";
 import { SubmitBody } from "./submit.ts";
@@ -81,8 +82,10 @@ export const ScheduleFields = Type.Object(
   closed,
 );
 
+const notify = Type.Optional(Type.With(notifySchema, { description: "Short for `task.notify`." }));
+
 const NewSchedule = Type.Object(
-  { ...ScheduleFields.properties, task: Template },
+  { ...ScheduleFields.properties, task: Template, notify },
   {
     ...closed,
     title: "NewSchedule",
@@ -97,7 +100,11 @@ const NewSchedule = Type.Object(
 );
 
 const ScheduleEdit = Type.Object(
-  { ...Type.Partial(ScheduleFields).properties, task: Type.Optional(Type.Partial(Template)) },
+  {
+    ...Type.Partial(ScheduleFields).properties,
+    task: Type.Optional(Type.Partial(Template)),
+    notify,
+  },
   {
     ...closed,
     title: "ScheduleEdit",

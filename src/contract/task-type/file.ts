@@ -4,6 +4,7 @@ import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskType, TypeProblem } from "../../core/task-type/task-type.ts";
 import type { RetryPolicy } from "../../core/task/spec.ts";
+import { readNotify } from "../schema/notify.ts";
 import { relax } from "../schema/relax.ts";
 import { readRetention } from "../schema/retention.ts";
 import { firstProblems, schemaProblems } from "../schema/schema-problems.ts";
@@ -73,6 +74,7 @@ function readType(name: string, document: TaskTypeDocument, note: Note): Omit<Ta
     onLost: document.on_lost ?? typeDefaults.onLost,
     retry: readRetry(document, note),
     retention: readRetention(document.retention ?? {}, note),
+    ...(document.notify && { notify: readNotify(document.notify, note) }),
   };
 }
 

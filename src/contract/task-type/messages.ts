@@ -6,7 +6,6 @@ import type { KeyWords } from "../schema/schema-problems.ts";
 export const laterKeys: readonly string[] = [
   "resources",
   "concurrency",
-  "notify",
   "checkpoint",
   "cleanup",
   "container",

@@ -2,6 +2,7 @@ import Type, { type Static } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import { noRetry } from "../../core/task/spec.ts";
+import { notifySchema } from "../schema/notify.ts";
 import { retentionSchema } from "../schema/retention.ts";
 
 export const typeDefaults = {
@@ -171,6 +172,7 @@ export const taskTypeSchema = Type.Object(
     ),
     retry: Type.Optional(retry),
     retention: Type.Optional(retentionSchema),
+    notify: Type.Optional(notifySchema),
   },
   closed,
 );

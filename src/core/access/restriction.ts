@@ -12,12 +12,15 @@ export interface InputRules {
   /** Files and directories that may be uploaded. `.` allows any. */
   readonly uploadPaths: readonly string[];
   readonly tags: readonly string[];
+  /** The channels of the type's own `[notify]` table. */
+  readonly channels: readonly string[];
 }
 
 interface RuleKeys {
   readonly environment?: Readonly<Record<string, InputRules["variables"]>>;
   readonly allow_uploads?: boolean | readonly string[];
   readonly tags?: readonly string[];
+  readonly notify?: { readonly to: readonly string[] };
 }
 
 /** Reads a valid type file's document, which is all that a node has of another node's type. */
@@ -30,6 +33,7 @@ export function inputRulesOf(name: string, document: object): InputRules {
     uploadPaths:
       uploads === true ? ["."] : listed.map((path) => path.replace(/^\.\/(?=.)|\/$/g, "")),
     tags,
+    channels: (document as RuleKeys).notify?.to ?? [],
   };
 }
 
@@ -40,6 +44,7 @@ export interface TaskInput {
   readonly removedFiles?: readonly string[];
   readonly stdin?: string | null;
   readonly cwd?: string | null;
+  readonly notify?: { readonly to: readonly string[] } | null;
 }
 
 /** @throws SCOPE_EXCEEDED */
@@ -64,6 +69,7 @@ export function assertInputAllowed(rules: InputRules, input: TaskInput): void {
       { field: "cwd" },
     );
   }
+  if (input.notify !== undefined) assertChannelsKept(rules, input.notify?.to ?? []);
   const paths = [...files.map(({ path }) => path), ...removedFiles, ...(stdin ? [stdin] : [])];
   const path = paths.find((one) => !mayUpload(rules, one));
   if (path === undefined) return;
@@ -73,6 +79,16 @@ export function assertInputAllowed(rules: InputRules, input: TaskInput): void {
   throw exceeded(
     `with this token, ${name} accepts ${allowed}; leave out ${path}, or add it to allow_uploads in the type's file.`,
     { path },
+  );
+}
+
+/** A channel can start a task of another type, so only the type chooses the channels. */
+function assertChannelsKept({ name, channels }: InputRules, to: readonly string[]): void {
+  if (to.every((one) => channels.includes(one)) && channels.every((one) => to.includes(one)))
+    return;
+  throw exceeded(
+    `this token cannot choose other channels than those of ${name}; leave notify unset, or change [notify] in the type's file.`,
+    { field: "notify" },
   );
 }
 

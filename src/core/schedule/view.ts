@@ -1,3 +1,4 @@
+import { type NotifyView, toNotifyView } from "../notify/rule.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { maskSecrets } from "../task-type/mask.ts";
 import type { FileReference } from "../task/spec.ts";
@@ -7,7 +8,8 @@ import type { Schedule, ScheduleDefinition, SkippedTicks, TaskTemplate } from ".
 export const scheduleStates = ["ACTIVE", "PAUSED", "HELD", "FINISHED"] as const;
 
 /** A schedule's task as `POST /task/` takes it, and the files that were uploaded with it. */
-export type TemplateView = Omit<TaskTemplate, "timeoutMs" | "files"> & {
+export type TemplateView = Omit<TaskTemplate, "timeoutMs" | "files" | "notify"> & {
+  readonly notify?: NotifyView;
   /** In seconds. */
   readonly timeout?: number;
   readonly uploads?: readonly Omit<FileReference, "sizeBytes">[];
@@ -100,7 +102,7 @@ export function toScheduleView(
 /** Parsing the result gives the same definition. Nothing in it is masked. */
 export function toDefinitionView(definition: ScheduleDefinition): DefinitionView {
   const { when, timezone, overlap, catchUp, keepRuns, startAt, endAt } = definition;
-  const { timeoutMs, files, ...task } = definition.task;
+  const { timeoutMs, files, notify, ...task } = definition.task;
   const uploads = files.map(({ sizeBytes: _size, ...upload }) => upload);
   return {
     when,
@@ -108,6 +110,7 @@ export function toDefinitionView(definition: ScheduleDefinition): DefinitionView
     task: {
       ...task,
       ...(timeoutMs === undefined ? {} : { timeout: timeoutMs / 1_000 }),
+      ...(notify && { notify: toNotifyView(notify) }),
       ...(uploads.length === 0 ? {} : { uploads }),
     },
     overlap,

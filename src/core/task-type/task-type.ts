@@ -1,3 +1,4 @@
+import type { NotifyRule } from "../notify/rule.ts";
 import type { RetentionRule } from "../task/retention.ts";
 import type { RetryPolicy } from "../task/spec.ts";
 import type { OnLost } from "../task/user-fields.ts";
@@ -40,6 +41,7 @@ export interface TaskType {
   readonly onLost: OnLost;
   readonly retry: RetryPolicy;
   readonly retention: RetentionRule;
+  readonly notify?: NotifyRule;
 }
 
 /** A problem in a type file. Lines and columns count from 1. */

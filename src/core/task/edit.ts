@@ -53,7 +53,8 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
   };
   // Clearing an option also drops the requirement that came with it.
   const others = missingFeatures(spec, featuresOf(spec));
-  return withRequirements(withOptionsApplied(edited), [...others, ...featuresOf(edited)]);
+  const applied = withOptionsApplied(edited);
+  return withRequirements(applied, [...others, ...featuresOf(applied)]);
 }
 
 function featuresOf(spec: TaskSpec): readonly string[] {

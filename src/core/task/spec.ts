@@ -4,7 +4,7 @@ import { type Requirements, userTags, featureTag } from "../features.ts";
 import { hexOf, type Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { Retention } from "./retention.ts";
-import type { UserFields } from "./user-fields.ts";
+import { changeUserFields, type UserFields } from "./user-fields.ts";
 
 /** Controls automatic retries. Copied from the task type at submission. */
 export interface RetryPolicy {
@@ -95,10 +95,12 @@ export type NamedHeader = {
 };
 
 /**
- * Checks the options against the rest of the spec, and applies `retries` to its retry policy.
+ * Checks the options against the rest of the spec, applies `retries` to its retry policy, and
+ * drops a `notify` without channels.
  * @throws FIELD_INVALID
  */
-export function withOptionsApplied(spec: TaskSpec): TaskSpec {
+export function withOptionsApplied(given: TaskSpec): TaskSpec {
+  const spec = given.notify?.to.length === 0 ? changeUserFields(given, { notify: null }) : given;
   const { retries, retry, stdin, files, labels = {} } = spec;
   if (stdin !== undefined && !files.some(({ path, unpack }) => path === stdin && !unpack)) {
     const message = `stdin is ${JSON.stringify(stdin)}, but the task has no uploaded file with that path; upload the file or leave stdin unset.`;

@@ -1,3 +1,4 @@
+import { type NotifyRule, toNotifyView } from "../notify/rule.ts";
 import { rfc3339 } from "../rfc3339.ts";
 
 // The options that a user sets on a task. The spec, the submission, the edit and the view are all
@@ -27,6 +28,8 @@ export interface UserFields {
   readonly cwd?: string;
   /** The path of the uploaded file that the command reads as its standard input. */
   readonly stdin?: string;
+  /** Replaces the type's rule. */
+  readonly notify?: NotifyRule;
 }
 
 export type UserFieldName = keyof UserFields;
@@ -39,7 +42,11 @@ export type UserFieldChanges = {
 };
 
 /** A map is edited entry by entry, as in JSON Merge Patch (RFC 7396). */
-type Patch<T> = T extends object ? { readonly [Key in keyof T]: T[Key] | null } : T;
+type Patch<T> = T extends NotifyRule
+  ? T
+  : T extends object
+    ? { readonly [Key in keyof T]: T[Key] | null }
+    : T;
 
 interface FieldRule {
   /**
@@ -49,6 +56,8 @@ interface FieldRule {
   readonly isTime?: true;
   /** The feature that a task with this option requires. Set it if ignoring the option is wrong. */
   readonly feature?: string;
+  /** An object that an edit replaces as a whole, unlike a map. */
+  readonly isWhole?: true;
 }
 
 const rules: Readonly<Record<UserFieldName, FieldRule>> = {
@@ -62,6 +71,7 @@ const rules: Readonly<Record<UserFieldName, FieldRule>> = {
   retries: {},
   cwd: { feature: "cwd" },
   stdin: { feature: "stdin" },
+  notify: { feature: "notify", isWhole: true },
 };
 
 const names = Object.keys(rules) as readonly UserFieldName[];
@@ -82,6 +92,7 @@ export function userFieldsView(
     retries: inEffect.retries,
     cwd: fields.cwd ?? null,
     stdin: fields.stdin ?? null,
+    notify: fields.notify === undefined ? null : toNotifyView(fields.notify),
   };
 }
 
@@ -104,7 +115,7 @@ export function changeUserFields<T extends Partial<UserFields>>(
   const after: Record<string, unknown> = { ...before };
   for (const name of names) {
     if (changes[name] === undefined) continue;
-    after[name] = patched(before[name], changes[name]);
+    after[name] = patched(rules[name].isWhole ? undefined : before[name], changes[name]);
     if (after[name] === undefined) delete after[name];
   }
   return after as T;

@@ -35,10 +35,11 @@ export function specOf(
 ): TaskSpec {
   const type = checkedType(ports, submission);
   const retention = retentionOf(options.retention, type.retention);
-  const spec = withRequirements(
-    withOptionsApplied({ ...specFrom(ports, submission, type, submittedBy), ...retention }),
-    requiredBy(submission),
-  );
+  const applied = withOptionsApplied({
+    ...specFrom(ports, submission, type, submittedBy),
+    ...retention,
+  });
+  const spec = withRequirements(applied, [...requiredBy(submission), ...featuresOfFields(applied)]);
   assertSpecSize(spec);
   return spec;
 }
@@ -110,6 +111,7 @@ function specFrom(
     ...(given === undefined ? {} : { givenHash: given }),
     priority: type.priority,
     onLost: type.onLost,
+    ...(type.notify && { notify: type.notify }),
     ...pickUserFields(submission),
     retry: type.retry,
     files: files.map(({ path, sha256, sizeBytes, unpack, executable }) => ({

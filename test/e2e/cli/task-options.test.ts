@@ -50,7 +50,11 @@ describe("every field that REST takes has a flag", () => {
     onLost: [["--on-lost", "Rerun"], { onLost: "rerun" }],
     retries: [["--retries", "2"], { retries: 2 }],
     cwd: [["--cwd", "/srv"], { cwd: "/srv" }],
-    stdin: [["--stdin"], { stdin: "blanket.stdin", requires: ["cwd", "stdin"] }],
+    notify: [
+      ["--notify", "ops,dev", "--notify-on", "Failure", "--notify-overdue", "1h"],
+      { notify: { on: ["failure", "overdue"], to: ["ops", "dev"], overdue: 3_600 } },
+    ],
+    stdin: [["--stdin"], { stdin: "blanket.stdin", requires: ["cwd", "notify", "stdin"] }],
   };
   const flags = Object.values(fields).flatMap(([words]) => words);
   const expected = Object.assign({}, ...Object.values(fields).map(([, shown]) => shown));
@@ -80,7 +84,7 @@ describe("every field that REST takes has a flag", () => {
     expect(await taskOf("edit", id, "--json", ...flags)).toMatchObject({ ...expected, labels });
 
     const clear = ["--name", "", "--cwd", "", "--unlabel", "old", "--rm-file", "blanket.stdin"];
-    const cleared = await taskOf("edit", id, "--json", ...clear);
+    const cleared = await taskOf("edit", id, "--json", ...clear, "--notify", "");
     expect(cleared).toMatchObject({ name: null, cwd: null, stdin: null, requires: [], files: [] });
     expect(cleared.labels).toEqual({ team: "data", q: "a=b" });
   });

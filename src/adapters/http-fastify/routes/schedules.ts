@@ -5,6 +5,7 @@ import {
   mergePatch,
   parseBackfill,
   parseSchedule,
+  withNotifyInTask,
 } from "../../../contract/rest/schedule.ts";
 import {
   BackfillBody,
@@ -46,7 +47,7 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
     return reply.code(saved.result === "created" ? 201 : 200).send({ ...schedule, ...saved });
   });
   serve(app, editSchedule, async (request) => {
-    const patch = readJsonBody(request, '{"paused": true}');
+    const patch = withNotifyInTask(readJsonBody(request, '{"paused": true}'));
     const { schedule, ...saved } = await control.editSchedule(
       request.params.name,
       (before) => settingsOf(mergePatch(toDefinitionView(before), patch)),

@@ -1,0 +1,41 @@
+/** @see docs/notifications.md#events */
+export const notifyEvents = [
+  "success",
+  "failure",
+  "recovery",
+  "lost",
+  "missed",
+  "overdue",
+] as const;
+export type NotifyEvent = (typeof notifyEvents)[number];
+
+export const defaultEvents: readonly NotifyEvent[] = ["failure", "recovery", "lost", "missed"];
+
+/** Which events of a task are sent to which channels. */
+export type NotifyRule = {
+  /** Strings, because a later version may add events. */
+  readonly on: readonly string[];
+  /** Channel names. Empty only in a submission, where it turns off the type's rule. */
+  readonly to: readonly string[];
+  /** Set if and only if `on` has `overdue`. */
+  readonly overdueMs?: number;
+};
+
+/** A rule as the REST API takes and returns it. */
+export interface NotifyView extends Pick<NotifyRule, "on" | "to"> {
+  /** In seconds. */
+  readonly overdue?: number;
+}
+
+export function toNotifyView({ on, to, overdueMs }: NotifyRule): NotifyView {
+  return { on, to, ...(overdueMs === undefined ? {} : { overdue: overdueMs / 1_000 }) };
+}
+
+export function isChannelName(name: string): boolean {
+  return /^[A-Za-z0-9][\w-]{0,63}$/.test(name);
+}
+
+export function describeBadChannelName(name: string): string {
+  const shown = /[:/@]/.test(name) ? "an address" : JSON.stringify(name.slice(0, 80));
+  return `${shown} is not a channel name; use the NAME of a [channels.NAME] table in a node's config: up to 64 letters, digits, _ and -.`;
+}
