@@ -18,7 +18,7 @@ export function voteFindings(preview: RemovalPreview | undefined): readonly Find
     strandedRecords > 0 && {
       about: "votes",
       state: "bad",
-      text: `${counted(strandedRecords, "other record")}, such as secrets, cannot be changed, because too many voters were removed`,
+      text: `too many voters of ${counted(strandedRecords, "record")} (schedules, secrets or task types) were removed; a node takes over once all others are reachable, so start or remove those that are dead`,
     },
     blocked > 0 && {
       about: "votes",

@@ -7,11 +7,10 @@ export function counted(count: number, noun: string): string {
 
 /** One phrase for each kind of loss that removing nodes would cause. */
 export function removalLosses(preview: RemovalPreview): readonly string[] {
-  const { stranded, strandedRecords, blocked, blockedBy, filesLost } = preview;
+  const { stranded, blocked, blockedBy, filesLost } = preview;
   return [
     stranded > 0 && `${counted(stranded, "unfinished task")} would be stranded (HELD permanently)`,
-    strandedRecords > 0 &&
-      `${counted(strandedRecords, "other record")}, such as secrets, could no longer be changed`,
+
     blocked > 0 &&
       `${counted(blocked, "unfinished task")} would be HELD until the return of ${blockedBy.join(" or ")}`,
     filesLost > 0 && `the logs and results of ${counted(filesLost, "ended task")} would be lost`,

@@ -155,7 +155,9 @@ const removalCounts = {
     description: "The ids of the first 10 stranded tasks.",
     examples: [[]],
   }),
-  strandedRecords: counter("Other records, such as secrets, that lose their quorum permanently."),
+  strandedRecords: counter(
+    "Schedules, secrets and task types that lose their quorum until a remaining node takes them over.",
+  ),
   blocked: counter("Tasks that have no quorum until an unreachable node returns."),
   blockedBy: Type.Array(Type.String(), {
     description: "The names of those unreachable nodes.",

@@ -6,7 +6,7 @@ export interface RemovalPreview {
   readonly stranded: number;
   /** The ids of the first few stranded tasks. */
   readonly strandedIds: readonly string[];
-  /** Other records, such as secrets, that would lose their quorum permanently. */
+  /** Named records, such as schedules, that would lose their quorum until a node takes over. */
   readonly strandedRecords: number;
   /** Tasks that would have no quorum until an unreachable node returns. */
   readonly blocked: number;

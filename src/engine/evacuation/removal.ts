@@ -6,7 +6,7 @@ import {
   type RemovalPreview,
 } from "../../core/membership/removal.ts";
 import { sleep } from "../../core/sleep.ts";
-import { traitsOf } from "../../core/task/kind.ts";
+import { recordKindOf, traitsOf } from "../../core/task/kind.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
@@ -66,11 +66,25 @@ export async function removeNode(deps: RemovalDeps, id: NodeId): Promise<Removal
   const preview = await previewRemoval(deps, [id]);
   await deps.membership.retire(id);
   for (;;) {
-    const remaining = movableRecords(deps, new Set([id])).length + Number(willKeysMove(deps, id));
+    const remaining =
+      movableRecords(deps, new Set([id])).length +
+      countTakeovers(deps) +
+      Number(willKeysMove(deps, id));
     const isOver = clock.monotonic() >= deadline || deps.session.phase !== "ready";
     if (remaining === 0 || isOver) return { id, ...preview, remaining };
     await sleep(clock, recountDelayMs(remaining));
   }
+}
+
+/** The named records that have lost their quorum for good, if a node can take them over now. */
+function countTakeovers(deps: RemovalDeps): number {
+  const { members } = deps;
+  if (!members.areAllAlive()) return 0;
+  return openRecords(deps).filter(
+    ({ working }) =>
+      recordKindOf(working) === "named" &&
+      !hasQuorum(votersOf(working), (id) => !members.isRetired(id)),
+  ).length;
 }
 
 /** Whether the node votes on keys, and the key space can be moved or taken over now. */

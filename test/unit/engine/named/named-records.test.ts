@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 
 import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { environmentOf } from "../../../sim/host/program.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const three = { rabbit: {}, otter: {}, badger: {} };
@@ -54,7 +55,6 @@ test("without a quorum nothing changes, until the lost nodes are removed", async
   for (const name of ["rabbit", "otter"]) {
     await cluster.ask("badger", (control) => control.removeNode(name));
   }
-  await cluster.pass(10_000);
   expect(await setAt(cluster, "badger")).toMatchObject({ created: false });
   expect(await setAt(cluster, "badger", "NEW")).toMatchObject({ created: true });
 });
@@ -72,4 +72,29 @@ test("in a larger cluster, records spread over all nodes", async () => {
     for (const voter of schedule.voters) voters.add(voter);
   }
   expect(voters.size).toBe(5);
+});
+
+test("a schedule keeps every tick, and a secret stays changeable, while all nodes are replaced", async () => {
+  const cluster = await startVirtualCluster({ ...three, fox: {} });
+  await cluster.pass(10_000);
+  await setAt(cluster, "rabbit");
+  const task = { type: "plain", environment: environmentOf(10, [0], false), tags: [], files: [] };
+  const definition = { ...scheduleDefaults, when: "@every 1s", overlap: "allow", task } as const;
+  await cluster.ask("rabbit", (control) => control.setSchedule("job", { definition }, "test"));
+  await cluster.ask("fox", (control) => control.evacuate([...names]));
+  for (const name of names) {
+    await cluster.until(`${name} is safe to remove`, () =>
+      cluster.ask("fox", async (control) => (await control.evacuationProgress(name)).isSafe),
+    );
+  }
+  for (const name of names) cluster.machines[name].killDaemon();
+  await cluster.pass(20_000);
+
+  const page = { limit: 1_000, offset: 0, newestFirst: false };
+  const runs = await cluster.ask("fox", (control) => control.list({ schedule: "job" }, page));
+  const ticks = runs.map(({ scheduledAt }) => Date.parse(scheduledAt));
+  expect(ticks.length).toBeGreaterThanOrEqual(20);
+  expect(ticks).toEqual(ticks.map((_, index) => ticks[0] + index * 1_000));
+  expect(runs.slice(0, -1).filter(({ state }) => state !== "SUCCESS")).toEqual([]);
+  expect(await setAt(cluster, "fox")).toMatchObject({ created: false });
 });
