@@ -17,8 +17,9 @@ export function createScheduleServices(named: NamedServices) {
     scheduleClock: lifecycle.add(createScheduleClock(named)),
     runHistory: createRunHistory(named),
     runPlanner: createRunPlanner(named),
+    delivery: createOutboxDelivery(named),
   };
-  const advancer = createAdvancer({ ...services, delivery: createOutboxDelivery(named) });
+  const advancer = createAdvancer(services);
   lifecycle.add(createScheduler({ ...services, advancer }));
   lifecycle.add(createRunPruner(services));
   return services;

@@ -6,7 +6,7 @@ import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { atBoot, type Schedule, type ScheduleDefinition, type TimeRange } from "./schedule.ts";
-import { skipTicks } from "./step.ts";
+import { skipRange, skipTicks } from "./step.ts";
 import { firstTicks, ticksOf, timingOf } from "./ticks.ts";
 import type { Timetable, Timing } from "./timetable.ts";
 
@@ -28,9 +28,11 @@ export interface ScheduleSettings {
 /** A cursor this far ahead came from a wrong clock. Debian's cron draws the same line. */
 export const cursorAheadMsMax = 3 * 3_600_000;
 
+const pausedReason = "the schedule was paused";
+
 /**
  * Creates or changes a schedule. Returns `before` if nothing changes. A new timing, or a resume,
- * applies from now on: it makes no past tick due.
+ * applies from now on: it makes no past tick due, and skips those that were due.
  * @throws FIELD_INVALID, SPEC_TOO_LARGE
  */
 export function withSettings(
@@ -47,17 +49,25 @@ export function withSettings(
     return { ...empty, ...changed, ...newTiming(definition, now, facts) };
   }
   const after = { ...(paused && !before.paused ? withoutQueue(before) : before), ...changed };
+  return withMovedCursor(before, after, facts);
+}
+
+function withMovedCursor(before: Schedule, after: Schedule, facts: ChangeFacts): Schedule {
+  const { now } = facts;
+  const { definition, paused } = after;
   const timetable = facts.timetable(timingOf(facts.name, before));
   const cursor = timetable.instant(before.cursor);
   // The cursor never goes back by a little, or a node with a slow clock could repeat a tick.
   const from = cursor - now > cursorAheadMsMax ? now : Math.max(cursor, now);
-  if (!hasSameTiming(before.definition, definition)) {
-    return { ...after, ...newTiming(definition, from, facts) };
-  }
-  if (before.definition.endAt !== definition.endAt || (before.paused && !paused)) {
-    return { ...after, cursor: timetable.nominal(from) };
-  }
-  return after;
+  const isRetimed = !hasSameTiming(before.definition, definition);
+  const { endAt = Infinity } = before.definition;
+  const isReopened = endAt < now && endAt !== definition.endAt;
+  if (!isRetimed && !isReopened && before.paused === paused) return after;
+  const due = { next: ticksOf(before, timetable), after: cursor, until: from };
+  const reason = paused ? pausedReason : "the schedule was changed before it could start";
+  const recorded = before.paused ? after : skipRange(after, due, { kind: "skipped", reason });
+  if (isRetimed) return { ...recorded, ...newTiming(definition, from, facts) };
+  return { ...recorded, cursor: timetable.nominal(from) };
 }
 
 function hasSameTiming(a: ScheduleDefinition, b: ScheduleDefinition): boolean {
@@ -95,7 +105,7 @@ function withoutQueue(schedule: Schedule): Schedule {
     const to = Math.min(range.to + 1, ...dropped) - 1;
     return to < range.from ? [] : [{ ...range, to }];
   });
-  return { ...skipTicks(rest, rest.queue, "the schedule was paused"), queue: [], backfilled };
+  return { ...skipTicks(rest, rest.queue, pausedReason), queue: [], backfilled };
 }
 
 function assertSize({ task }: ScheduleDefinition): void {
@@ -138,7 +148,9 @@ export function withBackfill(
     limits.queuedTicksMax + 1,
   );
   assertBackfillable(ticks, { from, to: until });
-  const cursor = before.paused ? now : timetable.instant(before.cursor);
+  const handled = timetable.instant(before.cursor);
+  const due = before.paused ? undefined : ticksOf(before, timetable)(handled);
+  const passed = Math.min(until, (due ?? Infinity) - 1);
   const pending = new Set([
     ...before.queue,
     ...(before.outbox?.runs ?? []).map((run) => run.scheduledAt),
@@ -147,9 +159,9 @@ export function withBackfill(
     pending.has(tick) ||
     ran.has(tick) ||
     before.backfilled.some((range) => range.from <= tick && tick <= range.to);
-  // A tick after the cursor is about to be handled as usual.
   const isNew = (tick: number): boolean => (again ? !before.queue.includes(tick) : !hasRun(tick));
-  const queued = ticks.filter((tick) => tick <= cursor && isNew(tick));
+  // A tick that is due is about to be handled as usual.
+  const queued = ticks.filter((tick) => tick <= passed && isNew(tick));
   const alreadyRun = ticks.length - queued.length;
   if (queued.length === 0) return { schedule: before, queued, alreadyRun };
   const { isReplacing: _ended, queue, ...rest } = before;
@@ -157,9 +169,12 @@ export function withBackfill(
     const message = `${queue.length} ticks are already queued, and the limit is ${limits.queuedTicksMax}; wait until they have run.`;
     throw new BlanketError("QUEUE_FULL", message, { queuedTicksMax: limits.queuedTicksMax });
   }
-  const range = { from, to: Math.min(until, cursor) };
+  const range = { from, to: passed };
   const backfilled = [...before.backfilled, range].slice(-limits.backfilledRangesMax);
-  return { schedule: { ...rest, queue: [...queue, ...queued], backfilled }, queued, alreadyRun };
+  // Otherwise a resume on a node with a slower clock could make a backfilled tick due again.
+  const cursor = timetable.nominal(Math.max(handled, ...queued));
+  const schedule = { ...rest, cursor, queue: [...queue, ...queued], backfilled };
+  return { schedule, queued, alreadyRun };
 }
 
 function assertBackfillable(ticks: readonly number[], { from, to }: TimeRange): void {

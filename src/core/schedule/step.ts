@@ -49,8 +49,10 @@ function withDueTicks(before: Schedule, facts: StepFacts): Schedule {
   const recorded = withMissed(before, { ...missed, until: (caughtUp[0] ?? missedUntil + 1) - 1 });
   const isAll = before.definition.catchUp === "all";
   const queued = isAll ? { ...recorded, queue: [...recorded.queue, ...caughtUp] } : recorded;
-  // A queue that has advanced since the previous tick is draining, so even `skip` can join it.
-  const isDraining = queued.queue.length > 0 && (before.firedAt ?? 0) > cursor;
+  // A queue that advances at every tick is draining, so even `skip` can join it. After one skip,
+  // runs are known to outlast the interval, and joining would keep the queue from ever emptying.
+  const hasSkipped = before.skipped.some(({ kind, to }) => kind === "skipped" && to >= cursor);
+  const isDraining = queued.queue.length > 0 && (before.firedAt ?? 0) > cursor && !hasSkipped;
   const due = isAll ? onTime : [...caughtUp, ...onTime];
   const after = due.reduce((each, tick) => withTick(each, tick, facts.isBusy, isDraining), queued);
   const [last = first] = onTime.length > 0 ? onTime.slice(-1) : lastTicks(next, cursor, now, 1);
@@ -83,22 +85,24 @@ function ticksToCatchUp(
   }
 }
 
-function withMissed(schedule: Schedule, { next, after, until }: TickRange): Schedule {
+function withMissed(schedule: Schedule, range: TickRange): Schedule {
+  const reason = `no node could start it on time, and it is not caught up (catch-up: ${schedule.definition.catchUp})`;
+  return skipRange(schedule, range, { kind: "missed", reason });
+}
+
+/** Records that the ticks of a range will not run. */
+export function skipRange(
+  schedule: Schedule,
+  { next, after, until }: TickRange,
+  why: Pick<SkippedTicks, "kind" | "reason">,
+): Schedule {
   const ticks = firstTicks(next, after, until, limits.queuedTicksMax + 1);
   const [from] = ticks;
   if (from === undefined) return schedule;
   const [to = from] = lastTicks(next, after, until, 1);
   const isEstimate = ticks.length > limits.queuedTicksMax;
-  const reason = `no node could start it on time, and it is not caught up (catch-up: ${schedule.definition.catchUp})`;
   const count = ticks.length;
-  return withSkipped(schedule, {
-    kind: "missed",
-    from,
-    to,
-    count,
-    reason,
-    ...(isEstimate && { isEstimate }),
-  });
+  return withSkipped(schedule, { ...why, from, to, count, ...(isEstimate && { isEstimate }) });
 }
 
 /** Applies the overlap policy to one tick. */
@@ -113,7 +117,7 @@ function withTick(
     return skipTicks(schedule, [tick], "the previous run had not ended");
   }
   // A queue without the flag is a backfill or a catch-up, which a new tick must not discard.
-  if (definition.overlap === "replace" && isBusy && (queue.length === 0 || schedule.isReplacing)) {
+  if (definition.overlap === "replace" && (queue.length === 0 || schedule.isReplacing)) {
     const replaced = skipTicks(schedule, queue, "a later tick replaced it");
     return { ...replaced, queue: [tick], isReplacing: true };
   }
@@ -133,7 +137,8 @@ function withSkipped(schedule: Schedule, added: SkippedTicks): Schedule {
   const { skipped, firedAt = 0 } = schedule;
   const last = skipped.at(-1);
   if (last?.kind === "skipped" && last.reason === added.reason && firedAt < last.to) {
-    const merged = { ...last, to: Math.max(last.to, added.to), count: last.count + added.count };
+    const [from, to] = [Math.min(last.from, added.from), Math.max(last.to, added.to)];
+    const merged = { ...last, ...added, from, to, count: last.count + added.count };
     return { ...schedule, skipped: [...skipped.slice(0, -1), merged] };
   }
   return { ...schedule, skipped: [...skipped, added].slice(-limits.skippedEntriesMax) };

@@ -14,14 +14,19 @@ import { runSpec } from "../../core/schedule/runs.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import { timingOf } from "../../core/schedule/ticks.ts";
 import { type ScheduleView, toScheduleView } from "../../core/schedule/view.ts";
+import { votersOf } from "../../core/task/record.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { SavedSchedule, ScheduleControl } from "../../ports/control/schedules.ts";
+import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
+import { otherVoters } from "../consensus/other-voters.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedRecords } from "../named/named-records.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
+import type { AntiEntropy } from "../replication/anti-entropy.ts";
+import type { OutboxDelivery } from "../schedules/deliver.ts";
 import type { RunPlanner } from "../schedules/plan-runs.ts";
 import { scheduleStatus, type ScheduleStatusDeps } from "../schedules/status.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
@@ -36,6 +41,8 @@ interface ScheduleApiDeps extends ScheduleStatusDeps {
   readonly submitter: Submitter;
   readonly namedRecords: NamedRecords;
   readonly runPlanner: RunPlanner;
+  readonly antiEntropy: AntiEntropy;
+  readonly delivery: OutboxDelivery;
 }
 
 /** Schedules whose runs are read from disk at once for a list. */
@@ -55,20 +62,24 @@ export function createScheduleApi(deps: ScheduleApiDeps): ScheduleControl {
     editSchedule: (name, edit, by) =>
       save(deps, name, by, (before) => edit(existing(deps, name, before).definition)),
     async removeSchedule(name) {
-      const { before } = await namedRecords.update("schedule", name, () => undefined);
+      const { before } = await namedRecords.update("schedule", name, async () => {
+        await deliverOutbox(deps, name);
+        return undefined;
+      });
       return show(deps, name, existing(deps, name, before));
     },
     runSchedule: (name, by) => runNow(deps, name, by),
     async backfillSchedule(name, request) {
       let result: Omit<Backfill, "schedule"> = { queued: [], alreadyRun: 0 };
-      await namedRecords.update("schedule", name, (value) => {
+      await namedRecords.update("schedule", name, async (value) => {
         const before = existing(deps, name, value);
+        await syncRuns(deps, name);
         const timetable = deps.ports.calendar.timetable(timingOf(name, before));
         const ran = new Set(
           deps.runHistory.runs(name).flatMap(({ details }) => details?.schedule?.at ?? []),
         );
         const backfill = withBackfill(before, request, {
-          now: deps.scheduleClock.now(),
+          now: deps.scheduleClock.changeTime(),
           timetable,
           ran,
         });
@@ -78,6 +89,31 @@ export function createScheduleApi(deps: ScheduleApiDeps): ScheduleControl {
       return { queued: result.queued.map(rfc3339), alreadyRun: result.alreadyRun };
     },
   };
+}
+
+/** The outbox is deleted with the schedule, so its runs must exist first. */
+async function deliverOutbox(
+  { ports, replica, delivery }: ScheduleApiDeps,
+  name: string,
+): Promise<void> {
+  const task = replica.live(namedId(ports.hash, "schedule", name));
+  if (task === undefined) return;
+  const { working, committed } = task;
+  await committed;
+  if (await delivery.deliver(working)) return;
+  const message = `the schedule ${name} cannot be deleted now: its latest run is not yet stored on a quorum; try again.`;
+  throw new BlanketError("TASK_UNDECIDED", message, { name });
+}
+
+/** Fetches the runs that this node has missed. Each is on a quorum of the voters. */
+async function syncRuns(deps: ScheduleApiDeps, name: string): Promise<void> {
+  const { ports, options, replica, members, antiEntropy } = deps;
+  const record = replica.live(namedId(ports.hash, "schedule", name))?.working;
+  const { others, needed } = otherVoters(options.nodeId, record ? votersOf(record) : []);
+  const synced = await awaitQuorum(others.filter(members.isAlive), needed, antiEntropy.syncWith);
+  if (synced.length >= needed) return;
+  const message = `the schedule ${name} cannot be backfilled now: this node could not read its runs from a quorum; try again.`;
+  throw new BlanketError("TASK_UNDECIDED", message, { name });
 }
 
 async function show(deps: ScheduleApiDeps, name: string, value: Schedule): Promise<ScheduleView> {
@@ -115,7 +151,12 @@ async function save(
   let warnings: readonly string[] = [];
   const { before, after } = await namedRecords.update("schedule", name, async (current) => {
     const settings = await settingsFor(current);
-    const facts = { name, by, now: scheduleClock.now(), timetable: ports.calendar.timetable };
+    const facts = {
+      name,
+      by,
+      now: scheduleClock.changeTime(),
+      timetable: ports.calendar.timetable,
+    };
     const next = withSettings(current, settings, facts);
     // An unchanged task is not checked again, so that a schedule whose type is gone can be paused.
     if (sameData(current?.definition.task, next.definition.task)) return next;

@@ -99,7 +99,7 @@ async function advance(deps: AdvancerDeps, current: Current, ableSince: number):
   await runHistory.fetchMissing(schedule.lastRuns);
   const now = scheduleClock.now();
   const unfinished = runHistory.unfinished(name);
-  if (schedule.isReplacing) cancelAll(deps, unfinished);
+  cancelReplaced(deps, schedule, unfinished);
   const tidy = tidied(deps, current);
   const next = isNewBoot(deps, schedule)
     ? await afterBoot(deps, { ...current, schedule: tidy }, now)
@@ -110,7 +110,7 @@ async function advance(deps: AdvancerDeps, current: Current, ableSince: number):
   // A quorum of clocks must agree that `now` has come, for a skip as well as for a run.
   const result = await namedRecords.propose(record, "schedule", next, now);
   if (result.kind !== "decided") return false;
-  if (result.applied && next.isReplacing) cancelAll(deps, unfinished);
+  if (result.applied) cancelReplaced(deps, next, unfinished);
   return !result.applied || delivery.deliver(result.record);
 }
 
@@ -177,8 +177,15 @@ async function withRuns(
 }
 
 /** Does not wait: the end of each run wakes the schedule. */
-function cancelAll({ ports, taskActions }: AdvancerDeps, runs: readonly TaskRecord[]): void {
+function cancelReplaced(
+  { ports, taskActions }: AdvancerDeps,
+  { isReplacing, queue: [tick] }: Schedule,
+  runs: readonly TaskRecord[],
+): void {
+  if (!isReplacing || tick === undefined) return;
   for (const { id, decided } of runs) {
+    // The replacement can arrive here before the revision of the schedule that started it.
+    if ((decided.spec.schedule?.at ?? 0) >= tick) continue;
     if (decided.value.phase === "CLAIMED" && decided.value.stop) continue;
     taskActions.cancel(id).catch((error: unknown) =>
       ports.log.debug("could not cancel a run to replace it", {

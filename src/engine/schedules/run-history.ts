@@ -1,7 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { comparePositions } from "../../core/task/filter.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -42,7 +42,8 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
       rows
         .bySchedule(schedule)
         .flatMap(({ finishedAt, record }) => (finishedAt === 0 && record ? [record] : []))
-        .filter((record) => !record.forced && !isOnLostNode(deps, schedule, record)),
+        .filter((record) => !record.forced && !isOnLostNode(deps, schedule, record))
+        .filter((record) => !cannotStart(deps, record)),
     lastSuccessAt: (schedule) =>
       rows
         .bySchedule(schedule)
@@ -59,6 +60,12 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
       await merger.merge((await Promise.all(fetches)).flatMap(({ records }) => records));
     },
   };
+}
+
+/** The schedule can outlive the voters of an earlier run, because it is taken over. */
+function cannotStart({ members }: RunHistoryDeps, record: TaskRecord): boolean {
+  const isWaiting = record.decided.value.phase === "OPEN";
+  return isWaiting && members.whyUndecided(votersOf(record)) !== undefined;
 }
 
 /**

@@ -14,6 +14,11 @@ export interface ScheduleClock extends Loop {
   /** The local time, or cluster time if the local clock is clearly ahead of it. */
   now(): number;
   /**
+   * The time of a user's change. A slow clock only delays a tick, but it would make a change apply
+   * to the past, so cluster time also replaces a local clock that is clearly behind.
+   */
+  changeTime(): number;
+  /**
    * Since when this node has run without interruption. A restart, a failed store, a suspended
    * machine and a jump of the clock are interruptions.
    */
@@ -45,6 +50,10 @@ export function createScheduleClock({ ports, session, members }: ScheduleClockDe
   const heartbeat = createPeriodic(ports.clock, heartbeatMs, () => void beat());
   return {
     now,
+    changeTime() {
+      const [local, cluster] = [now(), members.time()];
+      return cluster - local > aheadMsMax ? Math.floor(cluster) : local;
+    },
     runningSince: beat,
     start() {
       beat();

@@ -1,0 +1,89 @@
+import { expect, test } from "vitest";
+
+import { definitionOf } from "../../../sim/users/schedules.ts";
+import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
+
+const [second, minute, hour] = [1_000, 60_000, 3_600_000];
+const page = { limit: 1_000, offset: 0, newestFirst: false };
+
+async function start(...names: string[]) {
+  const cluster = await startVirtualCluster(
+    Object.fromEntries(names.map((name) => [name, { slots: 8 }])),
+  );
+  const at = (act, name = "rabbit") => cluster.ask(name, act);
+  const now = () => cluster.machines.rabbit.clock.now();
+  return {
+    cluster,
+    now,
+    set: (fields, paused?: boolean, name?: string) =>
+      at((c) => c.setSchedule("job", { definition: definitionOf("a", fields), paused }, "t"), name),
+    backfill: (ms: number, name?: string) =>
+      at((c) => c.backfillSchedule("job", { from: now() - ms, to: Infinity, again: false }), name),
+    show: () => at((control) => control.schedule("job")),
+    runs: () => at((control) => control.list({ schedule: "job" }, page)),
+  };
+}
+
+test("replace still replaces after two ticks were due at once", async () => {
+  const { cluster, set, runs } = await start("rabbit");
+  await set({ when: "@every 1s", overlap: "replace", runMs: hour });
+  cluster.machines.rabbit.freezeDaemon();
+  await cluster.pass(2_500);
+  cluster.machines.rabbit.thawDaemon();
+  await cluster.pass(10 * second);
+  expect((await runs()).length).toBeGreaterThan(8);
+});
+
+test("with skip, a backfill of runs that outlast the interval comes to an end", async () => {
+  const { cluster, set, backfill, show } = await start("rabbit");
+  await set({ when: "@every 10s", runMs: 25 * second });
+  await backfill(minute);
+  await cluster.pass(5 * minute);
+  expect(await show()).toMatchObject({ queued: 0 });
+});
+
+test("a node with a slow clock makes no past tick due when it resumes a schedule", async () => {
+  const { cluster, set, runs } = await start("rabbit", "otter", "badger");
+  await set({ when: "@every 20s", catchUp: "all" }, true);
+  cluster.machines.otter.clock.set(-hour);
+  await cluster.pass(45 * second);
+  await set({ when: "@every 20s", catchUp: "all" }, false, "otter");
+  await cluster.pass(3 * second);
+  expect(await runs()).toEqual([]);
+});
+
+test("a backfill runs the ticks before the start time, and counts none as already run", async () => {
+  const { cluster, set, backfill, now } = await start("rabbit");
+  await set({ when: "@every 10s", startAt: now() + hour - 5 * second });
+  await cluster.pass(minute);
+  expect(await backfill(30 * second)).toMatchObject({ queued: { length: 3 }, alreadyRun: 0 });
+});
+
+test("a backfill through a node that has just returned repeats no tick", async () => {
+  const { cluster, set, backfill } = await start("rabbit", "otter", "badger");
+  await set({ when: "@every 2s" });
+  cluster.machines.otter.killDaemon();
+  await cluster.pass(21 * second);
+  cluster.machines.otter.startDaemon();
+  let result;
+  while (result === undefined) {
+    await cluster.pass(1);
+    if (cluster.machines.otter.isServing())
+      result = await backfill(18 * second, "otter").catch(() => {});
+  }
+  expect(result.queued).toEqual([]);
+});
+
+test("a waiting run that has lost its voters for good does not stop the schedule", async () => {
+  const { cluster, set, runs } = await start("rabbit", "otter", "badger");
+  await set({ when: "@every 10s", jitterMs: 1_000 * hour });
+  await cluster.pass(12 * second);
+  await set({ when: "@every 10s" });
+  const lost = ["otter", "badger"];
+  for (const name of lost) cluster.machines[name].killDaemon();
+  await cluster.pass(minute);
+  for (const name of lost) await cluster.ask("rabbit", (control) => control.removeNode(name));
+  await cluster.pass(30 * second);
+  const states = (await runs()).map(({ state }) => state);
+  expect(states.slice(0, 2)).toEqual(["HELD", "SUCCESS"]);
+});
