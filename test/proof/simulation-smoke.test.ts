@@ -12,6 +12,7 @@ import { runSimulator } from "../support/simulator.ts";
 it.each([
   { mode: "safety", seeds: "200" },
   { mode: "liveness", seeds: "60" },
+  { mode: "schedules", seeds: "20" },
 ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds }) => {
   const { code, output } = await runSimulator("--mode", mode, "--seed", "101", "--seeds", seeds);
   expect(code, output).toBe(0);

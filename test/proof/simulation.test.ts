@@ -20,6 +20,12 @@ describe("the simulator", () => {
     expect(output).toMatch(/\d{5,} {2}command starts/);
   });
 
+  it("finds nothing in the first 300 seeds of mode schedules", async () => {
+    const { code, output } = await runSimulator("--mode", "schedules", "--seeds", "300");
+    expect(code, output).toBe(0);
+    expect(output).toMatch(/\d{3,} {2}schedule: backfill/);
+  });
+
   it.concurrent.for(bugNames)("finds the bug %s", async (bug, { expect: expectOfBug }) => {
     const { code, output } = await runSimulator("--seeds", "500", "--workers", "1", "--bug", bug);
     // Not 12: a text that is no longer there to be rewritten is a crash, too.

@@ -8,8 +8,10 @@ import type { Timeline } from "../support/timeline.ts";
 import type { Disturbances } from "./faults/disturbances.ts";
 import type { Machine } from "./host/machine.ts";
 
+export const sha256 = (bytes: Uint8Array): Uint8Array => hash("sha256", bytes, "buffer");
+
 /** What the record of those who decide about keys is known by: no task, and on every disk. */
-export const keySpace = keySpaceId((bytes) => hash("sha256", bytes, "buffer"));
+export const keySpace = keySpaceId(sha256);
 
 /** All machines of a simulation, as only its users and its judge can see them: at one moment. */
 export interface Cluster {

@@ -6,6 +6,7 @@ import { Finding } from "./judge/finding.ts";
 import { restFault, unfinishedTask, type Rest } from "./judge/rest-rules.ts";
 import { passTime } from "./turns.ts";
 import { rejoinLockedOut } from "./users/rotation.ts";
+import type { ScheduleUsers } from "./users/schedules.ts";
 import type { Users } from "./users/users.ts";
 import type { World } from "./world.ts";
 
@@ -13,11 +14,20 @@ import type { World } from "./world.ts";
 const restMs = 60_000;
 const answerMs = 1_000;
 
-/** Ends all faults, and looks again and again whether there is anything left to wait for. */
-export async function comeToRest(world: World, users: Users, isOver: () => boolean): Promise<void> {
+/**
+ * Ends all faults, and polls until nothing is left to wait for. `schedules` must end first, and the
+ * time limit then starts again.
+ */
+export async function comeToRest(
+  world: World,
+  users: Users,
+  isOver: () => boolean,
+  schedules?: ScheduleUsers,
+): Promise<void> {
   const { timeline, judge, trace } = world;
   calm(world);
-  const end = timeline.now() + restMs;
+  let end = timeline.now() + restMs;
+  let wasTicking = schedules !== undefined;
   let fault: string | undefined;
   do {
     users.operator.removeLost();
@@ -25,7 +35,10 @@ export async function comeToRest(world: World, users: Users, isOver: () => boole
     const unrotated = rejoinLockedOut(world);
     // Most looks find a task that has not ended, and to see that takes short lists only.
     const open = await listed(world, users, isOver, "open");
-    fault = unrotated ?? unrest(world, open, unfinishedTask);
+    const ticking = schedules?.finish();
+    if (wasTicking && ticking === undefined) end = timeline.now() + restMs;
+    wasTicking &&= ticking !== undefined;
+    fault = unrotated ?? ticking ?? unrest(world, open, unfinishedTask);
     if (fault !== undefined) continue;
     const all = await listed(world, users, isOver, "all");
     fault = unrest(world, all, restFault) ?? openQuestion(users, all);
@@ -71,7 +84,7 @@ function unrest(
   const { machines, judge } = world;
   const silent = machines.find((machine) => !lists.has(machine));
   if (silent !== undefined) return `${silent.name} does not list its tasks`;
-  return faultOf({ cluster: world, tasks: judge.tasks, lists });
+  return faultOf({ cluster: world, tasks: judge.tasks, decidedRuns: judge.decidedRuns(), lists });
 }
 
 /** Only who waits for the end of a task that has none yet may wait on. */

@@ -4,14 +4,16 @@ import { Finding } from "./judge/finding.ts";
 import { comeToRest, listed } from "./rest.ts";
 import { passTime } from "./turns.ts";
 import { rotate } from "./users/rotation.ts";
+import { createScheduleUsers, type ScheduleUsers } from "./users/schedules.ts";
 import { createUsers, type Users } from "./users/users.ts";
 import { createWorld, type World } from "./world.ts";
 
 /**
  * - `safety`: faults until the end, which comes sooner
  * - `liveness`: then all of them end, and so must everything that was asked for
+ * - `schedules`: as `liveness`, with schedules beside fewer tasks
  */
-export type Mode = "safety" | "liveness";
+export type Mode = "safety" | "liveness" | "schedules";
 
 /** What came of one seed. */
 export interface Life {
@@ -28,6 +30,7 @@ export interface Life {
 const faultsMsOf = {
   safety: (chance: Chance) => 10_000 * 4 ** chance.float(),
   liveness: () => 60_000,
+  schedules: () => 45_000,
 } as const;
 
 /** Lives through one seed. */
@@ -37,7 +40,8 @@ export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Li
   const isOver = (): boolean => world.judge.finding() !== undefined;
   return witness(world, async () => {
     const untilMs = faultsMsOf[mode](world.chance);
-    begin(world, users, untilMs);
+    const schedules = mode === "schedules" ? beginSchedules(world, users) : undefined;
+    begin(world, users, untilMs, schedules === undefined ? 120 : 1_000);
     // Only in some seeds, because a machine that misses a rotation is out until the faults end.
     if (seed % 4 === 3) {
       repeat(world, untilMs / 4, () =>
@@ -45,8 +49,8 @@ export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Li
       );
     }
     await passTime(world.timeline, untilMs, isOver);
-    if (mode === "liveness") await comeToRest(world, users, isOver);
-    else await listed(world, users, isOver, "all");
+    if (mode === "safety") await listed(world, users, isOver, "all");
+    else await comeToRest(world, users, isOver, schedules);
   });
 }
 
@@ -70,15 +74,23 @@ export async function witness(world: World, live: () => Promise<void>): Promise<
 }
 
 /** Most machines are there from the start, others come later. */
-function begin(world: World, users: Users, faultsMs: number): void {
+function begin(world: World, users: Users, faultsMs: number, userPauseMs: number): void {
   const { chance, timeline, machines } = world;
   const faults = createFaults(world);
   for (const machine of machines) {
     const isLate = chance.holds(0.2);
     timeline.after(chance.float() * (isLate ? faultsMs / 2 : 100), machine.startDaemon);
   }
-  repeat(world, 120 * 10 ** chance.float(), users.act);
+  repeat(world, userPauseMs * 10 ** chance.float(), users.act);
   repeat(world, 300 * 10 ** chance.float(), faults.strike);
+}
+
+function beginSchedules(world: World, { client }: Users): ScheduleUsers {
+  const { chance, machines } = world;
+  const schedules = createScheduleUsers(world, client);
+  for (const machine of machines) machine.hasOtherZoneData = chance.holds(0.3);
+  repeat(world, 300 * 10 ** chance.float(), schedules.act);
+  return schedules;
 }
 
 /** Again and again until the world is calm, with pauses of that length in the mean. */

@@ -23,13 +23,14 @@ export interface Order {
 
 export const usage = `Simulate clusters in virtual time and check Blanket's guarantees.
 
-  npm run sim -- [--seeds N] [--seed S] [--mode safety|liveness] [--trace] [--bug NAME]
+  npm run sim -- [--seeds N] [--seed S] [--mode MODE] [--trace] [--bug NAME]
                  [--story NAME] [--minutes M] [--go-on] [--workers W]
 
   --seeds N     number of seeds to run (default: 100, or 1 with --trace)
   --seed S      first seed (default: 1)
   --mode MODE   liveness (default): faults stop after a minute, then all tasks must finish
                 safety: faults continue until the run ends, after 10 to 40 seconds
+                schedules: as liveness, and users also create and change schedules
   --trace       print every event
   --bug NAME    plant a flaw before the run (names below)
   --story NAME  run a scripted scenario from test/sim/stories instead of random faults
@@ -59,8 +60,8 @@ export async function readOrder(argv: readonly string[]): Promise<Order> {
   });
   const { mode, trace, bug } = values;
   const story = values.story ?? bugs[bug ?? ""]?.story;
-  if (mode !== "safety" && mode !== "liveness")
-    throw new RangeError(`unknown mode ${mode}; choose safety or liveness.`);
+  if (mode !== "safety" && mode !== "liveness" && mode !== "schedules")
+    throw new RangeError(`unknown mode ${mode}; choose safety, liveness or schedules.`);
   if (bug !== undefined && !bugNames.includes(bug))
     throw new RangeError(`unknown bug ${bug}; choose one of the planted flaws.`);
   if (values.story !== undefined) await expectStory(values.story);

@@ -1,7 +1,6 @@
 import { hash } from "node:crypto";
 
 import { createNodeCipher } from "../../../src/adapters/cipher-node/cipher-node.ts";
-import { timetable } from "../../../src/calendar/calendar.ts";
 import { knownSecrets } from "../../../src/core/access/keyring.ts";
 import { supportedFeatures } from "../../../src/core/features.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
@@ -21,6 +20,7 @@ import type { Trace } from "../trace.ts";
 import { createSimTypes, type SimType } from "../types.ts";
 import type { Witness } from "./commands.ts";
 import { createHostClock, type HostClock } from "./host-clock.ts";
+import { createSimCalendar } from "./sim-calendar.ts";
 import { createSimDisk, type SimDisk } from "./sim-disk.ts";
 import { onDisk } from "./sim-files.ts";
 import { createSimKeeper, type SimKeeper } from "./sim-keeper.ts";
@@ -37,6 +37,8 @@ export interface Machine {
   readonly clock: HostClock;
   readonly types: readonly SimType[];
   readonly tags: readonly string[];
+  /** Applies from the next start of its daemon. */
+  hasOtherZoneData: boolean;
   readonly disk: () => SimDisk;
   readonly files: () => MemoryFiles;
   readonly keeper: () => SimKeeper;
@@ -165,7 +167,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     const ports = {
       clock: clock.of(process),
       random,
-      calendar: { timetable },
+      calendar: createSimCalendar(machine.hasOtherZoneData),
       cipher: createNodeCipher({ random }, () => knownSecrets(keyring.read())),
       store,
       runner: connectRunner(timeline, keeper, process, lagMs, clock),
@@ -212,8 +214,9 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     network.detach(name);
   }
 
-  return {
+  const machine: Machine = {
     name,
+    hasOtherZoneData: false,
     hasBeen: (node) => node.startsWith(`${name}.`),
     clock,
     types: options.types,
@@ -298,6 +301,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       weather.setPower(name, true);
     },
   };
+  return machine;
 }
 
 function traceLog(trace: Trace, name: string): Log {

@@ -12,6 +12,7 @@ import { answerFault, saysNever } from "./answer-rules.ts";
 import { denialFault } from "./denial.ts";
 import { editFault, saysUnchanged } from "./edit-rule.ts";
 import { Finding } from "./finding.ts";
+import { createScheduleBook } from "./schedule-rules.ts";
 import { runsNow, startFault } from "./start-rules.ts";
 import { createTaskBook, type TaskBook, type TaskFacts } from "./task-facts.ts";
 import { createVotes } from "./votes.ts";
@@ -22,6 +23,8 @@ import { createVotes } from "./votes.ts";
  */
 export interface Judge {
   readonly tasks: TaskBook;
+  /** The runs that schedules have decided, unless a quorum of their voters lost their disks. */
+  decidedRuns(): readonly TaskId[];
   finding(): Finding | undefined;
   find(finding: Finding): void;
   /** A command was started, or has ended; `end` is absent where the power went. */
@@ -56,6 +59,7 @@ interface Asked {
 export function createJudge(cluster: Cluster): Judge {
   const tasks = createTaskBook();
   const votes = createVotes();
+  const schedules = createScheduleBook(cluster, votes.isForgotten);
   /** Ids of started tasks by submission, and how many there may be. */
   const startedFor = new Map<string, Set<string>>();
   const grantedFor = new Map<string, number>();
@@ -84,6 +88,8 @@ export function createJudge(cluster: Cluster): Judge {
 
   return {
     tasks,
+    decidedRuns: () =>
+      [...schedules.runs].flatMap((ids) => (ids.some(votes.isForgotten) ? [] : [ids[0]])),
     finding: () => found,
     find(finding) {
       found ??= finding;
@@ -109,7 +115,13 @@ export function createJudge(cluster: Cluster): Judge {
     synced(machine, operations) {
       hold(`${machine.name} writes`, () => {
         votes.synced(machine.nodeId(), machine.disk(), operations);
-        return undefined;
+        return operations
+          .map((each) =>
+            each.table === "task" && each.kind !== "delete"
+              ? schedules.stored(each.value)
+              : undefined,
+          )
+          .find((fault) => fault !== undefined);
       });
     },
     voterLost: votes.voterLost,
@@ -176,8 +188,9 @@ export function createJudge(cluster: Cluster): Judge {
   function told({ machine, askedAt }: Asked, task: TaskView): void {
     const facts = tasks.of(task.id);
     const { id } = facts;
-    if (votes.isForgotten(id)) return;
+    if (votes.isForgotten(id) || (task.state === "ERROR" && schedules.isFailed(id))) return;
     const record = machine.disk().get("task", id);
+    if (record?.decided.spec.schedule) facts.isStopAsked ||= schedules.mayBeReplaced(id);
     const isClosed = votes.isClosed(id);
     const decided = votes.believable(id);
     const answer = { facts, task, machine, askedAt, record, cluster, isClosed, decided };

@@ -11,13 +11,21 @@ import type { TaskBook } from "./task-facts.ts";
 export interface Rest {
   readonly cluster: Cluster;
   readonly tasks: TaskBook;
+  readonly decidedRuns: readonly string[];
   /** All machines, with all tasks that they list. */
   readonly lists: ReadonlyMap<Machine, readonly TaskView[]>;
 }
 
 /** What has not come to its end (I10); undefined where everything has. */
 export function restFault(rest: Rest): string | undefined {
-  for (const rule of [unequalLists, unfinishedTask, runningOn, forgottenTask, risenTask]) {
+  for (const rule of [
+    unequalLists,
+    unfinishedTask,
+    runningOn,
+    forgottenTask,
+    missingRun,
+    risenTask,
+  ]) {
     const fault = rule(rest);
     if (fault !== undefined) return fault;
   }
@@ -123,6 +131,17 @@ function forgottenTask({ tasks, lists, cluster }: Rest): string | undefined {
       const left = voters.filter((voter) => voter !== undefined);
       if (left.length >= quorum(voters.length)) return `${machine.name} forgot ${id}`;
     }
+  }
+  return undefined;
+}
+
+function missingRun({ decidedRuns, tasks, lists, cluster }: Rest): string | undefined {
+  for (const [machine, listed] of lists) {
+    const ids = new Set(listed.map(({ id }) => id));
+    const mayBeGone = (id: string): boolean =>
+      tasks.of(id).isRemovalAsked || cluster.history.damaged.has(id);
+    const missing = decidedRuns.find((id) => !ids.has(id) && !mayBeGone(id));
+    if (missing !== undefined) return `${machine.name} lacks the decided run ${missing} (I20)`;
   }
   return undefined;
 }

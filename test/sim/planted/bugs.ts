@@ -5,6 +5,7 @@ import { plant } from "./plant.ts";
 import { recordBugs } from "./record-bugs.ts";
 import { registerBugs } from "./register-bugs.ts";
 import { rotationBugs } from "./rotation-bugs.ts";
+import { scheduleBugs } from "./schedule-bugs.ts";
 import { shownBugs } from "./shown-bugs.ts";
 import { taskBugs } from "./task-bugs.ts";
 
@@ -17,6 +18,7 @@ export const bugs: Bugs = {
   ...shownBugs,
   ...rotationBugs,
   ...changeBugs,
+  ...scheduleBugs,
 };
 
 export const bugNames = Object.keys(bugs);

@@ -7,6 +7,7 @@ import { memberStories } from "./member-stories.ts";
 import { moveStories } from "./move-stories.ts";
 import { ownerStories } from "./owner-stories.ts";
 import { rotationStories } from "./rotation-stories.ts";
+import { scheduleStories } from "./schedule-stories.ts";
 import type { Story } from "./story.ts";
 import { versionStories } from "./version-stories.ts";
 import { voterStories } from "./voter-stories.ts";
@@ -21,6 +22,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...diskStories,
   ...versionStories,
   ...rotationStories,
+  ...scheduleStories,
 };
 
 /** Leads the cluster of a seed through a story; chance decides how long everything takes. */

@@ -20,6 +20,7 @@ const refusals: ReadonlySet<string> = new Set([
   "NODE_SYNCING",
   "TASK_UNDECIDED",
   "FEATURE_UNSUPPORTED",
+  "SCHEDULE_UNKNOWN",
   // An edit whose time goes with another one that the user had not seen.
   "FIELD_INVALID",
 ]);

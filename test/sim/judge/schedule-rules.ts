@@ -1,0 +1,157 @@
+import { sameData } from "../../../src/core/compare.ts";
+import type { TaskId } from "../../../src/core/ids.ts";
+import { valueIn } from "../../../src/core/named/named.ts";
+import { runId } from "../../../src/core/schedule/runs.ts";
+import type { Schedule } from "../../../src/core/schedule/schedule.ts";
+import { firstTicks, ticksOf, timingOf } from "../../../src/core/schedule/ticks.ts";
+import type { TaskRecord } from "../../../src/core/task/record.ts";
+import { hasCome, sha256, type Cluster } from "../cluster.ts";
+import { createSimCalendar, disputedOffsetMs, disputedZone } from "../host/sim-calendar.ts";
+
+/** Follows each revision of each schedule to the disks, and compares it with the one before. */
+export interface ScheduleBook {
+  /** Returns what is wrong with a record that has reached a disk. */
+  stored(record: TaskRecord): string | undefined;
+  /** Every run that was in a decided outbox, with the id of its schedule. */
+  readonly runs: ReadonlyMap<TaskId, TaskId>;
+  /** Whether a later tick has asked to replace the run, or nothing is known about the run. */
+  mayBeReplaced(run: TaskId): boolean;
+  /** Whether the run was decided as failed, and so has no register. */
+  isFailed(run: TaskId): boolean;
+}
+
+/** Two consecutive revisions of one schedule. `record` holds the later one. */
+interface Change {
+  readonly cluster: Cluster;
+  readonly name: string;
+  readonly record: TaskRecord;
+  /** The epoch of the earlier one. */
+  readonly epoch: number;
+  readonly before: Schedule;
+  readonly after: Schedule;
+}
+
+/** `isForgotten`: a quorum of the record's voters lost their disks, so no guarantee applies. */
+export function createScheduleBook(
+  cluster: Cluster,
+  isForgotten: (id: TaskId) => boolean,
+): ScheduleBook {
+  const revisions = new Map<string, TaskRecord>();
+  const runs = new Map<TaskId, TaskId>();
+  /** The first revision with each run, and each schedule's last one that replaces its runs. */
+  const decidedIn = new Map<TaskId, number>();
+  const replacingIn = new Map<TaskId, number>();
+  const failed = new Set<TaskId>();
+  const runOfTick = new Map<string, TaskId>();
+
+  function doubledTick(record: TaskRecord, schedule: Schedule): string | undefined {
+    const { outbox, createdAt, isReplacing } = schedule;
+    const { rev } = record.decided.value;
+    if (isReplacing) replacingIn.set(record.id, Math.max(rev, replacingIn.get(record.id) ?? 0));
+    for (const run of outbox?.runs ?? []) {
+      const id = runId(sha256, outbox!, run);
+      runs.set(id, record.id);
+      if (outbox?.failure !== undefined) failed.add(id);
+      decidedIn.set(id, Math.min(rev, decidedIn.get(id) ?? rev));
+      // A schedule that is deleted and created again is another schedule.
+      const tick = `${record.id} ${createdAt} ${nominalOf(schedule, run.scheduledAt)} ${run.node}`;
+      const first = runOfTick.get(tick) ?? id;
+      runOfTick.set(tick, first);
+      // A backfill cannot see a run whose only record is unreadable.
+      if (first !== id && !cluster.history.damaged.has(first))
+        return `the runs ${first} and ${id} are for one tick (I17)`;
+    }
+    return undefined;
+  }
+
+  function changeFault(name: string, from?: TaskRecord, to?: TaskRecord): string | undefined {
+    const [before, after] = [valueIn(from, "schedule"), valueIn(to, "schedule")];
+    if (!from || !to || before === undefined || after === undefined) return undefined;
+    const change = { cluster, name, record: to, epoch: from.decided.epoch, before, after };
+    return staleRun(change) ?? earlyTick(change) ?? lostTick(change);
+  }
+
+  return {
+    runs,
+    isFailed: (run) => failed.has(run),
+    mayBeReplaced(run) {
+      const schedule = runs.get(run);
+      if (schedule === undefined || isForgotten(schedule)) return true;
+      return (replacingIn.get(schedule) ?? -1) >= (decidedIn.get(run) ?? 0);
+    },
+    stored(record) {
+      const { named } = record.decided.spec;
+      if (named?.kind !== "schedule") return undefined;
+      const { rev } = record.decided.value;
+      const keyOf = (revision: number): string => `${record.id} ${record.origin} ${revision}`;
+      if (revisions.has(keyOf(rev)) && !isForgotten(record.id)) return undefined;
+      revisions.set(keyOf(rev), record);
+      const schedule = valueIn(record, "schedule");
+      const fault =
+        changeFault(named.name, revisions.get(keyOf(rev - 1)), record) ??
+        changeFault(named.name, record, revisions.get(keyOf(rev + 1))) ??
+        (schedule && doubledTick(record, schedule));
+      if (isForgotten(record.id)) return undefined;
+      return fault && `revision ${rev} of the schedule ${named.name}: ${fault}`;
+    },
+  };
+}
+
+/** The nominal times in (after, until] at which the schedule is due. */
+export function dueTicks(name: string, schedule: Schedule, until: number): readonly number[] {
+  if (schedule.paused) return [];
+  const timetable = createSimCalendar(false).timetable(timingOf(name, schedule));
+  return firstTicks(ticksOf(schedule, timetable), schedule.cursor.wall, until, Infinity);
+}
+
+/** How much earlier than its nominal time a tick may be due on some machine. */
+function leadMs({ definition }: Schedule): number {
+  return definition.timezone === disputedZone ? disputedOffsetMs : 0;
+}
+
+/** Every interval in the disputed zone is a multiple of 3 s. */
+function nominalOf(schedule: Schedule, instant: number): number {
+  return instant % 3_000 === 0 ? instant : instant + leadMs(schedule);
+}
+
+function firedTicks({ before, after }: Change): readonly number[] {
+  if (sameData(before.outbox, after.outbox)) return [];
+  return (after.outbox?.runs ?? []).map(({ scheduledAt }) => scheduledAt);
+}
+
+function staleRun(change: Change): string | undefined {
+  const { before, after } = change;
+  const fired = firedTicks(change);
+  if (fired.length === 0) return undefined;
+  const mark = after.outbox?.spec.environment["DEFINITION"];
+  const isCurrent =
+    sameData(before.definition, after.definition) &&
+    mark === before.definition.task.environment["DEFINITION"];
+  if (!isCurrent) return `it starts a run of ${mark}, which had been replaced (I18)`;
+  // A backfill runs while the schedule is paused.
+  const isPaused = before.paused && fired.some((tick) => !before.queue.includes(tick));
+  return isPaused ? "it starts a run although it was paused (I18)" : undefined;
+}
+
+function earlyTick({ cluster, record, epoch, before, after }: Change): string | undefined {
+  const isByUser =
+    before.updatedBy !== after.updatedBy || !sameData(before.backfilled, after.backfilled);
+  if (isByUser || after.cursor.wall <= before.cursor.wall) return undefined;
+  const time = after.cursor.wall - leadMs(after);
+  // The voters may have changed before this revision reached a disk.
+  const isDue = record.chain
+    .slice(Math.min(epoch, record.decided.epoch))
+    .some((each) => hasCome(cluster, { ...record, chain: [each] }, time));
+  return isDue ? undefined : "it handles a tick whose time has not come (I19)";
+}
+
+function lostTick(change: Change): string | undefined {
+  const { name, before, after } = change;
+  const passed = dueTicks(name, before, after.cursor.wall);
+  const waiting = before.queue.map((tick) => nominalOf(before, tick));
+  const kept = new Set([...after.queue, ...firedTicks(change)].map((at) => nominalOf(after, at)));
+  const isRecorded = (tick: number): boolean =>
+    after.skipped.some(({ from, to }) => from <= tick && tick <= to + leadMs(after));
+  const lost = [...waiting, ...passed].find((tick) => !kept.has(tick) && !isRecorded(tick));
+  return lost === undefined ? undefined : `the tick ${lost} has no run and no reason (I21)`;
+}

@@ -1,0 +1,60 @@
+import type { Bugs } from "./bug.ts";
+
+const advance = "src/engine/schedules/advance.ts";
+
+/** Flaws in deciding the ticks of schedules. */
+export const scheduleBugs: Bugs = {
+  "tick-beside-edit": {
+    what: "a tick that loses the race against an edit is applied anyway (F10)",
+    story: "edited-at-tick",
+    changes: [
+      {
+        file: advance,
+        text: 'if (result.kind !== "decided") return false;',
+        fault: `if (result.kind !== "decided") return false;
+          if (!result.applied && valueIn(result.record, "schedule")?.updatedBy !== next.updatedBy) {
+            await namedRecords.propose(result.record, "schedule", next, now);
+          }`,
+      },
+    ],
+  },
+  "cursor-as-instant": {
+    what: "the cursor is an instant instead of a nominal time (F12)",
+    story: "disputed-zone",
+    changes: [
+      {
+        file: "src/calendar/zone.ts",
+        text: "const wall = instant + zone.offsetAt(instant);",
+        fault: "const wall = instant;",
+      },
+      {
+        file: "src/calendar/zone.ts",
+        text: "if (before === after) return wall - before;",
+        fault: "if (before === after) return wall;",
+      },
+    ],
+  },
+  "skip-ungated": {
+    what: "one node's clock is enough to skip a tick (F38)",
+    story: "fast-majority",
+    changes: [
+      {
+        file: advance,
+        text: '"schedule", next, now);',
+        fault: '"schedule", next, next.outbox && now);',
+      },
+    ],
+  },
+  "outbox-evicts": {
+    what: "the next change replaces an outbox whose runs do not exist yet (F38)",
+    story: "lost-after-tick",
+    changes: [
+      { file: advance, text: "if (!(await delivery.deliver(record))) return false;", fault: "" },
+      {
+        file: advance,
+        text: "if (outbox !== undefined && !delivery.hasArrived(outbox)) return 0;",
+        fault: "",
+      },
+    ],
+  },
+};

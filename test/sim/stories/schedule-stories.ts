@@ -1,0 +1,109 @@
+import { namedId, valueIn } from "../../../src/core/named/named.ts";
+import type { ScheduleDefinition } from "../../../src/core/schedule/schedule.ts";
+import { sha256 } from "../cluster.ts";
+import type { Machine } from "../host/machine.ts";
+import { disputedZone } from "../host/sim-calendar.ts";
+import type { Scene } from "../scene.ts";
+import { definitionOf } from "../users/schedules.ts";
+import { begin, type Story } from "./story.ts";
+
+const name = "job";
+const id = namedId(sha256, "schedule", name);
+
+function set({ ask }: Scene, machine: Machine, definition: ScheduleDefinition): Promise<unknown> {
+  const by = definition.task.environment["DEFINITION"] ?? "";
+  return ask(machine, (control) => control.setSchedule(name, { definition }, by));
+}
+
+async function removeAndRest(scene: Scene, machine: Machine): Promise<void> {
+  if (scene.fault() !== undefined) return;
+  await scene.ask(machine, (control) => control.removeSchedule(name));
+  await scene.rest();
+}
+
+/** Each edit arrives within milliseconds of a tick. Some change the interval or the end time. */
+const editedAtTick: Story = {
+  machines: 3,
+  async tell(scene) {
+    const { chance } = scene.world;
+    const machines = await begin(scene);
+    for (let edit = 0; edit < 12 && scene.fault() === undefined; edit += 1) {
+      const machine = chance.pick(machines);
+      await scene.pass(2_000 - (machine.clock.now() % 2_000) + chance.below(40) - 20);
+      const when = edit % 6 < 3 ? "*/2 * * * * *" : "* * * * * *";
+      const end = edit % 2 === 0 ? {} : { endAt: machine.clock.now() + 60_000 };
+      const definition = definitionOf(`edit-${edit}`, { when, ...end });
+      machine
+        .ask((control) => control.setSchedule(name, { definition }, `edit-${edit}`))
+        .catch(() => undefined);
+      await scene.pass(500);
+    }
+    await removeAndRest(scene, chance.pick(machines));
+  },
+};
+
+/** One voter has other time zone data. It decides ticks, then is away, then decides again. */
+const disputedZoneData: Story = {
+  machines: 3,
+  async tell(scene) {
+    const [first, other] = scene.world.machines as [Machine, Machine];
+    other.hasOtherZoneData = true;
+    await begin(scene);
+    await set(scene, first, definitionOf("a", { when: "*/3 * * * * *", timezone: disputedZone }));
+    await scene.pass(8_000);
+    other.killDaemon();
+    await scene.pass(12_000);
+    other.startDaemon();
+    await scene.pass(8_000);
+    await removeAndRest(scene, first);
+  },
+};
+
+/** Most clocks of the cluster are fast, but only one of the voters'. Each due tick is a skip. */
+const fastMajority: Story = {
+  machines: 5,
+  async tell(scene) {
+    const machines = await begin(scene);
+    const [first] = machines as [Machine];
+    await set(scene, first, definitionOf("a", { runMs: 25_000 }));
+    await scene.pass(5_000);
+    const [, ...right] = first.disk().get("task", id)?.chain.at(-1)?.voters ?? [];
+    const fast = machines.filter((machine) => !right.includes(machine.nodeId()));
+    for (const { clock } of fast) clock.set(600_000);
+    await scene.pass(12_000);
+    for (const { clock } of fast) clock.set(0);
+    await removeAndRest(scene, first);
+  },
+};
+
+/** The proposer loses its disk right after a tick is decided, before it has created the run. */
+function lostAfterTick(afterwards: (scene: Scene, survivor: Machine) => Promise<void>): Story {
+  return {
+    machines: 3,
+    async tell(scene) {
+      const machines = await begin(scene);
+      await set(scene, machines[0] as Machine, definitionOf("a", { overlap: "allow" }));
+      const hasDecided = ({ disk }: Machine): boolean =>
+        valueIn(disk().get("task", id), "schedule")?.outbox !== undefined;
+      await scene.pass(5_000, () => machines.some(hasDecided));
+      const proposer = machines.find(hasDecided) as Machine;
+      proposer.cutPower();
+      scene.world.history.hasLostRuns = true;
+      scene.world.history.disksLost += 1;
+      scene.world.judge.voterLost(proposer.nodeId());
+      proposer.loseDisk();
+      await afterwards(scene, machines.find((machine) => machine !== proposer) as Machine);
+    },
+  };
+}
+
+export const scheduleStories = {
+  "edited-at-tick": editedAtTick,
+  "disputed-zone": disputedZoneData,
+  "fast-majority": fastMajority,
+  "lost-after-tick": lostAfterTick(async (scene, survivor) => {
+    await scene.pass(12_000);
+    await removeAndRest(scene, survivor);
+  }),
+  "deleted-after-tick": lostAfterTick(removeAndRest),
+};
