@@ -28,6 +28,16 @@ const [fakeTime] = globSync("/usr/lib/*/faketime/libfaketime.so.1");
 
 export const canFakeTime = fakeTime !== undefined;
 
+/** Offsets a process's wall clock by the seconds in the file `clock`, such as `+60`. */
+export function fakeTimeEnvironment(clock: string): Record<string, string> {
+  return {
+    LD_PRELOAD: fakeTime ?? "",
+    FAKETIME_TIMESTAMP_FILE: clock,
+    FAKETIME_CACHE_DURATION: "1",
+    FAKETIME_DONT_FAKE_MONOTONIC: "1",
+  };
+}
+
 export function createParts(host: Host): Parts {
   const place = mkdtempSync(join(tmpdir(), "blanket-parts-"));
   const [clock, boot] = [join(place, "clock"), join(place, "boot")];
@@ -41,12 +51,7 @@ export function createParts(host: Host): Parts {
 do [ $other = ${disk.path} ] || umount $other
 done
 mount --bind ${boot} /proc/sys/kernel/random/boot_id && exec "$@"`;
-  const environment = {
-    LD_PRELOAD: fakeTime ?? "",
-    FAKETIME_TIMESTAMP_FILE: clock,
-    FAKETIME_CACHE_DURATION: "1",
-    FAKETIME_DONT_FAKE_MONOTONIC: "1",
-  };
+  const environment = fakeTimeEnvironment(clock);
   setClock(0);
   newBoot();
   return {

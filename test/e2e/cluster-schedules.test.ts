@@ -1,0 +1,60 @@
+/**
+ * Goal: no tick is lost or doubled when a node is killed.
+ * Method: three real nodes run a schedule every second, and each run appends its time to a file.
+ * The node that decides the ticks is killed. Lateness is only printed here;
+ * test/unit/engine/schedules asserts it in virtual time.
+ *
+ * @module-tag smoke
+ */
+import { hash } from "node:crypto";
+import { join } from "node:path";
+
+import { expect, onTestFinished, test } from "vitest";
+
+import { namedId } from "../../src/core/named/named.ts";
+import { rendezvousOrder } from "../../src/core/placement/rank.ts";
+import { startTestCluster } from "../support/cluster.ts";
+import { eventually } from "../support/eventually.ts";
+import { setWitnessed, witnessed } from "../support/schedule-witness.ts";
+import { tempDirectory } from "../support/temp-directory.ts";
+
+const names = ["rabbit", "otter", "badger"];
+const sha256 = (bytes) => hash("sha256", bytes, "buffer");
+
+test("a schedule keeps every tick when the node that decides them is killed", async () => {
+  const nodes = await startTestCluster(names.map((name) => ({ name })));
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))));
+  const get = async (node, path) => (await node.request("GET", path)).json();
+  const members = await get(nodes[0], "/node/");
+  const ids = names.map((name) => members.find((member) => member.name === name).id);
+  const [first] = rendezvousOrder(sha256, namedId(sha256, "schedule", "beat"), ids);
+  const victim = nodes[ids.indexOf(first)];
+  const survivor = nodes.find((node) => node !== victim);
+  const file = join(await tempDirectory(), "ticks");
+
+  // Runs are pinned to a survivor, because one that is lost with its node would never write.
+  const tags = [`node:${names[nodes.indexOf(survivor)]}`];
+  const fields = { when: "@every 1s", overlap: "allow", catchUp: "all" };
+  await setWitnessed(survivor, "beat", file, { ...fields, paused: true });
+  const hasVoters = async () => (await get(survivor, "/schedule/beat")).voters.length === 3;
+  await eventually("the schedule has three voters", hasVoters, 60_000);
+  await survivor.request("PATCH", "/schedule/beat", { paused: false, task: { tags } });
+  await eventually("three ticks have run", () => witnessed(file).length >= 3);
+  // At a random point between two ticks, or within one.
+  await new Promise((resolve) => setTimeout(resolve, Math.random() * 1_000));
+  await victim.kill("SIGKILL");
+  const last = Date.now() + 4_000;
+  const runs = await eventually("the ticks after the kill have run", async () => {
+    const all = await get(survivor, "/task/?schedule=beat");
+    const wanted = all.filter(({ scheduledAt }) => Date.parse(scheduledAt) <= last);
+    return all.length > wanted.length && wanted.every(({ state }) => state === "SUCCESS") && wanted;
+  });
+
+  const ticks = witnessed(file).filter((tick) => tick <= last);
+  const length = Math.floor((last - ticks[0]) / 1_000) + 1;
+  expect(ticks).toEqual(Array.from({ length }, (_, index) => ticks[0] + index * 1_000));
+  expect(runs).toHaveLength(length);
+  expect((await get(survivor, "/schedule/beat")).skipped).toEqual([]);
+  const lateMs = runs.map((run) => Date.parse(run.startedAt) - Date.parse(run.scheduledAt));
+  console.log(`${length} ticks; the latest started after ${Math.max(...lateMs)} ms`);
+}, 120_000);
