@@ -93,6 +93,11 @@ test("a member that was away is named, and rejoins with its identity and data", 
   await eventually("badger knows that it is rejected", async () =>
     (await doctor(badger)).out.includes("rejected its cluster secret"),
   );
+  await eventually("badger advises no removal", async () => {
+    const report = (await doctor(badger)).out;
+    return !report.includes("rm node");
+  });
+  expect(await createCli(badger.url).blanket("rm", "node", "rabbit")).toMatchObject({ code: 5 });
   expect((await statusOf(rabbit)).problems).toEqual([]);
   await badger.kill("SIGTERM");
   badger = await badger.restart(["--join", out.trim()]);

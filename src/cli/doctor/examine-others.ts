@@ -44,7 +44,12 @@ export function clockFindings(nodes: readonly NodeView[]): readonly Finding[] {
 /** Checks that the other nodes' replicas are in sync. */
 export function recordFindings(nodes: readonly NodeView[], now: number): readonly Finding[] {
   const findings = nodes.flatMap(
-    ({ name, state, lag, lastSeenAt, missedRotation }): readonly Finding[] => {
+    ({ name, state, lag, lastSeenAt, missedRotation, rejectsSecret }): readonly Finding[] => {
+      if (rejectsSecret === true) {
+        return [
+          { about: "records", state: "bad", text: `${name} is running, but rejects this node` },
+        ];
+      }
       if (missedRotation === true) {
         const text = `${name} missed a rotation of the cluster secret; restart it with --join and the output of blanket token, or run blanket rm node ${name}`;
         return [{ about: "records", state: "bad", text }];

@@ -26,6 +26,11 @@ export const Node = Type.Object(
     keeperProblem: Type.Optional(
       Type.String({ description: "Why the node cannot start commands. Absent if it can." }),
     ),
+    rejectsSecret: Type.Optional(
+      Type.Boolean({
+        description: "True if it is running, but rejects this node's cluster secret.",
+      }),
+    ),
     missedRotation: Type.Optional(
       Type.Boolean({
         description:

@@ -18,6 +18,8 @@ export interface NodeView {
   readonly keeperProblem?: string;
   /** It was away during a rotation of the cluster secret, and needs a new join token. */
   readonly missedRotation?: boolean;
+  /** True if it seems dead because it rejects the secret of the node that describes it. */
+  readonly rejectsSecret?: boolean;
   /** Seconds for which its task records have been out of sync with this node's. */
   readonly lag: number;
   /** When the two were last in sync, in RFC 3339; null if never, and for this node. */

@@ -26,7 +26,7 @@ import type { AntiEntropy } from "../replication/anti-entropy.ts";
 import type { Broadcast } from "../replication/broadcast.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import { rotateSecret } from "../rotation/rotate.ts";
-import { missedRotation } from "../rotation/secret-status.ts";
+import { missedRotation, rejectsSecret } from "../rotation/secret-status.ts";
 
 interface NodeApiDeps extends ProgressDeps, RemovalDeps {
   readonly ports: EnginePorts;
@@ -99,6 +99,10 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
       assertReady(deps);
       const id = findRemovable(deps, nameOrId);
       if (members.isAlive(id)) throw stillAlive(show(id));
+      // With other live members, the address may belong to a reinstalled machine instead.
+      const rejecting = members.all().filter((seen) => rejectsSecret(deps.ports, seen));
+      const isLockedOut = rejecting.length > members.others().length;
+      if (isLockedOut && show(id).rejectsSecret === true) throw lockedOut(deps, show(id));
       return removeNode(deps, id);
     },
   };
@@ -129,6 +133,14 @@ function findRemovable(deps: NodeApiDeps, nameOrId: string): NodeId {
   return id;
 }
 
+function lockedOut({ options }: NodeApiDeps, { id, name }: NodeView): BlanketError {
+  return new BlanketError(
+    "TRANSITION_ILLEGAL",
+    `a node is running at the address of ${name}, and rejects the cluster secret of ${options.name}; restart ${options.name} with --join and a new join token, or stop that node first.`,
+    { id },
+  );
+}
+
 function stillAlive({ id, name }: NodeView): BlanketError {
   return new BlanketError(
     "TRANSITION_ILLEGAL",
@@ -145,7 +157,11 @@ function keeperField(keeperProblem: string | undefined): Pick<NodeView, "keeperP
   return keeperProblem ? { keeperProblem } : {};
 }
 
-function rotationField(ports: EnginePorts, seen: SeenMember): Pick<NodeView, "missedRotation"> {
+function rotationField(
+  ports: EnginePorts,
+  seen: SeenMember,
+): Pick<NodeView, "missedRotation" | "rejectsSecret"> {
+  if (rejectsSecret(ports, seen)) return { rejectsSecret: true };
   return missedRotation(ports, seen) ? { missedRotation: true } : {};
 }
 

@@ -15,6 +15,13 @@ export function missedRotation(ports: SecretStatusDeps["ports"], seen: SeenMembe
   return !isAlive(seen) && (seen.member.keyring?.generation ?? 0) < generation;
 }
 
+/** Whether a member seems dead only because this node has missed a rotation. */
+export function rejectsSecret(ports: SecretStatusDeps["ports"], seen: SeenMember): boolean {
+  if (isAlive(seen) || seen.status === "retired" || missedRotation(ports, seen)) return false;
+  const { rejectedBy = [] } = ports.network.status();
+  return seen.member.addresses.some((address) => rejectedBy.includes(address));
+}
+
 /**
  * Set if members or seeds reject this node's secret. A failed handshake does not show which side is
  * outdated, so members that are known to have missed a rotation do not count.
@@ -24,10 +31,8 @@ export function rejectionProblem({ ports, members }: SecretStatusDeps): string |
   const nodes = rejectedBy.flatMap((address) => {
     const known = members.all().filter(({ member }) => member.addresses.includes(address));
     if (known.length === 0) return members.others().length === 0 ? [`the node at ${address}`] : [];
-    const isExplained = known.some(
-      (seen) => isAlive(seen) || seen.status === "retired" || missedRotation(ports, seen),
-    );
-    return isExplained ? [] : known.map(({ member }) => member.name);
+    const isUnexplained = known.every((seen) => rejectsSecret(ports, seen));
+    return isUnexplained ? known.map(({ member }) => member.name) : [];
   });
   if (nodes.length === 0) return undefined;
   return `${[...new Set(nodes)].toSorted().join(", ")} rejected its cluster secret; the secret may be wrong, or older than the last \`blanket token rotate\`, so restart it with --join and a new join token`;
