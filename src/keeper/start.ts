@@ -1,6 +1,7 @@
 import type { RunName } from "../contract/keeper/line-fields.ts";
 import type { StartLine } from "../contract/keeper/protocol.ts";
 import { limits } from "../core/limits.ts";
+import { formsToMask } from "../core/log/masker.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import { launch, type LaunchResult, notRunnable } from "./launch.ts";
@@ -63,7 +64,9 @@ export function start(state: KeeperState, line: StartLine): void {
 }
 
 function secretsOf({ environment, masked = [] }: StartLine): readonly string[] {
-  return masked.flatMap((name) => (Object.hasOwn(environment, name) && environment[name]) || []);
+  return masked
+    .flatMap((name) => (Object.hasOwn(environment, name) && environment[name]) || [])
+    .flatMap(formsToMask);
 }
 
 /** Ensures that the attempt never starts. */

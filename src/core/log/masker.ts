@@ -63,6 +63,20 @@ export function createMasker(values: readonly string[]): Masker {
   };
 }
 
+/** A shorter line, such as a brace or a keyword, would mask ordinary output. */
+const lineCharactersMin = 8;
+
+/**
+ * The strings to mask for a secret. Beside the value, they are what ordinary shell use prints: its
+ * lines (`head`), its words joined by spaces (`echo $X`), and its quoted form (`set -x`).
+ */
+export function formsToMask(value: string): readonly string[] {
+  const lines = value.split("\n").map((line) => line.trim());
+  const long = lines.filter((line) => line.length >= lineCharactersMin);
+  const words = value.trim().replaceAll(/[ \t\n]+/g, " ");
+  return [value, words, ...long].flatMap((form) => [form, form.replaceAll("'", String.raw`'\''`)]);
+}
+
 /** Masks a complete string. */
 export function maskText(text: string, values: readonly string[]): string {
   if (!values.some((value) => value !== "" && text.includes(value))) return text;

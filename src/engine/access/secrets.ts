@@ -1,4 +1,4 @@
-import { maskText } from "../../core/log/masker.ts";
+import { formsToMask, maskText } from "../../core/log/masker.ts";
 import type { Secret } from "../../core/named/values.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
@@ -38,7 +38,7 @@ export function createSecrets({ cipher, types, named }: SecretsDeps): Secrets {
     mask: (type, text) =>
       maskText(
         text,
-        types.lookup(type)?.type?.secrets.flatMap((name) => valueOf(name) ?? []) ?? [],
+        types.lookup(type)?.type?.secrets.flatMap((name) => formsToMask(valueOf(name) ?? "")) ?? [],
       ),
     environmentOf: (names) =>
       Object.fromEntries(

@@ -2,10 +2,12 @@
  * Goal: no byte of a value is written, everything else is, and the chunking makes no difference.
  * Method: fast-check against a naive model, over a small alphabet so that values often overlap.
  */
+import { spawnSync } from "node:child_process";
+
 import { array, assert, constantFrom, nat, property, string } from "fast-check";
 import { expect, test } from "vitest";
 
-import { createMasker, maskText } from "../../../../src/core/log/masker.ts";
+import { createMasker, formsToMask, maskText } from "../../../../src/core/log/masker.ts";
 
 const unit = constantFrom("a", "a", "b", "\n", "é");
 const values = array(string({ unit, maxLength: 5 }), { maxLength: 4 });
@@ -61,4 +63,16 @@ test.each([
   ["\uFEFFone\ntwo one", ["one\ntwo", ""], "\uFEFF*** one"],
 ])("%j with %j", (text, secrets, masked) => {
   expect(maskText(text, secrets)).toBe(masked);
+});
+
+test.each([
+  ["line1XYZZY\nline2XYZZY\n", 'echo $VALUE; echo "$VALUE" | head -1; set -x; : "$VALUE"'],
+  ["it's  XYZZY", 'echo $VALUE; set -x; : "$VALUE"'],
+])("ordinary shell use does not reveal %j", (value, script) => {
+  const { stdout, stderr } = spawnSync("bash", ["-c", script], {
+    env: { PATH: process.env["PATH"], VALUE: value },
+    encoding: "utf8",
+  });
+  expect(stdout + stderr).toContain("XYZZY");
+  expect(maskText(stdout + stderr, formsToMask(value))).not.toContain("XYZZY");
 });
