@@ -33,7 +33,14 @@ export function fakeNodes(nodes: Map<string, NodeView>): FakeNodes {
     },
     async previewRemoval(names) {
       await Promise.all(names.map((name) => fake.node(name)));
-      const none = { votes: 0, stranded: 0, strandedRecords: 0, blocked: 0, filesLost: 0 };
+      const none = {
+        votes: 0,
+        stranded: 0,
+        strandedRecords: 0,
+        blocked: 0,
+        pinned: 0,
+        filesLost: 0,
+      };
       return { ...none, strandedIds: [], blockedBy: [] };
     },
   };

@@ -27,12 +27,12 @@ export async function confirmRemoval(
   if (preview === undefined) return;
   const losses = removalLosses(preview);
   const list = names.join(", ");
-  if (losses.length > 0) {
-    say(`warning: without ${list}, ${losses.join(", and ")}.`);
-    say(`To avoid that, start ${list} and run \`blanket drain ${names.join(" ")} --evacuate\`.`);
-  }
+  if (losses.length > 0) say(`warning: without ${list}, ${losses.join(", and ")}.`);
   if (isConfirmed || !process.stdin.isTTY || !process.stderr.isTTY) return;
   if (losses.length === 0) say("No task would be stranded or lose its files.");
+  if (preview.stranded + preview.blocked + preview.filesLost > 0) {
+    say(`To avoid that, start ${list} and run \`blanket drain ${names.join(" ")} --evacuate\`.`);
+  }
   await confirm(`Permanently remove ${list}?`);
 }
 

@@ -11,7 +11,7 @@ import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
 import { connect } from "../connect/connect.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { holdingsNote } from "../present/removal.ts";
+import { holdingsNote, pinnedText } from "../present/removal.ts";
 import { outliveReaders, print, say } from "../terminal/terminal.ts";
 
 /** Poll interval while waiting for a node's tasks. */
@@ -39,6 +39,7 @@ export class Drain extends Command {
       for (const node of await evacuate(connect(flags), args.node)) {
         const line = `${node.name} is safe to remove: stop it, then run \`blanket rm node ${node.name}\`\n`;
         await print(flags.json ? asJson(node) : line);
+        await reportPinned(connect(flags), node);
       }
       return;
     }
@@ -61,6 +62,15 @@ async function reportHoldings(client: Client, { id, name }: NodeView): Promise<v
   const preview = await previewIfSupported(client, [id], signal).catch(() => "uncounted" as const);
   const note = preview && holdingsNote(name, preview);
   if (note !== undefined) say(note);
+}
+
+/** Only their owner can decide where such tasks should run instead. */
+async function reportPinned(client: Client, { id, name }: NodeView): Promise<void> {
+  const { pinned } = await client.previewRemoval([id]);
+  if (pinned === 0) return;
+  say(
+    `warning: ${pinnedText(pinned)} can run only on ${name}; find them with \`blanket ps --requiredTags node:${name}\` and \`blanket schedule ls\`, and change their tags.`,
+  );
 }
 
 async function untilIdle(client: Client, name: string): Promise<void> {

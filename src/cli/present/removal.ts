@@ -14,7 +14,13 @@ export function removalLosses(preview: RemovalPreview): readonly string[] {
     blocked > 0 &&
       `${counted(blocked, "unfinished task")} would be HELD until the return of ${blockedBy.join(" or ")}`,
     filesLost > 0 && `the logs and results of ${counted(filesLost, "ended task")} would be lost`,
+    preview.pinned > 0 && `${pinnedText(preview.pinned)} could not run anywhere else`,
   ].filter((phrase) => phrase !== false);
+}
+
+export function pinnedText(count: number): string {
+  const what = count === 1 ? "waiting task or schedule" : "waiting tasks or schedules";
+  return `${countText(count)} ${what} with a node: tag`;
 }
 
 /** The note that follows a plain drain; undefined if the node holds nothing. */

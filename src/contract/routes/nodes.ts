@@ -168,6 +168,7 @@ const removalCounts = {
     description: "The names of those unreachable nodes.",
     examples: [[]],
   }),
+  pinned: counter("Waiting tasks and schedules that have the `node:` tag of one of the nodes."),
   filesLost: counter("Ended tasks whose logs and results exist only on the nodes."),
 };
 

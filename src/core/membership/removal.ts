@@ -12,6 +12,8 @@ export interface RemovalPreview {
   readonly blocked: number;
   /** The names of those unreachable nodes. */
   readonly blockedBy: readonly string[];
+  /** Waiting tasks and schedules that have the tag of one of these nodes. */
+  readonly pinned: number;
   /** Ended tasks whose logs and results exist only on these nodes. */
   readonly filesLost: number;
 }

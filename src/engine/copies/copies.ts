@@ -100,7 +100,10 @@ export function createCopies(deps: SendDeps): Copies {
       if (!session.isLeaving) return 0;
       scheduleScan(state);
       const { size } = new Set([state.tails, state.directories, receiver].flatMap((q) => q.ids()));
-      return state.cancelScan === undefined && state.isStarted ? size : Math.max(1, size);
+      if (state.cancelScan === undefined && state.isStarted) return size;
+      // The scan has not queued everything yet, so estimate from the tasks that ran here.
+      const ran = allRows(deps).filter(({ owner }) => owner === deps.options.nodeId).length;
+      return size > 0 ? size : Math.max(1, ran);
     },
     problem() {
       const [first] = failures;

@@ -5,10 +5,12 @@ import {
   type Removal,
   type RemovalPreview,
 } from "../../core/membership/removal.ts";
+import { valueIn } from "../../core/named/named.ts";
+import { pinnedNode } from "../../core/schedule/runs.ts";
 import { sleep } from "../../core/sleep.ts";
 import { recordKindOf, traitsOf } from "../../core/task/kind.ts";
 import { votersOf } from "../../core/task/record.ts";
-import type { EnginePorts } from "../base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { KeySpace } from "../consensus/key-space.ts";
 import type { Copies } from "../copies/copies.ts";
@@ -19,6 +21,7 @@ import { hasQuorum, movableRecords, openRecords } from "./held-votes.ts";
 
 export interface RemovalDeps {
   readonly ports: EnginePorts;
+  readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
   readonly members: Members;
@@ -55,8 +58,23 @@ export async function previewRemoval(
       records.filter((record) => !hasQuorum(votersOf(record), stays)).length - stranded.length,
     blocked: blocked.length,
     blockedBy: unreachable.map(members.nameOf).toSorted(),
+    pinned: countPinned(deps, nodes),
     filesLost: nodes.length === 0 ? 0 : await deps.copies.onlyOn(nodes),
   };
+}
+
+function countPinned(deps: RemovalDeps, nodes: readonly NodeId[]): number {
+  const { members } = deps;
+  const stayers = [deps.options.nodeId, ...members.others()].filter((id) => !nodes.includes(id));
+  // A machine that was reinstalled has the same name, and runs these tasks.
+  const kept = new Set(stayers.map(members.nameOf));
+  const names = new Set(nodes.map(members.nameOf).filter((name) => !kept.has(name)));
+  if (names.size === 0) return 0;
+  return openRecords(deps).filter(({ working }) => {
+    const { value, spec } = working.decided;
+    const { tags } = valueIn(working, "schedule")?.definition.task ?? spec;
+    return value.phase === "OPEN" && names.has(pinnedNode(tags) ?? "");
+  }).length;
 }
 
 /** Removes a node permanently, and waits for a limited time until its votes have moved. */

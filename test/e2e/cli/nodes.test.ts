@@ -86,6 +86,7 @@ const losses = {
   strandedRecords: 0,
   blocked: 0,
   blockedBy: [],
+  pinned: 0,
   filesLost: 3,
 };
 

@@ -82,6 +82,17 @@ describe("removing a node", () => {
     expect(await preview()).toMatchObject({ filesLost: 0 });
   });
 
+  it("counts the waiting tasks that are pinned to it", async () => {
+    const cluster = await startThree();
+    await cluster.submit("rabbit", 0, { tags: ["node:badger", "nowhere"] });
+    const preview = (name: Name) =>
+      cluster.ask("rabbit", (control) => control.previewRemoval([name]));
+    expect([await preview("badger"), await preview("otter")]).toMatchObject([
+      { pinned: 1 },
+      { pinned: 0 },
+    ]);
+  });
+
   it("does not interrupt a leased attempt, even if its daemon then restarts", async () => {
     const cluster = await startThree();
     const { id } = await cluster.submit("rabbit", 60_000, { type: "again", tags: ["rabbit"] });
