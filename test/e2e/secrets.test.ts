@@ -88,6 +88,10 @@ test("a task waits while its secret is deleted, and runs when it is set again", 
     const { state, reason } = await nodes[1].task(id);
     return state === "WAITING" && (reason ?? "").includes("secret DB_PASSWORD");
   });
+  await eventually("every node is said to lack the secret", async () => {
+    const { out } = await cli.blanket("why", id);
+    return out.match(/lacks the secret DB_PASSWORD/g)?.length === 3;
+  });
   await setSecret("DB_PASSWORD", "first line\nsecond line\n");
   await nodes[0].reaches(id, "SUCCESS");
   expect((await cli.blanket("logs", id)).out).toMatch(/^23$/m);

@@ -1,10 +1,12 @@
 import { missingFeatures, describeFeatures } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
+import type { Member } from "../../core/membership/member.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { whyNotHere } from "../../core/placement/why-not-here.ts";
-import { tagsToRun, type WorkerGroup } from "../../core/placement/why.ts";
+import { tagsToRun, type TypeFault, type WorkerGroup } from "../../core/placement/why.ts";
+import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -75,11 +77,8 @@ function reasonOf(deps: ExplainDeps, record: TaskRecord, node: NodeView): string
   if (missing.length > 0) return `does not support ${describeFeatures(missing)}; upgrade it`;
   const peer = deps.members.find(node.id as NodeId);
   const isLocal = node.id === deps.options.nodeId;
-  const fault = isLocal
-    ? typeFault(deps.ports.types.lookup(needs.type))
-    : peer?.member.types[needs.type] === undefined
-      ? "missing"
-      : undefined;
+  const own = deps.ports.types.lookup(needs.type);
+  const fault = isLocal ? typeFault(own) : peerFault(peer?.member, needs.type, own);
   const remoteGroups = peer === undefined ? [] : groupsOf(peer);
   const groups = isLocal ? deps.workers.summary() : remoteGroups;
   if (!isReachable(node.state)) {
@@ -89,6 +88,14 @@ function reasonOf(deps: ExplainDeps, record: TaskRecord, node: NodeView): string
   const reason = whyNotHere(needs, fault, groups);
   // External workers need no keeper, so the node may still be able to run the task.
   return reason !== "" && node.keeperProblem ? `cannot start tasks: ${node.keeperProblem}` : reason;
+}
+
+/** Gossip does not say why a peer cannot run a type, but the same file fails in the same way. */
+function peerFault(peer: Member | undefined, type: string, own: TypeEntry | undefined): TypeFault {
+  if (peer?.types[type] !== undefined) return undefined;
+  const digest = peer?.invalidTypes?.[type];
+  if (digest === undefined) return "missing";
+  return (digest === own?.digest ? typeFault(own) : undefined) ?? "invalid";
 }
 
 /**
