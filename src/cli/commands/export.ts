@@ -74,7 +74,7 @@ export class Export extends Command {
     if (incomplete === 0) return refuseDamage(await client.status());
     throw new BlanketError(
       "DOWNLOAD_FAILED",
-      `the export is missing the files of ${taskCount(incomplete)} (${reason}); export again when they are available.`,
+      `the export is missing the files of ${taskCount(incomplete)} (${reason}); if their node is only unreachable, export again when it is back.`,
       { incomplete },
     );
   }

@@ -74,7 +74,7 @@ function typeOf(argument: string | undefined, flag: string | undefined): string 
   if (argument !== undefined && flag !== undefined && argument !== flag) {
     throw new BlanketError(
       "COMMAND_INVALID",
-      `${argument} and -t ${flag} are different task types; pass only one.`,
+      `${argument} and -t ${flag} are different task types; pass only one, or use --tags for tags.`,
     );
   }
   return argument ?? flag;
