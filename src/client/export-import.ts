@@ -26,6 +26,7 @@ export type ArchiveQuery = Pick<
   | "until"
   | "nodes"
   | "name"
+  | "schedule"
   | "label"
   | "search"
   | "limit"

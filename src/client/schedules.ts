@@ -1,3 +1,4 @@
+import { BlanketError } from "../core/errors.ts";
 import type {
   BackfillView,
   DefinitionView,
@@ -52,8 +53,12 @@ export interface BackfillOptions {
 export interface ScheduleRequests {
   schedules(): Promise<readonly ScheduleView[]>;
   schedule(name: string): Promise<ScheduleView>;
-  /** Creates or replaces a schedule. */
-  setSchedule(name: string, schedule: NewSchedule): Promise<SavedSchedule>;
+  /** Creates or replaces a schedule. With `replace: false`, a different one is SCHEDULE_EXISTS. */
+  setSchedule(
+    name: string,
+    schedule: NewSchedule,
+    options?: { readonly replace?: boolean },
+  ): Promise<SavedSchedule>;
   editSchedule(name: string, edit: ScheduleEdit): Promise<SavedSchedule>;
   removeSchedule(name: string): Promise<ScheduleView>;
   /** Starts a run now. Returns one task, or one for each of the schedule's nodes. */
@@ -64,17 +69,30 @@ export interface ScheduleRequests {
 const pathOf = (name: string): string => `/schedule/${encodeURIComponent(name)}`;
 const jsonOf = (data: object) => ({ kind: "text", text: JSON.stringify(data) }) as const;
 
+/** A node that has schedules has a route for each of these paths. */
+const routedPath = /^\/schedule\/(?:\w[\w.-]{0,99}(?:[/?].*)?)?$/;
+
 export function scheduleRequests(http: Http): ScheduleRequests {
+  const ask = <T>(request: Parameters<Http["json"]>[0]): Promise<T> =>
+    http.json<T>(request).catch((error: unknown) => {
+      const isUnknown = error instanceof BlanketError && error.code === "ROUTE_UNKNOWN";
+      if (!isUnknown || !routedPath.test(request.path)) throw error;
+      const message = "the node is too old for schedules; upgrade every node of the cluster.";
+      throw new BlanketError("FEATURE_UNSUPPORTED", message, { features: ["schedule"] }, error);
+    });
   return {
-    schedules: () => http.json({ method: "GET", path: "/schedule/" }),
-    schedule: (name) => http.json({ method: "GET", path: pathOf(name) }),
-    setSchedule: (name, schedule) =>
-      http.json({ method: "PUT", path: pathOf(name), body: jsonOf(schedule) }),
-    editSchedule: (name, edit) =>
-      http.json({ method: "PATCH", path: pathOf(name), body: jsonOf(edit) }),
-    removeSchedule: (name) => http.json({ method: "DELETE", path: pathOf(name) }),
-    runSchedule: (name) => http.json({ method: "POST", path: `${pathOf(name)}/run` }),
+    schedules: () => ask({ method: "GET", path: "/schedule/" }),
+    schedule: (name) => ask({ method: "GET", path: pathOf(name) }),
+    setSchedule: (name, schedule, { replace = true } = {}) =>
+      ask({
+        method: "PUT",
+        path: pathOf(name) + (replace ? "" : "?replace=false"),
+        body: jsonOf(schedule),
+      }),
+    editSchedule: (name, edit) => ask({ method: "PATCH", path: pathOf(name), body: jsonOf(edit) }),
+    removeSchedule: (name) => ask({ method: "DELETE", path: pathOf(name) }),
+    runSchedule: (name) => ask({ method: "POST", path: `${pathOf(name)}/run` }),
     backfillSchedule: (name, options) =>
-      http.json({ method: "POST", path: `${pathOf(name)}/backfill`, body: jsonOf(options) }),
+      ask({ method: "POST", path: `${pathOf(name)}/backfill`, body: jsonOf(options) }),
   };
 }

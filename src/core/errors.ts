@@ -45,6 +45,7 @@ export const errorKinds = {
   CLUSTER_FOREIGN: "conflict",
   TASK_GONE: "conflict",
   TOKEN_EXISTS: "conflict",
+  SCHEDULE_EXISTS: "conflict",
   FEATURE_UNSUPPORTED: "conflict",
   FILES_GONE: "gone",
   TOKEN_REQUIRED: "unauthenticated",

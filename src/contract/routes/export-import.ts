@@ -14,7 +14,7 @@ import {
 import { Task } from "./task.ts";
 import { TaskQuery } from "./tasks.ts";
 
-const { since, until, nodes, name, label, search } = TaskQuery.properties;
+const { since, until, nodes, name, schedule, label, search } = TaskQuery.properties;
 
 const types = Type.Optional({
   ...CommaList,
@@ -84,6 +84,7 @@ export const listArchived = {
       until,
       nodes,
       name,
+      schedule,
       label,
       search,
       reverseSort: Type.Optional(

@@ -212,9 +212,19 @@ export const setSchedule = {
   scope: "submit",
   summary: "Create or replace a schedule. Sending the same schedule again changes nothing.",
   params,
+  query: Type.Object(
+    {
+      replace: Type.Optional(
+        Type.Boolean({
+          description: "If false, fail if a different schedule has this name. Default: true.",
+        }),
+      ),
+    },
+    closed,
+  ),
   body: NewSchedule,
   answers: { 200: SavedSchedule, 201: SavedSchedule },
-  errors: [...taskFaults, ...changeFaults, "NODE_AWAY"],
+  errors: ["SCHEDULE_EXISTS", ...taskFaults, ...changeFaults, "NODE_AWAY"],
 } as const satisfies Route;
 
 export const editSchedule = {

@@ -13,7 +13,7 @@ import {
 import { runSpec } from "../../core/schedule/runs.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import { timingOf } from "../../core/schedule/ticks.ts";
-import { type ScheduleView, toScheduleView } from "../../core/schedule/view.ts";
+import { type ScheduleView, toDefinitionView, toScheduleView } from "../../core/schedule/view.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { SavedSchedule, ScheduleControl } from "../../ports/control/schedules.ts";
@@ -58,7 +58,11 @@ export function createScheduleApi(deps: ScheduleApiDeps): ScheduleControl {
       );
     },
     schedule: async (name) => show(deps, name, find(deps, name)),
-    setSchedule: (name, settings, by) => save(deps, name, by, () => settings),
+    setSchedule: (name, settings, by, { replace = true } = {}) =>
+      save(deps, name, by, (before) => {
+        if (!replace && before !== undefined) assertSame(name, before, settings);
+        return settings;
+      }),
     editSchedule: (name, edit, by) =>
       save(deps, name, by, (before) => edit(existing(deps, name, before).definition)),
     async removeSchedule(name) {
@@ -139,6 +143,16 @@ function existing(
   const advice = meant === undefined ? "run `blanket schedule ls`." : `did you mean ${meant}?`;
   const message = `there is no schedule ${JSON.stringify(name.slice(0, 80))}; ${advice}`;
   throw new BlanketError("SCHEDULE_UNKNOWN", message, { name });
+}
+
+function assertSame(name: string, before: Schedule, { definition }: ScheduleSettings): void {
+  const old = new Map(Object.entries(toDefinitionView(before.definition)));
+  const fields = Object.entries(toDefinitionView(definition))
+    .filter(([field, value]) => !sameData(old.get(field), value))
+    .map(([field]) => field);
+  if (fields.length === 0) return;
+  const message = `the schedule ${name} already exists, and differs in ${fields.join(", ")}; pass --replace, or use \`blanket schedule edit ${name}\`.`;
+  throw new BlanketError("SCHEDULE_EXISTS", message, { name, fields });
 }
 
 async function save(

@@ -18,8 +18,16 @@ export interface ScheduleControl {
   /** Sorted by name. */
   schedules(): Promise<readonly ScheduleView[]>;
   schedule(name: string): Promise<ScheduleView>;
-  /** Creates or replaces a schedule. @throws FIELD_INVALID, and the errors of a submission */
-  setSchedule(name: string, settings: ScheduleSettings, by: string): Promise<SavedSchedule>;
+  /**
+   * Creates or replaces a schedule.
+   * @throws SCHEDULE_EXISTS if `replace` is false, FIELD_INVALID, and the errors of a submission
+   */
+  setSchedule(
+    name: string,
+    settings: ScheduleSettings,
+    by: string,
+    options?: { readonly replace?: boolean },
+  ): Promise<SavedSchedule>;
   /** `edit` runs again if the schedule changes meanwhile. */
   editSchedule(
     name: string,

@@ -43,7 +43,12 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
   serve(app, setSchedule, async (request, reply) => {
     const name = checkScheduleName(request.params.name);
     const settings = await settingsOf(readJsonBody(request, example));
-    const { schedule, ...saved } = await control.setSchedule(name, settings, submitterOf(request));
+    const { schedule, ...saved } = await control.setSchedule(
+      name,
+      settings,
+      submitterOf(request),
+      request.query,
+    );
     return reply.code(saved.result === "created" ? 201 : 200).send({ ...schedule, ...saved });
   });
   serve(app, editSchedule, async (request) => {
