@@ -1,6 +1,7 @@
 import type { NamedServices } from "./named-services.ts";
 import { createAdvancer } from "./schedules/advance.ts";
 import { createOutboxDelivery } from "./schedules/deliver.ts";
+import { declareScheduleGauges } from "./schedules/gauges.ts";
 import { createRunPlanner } from "./schedules/plan-runs.ts";
 import { createRunPruner } from "./schedules/prune-runs.ts";
 import { createRunHistory } from "./schedules/run-history.ts";
@@ -22,5 +23,6 @@ export function createScheduleServices(named: NamedServices) {
   const advancer = createAdvancer(services);
   lifecycle.add(createScheduler({ ...services, advancer }));
   lifecycle.add(createRunPruner(services));
+  declareScheduleGauges(services);
   return services;
 }

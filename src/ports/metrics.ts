@@ -7,6 +7,8 @@ export interface Metrics {
   gauge(name: GaugeName, read: () => number): void;
   /** A gauge with one value per peer, keyed by node name. Register each name only once. */
   peerGauge(name: PeerGaugeName, read: () => ReadonlyMap<string, number>): void;
+  /** Like `peerGauge`, with one value per schedule. */
+  scheduleGauge(name: ScheduleGaugeName, read: () => ReadonlyMap<string, number>): void;
   /** Prometheus text format 0.0.4. */
   text(): Promise<string>;
 }
@@ -39,6 +41,10 @@ export type GaugeName =
   | "slots_free"
   | "streams_open"
   | "loop_delay_seconds";
+export type ScheduleGaugeName =
+  | "schedule_last_success_timestamp_seconds"
+  | "schedule_next_tick_timestamp_seconds"
+  | "schedule_paused";
 export type PeerGaugeName =
   | "peer_rtt_seconds"
   | "peer_lag_seconds"

@@ -38,6 +38,7 @@ export function createPlainMetrics(): PlainMetrics {
     peerGauge(name, read) {
       peerGauges.set(name, read);
     },
+    scheduleGauge() {},
     text() {
       const lines = [...counters].map(([key, value]) => `${key} ${value}`);
       for (const [name, read] of gauges) lines.push(`${name} ${read()}`);

@@ -1,4 +1,10 @@
-import type { CounterName, GaugeName, HistogramName, PeerGaugeName } from "../../ports/metrics.ts";
+import type {
+  CounterName,
+  GaugeName,
+  HistogramName,
+  PeerGaugeName,
+  ScheduleGaugeName,
+} from "../../ports/metrics.ts";
 
 /** `Metrics.count` takes label values in the order of `labelNames`. */
 export const counters: Readonly<
@@ -73,6 +79,14 @@ export const peerGauges: Readonly<Record<PeerGaugeName, string>> = {
   peer_last_in_sync_seconds: "Time since the peer's task records last matched this node's.",
   peer_missed_frames: "Broadcast frames from the peer that never arrived.",
   peer_clock_offset_seconds: "How far the peer's clock is ahead of this node's.",
+};
+
+export const scheduleGauges: Readonly<Record<ScheduleGaugeName, string>> = {
+  schedule_last_success_timestamp_seconds:
+    "When a run of the schedule last ended in success (Unix time), or 0 if none has.",
+  schedule_next_tick_timestamp_seconds:
+    "The schedule's next tick (Unix time). Absent if it is paused or has no more ticks.",
+  schedule_paused: "1 if the schedule is paused, otherwise 0.",
 };
 
 /** Names from version 0.1.0, still exported with the same values because dashboards use them. */

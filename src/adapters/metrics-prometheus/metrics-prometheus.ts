@@ -1,7 +1,20 @@
 import { Counter, Gauge, Histogram, Registry } from "@prometheus-io/client";
 
-import type { CounterName, GaugeName, Metrics, PeerGaugeName } from "../../ports/metrics.ts";
-import { counters, deprecatedAliases, gauges, histograms, peerGauges } from "./declarations.ts";
+import type {
+  CounterName,
+  GaugeName,
+  Metrics,
+  PeerGaugeName,
+  ScheduleGaugeName,
+} from "../../ports/metrics.ts";
+import {
+  counters,
+  deprecatedAliases,
+  gauges,
+  histograms,
+  peerGauges,
+  scheduleGauges,
+} from "./declarations.ts";
 import { registerProcessMetrics } from "./process-metrics.ts";
 
 /** Each instance has its own registry, so several nodes can share one process. */
@@ -17,6 +30,7 @@ export function createPrometheusMetrics(): Metrics {
     return new Histogram({ name: prefixed(name), help, buckets: [...buckets], registers });
   });
   const reads = new Map<GaugeName, () => number>();
+  const scheduleReads = new Map<ScheduleGaugeName, () => ReadonlyMap<string, number>>();
   registerProcessMetrics(register);
 
   function gauge(name: GaugeName, read: () => number): void {
@@ -63,8 +77,21 @@ export function createPrometheusMetrics(): Metrics {
     observe: (name, seconds) => histogramOf[name].observe(seconds),
     gauge,
     peerGauge,
-    text: () => register.metrics(),
+    scheduleGauge: (name, read) => void scheduleReads.set(name, read),
+    async text() {
+      const schedules = [...scheduleReads].map(([name, read]) => scheduleText(name, read()));
+      return [await register.metrics(), ...schedules].join("\n");
+    },
   };
+}
+
+/** Bypasses the registry, which would store and index a series for each of many schedules. */
+function scheduleText(gauge: ScheduleGaugeName, values: ReadonlyMap<string, number>): string {
+  const name = prefixed(gauge);
+  let text = `# HELP ${name} ${scheduleGauges[gauge]}\n# TYPE ${name} gauge\n`;
+  // A schedule's name has no character that needs escaping.
+  for (const [schedule, value] of values) text += `${name}{schedule="${schedule}"} ${value}\n`;
+  return text;
 }
 
 /** The metric's name and help text, followed by those of its deprecated alias if it has one. */
