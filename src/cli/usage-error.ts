@@ -42,7 +42,7 @@ function unknownFlag(
   const close = flag.startsWith("--") ? didYouMean(flag.replace(/=.*/, ""), known) : undefined;
   if (close !== undefined) return `\`${command}\` has no flag ${flag}; did you mean ${close}?`;
   const advice =
-    command === "blanket run"
+    command === "blanket run" || (command === "blanket schedule add" && !flag.startsWith("--"))
       ? "put -- before the command that you want to run"
       : `see \`${command} --help\``;
   return `\`${command}\` has no flag ${flag}; ${advice}.`;

@@ -42,17 +42,29 @@ export async function submitAndReport(
   task: NewTask,
   tell: Tell & UploadFlags,
 ): Promise<void> {
-  const waits = tell.wait === true || tell.get !== undefined;
-  if (!waits && tell.follow !== true) {
-    refuseFlags(tell, ["exit-code"], "requires --wait, --follow or --get");
-  }
-  if (tell.get !== undefined) (await import("./get-results.ts")).checkResultDirectory(tell.get);
+  await checkReportFlags(tell);
   const submitted = await withUploads(client, tell, (fields, files) =>
     client.submit({ ...task, ...fields }, files),
   );
+  await reportSubmitted(client, submitted, tell);
+}
+
+/** Call this before the task is submitted. @throws COMMAND_INVALID */
+export async function checkReportFlags(tell: Tell): Promise<void> {
+  if (tell.get !== undefined) (await import("./get-results.ts")).checkResultDirectory(tell.get);
+  else if (tell.wait !== true && tell.follow !== true) {
+    refuseFlags(tell, ["exit-code"], "requires --wait, --follow or --get");
+  }
+}
+
+export async function reportSubmitted(
+  client: Client,
+  submitted: SubmittedTask,
+  tell: Tell,
+): Promise<void> {
   tellWarnings(submitted);
   if (tell.follow === true) await follow(client, submitted, tell);
-  else if (waits) await wait(client, submitted, tell);
+  else if (tell.wait === true || tell.get !== undefined) await wait(client, submitted, tell);
   else if (tell.json === true)
     await print(asJson({ ...submitted.task, warnings: submitted.warnings }));
   else await print(`${firstLine(submitted, tell)}\n`);

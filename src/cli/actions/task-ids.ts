@@ -154,7 +154,8 @@ async function allIds(client: Client, all: AllOf | undefined): Promise<readonly 
     say(`skipped ${taskCount(retried)} already retried; to retry one again, pass its id`);
   }
   // These filters take free text, so an empty result may be a typo.
-  if (ids.length + retried === 0 && (query.name ?? query.label ?? query.search) !== undefined) {
+  const text = query.name ?? query.schedule ?? query.label ?? query.search;
+  if (ids.length + retried === 0 && text !== undefined) {
     say("no task matches the filter");
   }
   if (ids.length > 0 && !all.yes) await confirm(`${all.verb} ${taskCount(ids.length)}?`);

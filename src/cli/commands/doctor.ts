@@ -14,7 +14,7 @@ import { print, printColoured } from "../terminal/terminal.ts";
 export class Doctor extends Command {
   static override summary = "Check a node for problems.";
   static override description = [
-    "Checks the Blanket and Node.js versions, the keeper, disk space, the open file limit, ports, local access, clocks, task types, replication and stranded tasks. Each result is ok, note (informational) or bad. Exits with code 1 if any result is bad.",
+    "Checks the Blanket and Node.js versions, the keeper, disk space, the open file limit, ports, local access, clocks, task types, schedules, replication and stranded tasks. Each result is ok, note (informational) or bad. Exits with code 1 if any result is bad.",
     "    bad   clocks   badger is 4s behind this node; sync both clocks with NTP\n    note  types    render cannot run here: the node lacks gpu",
   ].join("\n\n");
   static override examples = ["blanket doctor", "blanket doctor -u otter:8773"];
@@ -23,7 +23,7 @@ export class Doctor extends Command {
   async run(): Promise<void> {
     const { flags } = await this.parse(Doctor);
     const client = connect(flags);
-    const [version, status, nodes, types, config, quorums] = await Promise.all([
+    const [version, status, nodes, types, config, quorums, schedules] = await Promise.all([
       client.version(),
       client.status(),
       client.nodes(),
@@ -32,6 +32,11 @@ export class Doctor extends Command {
       // A node that is still loading its store cannot count, and its status says so.
       previewIfSupported(client, []).catch((error: unknown) => {
         if (error instanceof BlanketError && error.code === "STORE_UNAVAILABLE") return undefined;
+        throw error;
+      }),
+      client.schedules().catch((error: unknown) => {
+        const codes = ["FEATURE_UNSUPPORTED", "STORE_UNAVAILABLE"];
+        if (error instanceof BlanketError && codes.includes(error.code)) return undefined;
         throw error;
       }),
     ]);
@@ -43,6 +48,7 @@ export class Doctor extends Command {
       types,
       config,
       quorums,
+      schedules,
       now: Date.now(),
     });
     if (flags.json) await print(asJson(findings));

@@ -19,7 +19,7 @@ import { shortId } from "../present/short-id.ts";
 import { print } from "../terminal/terminal.ts";
 import { editText } from "../terminal/text-editor.ts";
 
-const editFlags = {
+export const editFlags = {
   env: {
     kind: "texts",
     char: "e",
@@ -82,7 +82,7 @@ export class Edit extends Command {
   }
 }
 
-function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
+export function readChanges(flags: GivenFlags<typeof editFlags>): TaskChanges {
   const { env = [], unset = [], tags, unlabel = [], "rm-file": gone = [] } = flags;
   const options = readUserFields(flags, Date.now());
   const labels = { ...withNull(readList(unlabel)), ...options.labels };

@@ -11,13 +11,13 @@ import {
   untilStopped,
 } from "../actions/save-archive.ts";
 import { asJson } from "../actions/submit.ts";
-import { idArgument, resolveId } from "../actions/task-ids.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readAttempt, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { shortId } from "../present/short-id.ts";
+import { resolveRun, runArgument } from "../schedule/find.ts";
 import { print } from "../terminal/terminal.ts";
 
 const getFlags = {
@@ -50,7 +50,7 @@ export class Get extends Command {
     "blanket get last --file out/report.csv -o -",
   ];
   static override args = {
-    id: idArgument,
+    id: runArgument,
     dir: wordArgument({
       description:
         "A new or empty directory, a FILE.tar.gz, or - to write a tarball to stdout. Default: a directory named after the short task id.",
@@ -65,7 +65,7 @@ export class Get extends Command {
     if (file === undefined) refuseFlags(flags, ["output"], "requires --file");
     else if (args.dir !== undefined) throw invalidFlag("DIR", args.dir, "with --file, use -o");
     const client = connect(flags);
-    const { id } = await client.task(await resolveId(client, args.id));
+    const { id } = await client.task(await resolveRun(client, args.id));
     if (file !== undefined) {
       const place = await getFile(client, id, { file, output, attempt });
       if (place === undefined) return;

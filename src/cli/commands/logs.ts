@@ -7,13 +7,13 @@ import { limits } from "../../core/limits.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import { mergedLogs } from "../actions/merged-logs.ts";
 import { printOutput } from "../actions/print-output.ts";
-import { idArgument, resolveId } from "../actions/task-ids.ts";
 import { followTask } from "../actions/wait-for-task.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readAttempt, readWholeNumber } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
+import { resolveRun, runArgument } from "../schedule/find.ts";
 import { print, say } from "../terminal/terminal.ts";
 
 const logsFlags = {
@@ -43,7 +43,7 @@ export class Logs extends Command {
     "blanket logs --tail 20 0e4f",
     "blanket logs -f last --stream stderr",
   ];
-  static override args = { id: idArgument };
+  static override args = { id: runArgument };
   static override flags = oclifFlags(logsFlags);
 
   async run(): Promise<void> {
@@ -55,7 +55,7 @@ export class Logs extends Command {
         ? undefined
         : readWholeNumber("--tail", flags.tail, 0, limits.logTailLinesMax);
     const client = connect(flags);
-    const id = await resolveId(client, args.id);
+    const id = await resolveRun(client, args.id);
     const options = { stream, attempt, tail, onTailOnly: tailOnlyNotice(id) };
     if (flags.json)
       await printJson(flags.follow ? client.followLog(id, options) : client.logLines(id, options));

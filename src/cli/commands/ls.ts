@@ -4,10 +4,11 @@ import type { Client } from "../../client/client.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { nodeStates, type NodeView } from "../../core/membership/node-view.ts";
+import { nodeStates } from "../../core/membership/node-view.ts";
+import { scheduleStates } from "../../core/schedule/view.ts";
 import { tagsMatch } from "../../core/task/filter.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { workerStates, type WorkerView } from "../../core/worker.ts";
+import { workerStates } from "../../core/worker.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
@@ -49,15 +50,15 @@ const lsFlags = {
   ...jsonFlag,
 } as const satisfies FlagTable;
 
-const kinds = ["tasks", "types", "tasktypes", "workers", "nodes"] as const;
+const kinds = ["tasks", "types", "tasktypes", "schedules", "workers", "nodes"] as const;
 type Kind = (typeof kinds)[number];
 
 export class Ls extends Command {
-  static override summary = "List tasks, task types, workers or nodes.";
+  static override summary = "List tasks, task types, schedules, workers or nodes.";
   static override description = [
     "`ls tasks` sorts tasks by state and tags. A waiting task is red if no live worker has its tags and its type. `ls types` shows whether each type is valid. `ls workers` shows the workers on all nodes and their current tasks.",
     "`ls nodes` shows each node's free slots, the time since its last message (SEEN), its round-trip time (RTT) and its replication lag in seconds (LAG). See docs/clusters.md#node-status for the other columns.",
-    "--states also filters workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left). --requiredTags, --maxTags and --limit apply to every list, and the other filters only to tasks.",
+    "--states also filters schedules (active, paused, held, finished), workers (idle, running, paused, stopping) and nodes (alive, suspect, dead, left). --requiredTags, --maxTags and --limit apply to every list, and the other filters only to tasks.",
   ].join("\n\n");
   static override examples = [
     "blanket ls tasks -s WAITING",
@@ -67,7 +68,7 @@ export class Ls extends Command {
   static override args = {
     kind: wordArgument({
       required: true,
-      description: "tasks, types (or tasktypes), workers or nodes.",
+      description: "tasks, types (or tasktypes), schedules, workers or nodes.",
     }),
   };
   static override flags = oclifFlags(lsFlags);
@@ -99,19 +100,24 @@ export class Ls extends Command {
 }
 
 interface ListFilter extends Filter {
-  /** Worker or node states. */
+  /** Schedule, worker or node states. */
   readonly ownStates?: readonly string[];
 }
 
+const statesOf: Readonly<Partial<Record<Kind, readonly string[]>>> = {
+  schedules: scheduleStates,
+  workers: workerStates,
+  nodes: nodeStates,
+};
+
 function readListFilter(kind: Kind, flags: GivenFlags<typeof lsFlags>): ListFilter {
   if (kind === "tasks") return readFilter(flags, readPastTime);
-  const hasStates = kind === "workers" || kind === "nodes";
-  const allowed = ["requiredTags", "maxTags", "limit", ...(hasStates ? ["states"] : [])];
+  const known = statesOf[kind];
+  const allowed = ["requiredTags", "maxTags", "limit", ...(known === undefined ? [] : ["states"])];
   const refused = [...filterNames.filter((name) => !allowed.includes(name)), "archived"];
   refuseFlags(flags, refused, `cannot be used when listing ${kind}`);
   const { states, ...others } = flags;
-  if (states === undefined) return readFilter(others, readPastTime);
-  const known = kind === "workers" ? workerStates : nodeStates;
+  if (states === undefined || known === undefined) return readFilter(others, readPastTime);
   return {
     ...readFilter(others, readPastTime),
     ownStates: readStatesAmong(known, "--states", states),
@@ -147,6 +153,7 @@ const lists: Readonly<Record<Kind, (client: Client, filter: ListFilter) => Promi
   tasks: listTasks,
   types: listTypes,
   tasktypes: listTypes,
+  schedules: listSchedules,
   workers: listWorkers,
   nodes: listNodes,
 };
@@ -192,6 +199,13 @@ async function listTypes(client: Client, filter: Filter): Promise<List> {
   return listOf(types, filter, ({ name }) => name, renderTypes);
 }
 
+async function listSchedules(client: Client, filter: ListFilter): Promise<List> {
+  const { renderSchedules } = await import("../schedule/render-list.ts");
+  const all = await client.schedules();
+  const schedules = all.filter(({ state, task }) => fits({ state, tags: task.tags }, filter));
+  return listOf(schedules, filter, ({ name }) => name, renderSchedules);
+}
+
 async function listWorkers(client: Client, filter: ListFilter): Promise<List> {
   const workers = (await client.workers()).filter((worker) => fits(worker, filter));
   return listOf(workers, filter, ({ id }) => id, renderWorkers);
@@ -202,7 +216,10 @@ async function listNodes(client: Client, filter: ListFilter): Promise<List> {
   return listOf(nodes, filter, ({ name }) => name, renderNodes);
 }
 
-function fits({ state, tags }: WorkerView | NodeView, filter: ListFilter): boolean {
+function fits(
+  { state, tags }: { readonly state: string; readonly tags: readonly string[] },
+  filter: ListFilter,
+): boolean {
   return (filter.ownStates?.includes(state) ?? true) && tagsMatch(tags, filter);
 }
 
@@ -212,6 +229,8 @@ function readKind(text: string): Kind {
   if (kind !== undefined) return kind;
   const close = didYouMean(wanted, kinds);
   const advice =
-    close === undefined ? "use tasks, types, workers or nodes." : `did you mean ${close}?`;
+    close === undefined
+      ? "use tasks, types, schedules, workers or nodes."
+      : `did you mean ${close}?`;
   throw new BlanketError("COMMAND_INVALID", `\`blanket ls\` cannot list ${text}; ${advice}`);
 }

@@ -22,17 +22,18 @@ const rmFlags = {
 } as const satisfies FlagTable;
 
 export class Rm extends Command {
-  static override summary = "Remove tasks, workers or nodes.";
+  static override summary = "Remove tasks, schedules, workers or nodes.";
   static override description = [
     "Removing a task deletes its files and logs. A running task is stopped first.",
     "`rm worker` takes worker ids. Each worker finishes its current task and then exits.",
     "`rm node` takes node names. Use it only for machines that will never return: the cluster gives up on their running tasks and permanently rejects their identities. You must stop a live node before you can remove it. The command first reports any tasks that would be stranded or lose their files, and asks on a terminal. It returns once the other nodes have taken over the node's votes. To lose nothing, run `blanket drain NAME --evacuate` before you stop the node.",
   ].join("\n\n");
-  static override usage = "rm [task|worker|node] ID…";
+  static override usage = "rm [task|schedule|worker|node] ID…";
   static override examples = [
     "blanket rm 0e4f",
     "blanket ps -q -a -s ERROR | blanket rm -",
     "blanket rm all -t render -y",
+    "blanket rm schedule backup",
     "blanket rm worker rabbit-3",
     "blanket rm node badger",
   ];
@@ -61,7 +62,7 @@ interface Removal {
   remove(id: string): Promise<{ readonly id: string; readonly line: string }>;
 }
 
-type Kind = "task" | "worker" | "node";
+type Kind = "task" | "schedule" | "worker" | "node";
 
 const removals: Readonly<
   Record<
@@ -72,7 +73,7 @@ const removals: Readonly<
       flags: GivenFlags<typeof rmFlags>,
     ) => Promise<Removal>
   >
-> = { task: taskRemoval, worker: workerRemoval, node: nodeRemoval };
+> = { task: taskRemoval, schedule: scheduleRemoval, worker: workerRemoval, node: nodeRemoval };
 
 async function taskRemoval(
   client: Client,
@@ -97,6 +98,14 @@ async function taskRemoval(
       const line = before === undefined ? `${shortId(id)} removed` : removedSentence(before, now);
       return { id, line };
     },
+  };
+}
+
+async function scheduleRemoval(client: Client, words: readonly string[]): Promise<Removal> {
+  const { removedSentence: sentenceOf } = await import("../schedule/change.ts");
+  return {
+    ids: [...new Set(words)],
+    remove: async (name) => ({ id: name, line: sentenceOf(await client.removeSchedule(name)) }),
   };
 }
 
@@ -146,7 +155,7 @@ function splitKind(words: readonly string[]): {
   readonly words: readonly string[];
 } {
   const [first, ...rest] = words;
-  const isKind = first === "task" || first === "worker" || first === "node";
+  const isKind = first === "task" || first === "schedule" || first === "worker" || first === "node";
   const kind = isKind ? first : "task";
   const own = isKind ? rest : words;
   if (own.length > 0) return { kind, words: own };

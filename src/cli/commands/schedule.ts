@@ -11,6 +11,8 @@ export class Schedule extends Command {
     "Run `blanket schedule SUBCOMMAND --help` for a subcommand's flags. See docs/schedules.md.";
   static override usage = "schedule SUBCOMMAND";
   static override examples = [
+    'blanket schedule add backup "30 2 * * *" -- make -C /srv backup',
+    "blanket schedule ls",
     'blanket schedule next "30 2 * * *" --tz Europe/Berlin',
     "crontab -l | blanket schedule import -",
   ];

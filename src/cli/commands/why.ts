@@ -1,28 +1,41 @@
 import { Command } from "@oclif/core/command";
 
 import { asJson } from "../actions/submit.ts";
-import { idArgument, resolveId } from "../actions/task-ids.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { wordArgument } from "../flags/word-argument.ts";
 import { renderWhy } from "../present/why.ts";
+import { findTaskOrSchedule } from "../schedule/find.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Why extends Command {
-  static override summary = "Explain why a task is not running.";
+  static override summary = "Explain why a task or a schedule is not running.";
   static override description = [
     "Prints the overall reason, then the reason for each node:",
     "    9ab03c11 render is waiting: no live node has tag gpu\n      rabbit  alive  lacks gpu\n      otter   alive  lacks gpu\n    The task will start as soon as a node can run it.\n    To change its tags: blanket edit 9ab03c11 --tags linux",
   ].join("\n\n");
   static override examples = ["blanket why 9ab0", "blanket why last --json"];
-  static override args = { id: idArgument };
+  static override args = {
+    id: wordArgument({
+      required: true,
+      description:
+        "Task id, or a unique prefix, name or key, or a schedule's name. `last` is the newest task.",
+    }),
+  };
   static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Why);
     const client = connect(flags);
-    const why = await client.why(await resolveId(client, args.id));
+    const found = await findTaskOrSchedule(client, args.id);
+    if (typeof found !== "string") {
+      const { explainSchedule } = await import("../schedule/why.ts");
+      const why = explainSchedule(found, Date.now());
+      return print(flags.json ? asJson(why) : `${[why.summary, ...why.details].join("\n")}\n`);
+    }
+    const why = await client.why(found);
     const screen = { ...readScreen(process.env), now: Date.now() };
     await print(flags.json ? asJson(why) : renderWhy(why, screen));
   }

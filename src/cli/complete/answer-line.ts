@@ -3,6 +3,7 @@ import { createHttp } from "../../client/http.ts";
 import { proxyFor } from "../../client/proxy.ts";
 import { taskListPath } from "../../client/task-query.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { WorkerView } from "../../core/worker.ts";
@@ -84,8 +85,15 @@ async function findOut(
 
 async function ask(get: GetJson, asked: Asked, typed: string): Promise<readonly Candidate[]> {
   switch (asked.kind) {
-    case "tasks":
-      return taskCandidates(get, asked.states, typed);
+    case "tasks": {
+      const tasks = await taskCandidates(get, asked.states, typed);
+      if (asked.hasSchedules !== true) return tasks;
+      const schedules = await scheduleCandidates(get).catch(() => []);
+      const names = new Set(schedules.map(({ word }) => word));
+      return [...tasks.filter(({ word }) => !names.has(word)), ...schedules];
+    }
+    case "schedules":
+      return scheduleCandidates(get);
     case "types": {
       const types = (await get("/task_type/")) as readonly TaskTypeView[];
       return types.map(({ name, description }) => ({ word: name, text: firstLine(description) }));
@@ -101,6 +109,11 @@ async function ask(get: GetJson, asked: Asked, typed: string): Promise<readonly 
     case "files":
       return [];
   }
+}
+
+async function scheduleCandidates(get: GetJson): Promise<readonly Candidate[]> {
+  const schedules = (await get("/schedule/")) as readonly ScheduleView[];
+  return schedules.map(({ name, description }) => ({ word: name, text: description }));
 }
 
 async function taskCandidates(

@@ -20,15 +20,20 @@ export interface Values {
 }
 
 export type Asked =
-  | { readonly kind: "tasks"; readonly states: readonly TaskState[] | undefined }
-  | { readonly kind: "types" | "nodes" | "workers" | "files" };
+  | {
+      readonly kind: "tasks";
+      readonly states: readonly TaskState[] | undefined;
+      /** Whether a schedule's name is accepted too. */
+      readonly hasSchedules?: true;
+    }
+  | { readonly kind: "types" | "schedules" | "nodes" | "workers" | "files" };
 
 const known: Readonly<Record<string, readonly string[]>> = {
   STATE: taskStates,
   STATES: taskStates,
   SCOPE: scopes,
   EVENTS: eventNames,
-  KIND: ["tasks", "types", "workers", "nodes"],
+  KIND: ["tasks", "types", "schedules", "workers", "nodes"],
   ACTION: ["rotate", "create", "ls", "rm"],
   OPERATION: ["set", "ls", "rm"],
   INSTALL: ["install"],
@@ -39,6 +44,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
 const asked: Readonly<Record<string, Exclude<Asked["kind"], "tasks">>> = {
   TYPE: "types",
   TYPES: "types",
+  SCHEDULE: "schedules",
   NODE: "nodes",
   NODES: "nodes",
   WORKER: "workers",
@@ -57,6 +63,9 @@ const statesOf: Readonly<Record<string, readonly TaskState[]>> = {
 
 /** The placeholder shown in help, such as TYPES or FILE, determines how a value is completed. */
 export function valuesOf(command: string, label: string): Values {
+  if (label === "ID" && ["show", "logs", "get", "why"].includes(command)) {
+    return { asked: { kind: "tasks", states: undefined, hasSchedules: true } };
+  }
   if (label === "ID") return { asked: { kind: "tasks", states: statesOf[command] } };
   const kind = asked[label];
   if (kind !== undefined) return { asked: { kind } };

@@ -1,10 +1,12 @@
 import type { StatusView, VersionView } from "../../contract/routes/operations.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
+import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { countText } from "../present/count.ts";
 import { typeDifference } from "../present/type-difference.ts";
 import { clockFindings, keeperFindings, peerFindings, recordFindings } from "./examine-others.ts";
+import { scheduleFindings } from "./examine-schedules.ts";
 import { voteFindings } from "./examine-votes.ts";
 import type { Finding } from "./finding.ts";
 
@@ -19,6 +21,8 @@ export interface Answers {
   readonly config?: Readonly<Record<string, unknown>>;
   /** The records that have no quorum. Version 0.1.0 does not report them. */
   readonly quorums?: RemovalPreview | undefined;
+  /** Absent if the node is too old for schedules. */
+  readonly schedules?: readonly ScheduleView[] | undefined;
   /** Unix milliseconds. */
   readonly now: number;
 }
@@ -49,6 +53,7 @@ export function examine(answers: Answers): readonly Finding[] {
     ...accessFindings(answers),
     ...clockFindings(others),
     ...typeFindings(answers, own),
+    ...scheduleFindings(answers.schedules),
     ...recordFindings(others, answers.now),
     ...voteFindings(answers.quorums),
     ...peerFindings(others, answers.now),

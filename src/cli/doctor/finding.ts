@@ -9,6 +9,7 @@ export interface Finding {
     | "access"
     | "clocks"
     | "types"
+    | "schedules"
     | "records"
     | "votes"
     | "peers";

@@ -9,6 +9,7 @@ export type Filter = Pick<
   | "requiredTags"
   | "maxTags"
   | "name"
+  | "schedule"
   | "label"
   | "search"
   | "nodes"
@@ -40,14 +41,16 @@ export function readFilter(given: GivenFlags<typeof filterFlags>, readTime: Time
   };
 }
 
-function readDetails({ name, label, search, node }: GivenFlags<typeof filterFlags>): Filter {
+function readDetails(given: GivenFlags<typeof filterFlags>): Filter {
+  const { name, schedule, label, search, node } = given;
   // An empty value usually comes from an unset variable, and must not match every task.
   const advice = "pass a value, or omit the flag to match everything";
   if (name === "") throw invalidFlag("--name", name, advice);
+  if (schedule === "") throw invalidFlag("--schedule", schedule, advice);
   if (search === "") throw invalidFlag("--search", search, advice);
   const keyless = label?.find((one) => one === "" || one.startsWith("="));
   if (keyless !== undefined) throw invalidFlag("--label", keyless, "use KEY or KEY=VALUE");
-  return { name, label, search, nodes: node && readNames("--node", node) };
+  return { name, schedule, label, search, nodes: node && readNames("--node", node) };
 }
 
 function readTimes({ since, until }: GivenFlags<typeof filterFlags>, readTime: TimeReader): Filter {

@@ -101,6 +101,7 @@ export const filterFlags = {
     summary: "Match only if every tag is in this comma-separated list.",
   },
   name: { kind: "text", value: "NAME", summary: "Filter by this exact task name." },
+  schedule: { kind: "text", value: "SCHEDULE", summary: "Match only the runs of this schedule." },
   label: {
     kind: "texts",
     value: "KEY[=VALUE]",

@@ -21,7 +21,14 @@ export interface TimeContext {
   readonly now: number;
   /** Which way a duration counts, and whether `17:00` or `monday` is the next one or the last. */
   readonly direction: "future" | "past";
+  /** The zone of times that have no offset. The default is this machine's. */
+  readonly offsetAt?: OffsetAt;
+  /** The time ends an inclusive range, so a day without a clock time means the end of that day. */
+  readonly isEnd?: boolean;
 }
+
+/** A zone's offset from UTC at an instant, in milliseconds. */
+type OffsetAt = (time: number) => number;
 
 const dayMs = 86_400_000;
 const dayOffsets: ReadonlyMap<string, number> = new Map([
@@ -80,7 +87,7 @@ export function readTimeFlag(flag: string, text: string, context: TimeContext): 
     );
   }
   if (repeat !== undefined) {
-    const choices = `'${localText(time)}' or '${localText(repeat)}'`;
+    const choices = [time, repeat].map((at) => `'${localText(at, context.offsetAt)}'`).join(" or ");
     throw invalidFlag(flag, text, `the clocks repeat that local time, so write ${choices}`);
   }
   if (!Number.isNaN(time)) return time;
@@ -127,18 +134,20 @@ function relativeTime(given: string, { now, direction }: TimeContext): number | 
  */
 function instantsOf(
   parts: TimeParts,
-  { now, direction }: TimeContext,
+  { now, direction, offsetAt = localOffsetMs, isEnd = false }: TimeContext,
 ): readonly number[] | undefined {
   const { dayText, date, clockMs, offsetMinutes } = parts;
   const offsetMs = offsetMinutes === undefined ? undefined : offsetMinutes * 60_000;
   const on = (midnight: number): readonly number[] => {
-    if (clockMs === undefined) return [startOfLocalDay(midnight)];
+    if (clockMs === undefined) {
+      return [isEnd ? startOfDay(midnight + dayMs, offsetAt) - 1 : startOfDay(midnight, offsetAt)];
+    }
     return offsetMs === undefined
-      ? localInstants(midnight + clockMs)
+      ? localInstants(midnight + clockMs, offsetAt)
       : [midnight + clockMs - offsetMs];
   };
   if (date !== undefined) return on(midnightUtc(date));
-  const wallNow = now + (offsetMs ?? localOffsetMs(now));
+  const wallNow = now + (offsetMs ?? offsetAt(now));
   const today = Math.floor(wallNow / dayMs) * dayMs;
   const days = dayOffsets.get(dayText);
   if (days !== undefined) return on(today + days * dayMs);
@@ -153,16 +162,16 @@ function instantsOf(
 }
 
 /** Tries the offsets from a day before and a day after, which differ around a clock change. */
-function localInstants(wall: number): readonly number[] {
-  const offsets = new Set([localOffsetMs(wall - dayMs), localOffsetMs(wall + dayMs)]);
+function localInstants(wall: number, offsetAt: OffsetAt): readonly number[] {
+  const offsets = new Set([offsetAt(wall - dayMs), offsetAt(wall + dayMs)]);
   return [...offsets]
     .map((offset) => wall - offset)
-    .filter((time) => time + localOffsetMs(time) === wall);
+    .filter((time) => time + offsetAt(time) === wall);
 }
 
 /** In some zones the clocks skip midnight. The day then starts at the change. */
-function startOfLocalDay(midnight: number): number {
-  return localInstants(midnight)[0] ?? midnight - localOffsetMs(midnight - dayMs);
+function startOfDay(midnight: number, offsetAt: OffsetAt): number {
+  return localInstants(midnight, offsetAt)[0] ?? midnight - offsetAt(midnight - dayMs);
 }
 
 function localOffsetMs(time: number): number {
@@ -170,8 +179,8 @@ function localOffsetMs(time: number): number {
 }
 
 /** Such as `2027-01-05 09:00:00 +01:00`, which {@link readTimeFlag} accepts. */
-function localText(time: number): string {
-  const offsetMs = localOffsetMs(time);
+function localText(time: number, offsetAt: OffsetAt = localOffsetMs): string {
+  const offsetMs = offsetAt(time);
   const wall = new Date(time + offsetMs).toISOString().slice(0, 19).replace("T", " ");
   const offset = new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
   return `${wall} ${offsetMs < 0 ? "-" : "+"}${offset}`;

@@ -23,6 +23,7 @@ export function renderTask(
     ["state", stateText(task, now, colour)],
     ...reasonRows(task, now),
     ...placeRows(task),
+    ...scheduleRows(task),
     ...timeRows(task, now),
     ...optionRows(task),
     ...attemptRows(task.attempts),
@@ -66,6 +67,15 @@ function placeRows({ node, workerId, pid }: TaskView): readonly Row[] {
   const worker = workerId === "" ? "" : `, worker ${workerId}`;
   const process = pid === 0 ? "" : `, process ${pid}`;
   return [["node", `${node}${worker}${process}`]];
+}
+
+/** A 0.1.0 node sends neither field. */
+function scheduleRows({ schedule, scheduledAt }: Partial<TaskView>): readonly Row[] {
+  if (!schedule || !scheduledAt) return [];
+  return [
+    ["schedule", schedule],
+    ["scheduled", scheduledAt],
+  ];
 }
 
 function timeRows(task: TaskView, now: number): readonly Row[] {

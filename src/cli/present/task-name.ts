@@ -12,8 +12,11 @@ const charactersMax = 1_000;
 /** The task's name, or else its command, or else its type and variables. Always one line. */
 export function taskName(task: TaskView): string {
   // A 0.1.0 node sends no name.
-  if (task.name) return harmless(task.name);
-  const { type, defaultEnv } = task;
+  return task.name ? harmless(task.name) : commandText(task.type, task.defaultEnv);
+}
+
+/** The command, or else the type and its variables. Always one line. */
+export function commandText(type: string, defaultEnv: TaskView["defaultEnv"]): string {
   const command = type === "bash_task" ? defaultEnv["DEFAULT_COMMAND"]?.trim() : undefined;
   const text =
     command || [type, ...Object.entries(defaultEnv).map((pair) => pair.join("="))].join(" ");

@@ -53,8 +53,8 @@ export function readPsOptions(given: GivenFlags<typeof psFlags>, readTime: TimeR
   }
   const filter = readFilter(given, readTime);
   // Types and tags only narrow the default view. Scripts that pass its ids to `rm` rely on that.
-  const { states, name, label, search, nodes, since, until } = filter;
-  const isSearch = [states, name, label, search, nodes, since, until].some(Boolean);
+  const { states, name, schedule, label, search, nodes, since, until } = filter;
+  const isSearch = [states, name, schedule, label, search, nodes, since, until].some(Boolean);
   return { filter, all: all || isSearch, form: formOf(given) };
 }
 

@@ -24,7 +24,7 @@ export async function importEntries(
   crontab: Crontab,
   given: Omit<ImportOptions, "node"> & { readonly isPaused: boolean },
 ): Promise<Imported> {
-  const [{ node, taskUser }, existing] = await Promise.all([client.status(), schedulesOf(client)]);
+  const [{ node, taskUser }, existing] = await Promise.all([client.status(), client.schedules()]);
   const options = { ...given, node };
   const { named, stale } = nameEntries(crontab.entries, existing, options);
   const entries: ImportedEntry[] = [];
@@ -60,14 +60,6 @@ export async function importEntries(
     warnings.push({ line: first.line, message });
   }
   return { entries: entries.toSorted(byLine), errors: errors.toSorted(byLine), warnings, stale };
-}
-
-async function schedulesOf(client: Client): ReturnType<Client["schedules"]> {
-  return client.schedules().catch((error: unknown) => {
-    if (!(error instanceof BlanketError && error.code === "ROUTE_UNKNOWN")) throw error;
-    const message = `the node at ${client.url} has no schedules; upgrade all nodes first.`;
-    throw new BlanketError("FEATURE_UNSUPPORTED", message);
-  });
 }
 
 function isAboutEntry(error: unknown): error is BlanketError {

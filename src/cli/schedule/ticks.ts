@@ -16,11 +16,17 @@ export function utcText(instant: number): string {
   return rfc3339(instant).replace(".000Z", "Z");
 }
 
+/** Returns the zone's offset from UTC at an instant, in milliseconds. */
+export function offsetIn(timezone: string): (instant: number) => number {
+  const clock = timetable({ when: "@daily", timezone, seed: "", anchor: 0 });
+  return (instant) => clock.nominal(instant).wall - instant;
+}
+
 const weekdays = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 
 /** An instant on the zone's wall clock, such as `Fri 2027-01-08 00:00:00 +01:00`. */
 export function wallText(instant: number, timezone: string): string {
-  const { wall } = timetable({ when: "@daily", timezone, seed: "", anchor: 0 }).nominal(instant);
+  const wall = instant + offsetIn(timezone)(instant);
   const offset = `${wall < instant ? "-" : "+"}${rfc3339(Math.abs(wall - instant)).slice(11, 16)}`;
   const time = utcText(wall).replace("T", " ").replace("Z", "");
   return `${weekdays[new Date(wall).getUTCDay()]} ${time} ${offset}`;

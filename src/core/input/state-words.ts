@@ -1,9 +1,9 @@
 import { didYouMean } from "../did-you-mean.ts";
-import { isFinal, taskStates, type TaskState } from "../task/state.ts";
+import { hasFailed, isFinal, taskStates, type TaskState } from "../task/state.ts";
 
 /** Everyday words for states, and the states that each selects (docs/concepts.md). */
 const synonyms: readonly (readonly [words: string, states: readonly TaskState[]])[] = [
-  ["failed failure fail", ["ERROR", "TIMEDOUT", "LOST"]],
+  ["failed failure fail", taskStates.filter(hasFailed)],
   ["succeeded successful ok", ["SUCCESS"]],
   ["errored", ["ERROR"]],
   ["timeout", ["TIMEDOUT"]],

@@ -35,6 +35,11 @@ export function isFinal(state: TaskState): boolean {
   return finalStates.has(state);
 }
 
+/** A task that was cancelled, or never had to run, has not failed. */
+export function hasFailed(state: TaskState): boolean {
+  return state === "ERROR" || state === "TIMEDOUT" || state === "LOST";
+}
+
 /**
  * The state from the record alone, assuming that all nodes are reachable and all delays have
  * passed. It is exact for closed tasks, and is used in error messages about rejected changes.

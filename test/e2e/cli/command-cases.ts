@@ -2,7 +2,7 @@
  * What is typed, and the exit code that docs/cli.md gives it. `$RUNNING` and its like stand for the
  * id of a new task in that state, `$OTHER` for a node named otter that has no slots, `$BACKUP` for
  * an export, `$WORKER` for a new worker, `$RESTING` for a paused one, `$TOKEN` for the name of a
- * new access token, `$GONE` for a node that has left otter.
+ * new access token, `$SCHEDULE` for that of a new schedule, `$GONE` for a node that has left otter.
  * A command that goes on is interrupted once it has said `until`.
  */
 export type Case = readonly [line: string, exitCode: number, until?: string];
@@ -94,6 +94,11 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket ls nodes -t echo_task", 2],
     boundary: ["blanket ls nodes --requiredTags nowhere", 0],
   },
+  "ls schedules": {
+    right: ["blanket ls schedules", 0],
+    wrong: ["blanket ls schedules -t echo_task", 2],
+    boundary: ["blanket ls schedules -s paused -l 1", 0],
+  },
   "ls tasks": {
     right: ["blanket ls tasks -s WAITING", 0],
     wrong: ["blanket ls tasks -s idle", 2],
@@ -149,6 +154,11 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket rm node badger", 4],
     boundary: ["blanket rm node rabbit", 5],
   },
+  "rm schedule": {
+    right: ["blanket rm schedule $SCHEDULE", 0],
+    wrong: ["blanket rm schedule never-added", 4],
+    boundary: ["blanket rm schedule", 2],
+  },
   "rm task": {
     right: ["blanket rm task $SUCCESS", 0],
     wrong: [`blanket rm task ${unknown}`, 4],
@@ -188,6 +198,51 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     right: ["blanket schedule --help", 0],
     wrong: ["blanket schedule nxet", 2],
     boundary: ["blanket schedule --json next", 2],
+  },
+  "schedule add": {
+    right: ["blanket schedule add yearly @yearly -- true", 0],
+    wrong: ["blanket schedule add yearly @yearly", 2],
+    boundary: ["blanket schedule add $SCHEDULE @yearly -- true", 5],
+  },
+  "schedule backfill": {
+    right: ["blanket schedule backfill $SCHEDULE --from 2020-01-01 --to 2020-01-01", 0],
+    wrong: ["blanket schedule backfill $SCHEDULE", 2],
+    boundary: ["blanket schedule backfill $SCHEDULE --from tomorrow", 2],
+  },
+  "schedule edit": {
+    right: ["blanket schedule edit $SCHEDULE @yearly", 0],
+    wrong: ["blanket schedule edit never-added @yearly", 4],
+    boundary: ["blanket schedule edit $SCHEDULE", 2],
+  },
+  "schedule ls": {
+    right: ["blanket schedule ls", 0],
+    wrong: ["blanket schedule ls backup", 2],
+    boundary: ["blanket schedule ls -o name", 0],
+  },
+  "schedule pause": {
+    right: ["blanket schedule pause $SCHEDULE", 0],
+    wrong: ["blanket schedule pause never-added", 4],
+    boundary: ["blanket schedule pause ''", 2],
+  },
+  "schedule resume": {
+    right: ["blanket schedule resume $SCHEDULE", 0],
+    wrong: ["blanket schedule resume never-added", 4],
+    boundary: ["blanket schedule resume ''", 2],
+  },
+  "schedule rm": {
+    right: ["blanket schedule rm $SCHEDULE", 0],
+    wrong: ["blanket schedule rm never-added", 4],
+    boundary: ["blanket schedule rm ''", 2],
+  },
+  "schedule run": {
+    right: ["blanket schedule run $SCHEDULE", 0],
+    wrong: ["blanket schedule run never-added", 4],
+    boundary: ["blanket schedule run ''", 2],
+  },
+  "schedule show": {
+    right: ["blanket schedule show $SCHEDULE", 0],
+    wrong: ["blanket schedule show never-added", 4],
+    boundary: ["blanket schedule show ''", 2],
   },
   "schedule import": {
     right: ["echo '@daily true' | blanket schedule import -", 0],

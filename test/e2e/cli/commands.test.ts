@@ -112,6 +112,12 @@ const makers: Readonly<Record<string, () => Promise<string>>> = {
   async TOKEN() {
     return ((await post("/token/", { scope: "read" })) as { name: string }).name;
   },
+  async SCHEDULE() {
+    const name = `s-${randomUUID()}`;
+    const body = JSON.stringify({ when: "@daily", task: { type: "echo_task" } });
+    await fetch(`${node.url}/schedule/${name}`, { method: "PUT", body });
+    return name;
+  },
   async GONE() {
     const name = randomUUID();
     const gone = await joinTestCluster(other, { name });

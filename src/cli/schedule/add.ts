@@ -1,0 +1,97 @@
+import { string } from "@oclif/core/args";
+import { Command } from "@oclif/core/command";
+
+import { timetable } from "../../calendar/calendar.ts";
+import type { ScheduleTask } from "../../client/schedules.ts";
+import { withUploads } from "../actions/with-uploads.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { newTaskFlags, readNewTask } from "../flags/task-flags.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import {
+  commandTask,
+  explainTaskFlag,
+  readWhen,
+  splitCommand,
+  usage,
+  whenSummary,
+  withoutOneTimeFlags,
+} from "./arguments.ts";
+import { policyFlags, readPolicies } from "./policy-flags.ts";
+import { quietFlag, reportSaved } from "./report.ts";
+import { readZone, zoneFlag } from "./zone.ts";
+
+const addFlags = {
+  ...zoneFlag,
+  ...policyFlags,
+  replace: { kind: "switch", summary: "Replace a different schedule that has this name." },
+  type: { kind: "text", value: "TYPE", summary: "Run a task of this type, instead of a command." },
+  tags: {
+    kind: "texts",
+    char: "t",
+    value: "TAGS",
+    summary:
+      "Comma-separated tags that a worker must have. With neither a command nor --type, -t is the type, as in `submit`.",
+  },
+  ...withoutOneTimeFlags(newTaskFlags),
+  ...quietFlag,
+  ...connectionFlags,
+  ...jsonFlag,
+} as const satisfies FlagTable;
+
+export class ScheduleAdd extends Command {
+  static override summary = "Create a schedule.";
+  static override description = [
+    "Each tick submits a task, called a run: the command after --, or a task of the type --type. Files and stdin are uploaded now, and every run gets its own copy. A run sees $BLANKET_SCHEDULE and $BLANKET_SCHEDULED_AT.",
+    "Adding the same schedule again changes nothing. If a different one has the name, the command exits with code 5 unless you pass --replace. See docs/schedules.md.",
+  ].join("\n\n");
+  static override usage = "schedule add NAME WHEN --type TYPE|-- COMMAND…";
+  static override examples = [
+    'blanket schedule add backup "30 2 * * *" --tz Europe/Berlin --type backup -e TARGET=/srv',
+    'blanket schedule add ping "@every 30s" -- curl -fsS localhost:9000/health',
+    "blanket schedule add tidy @daily --on-every-node -f tidy.sh -- ./tidy.sh",
+  ];
+  static override args = {
+    name: wordArgument({ required: true, description: "A name of letters, digits and _ . -." }),
+    when: wordArgument({ required: true, description: whenSummary }),
+    // Only the words before -- are parsed, so this receives those that are misplaced.
+    command: string({
+      multiple: true,
+      ignoreStdin: true,
+      description: "The command and its arguments, after --, as for `blanket run`.",
+    }),
+  };
+  static override flags = oclifFlags(addFlags);
+
+  async run(): Promise<void> {
+    const { own, command } = splitCommand(this.argv);
+    const hasTask = command !== undefined || own.some((word) => /^--type(?:=|$)/.test(word));
+    const argv = hasTask ? own : own.map((word) => (word === "-t" ? "--type" : word));
+    const { args, flags } = await this.parse(ScheduleAdd, argv).catch(explainTaskFlag);
+    const when = readWhen(args.when, args.command);
+    const timezone = readZone(flags.tz, when);
+    // Rejects a bad expression before anything is uploaded.
+    timetable({ when, timezone, seed: args.name, anchor: 0 });
+    const policies = readPolicies(flags, timezone);
+    const fields = readNewTask(flags);
+    const given = { type: flags.type, environment: fields.environment };
+    const task = { ...fields, ...(command === undefined ? given : commandTask(command, given)) };
+    if (task.type === undefined) {
+      throw usage("missing what to run; pass --type TYPE, or a command after --.");
+    }
+    // Despite its type, oclif leaves a switch undefined if it is absent.
+    const { replace = false }: GivenFlags<typeof addFlags> = flags;
+    const client = connect(flags);
+    const saved = await withUploads(client, flags, (uploads) => {
+      const schedule = {
+        when,
+        timezone,
+        ...policies,
+        task: { ...task, ...uploads } as ScheduleTask,
+      };
+      return client.setSchedule(args.name, schedule, { replace });
+    });
+    await reportSaved(saved, flags);
+  }
+}

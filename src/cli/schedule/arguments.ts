@@ -1,0 +1,95 @@
+import { BlanketError } from "../../core/errors.ts";
+import { shellLine } from "../flags/task-flags.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+
+export const scheduleArgument = wordArgument({
+  required: true,
+  description: "The schedule's name.",
+});
+
+export const schedulesArgument = wordArgument({
+  required: true,
+  multiple: true,
+  description: "Names of schedules.",
+});
+
+export const whenSummary =
+  "A cron expression, a macro such as @daily, @every, @at or an ISO 8601 repeat, in quotes.";
+
+/** Separates the command after `--`, as a shell command line. @throws COMMAND_INVALID */
+export function splitCommand(argv: readonly string[]): {
+  readonly own: string[];
+  readonly command: string | undefined;
+} {
+  const end = argv.indexOf("--");
+  if (end < 0) return { own: [...argv], command: undefined };
+  const words = argv.slice(end + 1);
+  if (words.join("").trim() === "") throw usage("the command after -- is empty.");
+  return { own: argv.slice(0, end), command: shellLine(words) };
+}
+
+/** `rest` has the arguments that follow the expression. @throws COMMAND_INVALID */
+export function readWhen(first: string, rest: readonly string[] = []): string {
+  if (/^@(?:every|at)$/i.test(first) || rest.length === 0) return [first, ...rest].join(" ");
+  if (/\s|^@|^R\d*\//.test(first)) {
+    const word = JSON.stringify(rest[0]?.slice(0, 80));
+    throw usage(`unexpected argument ${word}; put -- before the command that you want to run.`);
+  }
+  throw usage(
+    `the shell split the expression into ${rest.length + 1} words, and may have replaced * with file names; put it in quotes, as in "30 2 * * *".`,
+  );
+}
+
+const toRunNow = "to run it now, use `blanket schedule run NAME` with this flag";
+
+/** The flags of `run` and `submit` that a schedule cannot have, with their alternatives. */
+const alternatives: Readonly<Record<string, string>> = {
+  "--key": "each tick already runs only once",
+  "--at": 'use --start TIME, or "@at TIME" as the expression for a single run',
+  "--in": "use --start DURATION to delay the first run, or --jitter to delay each",
+  "--expires": "use --end TIME to end the schedule, or --catch-up-window to drop late ticks",
+  "--from": "put [[schedule]] tables in a type file, and use `blanket apply`",
+  "--wait": toRunNow,
+  "--follow": toRunNow,
+  "--get": toRunNow,
+  "--exit-code": toRunNow,
+};
+
+type Refused = "key" | "at" | "in" | "expires";
+
+/** Keeps every other flag of a task, so that new task options need no change here. */
+export function withoutOneTimeFlags<T extends object>(table: T): Omit<T, Refused> {
+  const rows = Object.entries(table).filter(([name]) => !Object.hasOwn(alternatives, `--${name}`));
+  return Object.fromEntries(rows) as Omit<T, Refused>;
+}
+
+/** Rethrows a parse error, with the alternative if it is about a flag of `run` or `submit`. */
+export function explainTaskFlag(error: unknown): never {
+  const { flags } = error as { readonly flags?: unknown };
+  for (const word of Array.isArray(flags) ? flags : []) {
+    const flag = String(word).replace(/=.*/s, "");
+    const alternative = alternatives[flag];
+    if (alternative !== undefined) {
+      throw usage(`${flag} does not apply to a schedule; ${alternative}.`);
+    }
+  }
+  throw error;
+}
+
+/** The type and the variable with which a task runs `command`. @throws COMMAND_INVALID */
+export function commandTask(
+  command: string,
+  given: { readonly type: string | undefined; readonly environment: object | undefined },
+) {
+  if (given.type !== undefined) {
+    throw usage("pass either --type or a command after --; a task type has its own command.");
+  }
+  if (Object.hasOwn(given.environment ?? {}, "DEFAULT_COMMAND")) {
+    throw usage("-e cannot set DEFAULT_COMMAND, because the command is stored in it.");
+  }
+  return { type: "bash_task", environment: { ...given.environment, DEFAULT_COMMAND: command } };
+}
+
+export function usage(message: string): BlanketError {
+  return new BlanketError("COMMAND_INVALID", message);
+}

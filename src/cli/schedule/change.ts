@@ -1,0 +1,104 @@
+// The subcommands that do one thing to each of several schedules.
+
+import { Command } from "@oclif/core/command";
+
+import type { ScheduleView } from "../../core/schedule/view.ts";
+import { isFinal } from "../../core/task/state.ts";
+import { forEachId } from "../actions/for-each-id.ts";
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { outliveReaders } from "../terminal/terminal.ts";
+import { schedulesArgument } from "./arguments.ts";
+import { timeIn, timeUntil } from "./describe.ts";
+import { quietFlag, type OutputFlags } from "./report.ts";
+
+const changeFlags = { ...quietFlag, ...connectionFlags, ...jsonFlag } as const;
+
+export class SchedulePause extends Command {
+  static override summary = "Stop schedules from starting runs.";
+  static override description =
+    "Queued ticks are dropped. Runs that already exist continue; `blanket cancel all --schedule NAME` stops them.";
+  static override usage = "schedule pause SCHEDULE…";
+  static override examples = ["blanket schedule pause backup"];
+  static override args = { schedule: schedulesArgument };
+  static override flags = oclifFlags(changeFlags);
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(SchedulePause);
+    const client = connect(flags);
+    await changeEach(args.schedule, flags, async (name) => {
+      const saved = await client.editSchedule(name, { paused: true });
+      const verb = saved.result === "unchanged" ? "was already paused" : "is paused";
+      return [saved, `${name} ${verb}${openRunsNote(saved)}`];
+    });
+  }
+}
+
+export class ScheduleResume extends Command {
+  static override summary = "Resume paused schedules.";
+  static override description =
+    "The ticks that passed during the pause do not run. To run them, use `blanket schedule backfill`.";
+  static override usage = "schedule resume SCHEDULE…";
+  static override examples = ["blanket schedule resume backup"];
+  static override args = { schedule: schedulesArgument };
+  static override flags = oclifFlags(changeFlags);
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(ScheduleResume);
+    const client = connect(flags);
+    await changeEach(args.schedule, flags, async (name) => {
+      const saved = await client.editSchedule(name, { paused: false });
+      const verb = saved.result === "unchanged" ? "was not paused" : "was resumed";
+      return [saved, `${name} ${verb}${nextNote(saved)}`];
+    });
+  }
+}
+
+export class ScheduleRm extends Command {
+  static override summary = "Remove schedules.";
+  static override description =
+    "Their runs remain; `blanket rm all --schedule NAME` removes those too.";
+  static override usage = "schedule rm SCHEDULE…";
+  static override examples = ["blanket schedule rm backup ping"];
+  static override args = { schedule: schedulesArgument };
+  static override flags = oclifFlags(changeFlags);
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(ScheduleRm);
+    const client = connect(flags);
+    await changeEach(args.schedule, flags, async (name) => {
+      const removed = await client.removeSchedule(name);
+      return [removed, removedSentence(removed)];
+    });
+  }
+}
+
+export function removedSentence(schedule: ScheduleView): string {
+  return `${schedule.name} was removed${openRunsNote(schedule)}`;
+}
+
+function changeEach(
+  names: readonly string[],
+  { json, quiet }: OutputFlags,
+  change: (name: string) => Promise<readonly [ScheduleView, line: string]>,
+): Promise<void> {
+  outliveReaders();
+  return forEachId([...new Set(names)], async (name) => {
+    const [schedule, line] = await change(name);
+    return json === true ? asJson(schedule) : `${quiet === true ? name : line}\n`;
+  });
+}
+
+function openRunsNote({ name, recentRuns }: ScheduleView): string {
+  if (recentRuns.every(({ state }) => isFinal(state))) return "";
+  return `; a run has not ended (blanket cancel all --schedule ${name})`;
+}
+
+function nextNote(schedule: ScheduleView): string {
+  const [next] = schedule.next;
+  if (schedule.reason !== null) return `, but ${schedule.reason}`;
+  if (next === undefined) return "";
+  return `; it is next due ${timeUntil(next, Date.now())}, at ${timeIn(schedule, next)}`;
+}

@@ -1,0 +1,47 @@
+// Phrases that the commands for schedules share.
+
+import { formatDuration } from "../../core/duration.ts";
+import { atBoot } from "../../core/schedule/schedule.ts";
+import type { RunSummary, ScheduleView, SkippedView } from "../../core/schedule/view.ts";
+import { countText } from "../present/count.ts";
+import { counted } from "../present/removal.ts";
+import { shortId } from "../present/short-id.ts";
+import { age } from "../present/times.ts";
+import { wallText } from "./ticks.ts";
+
+export function dependsOnZone({ when }: ScheduleView): boolean {
+  return when !== atBoot && !/^@every\b/i.test(when);
+}
+
+/** Such as `at 02:30 every day (Europe/Berlin)`. */
+export function timingText(schedule: ScheduleView): string {
+  const { description, timezone } = schedule;
+  return dependsOnZone(schedule) ? `${description} (${timezone})` : description;
+}
+
+/** An RFC 3339 time on the schedule's clock, in whole seconds. */
+export function timeIn({ timezone }: ScheduleView, at: string): string {
+  return wallText(Math.floor(Date.parse(at) / 1_000) * 1_000, timezone);
+}
+
+/** Rounded up to whole seconds. */
+export function timeUntil(at: string, now: number): string {
+  return `in ${formatDuration(Math.ceil((Date.parse(at) - now) / 1_000) * 1_000)}`;
+}
+
+export function nextTicks(schedule: ScheduleView, now: number): readonly string[] {
+  return schedule.next.map((at) => `${timeIn(schedule, at)}  ${timeUntil(at, now)}`);
+}
+
+/** Such as `0e4f61d2 ERROR on otter, 3m ago`. */
+export function runText({ id, state, node, finishedAt }: RunSummary, now: number): string {
+  const ended = finishedAt === null ? "" : `, ${age(finishedAt, now)} ago`;
+  return `${shortId(id)} ${state}${node === null ? "" : ` on ${node}`}${ended}`;
+}
+
+export function skippedText(schedule: ScheduleView, skipped: SkippedView): string {
+  const { from, to, count, isEstimate, reason } = skipped;
+  if (count === 1) return `${timeIn(schedule, from)}: ${reason}`;
+  const ticks = isEstimate ? `at least ${countText(count)} ticks` : counted(count, "tick");
+  return `${ticks} from ${timeIn(schedule, from)} to ${timeIn(schedule, to)}: ${reason}`;
+}

@@ -1,0 +1,120 @@
+import { Command } from "@oclif/core/command";
+
+import { canonicalZone } from "../../calendar/calendar.ts";
+import type { Upload } from "../../client/blobs.ts";
+import type { ScheduleEdit as Edit } from "../../client/schedules.ts";
+import type { ScheduleView } from "../../core/schedule/view.ts";
+import { withUploads } from "../actions/with-uploads.ts";
+import { editFlags as taskEditFlags, readChanges } from "../commands/edit.ts";
+import { connect } from "../connect/connect.ts";
+import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
+import { withoutSlashes } from "../flags/task-flags.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import { say } from "../terminal/terminal.ts";
+import {
+  commandTask,
+  explainTaskFlag,
+  readWhen,
+  scheduleArgument,
+  splitCommand,
+  usage,
+  whenSummary,
+  withoutOneTimeFlags,
+} from "./arguments.ts";
+import { policyFlags, readPolicies } from "./policy-flags.ts";
+import { quietFlag, reportSaved } from "./report.ts";
+
+const editFlags = {
+  when: { kind: "text", value: "WHEN", summary: "An alternative to the WHEN argument." },
+  tz: { kind: "text", value: "ZONE", summary: "Time zone, such as Europe/Berlin." },
+  ...policyFlags,
+  type: { kind: "text", value: "TYPE", summary: "Run a task of this type." },
+  ...withoutOneTimeFlags(taskEditFlags),
+  tags: {
+    kind: "texts",
+    value: "TAGS",
+    summary: "Replace the tags that a worker must have in addition to the type's; '' removes them.",
+  },
+  ...quietFlag,
+} as const satisfies FlagTable;
+
+type Flags = GivenFlags<typeof editFlags>;
+
+export class ScheduleEdit extends Command {
+  static override summary = "Change a schedule.";
+  static override description = [
+    "Changes only what you pass, for the runs that do not exist yet. Words after -- replace the command. A new time applies from now on, and makes no past tick due.",
+    "To clear --start, --end, --nodes, --name or --cwd, pass an empty value. --nodes '' also undoes --on-every-node.",
+  ].join("\n\n");
+  static override usage = "schedule edit SCHEDULE [WHEN] [-- COMMAND…]";
+  static override examples = [
+    'blanket schedule edit backup "0 14 * * *"',
+    "blanket schedule edit backup --overlap queue -e TARGET=/home --end ''",
+    "blanket schedule edit ping -- curl -fsS localhost:9001/health",
+  ];
+  static override args = {
+    schedule: scheduleArgument,
+    when: wordArgument({ multiple: true, description: whenSummary }),
+  };
+  static override flags = oclifFlags(editFlags);
+
+  async run(): Promise<void> {
+    const { own, command } = splitCommand(this.argv);
+    const { args, flags } = await this.parse(ScheduleEdit, own).catch(explainTaskFlag);
+    const [first, ...rest] = [flags.when ?? [], args.when ?? []].flat();
+    const when = first === undefined ? {} : { when: readWhen(first, rest) };
+    const zone = flags.tz === undefined ? {} : { timezone: canonicalZone(flags.tz) };
+    const client = connect(flags);
+    const before = await client.schedule(args.schedule);
+    const policies = readPolicies(flags, zone.timezone ?? before.timezone);
+    const changes = taskChanges(before, flags, command);
+    const kept = keptUploads(before, flags);
+    const saved = await withUploads(client, flags, ({ uploads = [] }) => {
+      const hasFiles = uploads.length > 0 || flags["rm-file"] !== undefined;
+      const task = { ...changes, ...(hasFiles && { uploads: mergeUploads(kept, uploads) }) };
+      const edit = { ...when, ...zone, ...policies, ...(isEmpty(task) ? {} : { task }) };
+      if (isEmpty(edit)) throw usage("nothing to change; see `blanket schedule edit --help`.");
+      return client.editSchedule(before.name, edit as Edit);
+    });
+    if (saved.source !== null && saved.result === "changed") {
+      say(`blanket: warning: it comes from ${saved.source}; applying that again undoes this edit.`);
+    }
+    await reportSaved(saved, flags);
+  }
+}
+
+function isEmpty(fields: object): boolean {
+  return Object.keys(fields).length === 0;
+}
+
+function taskChanges({ task }: ScheduleView, flags: Flags, command: string | undefined): object {
+  const { files: _removed, notify, ...others } = readChanges(flags);
+  // As for a task, the flags replace the whole rule. A merge patch would keep parts of the old one.
+  const changes = { ...others, ...(notify && { notify: { on: null, overdue: null, ...notify } }) };
+  const { type } = flags;
+  const { environment } = changes;
+  if (command !== undefined) return { ...changes, ...commandTask(command, { type, environment }) };
+  if (type === undefined) return changes;
+  if (task.type !== "bash_task" || type === task.type) return { ...changes, type };
+  return { ...changes, type, environment: { DEFAULT_COMMAND: null, ...environment } };
+}
+
+function keptUploads({ name, task: { uploads = [] } }: ScheduleView, flags: Flags): Upload[] {
+  const removed = (flags["rm-file"] ?? []).map(withoutSlashes);
+  const unknown = removed.find((gone) => !uploads.some(({ path }) => path === gone));
+  if (unknown === undefined) return uploads.filter(({ path }) => !removed.includes(path));
+  throw invalidFlag("--rm-file", unknown, `\`blanket schedule show ${name}\` lists its files`);
+}
+
+function mergeUploads(kept: readonly Upload[], added: readonly Upload[]): readonly Upload[] {
+  const others = kept.filter(({ path }) => !added.some((upload) => upload.path === path));
+  return [...others, ...added].toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+/** A later upload overrides an earlier one, so outer trees come first and single files last. */
+function rankOf({ path, unpack }: Upload): number {
+  if (unpack !== true) return Number.MAX_SAFE_INTEGER;
+  return path === "." ? 0 : path.split("/").length;
+}

@@ -1,0 +1,50 @@
+import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { isTaskId, isTaskIdPrefix } from "../../core/ids.ts";
+import type { ScheduleView } from "../../core/schedule/view.ts";
+import { resolveId } from "../actions/task-ids.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import { shortId } from "../present/short-id.ts";
+import { say } from "../terminal/terminal.ts";
+
+/** For the commands that only read a task. */
+export const runArgument = wordArgument({
+  required: true,
+  description:
+    "Task id, or a unique prefix, name or key. `last` is the newest task, and a schedule's name is its newest run.",
+});
+
+/** A task's id, or else the schedule with that name. */
+export async function findTaskOrSchedule(
+  client: Client,
+  word: string,
+): Promise<string | ScheduleView> {
+  if (word === "last" || isTaskId(word.toLowerCase())) return resolveId(client, word);
+  // The node may be too old for schedules, and a restricted token cannot read them.
+  const schedule = () => client.schedule(word).catch(() => undefined);
+  try {
+    const task = await client.task(word);
+    return (task.schedule === word ? await schedule() : undefined) ?? task.id;
+  } catch (error) {
+    const code = error instanceof BlanketError ? error.code : undefined;
+    // A node with a full disk cannot show an ended task, but may still have its files.
+    if (code === "STORE_UNAVAILABLE" && isTaskIdPrefix(word.toLowerCase())) return word;
+    const found = code === "TASK_UNKNOWN" || code === "ID_AMBIGUOUS" ? await schedule() : undefined;
+    if (found === undefined) throw error;
+    return found;
+  }
+}
+
+/** Like `resolveId`, but a schedule's name means its newest run. @throws TASK_UNKNOWN */
+export async function resolveRun(client: Client, word: string): Promise<string> {
+  const found = await findTaskOrSchedule(client, word);
+  if (typeof found === "string") return found;
+  const [newest] = found.recentRuns;
+  if (newest === undefined) {
+    const message = `the schedule ${word} has no runs; see \`blanket schedule show ${word}\`.`;
+    throw new BlanketError("TASK_UNKNOWN", message, { id: word });
+  }
+  const place = found.nodes === null || newest.node === null ? "" : `, on ${newest.node}`;
+  say(`${word} is a schedule; using its newest run, ${shortId(newest.id)}${place}`);
+  return newest.id;
+}

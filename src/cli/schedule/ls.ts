@@ -1,0 +1,38 @@
+import { Command } from "@oclif/core/command";
+
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, outputFlag } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readOutputForm, screenFor } from "../flags/output-form.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { print, printColoured } from "../terminal/terminal.ts";
+import { renderSchedules } from "./render-list.ts";
+import { quietFlag } from "./report.ts";
+
+export class ScheduleLs extends Command {
+  static override summary = "List schedules.";
+  static override description =
+    "RECENT shows the last ten runs, oldest first: ✓ succeeded, ✗ failed, o was cancelled or never ran, > has not ended. TAKES is the median duration of those that succeeded.";
+  static override usage = "schedule ls";
+  static override examples = ["blanket schedule ls", "blanket schedule ls --json"];
+  static override flags = oclifFlags({
+    ...outputFlag,
+    ...quietFlag,
+    ...connectionFlags,
+    ...jsonFlag,
+  });
+
+  async run(): Promise<void> {
+    const { flags } = await this.parse(ScheduleLs);
+    const form = readOutputForm(flags);
+    const schedules = await connect(flags).schedules();
+    if (flags.json || form === "json") return print(asJson(schedules));
+    if (flags.quiet || form === "name") {
+      return print(schedules.map(({ name }) => `${name}\n`).join(""));
+    }
+    if (schedules.length === 0) return print("no schedules\n");
+    const screen = { ...readScreen(process.env), now: Date.now() };
+    return printColoured(renderSchedules(schedules, screenFor(screen, form)));
+  }
+}

@@ -1,0 +1,42 @@
+import type { RunSummary, ScheduleView } from "../../core/schedule/view.ts";
+import { hasFailed, isFinal } from "../../core/task/state.ts";
+import { colourOf } from "../present/colour.ts";
+import { renderTable, type Cell, type ListScreen } from "../present/table.ts";
+import { commandText } from "../present/task-name.ts";
+import { age, shortDuration } from "../present/times.ts";
+import { dependsOnZone } from "./describe.ts";
+
+const headings = ["NAME", "WHEN", "STATE", "LAST", "NEXT", "RECENT", "TAKES", "TASK"];
+
+export function renderSchedules(schedules: readonly ScheduleView[], screen: ListScreen): string {
+  const { now } = screen;
+  const rows = schedules.map((schedule) => {
+    const { name, when, timezone, state, next, recentRuns, typicalDuration, task } = schedule;
+    const [tick] = next;
+    const untilMs = Math.ceil((Date.parse(tick ?? "") - now) / 1_000) * 1_000;
+    return [
+      name,
+      dependsOnZone(schedule) ? `${when} (${timezone})` : when,
+      { text: state, colour: state === "PAUSED" || state === "HELD" ? "yellow" : undefined },
+      lastCell(recentRuns[0], now),
+      tick === undefined ? "-" : `in ${shortDuration(untilMs)}`,
+      recentRuns.map(markOf).toReversed().join("") || "-",
+      typicalDuration === null ? "-" : shortDuration(typicalDuration * 1_000),
+      commandText(task.type, task.environment),
+    ] satisfies (Cell | string)[];
+  });
+  return renderTable(headings, rows, screen);
+}
+
+function lastCell(run: RunSummary | undefined, now: number): Cell {
+  if (run === undefined) return { text: "-" };
+  const { state, finishedAt } = run;
+  const text = finishedAt === null ? state : `${state} ${age(finishedAt, now)} ago`;
+  return { text, colour: colourOf(state) };
+}
+
+function markOf({ state }: RunSummary): string {
+  if (state === "SUCCESS") return "✓";
+  if (hasFailed(state)) return "✗";
+  return isFinal(state) ? "o" : ">";
+}

@@ -1,0 +1,96 @@
+import { formatDuration } from "../../core/duration.ts";
+import type { ScheduleView, TemplateView } from "../../core/schedule/view.ts";
+import { describeNotify } from "../notify/present.ts";
+import { colourOf, paint } from "../present/colour.ts";
+import { counted } from "../present/removal.ts";
+import { shortId } from "../present/short-id.ts";
+import { renderRows, type ListScreen } from "../present/table.ts";
+import { age, shortDuration } from "../present/times.ts";
+import { harmless } from "../present/width.ts";
+import { nextTicks, skippedText, timeIn, timingText } from "./describe.ts";
+
+/** A row without a value is omitted. */
+type Row = readonly [label: string, value: string | null | undefined | false];
+
+const seconds = (count: number): string => formatDuration(count * 1_000);
+
+/** One line per field, followed by the recent runs. */
+export function renderSchedule(schedule: ScheduleView, screen: ListScreen): string {
+  const { name, when, state, reason, queued, lastSuccessAt, typicalDuration, updatedAt } = schedule;
+  const { now } = screen;
+  const rows: readonly Row[] = [
+    ["name", name],
+    ["when", `${when}: ${timingText(schedule)}`],
+    ["state", reason === null || state === "PAUSED" ? state : `${state}: ${reason}`],
+    ...nextTicks(schedule, now).map((tick): Row => ["next", tick]),
+    ["queued", queued > 0 && counted(queued, "tick")],
+    ...taskRows(schedule.task),
+    ...policyRows(schedule),
+    ["voters", schedule.voters.join(", ")],
+    ["source", schedule.source],
+    ["changed", `${age(updatedAt, now)} ago by ${schedule.updatedBy}`],
+    ["last success", lastSuccessAt && `${age(lastSuccessAt, now)} ago (${lastSuccessAt})`],
+    ["takes", typicalDuration !== null && shortDuration(typicalDuration * 1_000)],
+    ...schedule.skipped.map((ticks): Row => [ticks.kind, skippedText(schedule, ticks)]),
+  ];
+  const shown = rows.flatMap(([label, value]) => (value ? [[label, value] as const] : []));
+  const width = Math.max(...shown.map(([label]) => label.length));
+  const lines = shown.map(([label, value], index) => {
+    const isRepeat = shown[index - 1]?.[0] === label;
+    const colour = label === "state" && reason !== null ? "yellow" : undefined;
+    const text = paint(harmless(value), colour, screen.colour);
+    return `${(isRepeat ? "" : label).padEnd(width)}  ${text}\n`;
+  });
+  return `${lines.join("")}\n${renderRuns(schedule, screen)}`;
+}
+
+function taskRows(task: TemplateView): readonly Row[] {
+  const { type, environment, tags, labels = {}, uploads = [], timeout, ...rest } = task;
+  const { name, cwd, onLost, notify, ...others } = rest;
+  const { DEFAULT_COMMAND: command, ...variables } = environment;
+  const isCommand = type === "bash_task" && command !== undefined;
+  const files = uploads.map(({ path, unpack }) => (unpack === true ? `${path}/` : path));
+  return [
+    isCommand ? ["command", command] : ["type", type],
+    ...pairs(isCommand ? variables : environment).map((pair): Row => ["variable", pair]),
+    ...[...new Set(files)].map((file): Row => ["file", file]),
+    ["needs", tags.join(", ")],
+    ["task name", name],
+    ["labels", pairs(labels).join(", ")],
+    ["runs in", cwd],
+    ["timeout", timeout !== undefined && (timeout === 0 ? "none" : seconds(timeout))],
+    ["if lost", onLost],
+    ["notify", notify && describeNotify(notify)],
+    ...Object.entries(others).map(([field, value]): Row => [field, String(value)]),
+  ];
+}
+
+function pairs(values: Readonly<Record<string, string>>): readonly string[] {
+  return Object.entries(values).map((pair) => pair.join("="));
+}
+
+function policyRows(schedule: ScheduleView): readonly Row[] {
+  const { overlap, catchUp, catchUpWindow, jitter, startAt, endAt, nodes, keepRuns } = schedule;
+  const window = catchUpWindow === 0 ? "however late" : `within ${seconds(catchUpWindow)}`;
+  return [
+    ["start", startAt && timeIn(schedule, startAt)],
+    ["end", endAt && timeIn(schedule, endAt)],
+    ["jitter", jitter > 0 && seconds(jitter)],
+    ["nodes", nodes !== null && String(nodes)],
+    ["overlap", overlap],
+    ["catch-up", catchUp === "none" ? catchUp : `${catchUp}, ${window}`],
+    ["keeps", counted(keepRuns, "run")],
+  ];
+}
+
+function renderRuns(schedule: ScheduleView, screen: ListScreen): string {
+  const rows = schedule.recentRuns.map(({ id, scheduledAt, state, node, duration }) => [
+    shortId(id),
+    timeIn(schedule, scheduledAt),
+    { text: state, colour: colourOf(state) },
+    node ?? "-",
+    duration === null ? "-" : shortDuration(duration * 1_000),
+  ]);
+  if (rows.length === 0) return "no runs\n";
+  return renderRows([["RUN", "SCHEDULED", "STATE", "NODE", "RAN"], ...rows], screen);
+}

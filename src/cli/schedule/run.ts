@@ -1,0 +1,37 @@
+import { join } from "node:path";
+
+import { Command } from "@oclif/core/command";
+
+import { pinnedNode } from "../../core/schedule/runs.ts";
+import { checkReportFlags, reportFlags, reportSubmitted } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { scheduleArgument } from "./arguments.ts";
+
+/** The exit code after Ctrl-C. */
+const interrupted = 130;
+
+export class ScheduleRun extends Command {
+  static override summary = "Start a run of a schedule now.";
+  static override description =
+    "Starts it even if the schedule is paused or another run has not ended, and does not move the next tick. If the schedule runs on several nodes, their runs are reported one after the other, and --get saves each to DIR/NODE.";
+  static override usage = "schedule run SCHEDULE";
+  static override examples = ["blanket schedule run backup --follow"];
+  static override args = { schedule: scheduleArgument };
+  static override flags = oclifFlags({ ...reportFlags, ...connectionFlags, ...jsonFlag });
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(ScheduleRun);
+    await checkReportFlags(flags);
+    const client = connect(flags);
+    const tasks = await client.runSchedule(args.schedule);
+    for (const task of tasks) {
+      const folder = encodeURIComponent(pinnedNode(task.tags) ?? task.id);
+      const get =
+        flags.get === undefined || tasks.length === 1 ? flags.get : join(flags.get, folder);
+      await reportSubmitted(client, { task, created: true, warnings: [] }, { ...flags, get });
+      if (process.exitCode === interrupted) return;
+    }
+  }
+}

@@ -1,0 +1,57 @@
+import { atBoot } from "../../core/schedule/schedule.ts";
+import type { ScheduleView } from "../../core/schedule/view.ts";
+import { hasFailed, isFinal } from "../../core/task/state.ts";
+import { counted } from "../present/removal.ts";
+import { shortId } from "../present/short-id.ts";
+import { runText, skippedText, timeIn, timeUntil } from "./describe.ts";
+
+export interface ScheduleWhy {
+  readonly schedule: ScheduleView;
+  readonly summary: string;
+  readonly details: readonly string[];
+}
+
+const whileBusy = {
+  skip: "Ticks are skipped until the previous run ends.",
+  queue: "Ticks are queued until the previous run ends.",
+  replace: "The next tick cancels the previous run.",
+  allow: "The next tick starts even if the previous run has not ended.",
+} as const;
+
+/** Explains when a schedule will next run, or why it will not. */
+export function explainSchedule(schedule: ScheduleView, now: number): ScheduleWhy {
+  const { name, state, recentRuns, skipped, overlap, voters } = schedule;
+  const [last] = recentRuns;
+  const [notRun] = skipped;
+  const open = recentRuns.find((run) => !isFinal(run.state));
+  const details: string[] = [];
+  if (open !== undefined) {
+    details.push(`Not ended: ${runText(open, now)} (blanket why ${shortId(open.id)})`);
+    // A HELD run may be on a lost node, and then does not count as overlapping.
+    if (state === "ACTIVE" && open.state !== "HELD") details.push(whileBusy[overlap]);
+  } else if (last !== undefined) {
+    const hint = hasFailed(last.state) ? ` (blanket show ${shortId(last.id)})` : "";
+    details.push(`Last run: ${runText(last, now)}${hint}`);
+  }
+  if (notRun !== undefined && notRun.to > (last?.scheduledAt ?? "")) {
+    const label = notRun.kind === "missed" ? "Missed" : "Skipped";
+    details.push(`${label}: ${skippedText(schedule, notRun)}`);
+  }
+  if (state === "PAUSED") details.push(`To resume it: blanket schedule resume ${name}`);
+  if (state === "HELD") {
+    details.push(
+      `It needs a quorum of its voters: ${voters.join(", ")}. If the others can reach each other, it runs there.`,
+    );
+  }
+  return { schedule, summary: `schedule ${name} ${summaryOf(schedule, now)}`, details };
+}
+
+function summaryOf(schedule: ScheduleView, now: number): string {
+  const { state, reason, queued, when } = schedule;
+  if (state === "PAUSED") return "is paused";
+  if (reason !== null) return `is ${state === "ACTIVE" ? "idle" : state.toLowerCase()}: ${reason}`;
+  if (queued > 0) return `is waiting for the previous run, with ${counted(queued, "tick")} queued`;
+  const [next] = schedule.next;
+  if (next === undefined) return when === atBoot ? "runs at the next boot" : "has no more ticks";
+  return `is next due ${timeUntil(next, now)}, at ${timeIn(schedule, next)}`;
+}

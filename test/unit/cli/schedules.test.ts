@@ -1,0 +1,40 @@
+/** What the CLI says about a schedule that a real engine reports as HELD. */
+import { expect, test } from "vitest";
+
+import { scheduleFindings } from "../../../src/cli/doctor/examine-schedules.ts";
+import { readPolicies } from "../../../src/cli/schedule/policy-flags.ts";
+import { explainSchedule } from "../../../src/cli/schedule/why.ts";
+import { scheduleDefaults } from "../../../src/core/schedule/schedule.ts";
+import { startVirtualCluster } from "../../support/virtual-cluster.ts";
+
+test("why and doctor name the missing quorum", async () => {
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: {}, badger: {} });
+  await cluster.pass(10_000);
+  const task = { type: "plain", environment: {}, tags: [], files: [] };
+  const definition = { ...scheduleDefaults, when: "@daily", task };
+  await cluster.ask("rabbit", (control) => control.setSchedule("job", { definition }, "test"));
+  const show = () => cluster.ask("rabbit", (control) => control.schedule("job"));
+  expect(scheduleFindings([await show()])).toMatchObject([{ state: "ok" }]);
+
+  cluster.machines.otter.killDaemon();
+  cluster.machines.badger.killDaemon();
+  await cluster.pass(30_000);
+  const held = await show();
+  expect(explainSchedule(held, 0)).toMatchObject({
+    summary: expect.stringMatching(/^schedule job is held: .*2 of its 3/),
+    details: [expect.stringContaining("quorum")],
+  });
+  expect(scheduleFindings([held])).toMatchObject([
+    { state: "bad", text: expect.stringContaining("blanket why job") },
+  ]);
+});
+
+test.each([
+  // Days of 23 and 25 hours, and one whose midnight is skipped.
+  ["Europe/Berlin", "2027-03-28", "2027-03-27T23:00:00.000Z", "2027-03-28T21:59:59.999Z"],
+  ["Europe/Berlin", "2027-10-31", "2027-10-30T22:00:00.000Z", "2027-10-31T22:59:59.999Z"],
+  ["America/Havana", "2027-03-14", "2027-03-14T05:00:00.000Z", "2027-03-15T03:59:59.999Z"],
+  ["Asia/Tokyo", "2027-01-05T09:00Z", "2027-01-05T09:00:00.000Z", "2027-01-05T09:00:00.000Z"],
+])("in %s, %s lasts from %s to %s", (zone, time, startAt, endAt) => {
+  expect(readPolicies({ start: time, end: time }, zone)).toEqual({ startAt, endAt });
+});
