@@ -34,6 +34,7 @@ const layers = {
 const adapters = {
   "cipher-node": [],
   "clock-system": [],
+  "courier-nodemailer": ["nodemailer"],
   "files-disk": [],
   "http-fastify": ["fastify", "@fastify/.+", "typebox"],
   "identity-libp2p": ["@libp2p/.+"],
@@ -67,6 +68,7 @@ const engineModules = [
   "tasks",
   "named",
   "schedules",
+  "notifications",
   "recovery",
   "evacuation",
   "peer-api",

@@ -44,6 +44,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     dev: async () => (await import("./commands/dev.ts")).Dev,
     token: async () => (await import("./commands/token.ts")).Token,
     secret: async () => (await import("./commands/secret.ts")).Secret,
+    notify: async () => (await import("./commands/notify.ts")).Notify,
     worker: async () => (await import("./commands/worker.ts")).Worker,
     cordon: async () => (await import("./commands/cordon.ts")).Cordon,
     uncordon: async () => (await import("./commands/uncordon.ts")).Uncordon,

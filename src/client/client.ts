@@ -8,6 +8,7 @@ import type { WorkerView } from "../core/worker.ts";
 import { accessRequests, type AccessRequests } from "./access.ts";
 import { authorizationFor, parseBaseUrl } from "./base-url.ts";
 import { blobRequests, type BlobRequests } from "./blobs.ts";
+import { channelRequests, type ChannelRequests } from "./channels.ts";
 import { editTask, type EditOptions, type TaskChanges } from "./edit.ts";
 import { followEvents } from "./events.ts";
 import {
@@ -69,7 +70,13 @@ export interface FetchedArchive {
  * throws the node's error with its code, or NODE_UNREACHABLE if the node does not respond.
  */
 export interface Client
-  extends BlobRequests, NodeRequests, AccessRequests, SecretRequests, ScheduleRequests {
+  extends
+    BlobRequests,
+    NodeRequests,
+    AccessRequests,
+    SecretRequests,
+    ChannelRequests,
+    ScheduleRequests {
   readonly url: string;
   /** Retries transient failures if the task has an idempotency key. */
   submit(task: NewTask, files?: readonly UploadFile[]): Promise<SubmittedTask>;
@@ -170,6 +177,7 @@ export function createClient(options: ClientOptions): Client {
     ...nodeRequests(http),
     ...accessRequests(http),
     ...secretRequests(http),
+    ...channelRequests(http),
     ...scheduleRequests(http),
     close: http.close,
   };

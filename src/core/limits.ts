@@ -23,6 +23,25 @@ export const limits = {
   keepRunsMax: 10_000,
   /** Channels in one `notify`. Each event stores one receipt for each in the record. */
   notifyChannelsMax: 8,
+  /** Channels in one node's config. Their names are gossiped with the node's description. */
+  nodeChannelsMax: 32,
+  /** One try to send a message. It must end well before another node takes over. */
+  messageSendMsMax: 10_000,
+  /** The longest pause between tries, so that a receiver that is back is found soon. */
+  messageRetryMsMax: 300_000,
+  /** An older message is given up at its next failure, so that its task can be deleted. */
+  messageAgeMsMax: 86_400_000,
+  /** A channel gets this many messages at once, and then one per interval. More are summarised. */
+  messageBurstMax: 10,
+  messageIntervalMs: 10_000,
+  /** Messages that one summary replaces. Each needs a receipt before the next summary. */
+  summaryMessagesMax: 10_000,
+  /** Messages that a summary lists. It must fit a chat message and a task's variables. */
+  summaryListedMax: 10,
+  /** A title, a reason or a delivery error. */
+  messageLineCharactersMax: 200,
+  /** The end of the log in a message. Slack splits messages above 4,000 characters. */
+  messageLogCharactersMax: 2_500,
   /** Runs in a schedule's view. */
   recentRunsShown: 10,
   /**

@@ -1,5 +1,6 @@
 import type { Control } from "../ports/control/control.ts";
 import { createAccessApi } from "./api/access.ts";
+import { createChannelApi } from "./api/channels.ts";
 import { createEventApi } from "./api/events.ts";
 import { createExportApi } from "./api/export-import.ts";
 import { createExternalWorkerApi } from "./api/external-workers.ts";
@@ -45,6 +46,7 @@ export function createControl(services: ScheduleServices, storeGuard: StoreGuard
     ...createAccessApi(services),
     ...createSecretApi(services),
     ...createScheduleApi(services),
+    ...createChannelApi(services),
     ...createStatusApi(services),
   };
   return { ...api, ...createRestrictedApi(services, api) };

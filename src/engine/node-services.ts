@@ -21,6 +21,7 @@ import { createRpc } from "./membership/rpc.ts";
 import { createLocalMember, type LocalMember } from "./peer-api/local-member.ts";
 import { createGoneNumbers, type GoneNumbers } from "./replica/gone-numbers.ts";
 import { createNamedIndex } from "./replica/named-index.ts";
+import { createNoticeIndex } from "./replica/notice-index.ts";
 import {
   createPendingSubmissions,
   type PendingSubmissions,
@@ -67,6 +68,7 @@ export function createNodeServices(
     external,
     replica,
     named,
+    noticeIndex: lifecycle.add(createNoticeIndex(named)),
     secrets,
     trie,
     gone: lifecycle.add(createGoneNumbers()),
@@ -91,6 +93,7 @@ export function createNodeServices(
   replica.onPublished(({ record, before }) => {
     trie.put(record.id, recordDigest(record));
     named.put(record);
+    local.noticeIndex.put(record);
     feed.onPublished({ record, before });
     if (record.decided.value.phase === "CLOSED") consensus.votes.release(record.id);
   });

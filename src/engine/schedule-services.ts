@@ -1,4 +1,5 @@
 import type { NamedServices } from "./named-services.ts";
+import { createNotifier } from "./notifications/notifier.ts";
 import { createAdvancer } from "./schedules/advance.ts";
 import { createOutboxDelivery } from "./schedules/deliver.ts";
 import { declareScheduleGauges } from "./schedules/gauges.ts";
@@ -8,7 +9,7 @@ import { createRunHistory } from "./schedules/run-history.ts";
 import { createScheduleClock } from "./schedules/schedule-clock.ts";
 import { createScheduler } from "./schedules/scheduler.ts";
 
-/** The named services, plus those of the module `schedules`. */
+/** The named services, plus those of the modules `schedules` and `notifications`. */
 export type ScheduleServices = ReturnType<typeof createScheduleServices>;
 
 export function createScheduleServices(named: NamedServices) {
@@ -19,6 +20,7 @@ export function createScheduleServices(named: NamedServices) {
     runHistory: createRunHistory(named),
     runPlanner: createRunPlanner(named),
     delivery: createOutboxDelivery(named),
+    notifier: lifecycle.add(createNotifier(named)),
   };
   const advancer = createAdvancer(services);
   lifecycle.add(createScheduler({ ...services, advancer }));

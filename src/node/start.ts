@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 
 import { createNodeCipher } from "../adapters/cipher-node/cipher-node.ts";
 import { createSystemClock } from "../adapters/clock-system/clock-system.ts";
+import { createCourier } from "../adapters/courier-nodemailer/courier-nodemailer.ts";
 import { createDiskFiles } from "../adapters/files-disk/files-disk.ts";
 import { assertCanListen } from "../adapters/http-fastify/bind.ts";
 import { createHttpServer } from "../adapters/http-fastify/http-fastify.ts";
@@ -103,6 +104,7 @@ async function build(
     logBytesMax: config.logBytesMax,
     strictEnvironment: config.strictEnvironment,
     retention: config.retention,
+    channels: config.channels,
     daemonPid: process.pid,
     features: supportedFeatures,
     version: versionInfo,
@@ -191,6 +193,7 @@ async function openPorts(
     clock,
     random,
     calendar: { timetable },
+    courier: createCourier({ clock }),
     cipher: createNodeCipher({ random }, () => knownSecrets(keyring.read())),
     network,
     keyring,

@@ -17,6 +17,7 @@ export type CounterName =
   | "tasks_submitted_total"
   | "tasks_ended_total"
   | "tasks_started_total"
+  | "notifications_total"
   | "store_batches_total"
   | "store_failures_total"
   | "records_damaged_total"

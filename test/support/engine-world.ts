@@ -100,6 +100,7 @@ async function start(ground: Ground, options: Partial<EngineOptions>): Promise<E
     metrics,
     random: createSeededRandom(7),
     calendar: { timetable },
+    courier: { send: () => Promise.resolve() },
     cipher: createNodeCipher({ random: createSeededRandom(8) }, () => ["secret"]),
     types: createTomlTypes({ clock, log }, { directories: [ground.types] }),
     hash: (bytes) => createHash("sha256").update(bytes).digest(),

@@ -46,9 +46,11 @@ interface LiveRestOptions {
   readonly leaseMs?: number;
 }
 
+const channels = { ops: { kind: "webhook", url: "http://127.0.0.1/", format: "json" } } as const;
+
 export async function startLiveRest(options: LiveRestOptions = {}): Promise<LiveRest> {
   const { knowsBadger = false, leaseMs = limits.workerLeaseMsMax } = options;
-  const alone = await createEngineWorld({ tags: ["linux", "unix", "bash"], slots });
+  const alone = await createEngineWorld({ tags: ["linux", "unix", "bash"], slots, channels });
   const world = knowsBadger ? await afterBadgerLeft(alone) : alone;
   copyFileSync(shippedType, join(world.types, "bash_task.toml"));
   const { engine, clock, log, metrics } = world;

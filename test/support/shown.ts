@@ -35,6 +35,7 @@ export function shownTask(fields: Partial<TaskView> = {}): TaskView {
     retryOf: null,
     retriedBy: null,
     notify: null,
+    notifications: [],
     copies: null,
     revision: 0,
     name: null,

@@ -9,7 +9,7 @@ import type { Submission } from "../../src/core/task/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { Control } from "../../src/ports/control/control.ts";
 import type { Network } from "../../src/ports/network.ts";
-import { createMachine, type Machine } from "../sim/host/machine.ts";
+import { createMachine, type Machine, type MachineOptions } from "../sim/host/machine.ts";
 import { environmentOf } from "../sim/host/program.ts";
 import { createSimProcess } from "../sim/host/sim-process.ts";
 import { createSimNetwork } from "../sim/network/sim-network.ts";
@@ -22,7 +22,7 @@ import { createChance } from "./chance.ts";
 import { createTimeline } from "./timeline.ts";
 
 /** What a node of the cluster is, beside its name. */
-export interface VirtualMember {
+export interface VirtualMember extends Pick<MachineOptions, "channels" | "courier"> {
   readonly tags?: readonly string[];
   readonly types?: readonly SimType[];
   readonly slots?: number;
@@ -98,6 +98,8 @@ export async function startVirtualCluster<Name extends string>(
           types,
           slots,
           retention: members[name].retention ?? {},
+          channels: members[name].channels,
+          courier: members[name].courier,
           seeds,
           aheadMs: 0,
           clockRate: 1,

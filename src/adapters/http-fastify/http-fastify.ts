@@ -23,6 +23,7 @@ import { boundUnreadResponses } from "./memory/unread-responses.ts";
 import { serveAccess } from "./routes/access.ts";
 import { serveBlobs } from "./routes/blobs.ts";
 import { serveBulk } from "./routes/bulk.ts";
+import { serveChannels } from "./routes/channels.ts";
 import { serveDescription } from "./routes/description.ts";
 import { serveEdits } from "./routes/edit.ts";
 import { serveEvents } from "./routes/events.ts";
@@ -184,6 +185,7 @@ async function build(
   serveOperations(app, routeDeps);
   serveAccess(app, routeDeps);
   serveSecrets(app, routeDeps);
+  serveChannels(app, routeDeps);
   serveSchedules(app, routeDeps);
   serveDescription(app, routes);
   return app;

@@ -13,6 +13,10 @@ export const counters: Readonly<
   tasks_submitted_total: { help: "Tasks accepted by this node.", labelNames: [] },
   tasks_started_total: { help: "Commands started on this node.", labelNames: [] },
   tasks_ended_total: { help: "Tasks that ended, by final state.", labelNames: ["state"] },
+  notifications_total: {
+    help: "Messages that this node delivered, tried to send with an error, or gave up as failed.",
+    labelNames: ["channel", "result"],
+  },
   store_batches_total: { help: "Synced batches written to the store.", labelNames: [] },
   store_failures_total: { help: "Times the store failed and was closed.", labelNames: [] },
   records_conflicting_total: {

@@ -1,5 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { NotifyView } from "../../core/notify/rule.ts";
+import type { NotificationView } from "../../core/notify/view.ts";
 import { harmless } from "../present/width.ts";
 
 /** Such as "ops on failure, overdue (1h)". */
@@ -8,4 +9,16 @@ export function describeNotify({ on, to, overdue = 0 }: NotifyView): string {
     event === "overdue" ? `overdue (${formatDuration(overdue * 1_000)})` : event,
   );
   return harmless(to.length === 0 ? "nobody" : `${to.join(", ")} on ${events.join(", ")}`);
+}
+
+/** Such as "failure to ops: delivered by rabbit at 2027-01-05T10:00:00.000Z". */
+export function describeNotification(message: NotificationView): string {
+  const { event, channel, state, node, at, error, summary } = message;
+  const how = summary === null ? "" : " in a summary";
+  const details = {
+    pending: error === null ? "pending" : `pending, will retry: ${error}`,
+    failed: `given up at ${at}: ${error}`,
+    delivered: `delivered${how} by ${node} at ${at}`,
+  };
+  return harmless(`${event} to ${channel}: ${details[state]}`);
 }

@@ -25,6 +25,7 @@ const settings: Readonly<
   upload_bytes_max: "uploadBytesMax",
   log_bytes_max: "logBytesMax",
   retention: "retention",
+  channels: "channels",
   insecure: "insecure",
   local_access: "localAccess",
   local_group: "localGroup",
@@ -50,6 +51,13 @@ export function renderConfig(config: ConfigView, screen: Screen): string {
 function valueText(config: ConfigView, setting: (typeof settings)[keyof ConfigFile]): string {
   if (setting === "http") return showPeerAddress(config.http);
   if (setting === "retention") return retentionText(config.retention) || "-";
+  if (setting === "channels") {
+    return (
+      Object.entries(config.channels)
+        .map(([name, kind]) => `${name} (${kind})`)
+        .join(", ") || "-"
+    );
+  }
   return [config[setting] ?? []].flat().join(", ") || "-";
 }
 

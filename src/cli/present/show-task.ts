@@ -1,6 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
-import { describeNotify } from "../notify/present.ts";
+import { describeNotification, describeNotify } from "../notify/present.ts";
 import { colourOf, paint } from "./colour.ts";
 import { escapedLine } from "./escape.ts";
 import { missingFilesHint } from "./missing-files.ts";
@@ -27,6 +27,7 @@ export function renderTask(
     ...timeRows(task, now),
     ...optionRows(task),
     ...attemptRows(task.attempts),
+    ...messageRows(task),
     ...uploadRows(task),
     ...Object.entries(task.defaultEnv).map(([name, value]): Row => [
       "variable",
@@ -118,6 +119,11 @@ function optionRows(task: TaskView): readonly Row[] {
     ...(retryOf === null ? [] : [["retry of", retryOf] as const]),
     ...(retriedBy ? [["retried by", retriedBy] as const] : []),
   ];
+}
+
+/** A 0.1.0 node sends none. */
+function messageRows({ notifications = [] }: Partial<TaskView>): readonly Row[] {
+  return notifications.map((message) => ["message", describeNotification(message)]);
 }
 
 /** Omitted if the files are only on the node that ran the task. */

@@ -113,6 +113,14 @@ export const configFileSchema = Type.Object(
       { minimum: limits.logBytesMaxMin },
     ),
     retention: Type.Optional(nodeRetentionSchema),
+    channels: Type.Optional(
+      Type.Unsafe<Readonly<Record<string, unknown>>>({
+        type: "object",
+        description:
+          "One `[channels.NAME]` table for each [notification channel](notifications.md#channels).",
+        unset: "none",
+      }),
+    ),
     insecure: truth({
       description:
         "Accept requests from other machines without an access token. Anyone who can reach `http` can then run commands.",

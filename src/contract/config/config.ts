@@ -1,6 +1,7 @@
 import type { LocalAccess } from "../../core/access/local-access.ts";
 import type { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
+import type { ChannelConfig } from "../../core/notify/channel.ts";
 import type { NodeRetention } from "../../core/task/retention.ts";
 
 /** What a node is started with: flags over environment over file over defaults, merged. */
@@ -41,6 +42,8 @@ export interface NodeConfig {
   readonly logBytesMax: number;
   /** For ended tasks whose type says nothing of it. */
   readonly retention: NodeRetention;
+  /** Notification channels, by name. */
+  readonly channels: Readonly<Record<string, ChannelConfig>>;
   /** Callers from other machines need no access token. */
   readonly insecure: boolean;
   /** The callers on this machine that need no access token. */
@@ -69,7 +72,9 @@ export interface NodeConfig {
 }
 
 /** A configuration as people are shown it: that there is a secret, and not which. */
-export interface ConfigView extends Omit<NodeConfig, "join" | "secret" | "notes"> {
+export interface ConfigView extends Omit<NodeConfig, "join" | "secret" | "notes" | "channels"> {
+  /** Only the kind of each, because a channel's address can be a secret. */
+  readonly channels: Readonly<Record<string, string>>;
   readonly join: readonly string[];
   readonly secret: "***" | null;
 }

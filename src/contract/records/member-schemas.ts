@@ -20,6 +20,7 @@ const member = Type.Object({
   storeless: Type.Optional(Type.Boolean()),
   keeperProblem: Type.Optional(text),
   features: Type.Optional(texts),
+  channels: Type.Optional(namedTexts),
   keyring: Type.Optional(Type.Object({ generation: count, digest: text })),
 });
 

@@ -86,6 +86,7 @@ const schedule = Type.Object({
       count,
       isEstimate: flag,
       reason: text,
+      notify: Type.Optional(Type.Object({ to: texts, at: milliseconds, revision: count })),
     }),
   ),
   backfilled: listOf(Type.Object(range)),

@@ -163,6 +163,7 @@ const Schedule = Type.Object(
     skipped: Type.Array(SkippedTicks, {
       description: "The latest ticks that did not run, newest first.",
     }),
+    notifications: Task.properties.notifications,
     voters: Type.Array(Type.String(), { description: "The nodes that decide its ticks." }),
     createdAt: Rfc3339,
     updatedAt: Rfc3339,

@@ -1,5 +1,6 @@
 import { Type } from "typebox";
 
+import { deliveryStates } from "../../core/notify/receipt.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { viewProperties } from "../rest/user-fields.ts";
 import { exampleId, exampleKey, Rfc3339, UnixSeconds } from "./shared.ts";
@@ -39,6 +40,17 @@ const File = Type.Object({
     Type.Literal(true, { description: "Set for a tar file that is unpacked at `path`." }),
   ),
   executable: Type.Optional(Type.Literal(true, { description: "Set for an executable file." })),
+});
+
+const Notification = Type.Object({
+  id: Type.String({ description: "The same on every node and in every retry." }),
+  event: Type.String({ examples: ["failure"] }),
+  channel: Type.String({ examples: ["ops"] }),
+  state: Type.Enum([...deliveryStates], { description: "`failed` means that it was given up." }),
+  at: maybeTime,
+  node: maybeText("The node that sent it, or last tried to."),
+  error: maybeText("Why it has not been delivered."),
+  summary: maybeText("The id of the summary that was sent in its place."),
 });
 
 /** Mirrors `TaskView` in core; a test checks that the two match. */
@@ -110,6 +122,10 @@ export const Task = Type.Object(
     submittedBy: Type.String({ examples: ["local"] }),
     schedule: maybeText("The schedule, if this task is one of its runs."),
     scheduledAt: maybeText("The time of the tick that this run is for, in RFC 3339."),
+    notifications: Type.Array(Notification, {
+      description: "The messages so far, and their delivery.",
+      examples: [[]],
+    }),
     retryOf: maybeText("The original task, if this one is a manual retry."),
     retriedBy: maybeText("The newest manual retry of this task, if the cluster still has one."),
     revision: Type.Integer({

@@ -109,6 +109,7 @@ export const question = Type.Union([
   Type.Object({ kind: Type.Literal("checkpoint"), id: taskId, attempt: count, text }),
   Type.Object({ kind: Type.Literal("leave") }),
   Type.Object({ kind: Type.Literal("evacuation") }),
+  Type.Object({ kind: Type.Literal("test-channel"), name: text }),
   Type.Object({ kind: Type.Literal("cordon"), isCordoned: Type.Boolean() }),
 ]);
 
@@ -215,6 +216,7 @@ export const answer = Type.Union([
   }),
   Type.Object({ kind: Type.Literal("tail"), tail: Type.Optional(tail) }),
   Type.Object({ kind: Type.Literal("spec"), spec }),
+  Type.Object({ kind: Type.Literal("channel-test"), id: text, channel: text, node: text }),
   Type.Object({ kind: Type.Literal("type"), entry: Type.Optional(typeEntry) }),
   Type.Object({ kind: Type.Literal("workers"), workers: listOf(worker), isCut }),
   Type.Object({ kind: Type.Literal("tokens"), tokens: listOf(accessToken) }),

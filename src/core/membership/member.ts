@@ -42,6 +42,8 @@ export interface Member {
   readonly keeperProblem?: string;
   /** The features that it supports. Version 0.1.0 announces none. */
   readonly features?: readonly string[];
+  /** The kind of each notification channel that it has, by name. Absent if it has none. */
+  readonly channels?: Readonly<Record<string, string>>;
   /** Its newest cluster secret's generation, and its keyring's digest. Absent before a rotation. */
   readonly keyring?: { readonly generation: number; readonly digest: string };
 }

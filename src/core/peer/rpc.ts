@@ -5,6 +5,7 @@ import type { TaskId } from "../ids.ts";
 import type { LogHole } from "../log/hole.ts";
 import type { LogTail } from "../log/tail.ts";
 import type { EvacuationProgress } from "../membership/removal.ts";
+import type { ChannelTest } from "../notify/view.ts";
 import type { Reply, Request } from "../register/messages.ts";
 import type { Ballot } from "../register/value.ts";
 import type { TypeEntry } from "../task-type/type-entry.ts";
@@ -131,6 +132,8 @@ export type NodeRequest =
   | { readonly kind: "leave" }
   /** Responds with `evacuation`. Needs the feature `evacuate`. */
   | { readonly kind: "evacuation" }
+  /** Sends a test message to a channel that the node announces. Responds with `channel-test`. */
+  | { readonly kind: "test-channel"; readonly name: string }
   /** Cordons or uncordons the node. Responds with `done`. */
   | { readonly kind: "cordon"; readonly isCordoned: boolean };
 
@@ -175,6 +178,7 @@ export type RpcResponse =
   | { readonly kind: "tokens"; readonly tokens: readonly AccessToken[] }
   | { readonly kind: "keyring"; readonly keyring: Keyring }
   | { readonly kind: "evacuation"; readonly progress: EvacuationProgress }
+  | ({ readonly kind: "channel-test" } & ChannelTest)
   | { readonly kind: "done" }
   /** An error that the caller passes on to its user as if it had occurred locally. */
   | {

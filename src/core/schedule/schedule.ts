@@ -56,6 +56,12 @@ export interface SkippedTicks {
   /** There were too many to count, so `count` is a lower bound. */
   readonly isEstimate?: true;
   readonly reason: string;
+  /** The channels that must hear of missed ticks, and when and from which revision they were. */
+  readonly notify?: {
+    readonly to: readonly string[];
+    readonly at: number;
+    readonly revision: number;
+  };
 }
 
 export interface TimeRange {

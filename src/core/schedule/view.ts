@@ -52,6 +52,8 @@ export interface ScheduleStatus {
   /** Newest first. */
   readonly recentRuns: readonly RunSummary[];
   readonly lastSuccessAt: string | null;
+  /** The messages about missed ticks: each channel's latest, and those still to be sent. */
+  readonly notifications: TaskView["notifications"];
   readonly voters: readonly string[];
 }
 

@@ -1,4 +1,5 @@
 import { compareData } from "../compare.ts";
+import { isReceiptField } from "../notify/receipt.ts";
 import { isHoldingField } from "./holder.ts";
 import type { TaskRecord } from "./record.ts";
 
@@ -47,7 +48,7 @@ export function extensionFields(record: TaskRecord): ExtensionFields {
 /** Whether the record has a field from a newer Blanket that this version does not understand. */
 export function isNewer(record: TaskRecord): boolean {
   return Object.keys(extensionFields(record)).some(
-    (name) => !known.has(name) && !isHoldingField(name),
+    (name) => !known.has(name) && !isHoldingField(name) && !isReceiptField(name),
   );
 }
 

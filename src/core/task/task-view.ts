@@ -1,3 +1,4 @@
+import type { NotificationView } from "../notify/view.ts";
 import type { FileReference } from "./spec.ts";
 import type { TaskState } from "./state.ts";
 import type { UserFieldsView } from "./user-fields.ts";
@@ -58,6 +59,8 @@ export interface TaskView extends UserFieldsView {
   /** For a run of a schedule: its name, and the time of the tick. */
   readonly schedule: string | null;
   readonly scheduledAt: string | null;
+  /** The messages that the task has caused so far. */
+  readonly notifications: readonly NotificationView[];
   readonly retryOf: string | null;
   /** The newest manual retry of this task that the cluster still has. */
   readonly retriedBy: string | null;

@@ -22,6 +22,7 @@ export interface ViewFacts {
   readonly reason: string | null;
   readonly progress: Progress | undefined;
   readonly retriedBy: string | undefined;
+  readonly notifications: TaskView["notifications"];
   readonly resultDirectory: string;
   /** The current type, for tasks that have not started. A started attempt records its own. */
   readonly type: {
@@ -63,6 +64,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
     submittedBy: spec.submittedBy,
     ...scheduleFields(record),
+    notifications: context.notifications,
     retryOf: record.retryOf ?? null,
     retriedBy: context.retriedBy ?? null,
     revision: value.rev,

@@ -1,9 +1,11 @@
 import type { Hash, NodeId } from "../../core/ids.ts";
+import type { ChannelConfig } from "../../core/notify/channel.ts";
 import type { NodeRetention } from "../../core/task/retention.ts";
 import type { Calendar } from "../../ports/calendar.ts";
 import type { Cipher } from "../../ports/cipher.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { HostStatus, VersionInfo } from "../../ports/control/status.ts";
+import type { Courier } from "../../ports/courier.ts";
 import type { Files } from "../../ports/files.ts";
 import type { KeyringStore } from "../../ports/keyring.ts";
 import type { Log } from "../../ports/log.ts";
@@ -20,6 +22,7 @@ export interface EnginePorts {
   readonly random: Random;
   readonly cipher: Cipher;
   readonly calendar: Calendar;
+  readonly courier: Courier;
   readonly store: Store;
   readonly runner: Runner;
   readonly files: Files;
@@ -55,6 +58,8 @@ export interface EngineOptions {
   readonly strictEnvironment?: boolean;
   /** Applies to ended tasks whose type does not set its own retention. */
   readonly retention: NodeRetention;
+  /** This node's notification channels, by name. */
+  readonly channels?: Readonly<Record<string, ChannelConfig>>;
   readonly daemonPid: number;
   readonly version: VersionInfo;
   /** Returns the token with which another machine can join this cluster. */

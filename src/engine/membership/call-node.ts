@@ -9,7 +9,7 @@ interface CallNodeDeps {
 }
 
 /** The timeout is long because these requests can be slow and no other node can serve them. */
-const timeoutMs = 5_000;
+const defaultTimeoutMs = 5_000;
 
 /**
  * Sends a request that only `node` can serve, and rethrows its error if it refuses.
@@ -20,6 +20,7 @@ export async function callNode<K extends RpcResponse["kind"]>(
   node: NodeId,
   request: NodeRequest,
   kind: K,
+  timeoutMs = defaultTimeoutMs,
 ): Promise<Extract<RpcResponse, { kind: K }>> {
   const { members } = deps;
   const isAlive = members.isAlive(node);
@@ -44,9 +45,15 @@ export function nodeAway({ members }: CallNodeDeps, node: NodeId, isWrite: boole
 }
 
 function isChange({ kind }: NodeRequest): boolean {
-  return ["cordon", "leave", "evacuation", "add-workers", "change-worker", "checkpoint"].includes(
-    kind,
-  );
+  return [
+    "cordon",
+    "leave",
+    "evacuation",
+    "add-workers",
+    "change-worker",
+    "checkpoint",
+    "test-channel",
+  ].includes(kind);
 }
 
 function isOfKind<K extends RpcResponse["kind"]>(

@@ -1,6 +1,7 @@
 import { limits } from "../../core/limits.ts";
 import type { Vitals } from "../../core/membership/member.ts";
 import type { MemberFacts } from "../../core/membership/state.ts";
+import { channelKinds } from "../../core/notify/channel.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import { isTypeName } from "../../core/task-type/type-name.ts";
 import type { Tokens } from "../access/tokens.ts";
@@ -31,6 +32,7 @@ export interface LocalMember {
 /** `lastEvent` returns the number of the last event that this node emitted. */
 export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number): LocalMember {
   const { options, ports, session, workers, trie } = deps;
+  const channels = channelKinds(options.channels ?? {});
   return {
     facts() {
       const { isCordoned, isSyncing, served, storeProblem } = session;
@@ -58,6 +60,7 @@ export function createLocalMember(deps: LocalMemberDeps, lastEvent: () => number
         storeless: storeProblem !== undefined,
         keeperProblem: workers.keeperProblem() ?? "",
         features: options.features,
+        ...(Object.keys(channels).length > 0 && { channels }),
         ...keyringFacts(ports.hash, ports.keyring.read()),
       };
     },

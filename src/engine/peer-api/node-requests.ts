@@ -11,12 +11,13 @@ import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import type { Members } from "../membership/members.ts";
+import { type SendDeps, sendTest } from "../notifications/send.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import { specOf } from "../submission/submission-spec.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { LocalStatus } from "./local-status.ts";
 
-interface NodeRequestsDeps extends ProgressDeps {
+interface NodeRequestsDeps extends ProgressDeps, SendDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -96,6 +97,8 @@ async function dispatch(
       return { kind: "done" };
     case "evacuation":
       return { kind: "evacuation", progress: await evacuationProgress(deps) };
+    case "test-channel":
+      return { kind: "channel-test", ...(await sendTest(deps, request.name)) };
     case "cordon":
       await deps.localStatus.cordon(request.isCordoned);
       return { kind: "done" };

@@ -87,6 +87,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   leave: true,
   evacuation: true,
   cordon: true,
+  "test-channel": true,
 };
 
 function isNodeRequest(request: RpcRequest): request is NodeRequest {

@@ -18,9 +18,10 @@ import type { Workers } from "../execution/workers.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
+import { type NoticesDeps, showNotifications } from "./notifications.ts";
 import type { StartGate } from "./start-gate.ts";
 
-interface PresenterDeps {
+interface PresenterDeps extends NoticesDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -66,6 +67,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
     reason: reasonFor(deps, record, state),
     progress: deps.runs.progress.get(record.id),
     retriedBy: deps.replica.rows.retriedBy(record.id),
+    notifications: showNotifications(deps, record),
     resultDirectory: directoryOf(deps, record),
     type: {
       environment: entry?.type === undefined ? {} : typeEnvironment(entry.type, spec.environment),

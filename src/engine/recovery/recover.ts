@@ -20,6 +20,7 @@ import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
+import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import { recoverAttempt, recoverStray, unreadableEntry } from "./recover-attempt.ts";
@@ -31,6 +32,7 @@ interface RecoverDeps {
   readonly session: Session;
   readonly replica: Replica;
   readonly named: NamedIndex;
+  readonly noticeIndex: NoticeIndex;
   readonly trie: DigestTrie;
   readonly gone: GoneNumbers;
   readonly pendingSubmissions: PendingSubmissions;
@@ -132,6 +134,7 @@ async function readTasks(deps: RecoverDeps): Promise<void> {
       continue;
     }
     trie.put(key as TaskId, recordDigest(value));
+    deps.noticeIndex.put(value);
     if (value.removed) {
       replica.hide(value);
       continue;

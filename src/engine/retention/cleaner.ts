@@ -9,6 +9,7 @@ import type { Votes } from "../consensus/votes.ts";
 import type { Runs } from "../execution/runs.ts";
 import { removeFiles } from "../files/remove-files.ts";
 import type { Members } from "../membership/members.ts";
+import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Collector } from "./collect.ts";
 import { diskShare } from "./disk-share.ts";
@@ -19,6 +20,7 @@ interface CleanerDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
+  readonly noticeIndex: NoticeIndex;
   readonly members: Members;
   readonly votes: Votes;
   readonly tokens: Tokens;
@@ -69,7 +71,8 @@ async function deleteExpired(deps: CleanerDeps): Promise<void> {
   if (session.phase === "ready") await deps.tokens.forget();
   // Use cluster time: deletions spread to all nodes, so one fast clock could empty the cluster.
   const now = members.time();
-  const isExpired = (id: TaskId): boolean => replica.isOver(id, now);
+  const isExpired = (id: TaskId): boolean =>
+    replica.isOver(id, now) && !deps.noticeIndex.isNeeded(id);
   while (session.phase === "ready" && session.isRecovered) {
     // An attempt that was given up may still be running here, and needs its files.
     const running = new Set(deps.runs.all().map(({ id }) => id));

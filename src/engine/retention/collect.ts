@@ -10,6 +10,7 @@ import { removeFiles } from "../files/remove-files.ts";
 import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import { isArchivedHere, archiveTask } from "./archive-task.ts";
 
@@ -17,6 +18,7 @@ interface CollectorDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
+  readonly noticeIndex: NoticeIndex;
   readonly trie: DigestTrie;
   readonly gone: GoneNumbers;
   readonly members: Members;
@@ -132,6 +134,7 @@ async function removeAll(
   for (const { id } of toDelete) {
     replica.forget(id);
     replica.drop(id);
+    deps.noticeIndex.forget(id);
     trie.remove(id);
     votes.forget(id);
     archiveRetryAt.delete(id);

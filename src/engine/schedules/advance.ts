@@ -1,5 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import { valueIn } from "../../core/named/named.ts";
+import { withMissedNotice } from "../../core/notify/notices.ts";
 import { hasTags } from "../../core/placement/eligible.ts";
 import { pinnedNode, runId } from "../../core/schedule/runs.ts";
 import { atBoot, type Schedule } from "../../core/schedule/schedule.ts";
@@ -135,13 +136,32 @@ async function afterTicks(
   const isPerNode = nodes === "all" && overlap === "skip" && schedule.queue.length === 0;
   const timetable = deps.ports.calendar.timetable(timingOf(name, schedule));
   const isBusy = unfinished.length > 0 && !isPerNode;
-  const step = stepSchedule(schedule, { ...facts, timetable, isBusy });
+  const stepped = stepSchedule(schedule, { ...facts, timetable, isBusy });
+  const step = {
+    ...stepped,
+    schedule: await withNotice(deps, current, stepped.schedule, facts.now),
+  };
   const busy = isPerNode
     ? unfinished.flatMap(({ decided }) => pinnedNode(decided.spec.tags) ?? [])
     : [];
   const reason = `the previous run had not ended on ${busy.toSorted().slice(0, 5).join(", ")}`;
   const after = busy.length === 0 ? step.schedule : skipTicks(step.schedule, step.fired, reason);
   return withRuns(deps, current, { ...step, schedule: after }, { now: facts.now, without: busy });
+}
+
+/** Makes the change that records missed ticks also say who must hear of them. */
+async function withNotice(
+  { runPlanner }: AdvancerDeps,
+  { record, schedule: before }: Current,
+  after: Schedule,
+  at: number,
+): Promise<Schedule> {
+  const missed = after.skipped.find(
+    (one) => one.kind === "missed" && !before.skipped.includes(one),
+  );
+  if (missed === undefined) return after;
+  const stamp = { revision: record.decided.value.rev, at };
+  return withMissedNotice(after, missed, await runPlanner.notifyRule(after), stamp);
 }
 
 /** Whether an `@reboot` schedule is for this machine, and has not handled its current boot. */

@@ -44,11 +44,14 @@ export interface RunPlanner {
    * The names of the nodes that get a run each. Undefined if the schedule does not pin its runs.
    */
   nodesFor(schedule: Schedule, spec: TaskSpec, tick: number): readonly string[] | undefined;
+  /** The schedule's rule, or else its type's. @throws NODE_AWAY */
+  notifyRule(schedule: Schedule): Promise<TaskSpec["notify"]>;
 }
 
 export function createRunPlanner(deps: RunPlannerDeps): RunPlanner {
   return {
     plan: (record, schedule, ticks, placement) => plan(deps, record, schedule, ticks, placement),
+    notifyRule: async (schedule) => (await check(deps, schedule)).spec.notify,
     nodesFor: (schedule, spec, tick) => nodesFor(deps, schedule, spec, tick),
   };
 }

@@ -4,6 +4,7 @@ import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
+import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Collector } from "../retention/collect.ts";
 import type { RunHistory } from "./run-history.ts";
@@ -13,6 +14,7 @@ interface RunPrunerDeps {
   readonly session: Session;
   readonly replica: Replica;
   readonly named: NamedIndex;
+  readonly noticeIndex: NoticeIndex;
   readonly runs: Runs;
   readonly collector: Collector;
   readonly runHistory: RunHistory;
@@ -62,7 +64,11 @@ function excessRuns(
   return ended.slice(keepRuns).map(({ id }) => id);
 }
 
-function canDelete({ ports, replica, runs, collector }: RunPrunerDeps, id: TaskId): boolean {
+function canDelete(
+  { ports, replica, runs, collector, noticeIndex }: RunPrunerDeps,
+  id: TaskId,
+): boolean {
+  if (noticeIndex.isNeeded(id)) return false;
   const isOld = (replica.rows.get(id)?.finishedAt ?? 0) + keepMsMin < ports.clock.now();
   // An attempt that was given up may still be running here, and needs its files.
   return isOld && runs.ofTask(id).length === 0 && !collector.isArchiveRetryPending(id);

@@ -8,13 +8,14 @@ import type { RunSummary, ScheduleStatus } from "../../core/schedule/view.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
+import { type NoticesDeps, showNotifications } from "../query/notifications.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import { readRecords } from "../replica/read-records.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
 
-export interface ScheduleStatusDeps {
+export interface ScheduleStatusDeps extends NoticesDeps {
   readonly ports: EnginePorts;
   readonly replica: Replica;
   readonly members: Members;
@@ -51,6 +52,7 @@ export async function scheduleStatus(
     next: schedule.paused ? [] : next.map(rfc3339),
     recentRuns: (await readRecords(deps, ids)).map((run) => summaryOf(deps, run)),
     lastSuccessAt: lastSuccessAt === 0 ? null : rfc3339(lastSuccessAt),
+    notifications: record === undefined ? [] : showNotifications(deps, record),
     voters: voters.map(members.nameOf),
   };
 }

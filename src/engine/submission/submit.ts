@@ -1,6 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { taskIdOf, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { describeNoChannel } from "../../core/notify/view.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -12,6 +13,7 @@ import type { Session } from "../base/session.ts";
 import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { fetchUploads } from "../files/open-upload.ts";
+import { channelNodes } from "../membership/channel-nodes.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -44,7 +46,7 @@ export interface Submitter {
   retry(original: TaskRecord, submittedBy: string): Promise<Accepted>;
   /** Creates a task from a spec that has been checked, and has no key. */
   submitSpec(spec: TaskSpec): Promise<Accepted>;
-  /** Reasons why a task with this spec may not start soon. */
+  /** Reasons why a task with this spec may not start soon, or may not be reported. */
   warningsFor(spec: TaskSpec): readonly string[];
 }
 
@@ -111,6 +113,16 @@ function timesToKeep({ forced, decided }: TaskRecord, now: number): Partial<Task
 }
 
 function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
+  const unknown = (spec.notify?.to ?? []).filter((name) => channelNodes(deps, name).length === 0);
+  return [
+    ...startWarnings(deps, spec),
+    ...unknown.map(
+      (name) => `${describeNoChannel(name)}, so its messages will wait; see \`blanket notify ls\``,
+    ),
+  ];
+}
+
+function startWarnings(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
   const { ports, members, options } = deps;
   const needs = needsOf(spec);
   const fault = clusterTypeFault(deps, spec.type);

@@ -1,3 +1,5 @@
+import { readFileSync } from "node:fs";
+
 import type { ConfigText } from "../../config/read-config-file.ts";
 import {
   readAccountName,
@@ -8,6 +10,7 @@ import {
   readStoreModule,
   readTags,
 } from "../../config/read-setting.ts";
+import { parseChannels } from "../../contract/config/channels.ts";
 import { parseConfigFile, type ConfigFile } from "../../contract/config/config-file.ts";
 import { readRetention } from "../../contract/schema/retention.ts";
 import { locateKeys, placeProblem, type KeyPlaces } from "../../contract/text/locate-keys.ts";
@@ -48,6 +51,7 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     uploadBytesMax: file.upload_bytes_max,
     logBytesMax: file.log_bytes_max,
     retention: given(file.retention, (table) => readRetentionTable(table, path, places)),
+    channels: given(file.channels, (tables) => readChannels(tables, { path, directory }, places)),
     insecure: file.insecure,
     localAccess: given(file.local_access, (mode) => readLocalAccess(mode, named("local_access"))),
     localGroup: given(file.local_group, (name) => readAccountName(name, named("local_group"))),
@@ -66,10 +70,36 @@ function readRetentionTable(
   path: string,
   places: KeyPlaces,
 ): Settings["retention"] {
-  const rule = readRetention(table, (key, message) => {
-    const sentence = placedProblem(path, placeProblem({ key, message }, places));
-    throw new BlanketError("CONFIG_INVALID", sentence, { file: path, key });
-  });
+  const rule = readRetention(table, refusalIn(path, places));
   const { archive_max_bytes: archiveBytesMax } = table;
   return archiveBytesMax === undefined ? rule : { ...rule, archiveBytesMax };
+}
+
+function readChannels(
+  tables: NonNullable<ConfigFile["channels"]>,
+  { path, directory }: Pick<ConfigText, "path" | "directory">,
+  places: KeyPlaces,
+): Settings["channels"] {
+  const refuse = refusalIn(path, places);
+  return parseChannels(tables, {
+    refuse,
+    readFile(key, name) {
+      const file = readPath(name, `${key} in ${path}`, directory);
+      try {
+        return readFileSync(file, "utf8");
+      } catch (error) {
+        return refuse(
+          key,
+          `${key}: cannot read ${file} (${(error as NodeJS.ErrnoException).code}).`,
+        );
+      }
+    },
+  });
+}
+
+function refusalIn(path: string, places: KeyPlaces): (key: string, message: string) => never {
+  return (key, message) => {
+    const sentence = placedProblem(path, placeProblem({ key, message }, places));
+    throw new BlanketError("CONFIG_INVALID", sentence, { file: path, key });
+  };
 }

@@ -53,6 +53,7 @@ export function mergeLayers(layers: Layers): Settings & Pick<NodeConfig, "source
     uploadBytesMax: pick("uploadBytesMax"),
     logBytesMax: pick("logBytesMax"),
     retention: pick("retention"),
+    channels: pick("channels"),
     insecure: pick("insecure"),
     localAccess: pick("localAccess"),
     localGroup: pick("localGroup"),

@@ -1,4 +1,5 @@
 import type { AccessControl } from "./access.ts";
+import type { ChannelControl } from "./channels.ts";
 import type { EventControl } from "./events.ts";
 import type { ExportControl } from "./export-import.ts";
 import type { ExternalControl } from "./external-workers.ts";
@@ -32,5 +33,6 @@ export interface Control
     AccessControl,
     SecretControl,
     ScheduleControl,
+    ChannelControl,
     RestrictionControl,
     StatusControl {}

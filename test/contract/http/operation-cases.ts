@@ -319,6 +319,12 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     boundary: ["/token/ci", "TOKEN_UNKNOWN"],
   },
   ...justAsked("/secret/"),
+  ...justAsked("/channel/"),
+  "POST /channel/{name}/test": {
+    right: ["/channel/ops/test", 200],
+    wrong: ["/channel/opps/test", "CHANNEL_UNKNOWN"],
+    boundary: ["/channel/constructor/test", "CHANNEL_UNKNOWN"],
+  },
   ...justAsked("/schedule/"),
   ...namedCases,
   ...justAsked("/version"),

@@ -254,6 +254,21 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket schedule next '0 0 * * fri-mon'", 2],
     boundary: ["blanket schedule next @reboot", 0],
   },
+  notify: {
+    right: ["blanket notify", 0],
+    wrong: ["blanket notify send", 2],
+    boundary: ["blanket notify ''", 2],
+  },
+  "notify ls": {
+    right: ["blanket notify ls", 0],
+    wrong: ["blanket notify ls ops", 2],
+    boundary: [`blanket notify ls ${nobody}`, 3],
+  },
+  "notify test": {
+    right: ["blanket notify test ops", 0],
+    wrong: ["blanket notify test https://example.org", 2],
+    boundary: ["blanket notify test opps", 4],
+  },
   secret: {
     right: ["blanket secret", 0],
     wrong: ["blanket secret rotate", 2],

@@ -4,6 +4,8 @@
  * Method: the table beside this file has the lines, which bash reads; they are put to a real node.
  */
 import { randomUUID } from "node:crypto";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
@@ -24,7 +26,11 @@ let node: TestNode;
 let other: TestNode;
 let backup: string;
 beforeAll(async () => {
-  node = await startTestNode({ args: ["--name", "rabbit", "--slots", "32"] });
+  const dataDirectory = mkdtempSync(join(tmpdir(), "blanket-node-"));
+  const config = join(dataDirectory, "blanket.toml");
+  writeFileSync(config, 'channels.ops = { kind = "task", type = "bash_task" }\n');
+  const args = ["--name", "rabbit", "--slots", "32", "--config", config];
+  node = await startTestNode({ dataDirectory, args });
   other = await startTestNode({ args: ["--name", "otter", "--slots", "0"] });
   backup = join(node.dataDirectory, "backup");
   await taskIn("SUCCESS", { DEFAULT_COMMAND: "true" });

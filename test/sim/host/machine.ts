@@ -4,9 +4,11 @@ import { createNodeCipher } from "../../../src/adapters/cipher-node/cipher-node.
 import { knownSecrets } from "../../../src/core/access/keyring.ts";
 import { supportedFeatures } from "../../../src/core/features.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
+import type { ChannelConfig } from "../../../src/core/notify/channel.ts";
 import type { NodeRetention } from "../../../src/core/task/retention.ts";
 import { createEngine, type EndReason, type Engine } from "../../../src/engine/engine.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
+import type { Courier } from "../../../src/ports/courier.ts";
 import type { Log } from "../../../src/ports/log.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import { createMemoryFiles, type MemoryFiles } from "../../doubles/memory-files.ts";
@@ -111,6 +113,8 @@ export interface MachineOptions {
   readonly tags: readonly string[];
   readonly slots: number;
   readonly retention?: NodeRetention;
+  readonly channels?: Readonly<Record<string, ChannelConfig>>;
+  readonly courier?: Courier;
   /** How wrong its wall clock is, and how fast its steady one. */
   readonly aheadMs: number;
   readonly clockRate: number;
@@ -168,6 +172,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       clock: clock.of(process),
       random,
       calendar: createSimCalendar(machine.hasOtherZoneData),
+      courier: options.courier ?? { send: () => Promise.resolve() },
       cipher: createNodeCipher({ random }, () => knownSecrets(keyring.read())),
       store,
       runner: connectRunner(timeline, keeper, process, lagMs, clock),
@@ -180,10 +185,10 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       keyring,
       network: network.attach(process, nodeId(), name),
     };
-    const { tags, slots, seeds, retention = {} } = options;
+    const { tags, slots, seeds, retention = {}, channels = {} } = options;
     const resultsDirectory = `/${name}/results`;
     const own = { nodeId: nodeId(), name, tags, slots, seeds: seeds(nodeId()), resultsDirectory };
-    const engine = createEngine(ports, { ...commonOptions, ...own, features, retention });
+    const engine = createEngine(ports, { ...commonOptions, ...own, features, retention, channels });
     const life: Daemon = { process, store, engine, servesFrom: undefined, endReason: undefined };
     void engine.over.then((reason) => {
       life.endReason = reason;

@@ -80,7 +80,10 @@ describe("docs/config.md", () => {
     const environment = { ...Object.fromEntries(variables), BLANKET_CONFIG: "/dev/null" };
     const { sources } = resolveConfig({ flags: {}, environment });
     const others = Object.entries(sources).filter(([, source]) => source !== "environment");
-    expect(others).toEqual([["retention", "default"]]);
+    expect(others).toEqual([
+      ["retention", "default"],
+      ["channels", "default"],
+    ]);
     expect(Object.keys(sources)).toHaveLength(Object.keys(configFileSchema.properties).length);
   });
 });

@@ -61,6 +61,7 @@ describe("defaults", () => {
     expect(rest).toEqual({
       name: "rabbit",
       retention: {},
+      channels: {},
       logBytesMax: 52_428_800,
       dataDirectory: "/home/ann/.local/share/blanket",
       http: { host: "127.0.0.1", port: 8773 },

@@ -1,0 +1,58 @@
+import { Command } from "@oclif/core/command";
+
+import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { describeBadChannelName, isChannelName } from "../../core/notify/rule.ts";
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import { renderTable } from "../present/table.ts";
+import { harmless } from "../present/width.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { print } from "../terminal/terminal.ts";
+
+const notifyFlags = { ...connectionFlags, ...jsonFlag } as const satisfies FlagTable;
+
+export class Notify extends Command {
+  static override summary = "List and test notification channels.";
+  static override description = [
+    "A channel is a [channels.NAME] table in a node's config. Tasks, task types and schedules send messages to it with --notify or a [notify] table.",
+    "`test` sends one message from a node that has the channel, and exits with code 1 and the receiver's error if it is not accepted. See docs/notifications.md.",
+  ].join("\n\n");
+  static override usage = "notify ls|test NAME";
+  static override examples = ["blanket notify ls", "blanket notify test ops"];
+  static override args = {
+    action: wordArgument({ multiple: true, description: "ls, or test followed by a name." }),
+  };
+  static override flags = oclifFlags(notifyFlags);
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(Notify);
+    const [action = "ls", name, ...more] = args.action ?? [];
+    if (action === "ls" && name === undefined) return list(connect(flags), flags.json);
+    if (action !== "test" || name === undefined || more.length > 0) {
+      throw new BlanketError(
+        "COMMAND_INVALID",
+        "use `blanket notify ls` or `blanket notify test NAME`.",
+      );
+    }
+    if (!isChannelName(name))
+      throw new BlanketError("COMMAND_INVALID", describeBadChannelName(name));
+    const sent = await connect(flags).testChannel(name);
+    return print(flags.json ? asJson(sent) : `${sent.node} delivered ${sent.id} to ${name}\n`);
+  }
+}
+
+async function list(client: Client, isJson: boolean): Promise<void> {
+  const channels = await client.channels();
+  if (isJson) return print(asJson(channels));
+  if (channels.length === 0) return print("no channels\n");
+  const rows = channels.map(({ name, kind, nodes, pending, error }) =>
+    [name, kind, nodes.join(",") || "-", String(pending), error ?? "-"].map(harmless),
+  );
+  return print(
+    renderTable(["NAME", "KIND", "NODES", "PENDING", "ERROR"], rows, readScreen(process.env)),
+  );
+}

@@ -1,0 +1,148 @@
+import { limits } from "../limits.ts";
+import { rfc3339 } from "../rfc3339.ts";
+import type { SkippedTicks } from "../schedule/schedule.ts";
+import { finishedAt } from "../task/leaves-at.ts";
+import type { TaskRecord } from "../task/record.ts";
+import type { TaskView } from "../task/task-view.ts";
+import type { Notice } from "./notices.ts";
+import type { NotifyEvent } from "./rule.ts";
+
+/** The body of a webhook. @see docs/notifications.md#the-message */
+export interface Message {
+  readonly id: string;
+  readonly event: NotifyEvent | "summary" | "test";
+  /** When the event happened. */
+  readonly at: string;
+  /** One line, without control characters. */
+  readonly title: string;
+  readonly task?: string;
+  readonly name?: string | null;
+  readonly type?: string;
+  readonly schedule?: string | null;
+  readonly scheduledAt?: string | null;
+  readonly state?: string;
+  readonly exitCode?: number | null;
+  readonly reason?: string | null;
+  readonly node?: string | null;
+  readonly attempt?: number;
+  /** In seconds. */
+  readonly duration?: number | null;
+  readonly log?: string;
+  /** For `missed`, the number of ticks. For `summary`, the number of messages. */
+  readonly count?: number;
+  /** For `summary`: the number of messages of each event, and the first few of them. */
+  readonly events?: Readonly<Record<string, number>>;
+  readonly messages?: readonly Message[];
+}
+
+const verbs: Readonly<Record<NotifyEvent, string>> = {
+  success: "succeeded",
+  failure: "failed",
+  recovery: "recovered",
+  lost: "was lost",
+  missed: "was missed",
+  overdue: "is overdue",
+};
+
+/** How long the latest attempt ran, or has been running. Undefined if it has not started. */
+export function attemptDurationMs(record: TaskRecord, now: number): number | undefined {
+  const { n } = record.decided.value;
+  const startedAt = record.started[n]?.at;
+  return startedAt && Math.max(0, (finishedAt(record) || (record.ended[n]?.at ?? now)) - startedAt);
+}
+
+export function taskMessage(
+  id: string,
+  notice: Notice,
+  task: TaskView,
+  durationMs: number | undefined,
+): Message {
+  const { name, type, schedule, scheduledAt, state, exitCode, node, attempt } = task;
+  const given = task.reason ?? reasonOf(task);
+  const reason = given && oneLine(given, limits.messageLineCharactersMax);
+  const isExplained = reason && (notice.event === "failure" || notice.event === "lost");
+  const title = `${name ?? type} ${verbs[notice.event]}${isExplained ? `: ${reason}` : ""}`;
+  return {
+    ...heading(id, notice.event, notice.since, title),
+    task: task.id,
+    name,
+    type,
+    schedule,
+    scheduledAt,
+    state,
+    exitCode,
+    reason,
+    node,
+    attempt,
+    duration: durationMs === undefined ? null : durationMs / 1_000,
+  };
+}
+
+function reasonOf({ exitCode, signal }: TaskView): string | null {
+  if (signal !== null) return `killed by ${signal}`;
+  return exitCode === null ? null : `exit code ${exitCode}`;
+}
+
+export function missedMessage(
+  id: string,
+  { since }: Notice,
+  schedule: string,
+  { from, count, isEstimate, reason }: SkippedTicks,
+): Message {
+  const ticks = `${isEstimate ? "at least " : ""}${count} ${count === 1 ? "tick" : "ticks"}`;
+  const title = `${schedule} missed ${ticks}`;
+  return {
+    ...heading(id, "missed", since, title),
+    schedule,
+    scheduledAt: rfc3339(from),
+    reason,
+    count,
+  };
+}
+
+/** `first` has the messages of the first few of `events`. */
+export function summaryMessage(
+  id: string,
+  now: number,
+  events: readonly NotifyEvent[],
+  first: readonly Message[],
+): Message {
+  const counts = [...Map.groupBy(events, (event) => event)].map(
+    ([event, all]) => [event, all.length] as const,
+  );
+  const title = `${events.length} messages: ${counts.map(([event, n]) => `${n} ${event}`).join(", ")}`;
+  return {
+    ...heading(id, "summary", now, title),
+    count: events.length,
+    events: Object.fromEntries(counts),
+    messages: first,
+  };
+}
+
+export function testMessage(id: string, now: number, channel: string, node: string): Message {
+  return { ...heading(id, "test", now, `Test of the channel ${channel}`), node };
+}
+
+function heading(id: string, event: Message["event"], at: number, title: string): Message {
+  return { id, event, at: rfc3339(at), title: oneLine(title, limits.messageLineCharactersMax) };
+}
+
+/** Adds the end of the log, without terminal escapes and control characters. */
+export function withLog(message: Message, log: string): Message {
+  const plain = log
+    .replaceAll(/\p{Cc}\[[\d;?]*[A-Za-z]/gu, (match) => (match.startsWith("\u001B") ? "" : match))
+    .replaceAll(/\r\n?/g, "\n")
+    .replaceAll(/[^\P{Cc}\n\t]/gu, "\uFFFD");
+  const { messageLogCharactersMax: max } = limits;
+  return {
+    ...message,
+    log: plain.length <= max ? plain : `[cut]\n${plain.slice(-max).toWellFormed()}`,
+  };
+}
+
+export function oneLine(text: string, charactersMax: number): string {
+  const line = text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, " ").trim();
+  return line.length <= charactersMax
+    ? line
+    : `${line.slice(0, charactersMax - 1).toWellFormed()}…`;
+}

@@ -1,0 +1,161 @@
+// Which messages a record owes. Every node computes the same ones, so sending needs no consensus.
+// @see docs/protocol.md#notifications
+
+import { canonicalBytes } from "../canonical.ts";
+import { type Hash, hexOf, type NodeId } from "../ids.ts";
+import { valueIn } from "../named/named.ts";
+import type { Value } from "../register/value.ts";
+import type { Schedule, SkippedTicks } from "../schedule/schedule.ts";
+import { finishedAt } from "../task/leaves-at.ts";
+import { ownerAwayMs } from "../task/lost-owner.ts";
+import type { TaskRecord } from "../task/record.ts";
+import { isFinal, ownState, type TaskState } from "../task/state.ts";
+import { deliveryState, type Receipt, receiptOf } from "./receipt.ts";
+import { type NotifyEvent, notifyEvents, type NotifyRule } from "./rule.ts";
+
+/** One message about one record, for one channel. */
+export interface Notice {
+  readonly event: NotifyEvent;
+  readonly channel: string;
+  /** 0 for a task. For missed ticks, the revision of the schedule from which they were missed. */
+  readonly about: number;
+  /** When the event happened, in Unix milliseconds. */
+  readonly since: number;
+  readonly receipt: Receipt | undefined;
+  readonly missed?: SkippedTicks;
+}
+
+/** What a node knows beyond the record. */
+export interface NoticeFacts {
+  readonly now: number;
+  /** Whether the previous task of its series failed. */
+  readonly followsFailure: boolean;
+  /** Undefined for a live node. */
+  awayMs(node: NodeId): number | undefined;
+}
+
+/** Gives only the notices that follow from the record itself. */
+export const noFacts: NoticeFacts = { now: 0, followsFailure: false, awayMs: () => undefined };
+
+/** All of a record's messages so far, whether or not they were sent. */
+export function noticesOf(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
+  const { notify } = record.decided.spec;
+  if (notify === undefined) return missedNotices(record);
+  // An imported task was reported by the cluster in which it ran.
+  const happened = record.imported === undefined ? eventTimes(record, notify, facts) : {};
+  return notifyEvents.flatMap((event) => {
+    const receipts = notify.to.map((channel) => receiptOf(record, event, channel));
+    const seen = receipts.find((receipt) => receipt !== undefined)?.since;
+    const since = seen ?? (notify.on.includes(event) ? happened[event] : undefined);
+    if (since === undefined) return [];
+    return notify.to
+      .map((channel, index) => ({ event, channel, about: 0, since, receipt: receipts[index] }))
+      .filter((notice) => record.imported === undefined || !isOwed(notice));
+  });
+}
+
+export function isOwed({ receipt }: Pick<Notice, "receipt">): boolean {
+  return deliveryState(receipt) === "pending";
+}
+
+/** The same on every node and in every retry. */
+export function noticeId(
+  hash: Hash,
+  record: TaskRecord,
+  { event, channel, about }: Notice,
+): string {
+  // An idempotency key gives successive tasks the same id.
+  const parts = ["notice", record.id, String(record.createdAt), event, channel, about];
+  return `msg_${hexOf(hash(canonicalBytes(parts)).subarray(0, 16))}`;
+}
+
+export function summaryId(hash: Hash, ids: readonly string[]): string {
+  return `msg_${hexOf(hash(canonicalBytes(["summary", ...ids.toSorted()])).subarray(0, 16))}`;
+}
+
+/** A cancelled task is neither a success nor a failure. */
+export function isFailure(state: TaskState): boolean {
+  return isFinal(state) && state !== "SUCCESS" && state !== "STOPPED";
+}
+
+type EventTimes = Partial<Record<NotifyEvent, number | undefined>>;
+
+function eventTimes(record: TaskRecord, rule: NotifyRule, facts: NoticeFacts): EventTimes {
+  const state = ownState(record);
+  const endedAt = finishedAt(record);
+  const dueAt = overdueAt(record) ?? Infinity;
+  const overdue = dueAt <= (endedAt || facts.now) ? dueAt : undefined;
+  if (!isFinal(state)) {
+    const inMs = lostInMs(record, facts.awayMs) ?? Infinity;
+    return { overdue, lost: inMs <= 0 ? Math.round(facts.now + inMs) : undefined };
+  }
+  const at = endedAt || record.createdAt;
+  if (state === "SUCCESS") {
+    return { overdue, success: at, recovery: facts.followsFailure ? at : undefined };
+  }
+  if (!isFailure(state)) return { overdue };
+  const isLost = (state === "LOST" || state === "SKIPPED") && rule.on.includes("lost");
+  return isLost ? { overdue, lost: at } : { overdue, failure: at };
+}
+
+/** When the current wait or the current attempt becomes too long. */
+export function overdueAt(record: TaskRecord): number | undefined {
+  const { spec, value: decided } = record.decided;
+  const overdueMs = spec.notify?.overdueMs;
+  const value = decided.phase === "MOVED" ? decided.carry : decided;
+  if (overdueMs === undefined || (record.removed && value.phase !== "CLOSED")) return undefined;
+  const startedAt = record.started[value.n]?.at;
+  if (value.phase === "CLOSED") return startedAt && startedAt + overdueMs;
+  if (record.forced || (value.phase === "OPEN" && value.paused)) return undefined;
+  if (value.phase === "CLAIMED" && startedAt !== undefined) return startedAt + overdueMs;
+  return waitingSince(record, value) + overdueMs;
+}
+
+function waitingSince(record: TaskRecord, value: Value): number {
+  const { spec } = record.decided;
+  const ends = Object.values(record.ended).map(({ at }) => at);
+  const retryAt = value.phase === "OPEN" ? value.notBefore : undefined;
+  // A claim follows the retry delay, which its value no longer shows.
+  const delayMs = value.phase === "CLAIMED" && ends.length > 0 ? spec.retry.delayMsMax : 0;
+  const times = [record.createdAt, spec.notBefore ?? 0, retryAt ?? 0, ...ends];
+  return Math.max(...times) + delayMs;
+}
+
+/** How long until a task on an unreachable node counts as lost. Undefined if its node is alive. */
+export function lostInMs(
+  { decided: { value: decided, spec }, removed }: TaskRecord,
+  awayMs: NoticeFacts["awayMs"],
+): number | undefined {
+  const value = decided.phase === "MOVED" ? decided.carry : decided;
+  const away = value.phase === "CLAIMED" && !removed ? awayMs(value.owner) : undefined;
+  // The other policies act by themselves after `ownerAwayMs`, unless the voters have no quorum.
+  return away === undefined ? undefined : ownerAwayMs * (spec.onLost === "hold" ? 1 : 3) - away;
+}
+
+/**
+ * A schedule keeps one receipt for each channel, so that its record does not grow. Its messages are
+ * therefore sent in order, and those before the receipt's are no longer listed. Oldest first.
+ */
+function missedNotices(record: TaskRecord): readonly Notice[] {
+  return (valueIn(record, "schedule")?.skipped ?? []).flatMap((missed) => {
+    const { to = [], revision: about = 0, at: since = 0 } = missed.notify ?? {};
+    return to.flatMap((channel): Notice[] => {
+      const latest = receiptOf(record, "missed", channel);
+      if (latest !== undefined && latest.about > about) return [];
+      const receipt = latest?.about === about ? latest : undefined;
+      return [{ event: "missed", channel, about, since, receipt, missed }];
+    });
+  });
+}
+
+/** Records who must hear of these missed ticks, so that a later edit does not change it. */
+export function withMissedNotice(
+  schedule: Schedule,
+  missed: SkippedTicks,
+  rule: NotifyRule | undefined,
+  stamp: { readonly revision: number; readonly at: number },
+): Schedule {
+  if (rule === undefined || rule.to.length === 0 || !rule.on.includes("missed")) return schedule;
+  const stamped = { ...missed, notify: { ...stamp, to: rule.to } };
+  return { ...schedule, skipped: schedule.skipped.map((one) => (one === missed ? stamped : one)) };
+}

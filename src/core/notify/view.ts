@@ -1,0 +1,62 @@
+import type { Hash } from "../ids.ts";
+import { rfc3339 } from "../rfc3339.ts";
+import type { TaskRecord } from "../task/record.ts";
+import { isOwed, type Notice, noticeId } from "./notices.ts";
+import { type DeliveryState, deliveryState } from "./receipt.ts";
+
+/** A message and its delivery, as the REST API returns them. */
+export interface NotificationView {
+  readonly id: string;
+  readonly event: string;
+  readonly channel: string;
+  readonly state: DeliveryState;
+  /** When and on which node it reached that state; null before the first try. */
+  readonly at: string | null;
+  readonly node: string | null;
+  readonly error: string | null;
+  /** The id of the summary that was sent in its place. */
+  readonly summary: string | null;
+}
+
+/** A channel of the cluster. It has no address, because that can be a secret. */
+export interface ChannelView {
+  readonly name: string;
+  readonly kind: string;
+  /** The live nodes that have it, in the order in which they take turns. */
+  readonly nodes: readonly string[];
+  /** Messages that have not been delivered yet. */
+  readonly pending: number;
+  /** Why one of them has not. */
+  readonly error: string | null;
+}
+
+/** A test message that was delivered. */
+export interface ChannelTest {
+  readonly id: string;
+  readonly channel: string;
+  readonly node: string;
+}
+
+export function describeNoChannel(name: string): string {
+  return `no live node has the channel ${name}`;
+}
+
+export function toNotificationView(
+  hash: Hash,
+  record: TaskRecord,
+  notice: Notice,
+  hasChannel: (name: string) => boolean,
+): NotificationView {
+  const { event, channel, receipt } = notice;
+  const isStuck = isOwed(notice) && !hasChannel(channel);
+  return {
+    id: noticeId(hash, record, notice),
+    event,
+    channel,
+    state: deliveryState(receipt),
+    at: receipt === undefined ? null : rfc3339(receipt.at),
+    node: receipt?.node ?? null,
+    error: isStuck ? describeNoChannel(channel) : (receipt?.error ?? null),
+    summary: receipt?.summary ?? null,
+  };
+}

@@ -1,0 +1,68 @@
+import { limits } from "../../core/limits.ts";
+import {
+  attemptDurationMs,
+  type Message,
+  missedMessage,
+  summaryMessage,
+  taskMessage,
+  withLog,
+} from "../../core/notify/message.ts";
+import { type Notice, summaryId } from "../../core/notify/notices.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import { errorMessage } from "../base/session.ts";
+import type { Copies } from "../copies/copies.ts";
+import type { TaskPresenter } from "../query/task-view.ts";
+
+export interface ComposeDeps {
+  readonly ports: EnginePorts;
+  readonly presenter: TaskPresenter;
+  readonly copies: Copies;
+}
+
+/** A message that has not been delivered. */
+export interface Owed {
+  readonly id: string;
+  readonly record: TaskRecord;
+  readonly notice: Notice;
+}
+
+/** One message in full, or a summary of several. */
+export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promise<Message> {
+  const { hash, clock } = deps.ports;
+  const [only] = batch;
+  if (only !== undefined && batch.length === 1) {
+    const message = messageOf(deps, only);
+    return typeof message.node === "string"
+      ? withLog(message, await logEnd(deps, only.record))
+      : message;
+  }
+  return summaryMessage(
+    summaryId(
+      hash,
+      batch.map(({ id }) => id),
+    ),
+    clock.now(),
+    batch.map(({ notice }) => notice.event),
+    batch.slice(0, limits.summaryListedMax).map((owed) => messageOf(deps, owed)),
+  );
+}
+
+function messageOf({ ports, presenter }: ComposeDeps, { id, record, notice }: Owed): Message {
+  const { missed } = notice;
+  if (missed === undefined)
+    return taskMessage(
+      id,
+      notice,
+      presenter.show(record),
+      attemptDurationMs(record, ports.clock.now()),
+    );
+  return missedMessage(id, notice, record.decided.spec.named?.name ?? "", missed);
+}
+
+/** A missing log must not delay the message. */
+function logEnd({ copies }: ComposeDeps, record: TaskRecord): Promise<string> {
+  return copies
+    .logEnd(record)
+    .catch((error: unknown) => `[the log is not available: ${errorMessage(error)}]`);
+}

@@ -1,0 +1,214 @@
+import type { NodeId, TaskId } from "../../core/ids.ts";
+import { isOwed, lostInMs, noticeId, overdueAt } from "../../core/notify/notices.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { Loop, Resettable } from "../base/lifecycle.ts";
+import { errorMessage, startsFrom } from "../base/session.ts";
+import { createTimerQueue, type TimerQueue } from "../base/timer-queue.ts";
+import { createTimer, type Timer } from "../base/timer.ts";
+import { channelsOn } from "../membership/channel-nodes.ts";
+import { fetchRecords } from "../membership/record-rpc.ts";
+import { currentNotices } from "../query/notifications.ts";
+import { readRecords } from "../replica/read-records.ts";
+import type { Merger } from "../replication/merge-records.ts";
+import { type ChannelQueue, type ChannelQueueDeps, createChannelQueue } from "./channel-queue.ts";
+import type { Owed } from "./compose.ts";
+
+type NotifierDeps = ChannelQueueDeps & { readonly merger: Merger };
+
+/** Finds the messages that records owe, and has each channel's queue send them. */
+export interface Notifier extends Loop, Resettable {
+  /** The undelivered messages, by channel. */
+  pending(): ReadonlyMap<string, readonly Owed[]>;
+}
+
+interface State {
+  readonly deps: NotifierDeps;
+  /** The records to check in the next round. */
+  readonly changed: Set<TaskId>;
+  readonly queues: Map<string, ChannelQueue>;
+  /** The channels with a try in progress. A slow one does not delay the others. */
+  readonly busy: Set<string>;
+  readonly timer: Timer;
+  readonly deadlines: TimerQueue;
+  /** Monotonic. Undefined while stopped. */
+  startedAt: number | undefined;
+  round: "none" | "soon" | "later" | "running";
+  /** The `members.version()` of the last round. */
+  membersVersion: number;
+}
+
+/** Lets a burst of changes arrive, so that it can be summarised. */
+const soonMs = 100;
+const pollMs = 1_000;
+/** A node that has just started has old records, and may think that the other nodes are lost. */
+const catchUpMs = 5_000;
+/** Records per store read. */
+const chunkRecords = 200;
+/** Nodes asked for their records before each try. */
+const askedNodesMax = 3;
+
+export function createNotifier(deps: NotifierDeps): Notifier {
+  const { ports, noticeIndex, members } = deps;
+  const state: State = {
+    deps,
+    changed: new Set(),
+    queues: new Map(),
+    busy: new Set(),
+    timer: createTimer(ports.clock),
+    deadlines: createTimerQueue(ports.clock, recheck),
+    startedAt: undefined,
+    round: "none",
+    membersVersion: 0,
+  };
+
+  function recheck(id: TaskId): void {
+    state.changed.add(id);
+    schedule(state, "soon");
+  }
+
+  noticeIndex.onChange(recheck);
+  members.onChange(() => noticeIndex.unsettled().size > 0 && schedule(state, "soon"));
+  return {
+    start() {
+      state.startedAt = ports.clock.monotonic();
+      if (state.changed.size > 0) schedule(state, "soon");
+    },
+    stop() {
+      state.startedAt = undefined;
+      state.timer.clear();
+      state.deadlines.clear();
+    },
+    reset() {
+      for (const each of [state.changed, state.queues, state.deadlines]) each.clear();
+    },
+    pending: () => new Map([...state.queues].map(([name, queue]) => [name, queue.all()])),
+  };
+}
+
+/** No timer runs while nothing is owed. */
+function schedule(state: State, when: "soon" | "later"): void {
+  const { deps, round, changed, queues } = state;
+  if (state.startedAt === undefined || round === "running" || round === "soon") return;
+  state.round = when;
+  state.timer.set(when === "soon" ? soonMs : pollMs, () => {
+    state.round = "running";
+    void runRound(state)
+      .catch((error: unknown) =>
+        deps.ports.log.warn("failed to look for messages to send", { reason: errorMessage(error) }),
+      )
+      .then(() => {
+        state.round = "none";
+        const isBehind = changed.size > 0 || hasMissedMembers(state);
+        if (isBehind || queues.size > 0)
+          schedule(state, isBehind && isReady(state) ? "soon" : "later");
+      });
+  });
+}
+
+function hasMissedMembers({ deps, membersVersion }: State): boolean {
+  return membersVersion !== deps.members.version() && deps.noticeIndex.unsettled().size > 0;
+}
+
+function isReady({ deps: { session, members, ports }, startedAt }: State): boolean {
+  if (startedAt === undefined || startsFrom(session) === undefined) return false;
+  return (
+    !session.isSyncing && (members.isAlone() || ports.clock.monotonic() > startedAt + catchUpMs)
+  );
+}
+
+async function runRound(state: State): Promise<void> {
+  const { deps, changed, queues, busy } = state;
+  if (!isReady(state)) return;
+  if (hasMissedMembers(state)) {
+    // A task can be lost, and found again, without a change to its record.
+    for (const id of deps.noticeIndex.unsettled()) {
+      if (deps.replica.rows.get(id)?.bucket === "claimed") changed.add(id);
+    }
+  }
+  state.membersVersion = deps.members.version();
+  await check(state, [...changed]);
+  for (const [name, queue] of queues) {
+    if (busy.has(name)) continue;
+    if (queue.isIdle()) queues.delete(name);
+    else void drain(state, name, queue);
+  }
+}
+
+async function drain(state: State, name: string, queue: ChannelQueue): Promise<void> {
+  state.busy.add(name);
+  try {
+    // The check takes the messages that were just delivered out of the queue.
+    while (isReady(state) && (await queue.work())) await check(state, [...state.changed]);
+  } catch (error) {
+    const fields = { channel: name, reason: errorMessage(error) };
+    if (isReady(state)) state.deps.ports.log.warn("failed to record a message's delivery", fields);
+  } finally {
+    state.busy.delete(name);
+  }
+}
+
+async function check(state: State, ids: readonly TaskId[]): Promise<void> {
+  const { deps, changed } = state;
+  for (let start = 0; start < ids.length; start += chunkRecords) {
+    const chunk = ids.slice(start, start + chunkRecords);
+    for (const id of chunk) changed.delete(id);
+    const records = await readRecords(deps, chunk).catch((error: unknown) => {
+      for (const id of chunk) changed.add(id);
+      throw error;
+    });
+    const byId = new Map(records.map((record) => [record.id, record]));
+    for (const id of chunk) checkRecord(state, id, byId.get(id));
+  }
+}
+
+function checkRecord(state: State, id: TaskId, record: TaskRecord | undefined): void {
+  const { deps, queues, changed, deadlines } = state;
+  const owed = record === undefined ? [] : owedBy(deps, record);
+  const byChannel = Map.groupBy(owed, ({ notice }) => notice.channel);
+  for (const name of byChannel.keys()) {
+    if (queues.has(name)) continue;
+    queues.set(
+      name,
+      createChannelQueue(deps, name, (ids) => refresh(state, name, ids)),
+    );
+  }
+  for (const [name, queue] of queues) queue.set(id, byChannel.get(name) ?? []);
+  deadlines.forget(id);
+  if (record !== undefined && isWatched(record)) watch(state, record);
+  // It may have changed again while it was being read.
+  else if (owed.length === 0 && !changed.has(id)) deps.noticeIndex.settle(id);
+}
+
+function owedBy(deps: NotifierDeps, record: TaskRecord): readonly Owed[] {
+  const notices = currentNotices(deps, record).filter(isOwed);
+  // The messages about missed ticks share one receipt, so only the oldest may be sent.
+  return notices
+    .filter((one) => !one.missed || notices.find(({ channel }) => channel === one.channel) === one)
+    .map((notice) => ({ id: noticeId(deps.ports.hash, record, notice), record, notice }));
+}
+
+function isWatched({ decided: { spec, value }, removed }: TaskRecord): boolean {
+  return spec.notify !== undefined && value.phase !== "CLOSED" && !removed;
+}
+
+/** Checks the task again when time alone would make it overdue or lost. */
+function watch({ deps: { members, ports }, deadlines }: State, record: TaskRecord): void {
+  const overdueInMs = (overdueAt(record) ?? -Infinity) - members.time();
+  for (const inMs of [overdueInMs, lostInMs(record, members.awayMs) ?? -Infinity]) {
+    // A time that has only just passed may have been ahead when the notices were computed.
+    if (inMs > -soonMs) deadlines.at(ports.clock.now() + Math.max(inMs, soonMs), record.id);
+  }
+}
+
+async function refresh(state: State, channel: string, ids: readonly TaskId[]): Promise<void> {
+  const { deps } = state;
+  const { members, merger, noticeIndex } = deps;
+  const lacks = (node: NodeId) => Number(!Object.hasOwn(channelsOn(deps, node), channel));
+  const nodes = members.others().toSorted((a, b) => lacks(a) - lacks(b));
+  const wanted = [...new Set(ids.flatMap((id) => [id, noticeIndex.failureBefore(id) ?? id]))];
+  const fetches = nodes
+    .slice(0, askedNodesMax)
+    .map((node) => fetchRecords(members.rpc, node, wanted));
+  for (const { records } of await Promise.all(fetches)) await merger.merge(records);
+  await check(state, [...new Set(ids)]);
+}

@@ -1,0 +1,69 @@
+import { BlanketError } from "../../core/errors.ts";
+import { hexOf } from "../../core/ids.ts";
+import type { TaskChannel } from "../../core/notify/channel.ts";
+import { messageVariables } from "../../core/notify/formats.ts";
+import { type Message, testMessage } from "../../core/notify/message.ts";
+import type { ChannelTest } from "../../core/notify/view.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { assertReady, errorMessage, type Session } from "../base/session.ts";
+import type { Submitter } from "../submission/submit.ts";
+
+export interface SendDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly submitter: Submitter;
+}
+
+/** Sends one message to a channel of this node, once. @throws if it was not accepted */
+export async function sendMessage(deps: SendDeps, name: string, message: Message): Promise<void> {
+  const { channels = {}, name: node } = deps.options;
+  const channel = Object.hasOwn(channels, name) ? channels[name] : undefined;
+  if (channel === undefined) throw new Error(`${node} does not have the channel ${name}`);
+  if (channel.kind === "task") return submitMessage(deps, name, channel, message);
+  return deps.ports.courier.send(channel, message);
+}
+
+/** @throws DELIVERY_FAILED */
+export async function sendTest(deps: SendDeps, channel: string): Promise<ChannelTest> {
+  const { clock, random } = deps.ports;
+  const { name: node } = deps.options;
+  const id = `msg_${hexOf(random.bytes(16))}`;
+  try {
+    await sendMessage(deps, channel, testMessage(id, clock.now(), channel, node));
+    return { id, channel, node };
+  } catch (error) {
+    const reason = errorMessage(error).replace(/\.$/, "");
+    const message = `${node} could not send to the channel ${channel}: ${reason}.`;
+    throw new BlanketError("DELIVERY_FAILED", message, { channel, node, reason });
+  }
+}
+
+async function submitMessage(
+  deps: SendDeps,
+  name: string,
+  { type }: TaskChannel,
+  message: Message,
+): Promise<void> {
+  assertReady(deps);
+  const local = deps.ports.types.lookup(type)?.type;
+  const variables = Object.entries(messageVariables(message)).filter(
+    ([variable]) =>
+      local?.isStrict !== true || local.variables.some((one) => one.name === variable),
+  );
+  const submission = {
+    type,
+    key: message.id,
+    environment: Object.fromEntries(variables),
+    tags: [],
+    files: [],
+    // Overrides the type's rule, so that a message never causes another one.
+    notify: { on: [], to: [] },
+  };
+  try {
+    await deps.submitter.submit(submission, `channel ${name}`);
+  } catch (error) {
+    // An earlier try created the task, with a message that differs in its log or its duration.
+    if (!(error instanceof BlanketError && error.code === "KEY_REUSED")) throw error;
+  }
+}

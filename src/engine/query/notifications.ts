@@ -1,0 +1,34 @@
+import type { TaskId } from "../../core/ids.ts";
+import { type Notice, noticesOf } from "../../core/notify/notices.ts";
+import { type NotificationView, toNotificationView } from "../../core/notify/view.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { channelNodes, type ChannelNodesDeps } from "../membership/channel-nodes.ts";
+
+export interface NoticesDeps extends ChannelNodesDeps {
+  readonly noticeIndex: { failureBefore(id: TaskId): TaskId | undefined };
+}
+
+/** The messages of a task or a schedule, as far as this node can tell. */
+export function currentNotices(deps: NoticesDeps, record: TaskRecord): readonly Notice[] {
+  const { notify, named } = record.decided.spec;
+  if (notify === undefined && named === undefined) return [];
+  return noticesOf(record, {
+    now: deps.members.time(),
+    followsFailure: deps.noticeIndex.failureBefore(record.id) !== undefined,
+    awayMs: deps.members.awayMs,
+  });
+}
+
+export function showNotifications(
+  deps: NoticesDeps,
+  record: TaskRecord,
+): readonly NotificationView[] {
+  return currentNotices(deps, record).map((notice) =>
+    toNotificationView(
+      deps.ports.hash,
+      record,
+      notice,
+      (name) => channelNodes(deps, name).length > 0,
+    ),
+  );
+}

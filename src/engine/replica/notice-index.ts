@@ -1,0 +1,172 @@
+import type { TaskId } from "../../core/ids.ts";
+import { isFailure, isOwed, noFacts, noticesOf } from "../../core/notify/notices.ts";
+import { recoveredBy } from "../../core/notify/receipt.ts";
+import { pinnedNode } from "../../core/schedule/runs.ts";
+import { finishedAt } from "../../core/task/leaves-at.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { ownState } from "../../core/task/state.ts";
+import type { NamedIndex } from "./named-index.ts";
+
+/**
+ * The records that may owe a message, and the outcomes of the tasks that have `notify`. It is built
+ * from the records as they are loaded or written, so nothing else needs to be stored.
+ */
+export interface NoticeIndex {
+  /** Indexes a record that is on disk. */
+  put(record: TaskRecord): void;
+  forget(id: TaskId): void;
+  /** Calls `listener` whenever a record must be checked for messages. */
+  onChange(listener: (id: TaskId) => void): void;
+  /** The records that owe a message, may come to owe one, or have not been checked. */
+  unsettled(): ReadonlySet<TaskId>;
+  /** The record owes nothing until it changes. */
+  settle(id: TaskId): void;
+  /** The failed task of which this successful one is the recovery. */
+  failureBefore(id: TaskId): TaskId | undefined;
+  /** Whether deleting the task now could lose a message. */
+  isNeeded(id: TaskId): boolean;
+  reset(): void;
+}
+
+/** A success or a failure in a series: the runs of one schedule, or else of one type and name. */
+interface Ending {
+  readonly id: TaskId;
+  readonly at: number;
+  readonly series: string;
+  readonly isFailure: boolean;
+  readonly wantsRecovery: boolean;
+  readonly schedule: string | undefined;
+  readonly recoveredBy: string | undefined;
+}
+
+interface State {
+  readonly unsettled: Set<TaskId>;
+  readonly endings: Map<TaskId, Ending>;
+  /** Oldest first. */
+  readonly series: Map<string, Ending[]>;
+  readonly listeners: ((id: TaskId) => void)[];
+}
+
+export function createNoticeIndex(named: NamedIndex): NoticeIndex {
+  const state: State = {
+    unsettled: new Set(),
+    endings: new Map(),
+    series: new Map(),
+    listeners: [],
+  };
+  const { unsettled, endings, series, listeners } = state;
+  return {
+    put: (record) => put(state, record),
+    forget(id) {
+      unsettled.delete(id);
+      removeEnding(state, id);
+    },
+    onChange: (listener) => void listeners.push(listener),
+    unsettled: () => unsettled,
+    settle: (id) => void unsettled.delete(id),
+    failureBefore: (id) => failureBefore(state, id),
+    isNeeded(id) {
+      const ending = endings.get(id);
+      return (
+        unsettled.has(id) || (ending?.isFailure === true && decidesRecovery(state, named, ending))
+      );
+    },
+    reset() {
+      for (const each of [unsettled, endings, series]) each.clear();
+    },
+  };
+}
+
+function put(state: State, record: TaskRecord): void {
+  const { id, decided, removed } = record;
+  if (decided.spec.notify === undefined) {
+    const isOwing = decided.spec.named !== undefined && noticesOf(record, noFacts).some(isOwed);
+    if (isOwing || state.unsettled.has(id)) unsettle(state, id);
+    return;
+  }
+  removeEnding(state, id);
+  const ending = endingOf(record);
+  if (ending !== undefined) addEnding(state, ending);
+  const facts = { ...noFacts, followsFailure: failureBefore(state, id) !== undefined };
+  const isOpen = decided.value.phase !== "CLOSED" && !removed;
+  if (isOpen || state.unsettled.has(id) || noticesOf(record, facts).some(isOwed)) {
+    unsettle(state, id);
+  }
+}
+
+function unsettle({ unsettled, listeners }: State, id: TaskId): void {
+  unsettled.add(id);
+  for (const listener of listeners) listener(id);
+}
+
+function endingOf(record: TaskRecord): Ending | undefined {
+  const { type, name, schedule, tags, notify } = record.decided.spec;
+  const [at, state] = [finishedAt(record), ownState(record)];
+  if (at === 0 || state === "STOPPED" || record.imported !== undefined) return undefined;
+  // A success on one node says nothing about the runs that are pinned to another.
+  const series = schedule ? [schedule.name, pinnedNode(tags)] : { type, name };
+  // A deep copy, because a decoded string is a slice that keeps its whole record in memory.
+  return JSON.parse(
+    JSON.stringify({
+      id: record.id,
+      at,
+      series: JSON.stringify(series),
+      isFailure: isFailure(state),
+      wantsRecovery: notify?.on.includes("recovery") === true,
+      schedule: schedule?.name,
+      recoveredBy: recoveredBy(record),
+    }),
+  ) as Ending;
+}
+
+function addEnding(state: State, ending: Ending): void {
+  const list = state.series.get(ending.series) ?? [];
+  list.splice(positionOf(list, ending), 0, ending);
+  state.series.set(ending.series, list);
+  state.endings.set(ending.id, ending);
+  // Records arrive in any order, so the success may have been checked before the failure came.
+  const next = ending.isFailure ? neighbour(state, ending, 1) : undefined;
+  if (next?.wantsRecovery === true && !next.isFailure) unsettle(state, next.id);
+}
+
+function removeEnding({ endings, series }: State, id: TaskId): void {
+  const ending = endings.get(id);
+  if (ending === undefined) return;
+  const list = series.get(ending.series) ?? [];
+  list.splice(positionOf(list, ending), 1);
+  if (list.length === 0) series.delete(ending.series);
+  endings.delete(id);
+}
+
+function failureBefore(state: State, id: TaskId): TaskId | undefined {
+  const ending = state.endings.get(id);
+  const before = ending?.isFailure === false ? neighbour(state, ending, -1) : undefined;
+  return before?.isFailure === true && (before.recoveredBy ?? id) === id ? before.id : undefined;
+}
+
+/** Whether deleting this failure could lose a recovery, or cause a second one. */
+function decidesRecovery(state: State, named: NamedIndex, failure: Ending): boolean {
+  const [before, next] = [neighbour(state, failure, -1), neighbour(state, failure, 1)];
+  if (next?.isFailure === false && state.unsettled.has(next.id)) return true;
+  // An earlier failure would look as if it had not recovered.
+  if (failure.recoveredBy !== undefined) return before?.isFailure === true && !before.recoveredBy;
+  // The next run of a rare schedule may come after the failure's retention.
+  const isWaiting = next === undefined && failure.wantsRecovery;
+  return isWaiting && named.get("schedule", failure.schedule ?? "") !== undefined;
+}
+
+function neighbour({ series }: State, ending: Ending, step: 1 | -1): Ending | undefined {
+  const list = series.get(ending.series) ?? [];
+  return list[positionOf(list, ending) + step];
+}
+
+function positionOf(list: readonly Ending[], { at, id }: Ending): number {
+  let [low, high] = [0, list.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const other = list[middle];
+    if (other && (other.at < at || (other.at === at && other.id < id))) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,150 @@
+/**
+ * Goal: real nodes deliver to real receivers, also after the node that ran the task is killed.
+ * @module-tag smoke
+ */
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { Webhook } from "standardwebhooks";
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+import { makeCertificate } from "../../support/certificate.ts";
+import { createCli } from "../../support/cli.ts";
+import { joinTestCluster } from "../../support/cluster.ts";
+import { eventually } from "../../support/eventually.ts";
+import { startTestNode } from "../../support/node.ts";
+import { startHttpReceiver, startMailReceiver } from "../../support/receivers.ts";
+
+const secret = `whsec_${randomBytes(32).toString("base64")}`;
+let [directory, http, smtp, rabbit, otter, cli] = [];
+let isDown = false;
+
+beforeAll(async () => {
+  directory = mkdtempSync(join(tmpdir(), "blanket-notify-"));
+  http = await startHttpReceiver((_path, response) => response.writeHead(isDown ? 503 : 204).end());
+  smtp = await startMailReceiver(makeCertificate(directory));
+  const config = join(directory, "blanket.conf");
+  writeFileSync(
+    config,
+    `[channels]
+ops = { kind = "webhook", url = "${http.url}/T0KEN", secret = "${secret}" }
+chat = { kind = "webhook", url = "${http.url}/chat", format = "slack" }
+pager = { kind = "task", type = "pager" }
+[channels.mail]
+kind = "mail"
+host = "127.0.0.1"
+port = ${smtp.port}
+ca = "cert.pem"
+user = "blanket"
+password = "hunter2"
+from = "blanket@example.org"
+to = ["ops@example.org"]
+`,
+  );
+  const rule = (to: string) => `[notify]\non = ["failure"]\nto = ${to}\n`;
+  const types = {
+    backup: `command = "echo '<!channel> disk full'; exit 3"\n${rule('["ops", "chat", "mail", "pager"]')}`,
+    pager: `command = 'echo "$NOTIFY_TITLE"; exit 1'\n${rule('["pager"]')}`,
+  };
+  for (const [name, text] of Object.entries(types))
+    writeFileSync(join(directory, `${name}.toml`), text);
+  const args = ["--types", directory];
+  rabbit = await startTestNode({ args: [...args, "--name", "rabbit", "--config", config] });
+  otter = await joinTestCluster(rabbit, { name: "otter", args });
+  cli = createCli(rabbit.url);
+});
+
+afterAll(async () => {
+  await Promise.all([rabbit.dispose(), otter.dispose()]);
+  http.close();
+  smtp.close();
+  rmSync(directory, { recursive: true });
+});
+
+const read = async (path: string) => (await rabbit.request("GET", path)).json();
+const delivered = (id: string, count: number) =>
+  eventually("the messages are delivered", async () => {
+    const { notifications } = await rabbit.task(id);
+    return notifications.filter(({ state }) => state === "delivered").length === count;
+  });
+const bodiesFor = (id: string) =>
+  http.requests
+    .filter(({ path, body }) => path === "/T0KEN" && body.includes(id))
+    .map(({ body, headers }) => new Webhook(secret).verify(body, headers));
+
+test("a type's failure reaches every kind of channel", async () => {
+  const { id } = await rabbit.submit({ type: "backup" });
+  await delivered(id, 4);
+  expect(bodiesFor(id)).toMatchObject([
+    {
+      event: "failure",
+      state: "ERROR",
+      exitCode: 3,
+      duration: expect.any(Number),
+      log: "<!channel> disk full\n",
+    },
+  ]);
+  expect(http.requests.find(({ path }) => path === "/chat").body).toContain(
+    "&lt;!channel&gt; disk full",
+  );
+  expect(smtp.mails).toMatchObject([{ secure: true, raw: expect.stringContaining("disk full") }]);
+  const [pager] = await read("/task/?types=pager");
+  expect(await rabbit.reaches(pager.id, "ERROR")).toMatchObject({ notifications: [] });
+  expect((await cli.blanket("logs", pager.id)).out).toBe("backup failed: exit code 3\n");
+  expect((await cli.blanket("show", id)).out).toContain("failure to mail: delivered by rabbit");
+});
+
+test("notify test works through a node without the channel, and reports the real error", async () => {
+  const viaOtter = createCli(otter.url);
+  expect(await viaOtter.blanket("notify", "test", "mail")).toMatchObject({ code: 0 });
+  isDown = true;
+  const failed = await viaOtter.blanket("notify", "test", "ops");
+  isDown = false;
+  expect(failed).toMatchObject({ code: 1, err: expect.stringContaining("503") });
+  expect((await viaOtter.blanket("notify", "ls")).out).toMatch(/ops\s+webhook\s+rabbit\s+0/);
+});
+
+test("a schedule takes notify beside its task, and an edit merges it", async () => {
+  const change = async (method: string, body: object) =>
+    (await (await rabbit.request(method, "/schedule/job", body)).json()).task.notify;
+  const notify = { on: ["failure", "overdue"], to: ["ops"], overdue: 60 };
+  expect(await change("PUT", { when: "@yearly", task: { type: "backup" }, notify })).toEqual(
+    notify,
+  );
+  expect(await change("PATCH", { notify: { to: ["mail"] } })).toEqual({ ...notify, to: ["mail"] });
+  expect(await change("PATCH", { notify: null })).toBeUndefined();
+});
+
+test("the message has the log although the node that ran the task was killed", async () => {
+  isDown = true;
+  const { id } = await otter.submit({
+    type: "backup",
+    tags: ["node:otter"],
+    notify: { to: ["ops"] },
+  });
+  await eventually("rabbit has the end of the log, and has tried to send it", async () => {
+    const { copies, notifications } = await rabbit.task(id);
+    return copies?.length === 2 && notifications[0]?.error?.includes("503");
+  });
+  await otter.kill("SIGKILL");
+  isDown = false;
+  await delivered(id, 1);
+  const bodies = bodiesFor(id);
+  expect(bodies.at(-1)).toMatchObject({
+    id: bodies[0].id,
+    node: "otter",
+    log: "<!channel> disk full\n",
+  });
+});
+
+test("no secret or address is shown", async () => {
+  const shown = [
+    rabbit.output(),
+    (await cli.blanket("config", "--config", join(directory, "blanket.conf"))).out,
+    JSON.stringify(await Promise.all(["/config/", "/channel/", "/task/", "/node/"].map(read))),
+  ].join("\n");
+  expect(shown).toContain("ops (webhook)");
+  for (const hidden of ["T0KEN", "hunter2", secret.slice(6)]) expect(shown).not.toContain(hidden);
+});

@@ -1,0 +1,64 @@
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer, type ServerResponse } from "node:http";
+import { text } from "node:stream/consumers";
+
+import { SMTPServer } from "smtp-server";
+
+import type { Certificate } from "./certificate.ts";
+
+/** An HTTP server on loopback that records every request. */
+export async function startHttpReceiver(
+  respond = (_path: string, response: ServerResponse) => void response.end(),
+) {
+  const requests = [];
+  const server = createServer((request, response) => {
+    void text(request).then((body) => {
+      requests.push({ path: request.url, headers: request.headers, body });
+      return respond(request.url, response);
+    });
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  return {
+    url: `http://127.0.0.1:${server.address().port}`,
+    requests,
+    close() {
+      server.closeAllConnections();
+      server.close();
+    },
+  };
+}
+
+/**
+ * An SMTP server on loopback that accepts the password `hunter2`, even without TLS, and refuses
+ * recipients named `nobody`. Like a careless server, it quotes a wrong password.
+ */
+export async function startMailReceiver({ certificate, key }: Certificate, options = {}) {
+  const mails = [];
+  const logins = [];
+  const server = new SMTPServer({
+    cert: readFileSync(certificate),
+    key: readFileSync(key),
+    authOptional: true,
+    allowInsecureAuth: true,
+    disableReverseLookup: true,
+    closeTimeout: 1,
+    onAuth({ username, password }, { secure }, done) {
+      logins.push({ username, secure });
+      if (password === "hunter2") done(null, { user: username });
+      else done(new Error(`${password} is wrong`));
+    },
+    onRcptTo: ({ address }, _session, done) =>
+      done(address.startsWith("nobody@") ? new Error("no such user") : undefined),
+    async onData(stream, { secure, user, envelope }, done) {
+      const raw = await text(stream);
+      mails.push({ raw, secure, user, to: envelope.rcptTo.map(({ address }) => address) });
+      done();
+    },
+    ...options,
+  });
+  // A client that distrusts the certificate resets the connection.
+  server.on("error", () => undefined);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return { port: server.server.address().port, mails, logins, close: () => server.close() };
+}

@@ -1,0 +1,138 @@
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
+
+import { parseChannels } from "../../../../src/contract/config/channels.ts";
+import { parseSchedule } from "../../../../src/contract/rest/schedule.ts";
+import { parseSubmission } from "../../../../src/contract/rest/submission.ts";
+import { BlanketError } from "../../../../src/core/errors.ts";
+import { slackPayload } from "../../../../src/core/notify/formats.ts";
+import { withLog } from "../../../../src/core/notify/message.ts";
+import { joinExtensionFields } from "../../../../src/core/task/extension-fields.ts";
+
+const seeded = { seed: 20, numRuns: 60 };
+const ruleOf = (notify) => parseSubmission({ type: "plain", notify }).notify;
+
+describe("notify", () => {
+  test("has default events, and overdue implies its event", () => {
+    expect(ruleOf({ to: ["ops", "ops"] })).toEqual({
+      on: ["failure", "recovery", "lost", "missed"],
+      to: ["ops"],
+    });
+    expect(ruleOf({ on: ["Lost"], to: ["ops"], overdue: "1m" })).toEqual({
+      on: ["lost", "overdue"],
+      to: ["ops"],
+      overdueMs: 60_000,
+    });
+  });
+
+  test.each([
+    [{ to: ["https://example.org/hook"] }, "notify.to"],
+    [{ to: ["ops"], on: ["failed"] }, "notify.on"],
+    [{ to: ["ops"], on: [] }, "notify.on"],
+    [{ to: ["ops"], on: ["overdue"] }, "notify.on"],
+    [{ to: ["ops"], overdue: 0 }, "notify.overdue"],
+  ])("refuses %j", (notify, field) => {
+    expect(() => ruleOf(notify)).toThrow(expect.objectContaining({ details: { field } }));
+  });
+
+  test("may stand beside a schedule's task, but not in both places", () => {
+    const [notify, task] = [{ on: ["missed"], to: ["ops"] }, { type: "plain" }];
+    expect(parseSchedule({ when: "@daily", task, notify }).task.notify).toEqual(notify);
+    expect(() => parseSchedule({ when: "@daily", task: { ...task, notify }, notify })).toThrow(
+      "both",
+    );
+  });
+});
+
+describe("a channel table", () => {
+  const reader = {
+    refuse(key, sentence) {
+      throw new BlanketError("CONFIG_INVALID", sentence, { key });
+    },
+    readFile: () => "pem",
+  };
+  const read = (ops) => parseChannels({ ops }, reader).ops;
+  const hook = { kind: "webhook", url: "https://example.org/S3CRET" };
+  const mail = {
+    kind: "mail",
+    host: "example.org",
+    from: "A <a@example.org>",
+    to: "b@example.org",
+  };
+  const login = { user: "a", password: "S3CRET" };
+
+  test("requires TLS if it has a password", () => {
+    expect(read(mail)).toMatchObject({ port: 25, tls: "auto", to: ["b@example.org"] });
+    expect(read({ ...mail, ...login })).toMatchObject({ port: 587, tls: "starttls" });
+    expect(read({ ...mail, ...login, port: 465 })).toMatchObject({ tls: "implicit" });
+  });
+
+  test.each([
+    [{ url: hook.url }, "kind"],
+    [{ ...hook, url: "example.org/S3CRET" }, "url"],
+    [{ ...hook, secret: "S3CRET!" }, "secret"],
+    [{ ...hook, password: "S3CRET" }, "password"],
+    [{ ...mail, ...login, tls: "none" }, "tls"],
+    [{ ...mail, password: "S3CRET" }, "password"],
+    [{ ...mail, host: "smtp://a:S3CRET@example.org" }, "host"],
+    [{ ...mail, from: "a@example.org\nBcc: c@example.org" }, "from"],
+    [{ kind: "task" }, "type"],
+  ])("refuses %j without quoting a secret", (table, key) => {
+    const message = expect.not.stringContaining("S3CRET");
+    expect(() => read(table)).toThrow(
+      expect.objectContaining({ details: { key: `channels.ops.${key}` }, message }),
+    );
+  });
+
+  function kindOrCode(table) {
+    try {
+      return read(table).kind;
+    } catch (error) {
+      return error.code;
+    }
+  }
+
+  test("is accepted or refused, whatever one key holds", () => {
+    const key = fc.constantFrom("kind", "url", "secret", "host", "port", "to", "from", "tls", "ca");
+    fc.assert(
+      fc.property(fc.constantFrom(hook, mail), key, fc.jsonValue(), (table, name, value) => {
+        expect([table.kind, "CONFIG_INVALID"]).toContain(kindOrCode({ ...table, [name]: value }));
+      }),
+      seeded,
+    );
+  });
+});
+
+test("task text cannot leave its code block in chat, or mention anyone", () => {
+  const pieces = fc.constantFrom(
+    "`",
+    "```",
+    "<!channel>",
+    "@here",
+    "<http://a|b>",
+    "&lt;",
+    "\n",
+    "\u001B[31m",
+    "\0",
+  );
+  const texts = fc.array(pieces).map((all) => all.join(""));
+  fc.assert(
+    fc.property(texts, texts, (reason, log) => {
+      const { text } = slackPayload(
+        withLog(
+          { title: "failed", at: "", reason: reason.replaceAll("\0", "").replaceAll("\u001B", "") },
+          log,
+        ),
+      );
+      expect(text.slice(3, -3)).not.toMatch(/``|[<>]|@here|&(?!amp;|lt;|gt;)|[^\P{Cc}\n]/u);
+    }),
+    seeded,
+  );
+});
+
+test("the join of every version keeps a delivery over a later failure", () => {
+  const delivered = { field: { about: 0, advance: 2, at: 1, node: "a", since: 0 } };
+  const failing = { field: { about: 0, advance: 0, at: 9, node: "z", since: 0, error: "down" } };
+  expect(joinExtensionFields(delivered, failing)).toEqual(delivered);
+  expect(joinExtensionFields(failing, delivered)).toEqual(delivered);
+});
