@@ -1,14 +1,17 @@
 import { expect, test } from "vitest";
 
+import { skipTicks } from "../../../../src/core/schedule/step.ts";
 import { definitionOf } from "../../../sim/users/schedules.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 const [second, minute, hour] = [1_000, 60_000, 3_600_000];
 const page = { limit: 1_000, offset: 0, newestFirst: false };
 
-async function start(...names: string[]) {
+const trio = ["rabbit", "otter", "badger"];
+
+async function start(names = ["rabbit"], voice?) {
   const cluster = await startVirtualCluster(
-    Object.fromEntries(names.map((name) => [name, { slots: 8 }])),
+    Object.fromEntries(names.map((name) => [name, { slots: 8, voice }])),
   );
   const at = (act, name = "rabbit") => cluster.ask(name, act);
   const now = () => cluster.machines.rabbit.clock.now();
@@ -25,7 +28,7 @@ async function start(...names: string[]) {
 }
 
 test("replace still replaces after two ticks were due at once", async () => {
-  const { cluster, set, runs } = await start("rabbit");
+  const { cluster, set, runs } = await start();
   await set({ when: "@every 1s", overlap: "replace", runMs: hour });
   cluster.machines.rabbit.freezeDaemon();
   await cluster.pass(2_500);
@@ -35,7 +38,7 @@ test("replace still replaces after two ticks were due at once", async () => {
 });
 
 test("with skip, a backfill of runs that outlast the interval comes to an end", async () => {
-  const { cluster, set, backfill, show } = await start("rabbit");
+  const { cluster, set, backfill, show } = await start();
   await set({ when: "@every 10s", runMs: 25 * second });
   await backfill(minute);
   await cluster.pass(5 * minute);
@@ -43,7 +46,7 @@ test("with skip, a backfill of runs that outlast the interval comes to an end", 
 });
 
 test("a node with a slow clock makes no past tick due when it resumes a schedule", async () => {
-  const { cluster, set, runs } = await start("rabbit", "otter", "badger");
+  const { cluster, set, runs } = await start(trio);
   await set({ when: "@every 20s", catchUp: "all" }, true);
   cluster.machines.otter.clock.set(-hour);
   await cluster.pass(45 * second);
@@ -53,14 +56,14 @@ test("a node with a slow clock makes no past tick due when it resumes a schedule
 });
 
 test("a backfill runs the ticks before the start time, and counts none as already run", async () => {
-  const { cluster, set, backfill, now } = await start("rabbit");
+  const { cluster, set, backfill, now } = await start();
   await set({ when: "@every 10s", startAt: now() + hour - 5 * second });
   await cluster.pass(minute);
   expect(await backfill(30 * second)).toMatchObject({ queued: { length: 3 }, alreadyRun: 0 });
 });
 
 test("a backfill through a node that has just returned repeats no tick", async () => {
-  const { cluster, set, backfill } = await start("rabbit", "otter", "badger");
+  const { cluster, set, backfill } = await start(trio);
   await set({ when: "@every 2s" });
   cluster.machines.otter.killDaemon();
   await cluster.pass(21 * second);
@@ -75,7 +78,7 @@ test("a backfill through a node that has just returned repeats no tick", async (
 });
 
 test("a waiting run that has lost its voters for good does not stop the schedule", async () => {
-  const { cluster, set, runs } = await start("rabbit", "otter", "badger");
+  const { cluster, set, runs } = await start(trio);
   await set({ when: "@every 10s", jitterMs: 1_000 * hour });
   await cluster.pass(12 * second);
   await set({ when: "@every 10s" });
@@ -86,4 +89,35 @@ test("a waiting run that has lost its voters for good does not stop the schedule
   await cluster.pass(30 * second);
   const states = (await runs()).map(({ state }) => state);
   expect(states.slice(0, 2)).toEqual(["HELD", "SUCCESS"]);
+});
+
+test("a node that still sees a tick replacing does not cancel that tick's run", async () => {
+  let hasReplaced = false;
+  // From the first replacement on, the other nodes receive the new run but no later revision.
+  const { cluster, set, runs } = await start(trio, (message) => {
+    const text = JSON.stringify(message);
+    const isReplacing = text.includes('"isReplacing"');
+    hasReplaced ||= isReplacing;
+    const isRevision = text.includes('"cursor"') && !text.includes('"register"');
+    return hasReplaced && isRevision && !isReplacing ? undefined : message;
+  });
+  await set({ when: "@every 10s", overlap: "replace", runMs: hour });
+  await cluster.pass(26 * second);
+  expect((await runs()).map(({ state }) => state)).toEqual(["STOPPED", "RUNNING"]);
+});
+
+test("a tick that was backfilled during a pause is not due again on a slower clock", async () => {
+  const { cluster, set, backfill, runs } = await start();
+  await set({ when: "@every 10s", overlap: "allow" }, true);
+  await cluster.pass(11 * second);
+  await backfill(5 * second);
+  cluster.machines.rabbit.clock.set(-3 * second);
+  await set({ when: "@every 10s", overlap: "allow" }, false);
+  await cluster.pass(6 * second);
+  expect(await runs()).toHaveLength(1);
+});
+
+test("merged entries about skipped ticks cover all of them", () => {
+  const schedule = skipTicks(skipTicks({ skipped: [] }, [30], "paused"), [10, 20], "paused");
+  expect(schedule.skipped).toMatchObject([{ from: 10, to: 30, count: 3 }]);
 });
