@@ -36,6 +36,7 @@ import { secretRequests, type SecretRequests } from "./secrets.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
 import { submitTask, type NewTask, type SubmittedTask } from "./submit.ts";
 import { explainOldNode, taskListPath, taskPath, type TaskQuery } from "./task-query.ts";
+import { typeRequests, type TypeRequests } from "./task-types.ts";
 import { attachWorkers, type AttachedWorkers, type NewWorkers } from "./workers.ts";
 
 export interface ClientOptions {
@@ -76,7 +77,8 @@ export interface Client
     AccessRequests,
     SecretRequests,
     ChannelRequests,
-    ScheduleRequests {
+    ScheduleRequests,
+    TypeRequests {
   readonly url: string;
   /** Retries transient failures if the task has an idempotency key. */
   submit(task: NewTask, files?: readonly UploadFile[]): Promise<SubmittedTask>;
@@ -179,6 +181,7 @@ export function createClient(options: ClientOptions): Client {
     ...secretRequests(http),
     ...channelRequests(http),
     ...scheduleRequests(http),
+    ...typeRequests(http),
     close: http.close,
   };
 }

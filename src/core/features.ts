@@ -15,6 +15,7 @@ export const supportedFeatures: readonly string[] = [
   "notify",
   "evacuate",
   "restricted-tokens",
+  "type",
 ];
 
 /** A spec, or anything else that may require features. */

@@ -209,6 +209,12 @@ export const limits = {
   fileProblemsMax: 50,
   /** A task type file. */
   typeFileBytesMax: 256 * 1024,
+  /** The text of a cluster type. With the list of its included files, it must fit in a spec. */
+  clusterTypeBytesMax: 32 * 1024,
+  /** Included files that `apply` stores one by one. More go into a tar file, for a small spec. */
+  singleIncludesMax: 16,
+  /** `[[schedule]]` tables in one type file. One request changes them all, one after another. */
+  typeSchedulesMax: 100,
   /** Task type files per node. Any more, in name order, are skipped and reported. */
   typeFilesMax: 10_000,
   /**

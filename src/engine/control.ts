@@ -1,5 +1,6 @@
 import type { Control } from "../ports/control/control.ts";
 import { createAccessApi } from "./api/access.ts";
+import { createApplyApi } from "./api/apply.ts";
 import { createChannelApi } from "./api/channels.ts";
 import { createEventApi } from "./api/events.ts";
 import { createExportApi } from "./api/export-import.ts";
@@ -40,6 +41,7 @@ export function createControl(services: ScheduleServices, storeGuard: StoreGuard
     ...createExportApi(services),
     ...createEventApi(streaming),
     ...createTypeApi(services),
+    ...createApplyApi(services),
     ...workerApi,
     ...createExternalWorkerApi({ ...services, externalPoll, workerApi }),
     ...nodeApi,

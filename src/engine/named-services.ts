@@ -1,4 +1,5 @@
 import type { ClusterServices } from "./cluster-services.ts";
+import { createIncludeFetcher } from "./named/fetch-includes.ts";
 import { createNamedRecords } from "./named/named-records.ts";
 import { createSecretKeys } from "./named/secret-keys.ts";
 import { createNamedTakeover } from "./named/takeover.ts";
@@ -10,11 +11,14 @@ export function createNamedServices(cluster: ClusterServices) {
   const { lifecycle, named, session, announce, picker } = cluster;
   const services = { ...cluster, namedRecords: createNamedRecords(cluster) };
   lifecycle.add(createNamedTakeover(cluster));
-  // A secret that is set or deleted changes which task types this node can run.
-  named.onChange("secret", () => {
-    if (!session.isRecovered) return;
-    announce();
-    picker.pick();
-  });
+  lifecycle.add(createIncludeFetcher(cluster));
+  // Secrets and cluster types both change which task types this node can run.
+  for (const kind of ["secret", "type"] as const) {
+    named.onChange(kind, () => {
+      if (!session.isRecovered) return;
+      announce();
+      picker.pick();
+    });
+  }
   return { ...services, secretKeys: lifecycle.add(createSecretKeys(services)) };
 }

@@ -19,6 +19,7 @@ import { createMembers, type Members } from "./membership/members.ts";
 import { createMembershipLoop, type Announce } from "./membership/membership-loop.ts";
 import { createRpc } from "./membership/rpc.ts";
 import { createLocalMember, type LocalMember } from "./peer-api/local-member.ts";
+import { withClusterTypes } from "./replica/cluster-types.ts";
 import { createGoneNumbers, type GoneNumbers } from "./replica/gone-numbers.ts";
 import { createNamedIndex } from "./replica/named-index.ts";
 import { createNoticeIndex } from "./replica/notice-index.ts";
@@ -50,10 +51,12 @@ export function createNodeServices(
   const lifecycle = createLifecycle();
   const external = createExternalRuns(rawPorts.clock);
   const named = lifecycle.add(createNamedIndex());
-  const secrets = createSecrets({ ...rawPorts, named });
+  const types =
+    options.acceptClusterTypes === false ? rawPorts.types : withClusterTypes(rawPorts.types, named);
+  const secrets = createSecrets({ ...rawPorts, types, named });
   const ports: EnginePorts = {
     ...rawPorts,
-    types: withMissingSecrets(rawPorts.types, secrets),
+    types: withMissingSecrets(types, secrets),
     runner: routeRunner(rawPorts.runner, external),
     store: gateWrites(rawPorts.store, { session, options }),
   };

@@ -1,4 +1,4 @@
-import type { TypeEntry } from "../core/task-type/type-entry.ts";
+import type { LoadedType, TypeEntry } from "../core/task-type/type-entry.ts";
 
 /** This node's task types: TOML files in a list of directories. The first with a name wins. */
 export interface Types {
@@ -10,4 +10,6 @@ export interface Types {
   all(): readonly TypeEntry[];
   /** The names from the last directory scan, which is refreshed at most once per second. */
   names(): readonly string[];
+  /** Parses the text of a type that is not in a file. */
+  parse(name: string, toml: string): LoadedType;
 }

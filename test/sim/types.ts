@@ -1,3 +1,4 @@
+import { loadType } from "../../src/config/task-type/load-type.ts";
 import { parseTaskType } from "../../src/contract/task-type/file.ts";
 import type { TypeEntry } from "../../src/core/task-type/type-entry.ts";
 import type { Types } from "../../src/ports/types.ts";
@@ -54,5 +55,6 @@ export function createSimTypes(names: readonly SimType[]): Types {
     lookup: (name) => here.get(name),
     all: () => all,
     names: () => names,
+    parse: (name, toml) => loadType(name, Buffer.from(toml)),
   };
 }

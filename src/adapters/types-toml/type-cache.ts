@@ -1,7 +1,8 @@
-import { loadTypeFile, unreadableType, type LoadedType } from "../../config/task-type/load-type.ts";
+import { loadTypeFile, unreadableType } from "../../config/task-type/load-type.ts";
 import { stampOf } from "../../config/task-type/read-type-file.ts";
+import { unappliedSchedules } from "../../core/task-type/applied.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
-import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 
@@ -71,7 +72,8 @@ function isSame(entry: TypeEntry, loaded: LoadedType): boolean {
   );
 }
 
-function tellProblems(log: Log, { name, configFile, problems }: TypeEntry): void {
+function tellProblems(log: Log, { name, configFile, problems, type }: TypeEntry): void {
+  if (type?.schedules !== undefined) log.warn(unappliedSchedules(configFile), { type: name });
   const [first, ...others] = problems.map((problem) => placedProblem(configFile, problem));
   if (first === undefined) return;
   const more = others.length > 0 ? ` (and ${others.length} more)` : "";

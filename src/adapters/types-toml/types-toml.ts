@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
 
-import { unreadableType } from "../../config/task-type/load-type.ts";
+import { loadType, unreadableType } from "../../config/task-type/load-type.ts";
 import { typeExtensions } from "../../config/task-type/type-file-name.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
@@ -52,6 +52,7 @@ export function createTomlTypes({ clock, log }: TomlTypesDeps, options: TomlType
   return {
     directories,
     lookup,
+    parse: (name, toml) => loadType(name, Buffer.from(toml)),
     all: () =>
       list()
         .flatMap(({ stem, path }) => entryOf(stem, path) ?? [])

@@ -2,11 +2,9 @@ import { createHash } from "node:crypto";
 
 import { parseTaskType, relaxTaskType } from "../../contract/task-type/file.ts";
 import { locateKeys, placeProblem } from "../../contract/text/locate-keys.ts";
-import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import type { LoadedType } from "../../core/task-type/type-entry.ts";
 import { parseToml } from "../parse-toml.ts";
 import { readTypeFile } from "./read-type-file.ts";
-
-export type LoadedType = Omit<TypeEntry, "configFile" | "loadedAt">;
 
 export function unreadableType(name: string, message: string): LoadedType {
   return { name, digest: "", document: null, problems: [{ message }] };

@@ -93,7 +93,9 @@ const schedule = Type.Object({
   boots: Type.Optional(namedTexts),
 });
 
-const values = Type.Object({ secret, schedule });
+const type = Type.Object({ toml: text, includes: listOf(fileReference), ...changed });
+
+const values = Type.Object({ secret, schedule, type });
 
 /**
  * Its static type is `never`, so that the build fails, if these schemas and core's types differ.

@@ -1,5 +1,7 @@
 import { Type } from "typebox";
 
+import { Uploads } from "./blobs.ts";
+import { exportUpload } from "./export-import.ts";
 import type { Route } from "./route.ts";
 import { UnixSeconds } from "./shared.ts";
 
@@ -16,8 +18,15 @@ const TypeProblem = Type.Object({
 export const TaskTypeAnswer = Type.Object(
   {
     name: Type.String({ examples: ["bash_task"] }),
+    source: Type.Enum(["file", "cluster"], {
+      description: "A node's own file, or the type that the cluster stores.",
+    }),
+    overridesCluster: Type.Boolean({
+      description: "Whether this file hides a cluster type of the same name.",
+      examples: [false],
+    }),
     configFile: Type.String({
-      description: "The file's absolute path on the node that loaded it.",
+      description: "The file's absolute path on the node that loaded it, or `cluster:NAME`.",
       examples: ["/srv/task-types/bash_task.toml"],
     }),
     versionHash: Type.String({ description: "SHA-256 of the file.", examples: [digest] }),
@@ -52,4 +61,122 @@ export const findTaskType = {
   }),
   answers: { 200: TaskTypeAnswer },
   errors: ["TYPE_NOT_FOUND"],
+} as const satisfies Route;
+
+const params = Type.Object({
+  name: Type.String({ description: "A cluster type's name.", examples: ["greet"] }),
+});
+const dryRun = Type.Optional(
+  Type.Boolean({ description: "Check and report the changes, but make none." }),
+);
+const changeFaults = ["FEATURE_UNSUPPORTED", "TASK_UNDECIDED"] as const;
+const closed = { additionalProperties: false } as const;
+
+const NewTaskType = Type.Object(
+  {
+    toml: Type.Optional(Type.String({ description: "The text of the type file." })),
+    uploads: Type.Optional(Uploads),
+  },
+  {
+    additionalProperties: true,
+    title: "NewTaskType",
+    description:
+      "Either `toml`, or the keys of a type file. `uploads` has the files that `files_to_include` matches. The body may also be the TOML file itself.",
+    examples: [{ toml: 'command = "echo hello"' }],
+  },
+);
+
+const changes = {
+  name: Type.String({ examples: ["greet"] }),
+  schedules: Type.Array(
+    Type.Object({
+      name: Type.String(),
+      result: Type.Enum(["created", "changed", "unchanged", "removed"]),
+    }),
+    { description: "The schedules of the type's `[[schedule]]` tables.", examples: [[]] },
+  ),
+  warnings: Type.Array(Type.String(), { examples: [[]] }),
+};
+
+const AppliedType = Type.Object(
+  {
+    ...changes,
+    result: Type.Enum(["created", "changed", "unchanged"]),
+    versionHash: Type.String({ description: "SHA-256 of the text.", examples: [digest] }),
+    diff: Type.Array(Type.String(), {
+      description: "The keys and files that differ. Values that look secret are masked.",
+      examples: [['+ command = "echo hello"']],
+    }),
+  },
+  { title: "AppliedType" },
+);
+
+export const applyTaskType = {
+  method: "PUT",
+  path: "/task_type/:name",
+  scope: "admin",
+  summary: "Store a task type and its schedules in the cluster. Sending it again changes nothing.",
+  params,
+  query: Type.Object(
+    {
+      dryRun,
+      schedules: Type.Optional(
+        Type.Boolean({ description: "If false, leave all schedules as they are. Default: true." }),
+      ),
+    },
+    closed,
+  ),
+  body: NewTaskType,
+  answers: { 200: AppliedType, 201: AppliedType },
+  errors: [
+    "TYPE_INVALID",
+    "SCHEDULE_EXISTS",
+    "ENVIRONMENT_INVALID",
+    "SPEC_TOO_LARGE",
+    "UPLOAD_INVALID",
+    ...changeFaults,
+  ],
+} as const satisfies Route;
+
+export const removeTaskType = {
+  method: "DELETE",
+  path: "/task_type/:name",
+  scope: "admin",
+  summary: "Delete a cluster type and the schedules of its file.",
+  params,
+  query: Type.Object({ dryRun }, closed),
+  answers: { 200: Type.Object({ ...changes, result: Type.Enum(["removed"]) }) },
+  errors: ["TYPE_NOT_FOUND", ...changeFaults],
+} as const satisfies Route;
+
+const definitionList = (description: string) =>
+  Type.Array(Type.Object({ name: Type.String() }, { additionalProperties: true }), {
+    description,
+    examples: [[]],
+  });
+
+export const exportDefinitions = {
+  method: "GET",
+  path: "/export/definitions",
+  scope: "admin",
+  summary: "Get all cluster types and schedules, unmasked.",
+  answers: {
+    200: Type.Object({
+      types: definitionList("Each has its `name`, and a body for `PUT /task_type/{name}`."),
+      schedules: definitionList("Each has its `name`, and a body for `PUT /schedule/{name}`."),
+    }),
+  },
+} as const satisfies Route;
+
+export const exportDefinitionUpload = {
+  method: "GET",
+  path: "/export/definitions/:sha256",
+  scope: "admin",
+  summary: "Download one of the uploads of a cluster type or a schedule.",
+  params: Type.Object({
+    sha256: Type.String({ description: "The upload's SHA-256.", examples: [digest] }),
+  }),
+  headers: exportUpload.headers,
+  answers: exportUpload.answers,
+  errors: exportUpload.errors,
 } as const satisfies Route;

@@ -10,6 +10,7 @@ import { readRetention } from "../schema/retention.ts";
 import { firstProblems, schemaProblems } from "../schema/schema-problems.ts";
 import { readCommand } from "./command.ts";
 import { taskTypeWords } from "./messages.ts";
+import { readSchedules } from "./schedules.ts";
 import { taskTypeSchema, typeDefaults, type TaskTypeDocument } from "./schema.ts";
 import { checkSecrets } from "./secrets.ts";
 import { readVariables, type Note } from "./variables.ts";
@@ -45,9 +46,16 @@ export function parseTaskType(name: string, document: unknown): TaskTypeReading 
   const command = readCommand(document.command, type.executor);
   if (command.kind === "problems") for (const problem of command.problems) problems.push(problem);
   else checkSecrets({ ...type, command: command.command }, note);
+  const schedules =
+    command.kind === "problems"
+      ? []
+      : readSchedules({ ...type, command: command.command }, document.schedule ?? [], note);
   if (command.kind === "problems" || problems.length > 0)
     return { kind: "problems", problems: firstProblems(problems) };
-  return { kind: "type", type: { ...type, command: command.command } };
+  return {
+    kind: "type",
+    type: { ...type, command: command.command, ...(schedules.length > 0 && { schedules }) },
+  };
 }
 
 function readType(name: string, document: TaskTypeDocument, note: Note): Omit<TaskType, "command"> {

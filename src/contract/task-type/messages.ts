@@ -9,7 +9,6 @@ export const laterKeys: readonly string[] = [
   "checkpoint",
   "cleanup",
   "container",
-  "schedule",
   "slurm",
 ];
 
@@ -29,6 +28,9 @@ function unknown(path: string): string | undefined {
   if (laterKeys.includes(path)) {
     return `${path} is not supported by this version: remove it, because it would have no effect.`;
   }
+  if (path === "schedule.paused") {
+    return "a type file cannot pause a schedule: remove paused, and run `blanket schedule pause`.";
+  }
   if (path === "environment.required.value" || path === "environment.optional.value") {
     return "only variables in environment.default can have a value: move this variable there, or remove its value.";
   }
@@ -45,6 +47,8 @@ function misfit(path: string): string | undefined {
   if (path === "environment.default.value") {
     return "a variable's value must be a string, a number or a boolean.";
   }
+  if (path === "schedule")
+    return `schedule must be an array of up to ${limits.typeSchedulesMax} tables: start each with [[schedule]].`;
   if (path === "retry") return "retry must be a table: start it with [retry].";
   if (path === "retention") return "retention must be a table: start it with [retention].";
   if (path === "retention.copies")

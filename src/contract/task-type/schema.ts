@@ -4,6 +4,7 @@ import { limits } from "../../core/limits.ts";
 import { noRetry } from "../../core/task/spec.ts";
 import { notifySchema } from "../schema/notify.ts";
 import { retentionSchema } from "../schema/retention.ts";
+import { scheduleTables } from "./schedules.ts";
 
 export const typeDefaults = {
   executor: "bash",
@@ -172,6 +173,7 @@ export const taskTypeSchema = Type.Object(
     ),
     retry: Type.Optional(retry),
     retention: Type.Optional(retentionSchema),
+    schedule: Type.Optional(scheduleTables),
     notify: Type.Optional(notifySchema),
   },
   closed,

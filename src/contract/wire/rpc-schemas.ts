@@ -177,6 +177,8 @@ const typeProblem = Type.Object({
 /** A task type file as reported to other nodes, without the parsed type that its node runs. */
 const typeEntry = Type.Object({
   missingSecrets: Type.Optional(listOf(text)),
+  source: Type.Optional(Type.Literal("cluster")),
+  includes: Type.Optional(listOf(fileReference)),
   name: text,
   configFile: text,
   digest: text,

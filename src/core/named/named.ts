@@ -47,6 +47,6 @@ export function namedSpec<K extends NamedKind>(
 /**
  * The uploads that a value refers to. As the spec's files, they are kept on the record's voters.
  */
-function filesOf({ schedule }: Partial<NamedValues>): readonly FileReference[] {
-  return schedule?.definition.task.files ?? [];
+function filesOf({ schedule, type }: Partial<NamedValues>): readonly FileReference[] {
+  return schedule?.definition.task.files ?? type?.includes ?? [];
 }

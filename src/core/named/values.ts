@@ -1,4 +1,5 @@
 import type { Schedule } from "../schedule/schedule.ts";
+import type { FileReference } from "../task/spec.ts";
 
 /** A value that only members of the cluster can read. */
 export type Encrypted = {
@@ -15,6 +16,16 @@ export type Secret = {
   readonly updatedBy: string;
 };
 
+/** A task type that the cluster stores. Each node parses the text itself. */
+export type StoredType = {
+  readonly toml: string;
+  /** The matches of `files_to_include`, under their paths in a task's directory. */
+  readonly includes: readonly FileReference[];
+  /** Unix milliseconds. */
+  readonly updatedAt: number;
+  readonly updatedBy: string;
+};
+
 /**
  * The value of each kind of named record. A kind's name is also the feature that it requires.
  * @see docs/protocol.md#named-records
@@ -22,6 +33,7 @@ export type Secret = {
 export type NamedValues = {
   readonly secret: Secret;
   readonly schedule: Schedule;
+  readonly type: StoredType;
 };
 
 export type NamedKind = keyof NamedValues;

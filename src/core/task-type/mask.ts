@@ -45,7 +45,19 @@ type Table = Readonly<Record<string, unknown>>;
 export function maskTypeDocument({ secrets, ...document }: Table): Table {
   // `secrets` lists names, not values.
   const shown = Array.isArray(secrets) ? secrets.map(maskAny) : masked;
-  return { ...maskTable(document), ...(secrets === undefined ? {} : { secrets: shown }) };
+  const { schedule } = document;
+  return {
+    ...maskTable(document),
+    ...(secrets === undefined ? {} : { secrets: shown }),
+    ...(Array.isArray(schedule) && { schedule: schedule.map(maskSchedule) }),
+  };
+}
+
+/** A schedule's name, such as `rotate-keys`, is not that of a variable. */
+function maskSchedule(table: unknown): unknown {
+  if (typeof table !== "object" || table === null || !("name" in table)) return maskItem(table);
+  const { name, ...rest } = table;
+  return { name: maskAny(name), ...maskTable(rest) };
 }
 
 function maskTable(table: Table): Table {

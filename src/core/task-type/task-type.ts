@@ -1,4 +1,5 @@
 import type { NotifyRule } from "../notify/rule.ts";
+import type { ScheduleDefinition } from "../schedule/schedule.ts";
 import type { RetentionRule } from "../task/retention.ts";
 import type { RetryPolicy } from "../task/spec.ts";
 import type { OnLost } from "../task/user-fields.ts";
@@ -15,6 +16,11 @@ export interface Variable {
   readonly description?: string;
   readonly kind: VariableKind;
   readonly presence: "default" | "required" | "optional";
+}
+
+export interface TypeSchedule {
+  readonly name: string;
+  readonly definition: ScheduleDefinition;
 }
 
 /** The validated contents of one task type file (docs/task-types.md). */
@@ -41,6 +47,8 @@ export interface TaskType {
   readonly onLost: OnLost;
   readonly retry: RetryPolicy;
   readonly retention: RetentionRule;
+  /** The `[[schedule]]` tables, absent if there are none. Only a cluster type's take effect. */
+  readonly schedules?: readonly TypeSchedule[];
   readonly notify?: NotifyRule;
 }
 

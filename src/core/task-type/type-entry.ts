@@ -1,9 +1,10 @@
+import type { FileReference } from "../task/spec.ts";
 import type { TaskType, TypeProblem } from "./task-type.ts";
 
 /** The current contents of a task type file. */
 export interface TypeEntry {
   readonly name: string;
-  /** Absolute path. */
+  /** Absolute path, or `cluster:NAME` for a cluster type. */
   readonly configFile: string;
   /** SHA-256 of the file in hexadecimal; empty if the file could not be read. */
   readonly digest: string;
@@ -16,4 +17,11 @@ export interface TypeEntry {
   readonly problems: readonly TypeProblem[];
   /** The type's secrets that this node cannot provide. Absent if there are none. */
   readonly missingSecrets?: readonly string[];
+  /** Absent for a node's own file. */
+  readonly source?: "cluster";
+  /** A cluster type's included files. They take the place of the globs in `files_to_include`. */
+  readonly includes?: readonly FileReference[];
 }
+
+/** The part of an entry that depends only on the name and the text. */
+export type LoadedType = Pick<TypeEntry, "name" | "digest" | "document" | "type" | "problems">;

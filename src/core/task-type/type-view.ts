@@ -3,7 +3,11 @@ import type { TypeProblem } from "./task-type.ts";
 /** A task type as the REST API returns it: the file's metadata, next to its contents. */
 export interface TaskTypeView {
   readonly name: string;
-  /** Absolute path on the responding node. */
+  /** A node's own file, or the type that the cluster stores. A 0.1.0 node omits it. */
+  readonly source?: "file" | "cluster";
+  /** Whether this file hides a cluster type of the same name. */
+  readonly overridesCluster?: boolean;
+  /** Absolute path on the responding node, or `cluster:NAME`. */
   readonly configFile: string;
   /** SHA-256 of the file in hexadecimal. */
   readonly versionHash: string;
@@ -18,4 +22,5 @@ export interface TaskTypeView {
   readonly description?: unknown;
   readonly tags?: unknown;
   readonly timeout?: unknown;
+  readonly schedule?: unknown;
 }

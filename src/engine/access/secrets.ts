@@ -58,12 +58,11 @@ export function withMissingSecrets(types: Types, secrets: Secrets): Types {
   }
 
   return {
-    directories: types.directories,
+    ...types,
     lookup(name) {
       const entry = types.lookup(name);
       return entry && mark(entry);
     },
     all: () => types.all().map(mark),
-    names: () => types.names(),
   };
 }

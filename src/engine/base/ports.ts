@@ -56,6 +56,8 @@ export interface EngineOptions {
   readonly logBytesMax: number;
   /** Tasks may set only the variables that their type declares. */
   readonly strictEnvironment?: boolean;
+  /** If false, the node runs only the types in its own files. */
+  readonly acceptClusterTypes?: boolean;
   /** Applies to ended tasks whose type does not set its own retention. */
   readonly retention: NodeRetention;
   /** This node's notification channels, by name. */

@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import { markBootId, type JournalStarting } from "../../core/journal.ts";
+import { namedId } from "../../core/named/named.ts";
 import type { TypeFault } from "../../core/placement/why.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
@@ -114,7 +115,10 @@ async function hasUploads(
   files: readonly FileReference[],
 ): Promise<boolean> {
   if (files.length === 0) return true;
-  const unreachable = await fetchBlobs(deps, files, [working.origin, ...votersOf(working)]);
+  // A cluster type's included files are on the voters of its own record.
+  const type = deps.replica.live(namedId(deps.ports.hash, "type", working.decided.spec.type));
+  const likely = [working.origin, ...votersOf(working), ...(type ? votersOf(type.working) : [])];
+  const unreachable = await fetchBlobs(deps, files, likely);
   if (unreachable.length === 0) return true;
   const nodes = unreachable.map(deps.members.nameOf);
   deps.ports.log.warn("could not fetch task files: the nodes that may have them are unreachable", {

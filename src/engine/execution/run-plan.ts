@@ -6,6 +6,7 @@ import { renderTemplate } from "../../core/task-type/template.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { firstKnownAttempt } from "../../core/task/attempts.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import type { FileReference } from "../../core/task/spec.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import type { RunRequest } from "../../ports/runner.ts";
 import type { Secrets } from "../access/secrets.ts";
@@ -63,10 +64,10 @@ export function planRun(
     directory: {
       id: record.id,
       attempt,
-      files: spec.files,
+      files: withIncludes(spec.files, run.entry.includes),
       ...(spec.cwd === undefined || run.isExternal ? {} : { cwd: spec.cwd }),
       isForKeeper: !run.isExternal,
-      include: type.filesToInclude,
+      include: run.entry.includes === undefined ? type.filesToInclude : [],
       includeFrom: run.entry.configFile.slice(0, run.entry.configFile.lastIndexOf("/")),
       unstarted: unstartedBefore(record, attempt),
     },
@@ -101,6 +102,16 @@ export function planRun(
       killGraceMs: type.killGraceMs,
     },
   };
+}
+
+/** An upload overrides an included file with the same path. */
+function withIncludes(
+  uploads: readonly FileReference[],
+  includes: readonly FileReference[] = [],
+): readonly FileReference[] {
+  const isKept = ({ path, unpack }: FileReference): boolean =>
+    unpack === true || uploads.every((upload) => upload.path !== path);
+  return [...includes.filter(isKept), ...uploads];
 }
 
 function unstartedBefore({ started }: TaskRecord, attempt: number): readonly number[] {

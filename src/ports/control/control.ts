@@ -10,7 +10,7 @@ import type { ScheduleControl } from "./schedules.ts";
 import type { SecretControl } from "./secrets.ts";
 import type { StatusControl } from "./status.ts";
 import type { SubmitControl } from "./submit.ts";
-import type { TypeControl } from "./task-types.ts";
+import type { ApplyControl, TypeControl } from "./task-types.ts";
 import type { TaskControl } from "./tasks.ts";
 import type { WorkerControl } from "./workers.ts";
 
@@ -27,6 +27,7 @@ export interface Control
     ExportControl,
     EventControl,
     TypeControl,
+    ApplyControl,
     WorkerControl,
     ExternalControl,
     NodeControl,

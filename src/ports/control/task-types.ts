@@ -1,4 +1,7 @@
+import type { AppliedType, Definitions, RemovedType } from "../../core/task-type/applied.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import type { FileReference } from "../../core/task/spec.ts";
+import type { ResultFile } from "../files.ts";
 
 /** A task type as users see it. */
 export interface ClusterType extends TypeEntry {
@@ -11,4 +14,30 @@ export interface TypeControl {
   types(): Promise<readonly ClusterType[]>;
   /** @throws TYPE_NOT_FOUND */
   type(name: string): Promise<ClusterType>;
+}
+
+export interface TypeUpdate {
+  readonly name: string;
+  readonly toml: string;
+  /** The included files, which this node must have. Absent if the caller did not list any. */
+  readonly includes?: readonly FileReference[] | undefined;
+  readonly isDryRun?: boolean | undefined;
+  /** If false, no schedule is created, changed or removed. */
+  readonly withSchedules?: boolean | undefined;
+}
+
+/** Manages cluster types. A change may throw FEATURE_UNSUPPORTED or TASK_UNDECIDED. */
+export interface ApplyControl {
+  /**
+   * Stores a type and its schedules, after checking all of them. Repeating an interrupted call
+   * finishes it. @throws TYPE_INVALID, SCHEDULE_EXISTS, SPEC_TOO_LARGE
+   */
+  applyType(update: TypeUpdate, by: string): Promise<AppliedType>;
+  /** Also removes the schedules of its `[[schedule]]` tables. @throws TYPE_NOT_FOUND */
+  removeType(name: string, isDryRun?: boolean): Promise<RemovedType>;
+  /** The names of the cluster types, sorted. */
+  appliedTypes(): readonly string[];
+  definitions(): Definitions;
+  /** Opens a file of a cluster type or a schedule. @throws FILE_UNKNOWN, NODE_AWAY */
+  definitionUpload(sha256: string): Promise<ResultFile>;
 }

@@ -30,6 +30,8 @@ describe("what is asked for by programs", () => {
     expect(answer.json()).toEqual({
       command: "true",
       name: "bash_task",
+      source: "file",
+      overridesCluster: false,
       configFile: "/types/bash_task.toml",
       versionHash: "d".repeat(64),
       loadedTs: 1_764_000_000,

@@ -1,5 +1,6 @@
 import type { OperationCases } from "./case.ts";
 
+const frogs = "ef2d542423cd092ea3a1426607b42606d55bcc1751cb4734f957128323a42875";
 const task = { type: "bash_task" };
 
 /** The operations on named records. They run in this order, on one node. */
@@ -13,6 +14,30 @@ export const namedCases: Readonly<Record<string, OperationCases>> = {
     right: ["/secret/DB_PASSWORD", 200],
     wrong: ["/secret/OTHER", "SECRET_UNKNOWN"],
     boundary: ["/secret/DB_PASSWORD", "SECRET_UNKNOWN"],
+  },
+  "PUT /task_type/{name}": {
+    right: [
+      "/task_type/greet",
+      201,
+      { command: "cat a.csv", uploads: [{ path: "a.csv", sha256: frogs }] },
+    ],
+    wrong: ["/task_type/greet", "TYPE_INVALID", { comand: "echo hello" }],
+    boundary: ["/task_type/greet", "SPEC_TOO_LARGE", { command: "x".repeat(32_769) }],
+  },
+  "GET /export/definitions": {
+    right: ["/export/definitions", 200],
+    wrong: ["/export/definitions?all=true", "QUERY_INVALID"],
+    boundary: ["/export/definitions?", 200],
+  },
+  "GET /export/definitions/{sha256}": {
+    right: [`/export/definitions/${frogs}`, 200],
+    wrong: [`/export/definitions/${"0".repeat(64)}`, "FILE_UNKNOWN"],
+    boundary: ["/export/definitions/frogs", "FILE_UNKNOWN"],
+  },
+  "DELETE /task_type/{name}": {
+    right: ["/task_type/greet", 200],
+    wrong: ["/task_type/bash_task", "TYPE_NOT_FOUND"],
+    boundary: ["/task_type/greet", "TYPE_NOT_FOUND"],
   },
   "PUT /schedule/{name}": {
     right: ["/schedule/backup", 201, { when: "@daily", task }],

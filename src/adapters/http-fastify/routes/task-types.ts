@@ -1,25 +1,85 @@
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 
-import { findTaskType, listTaskTypes } from "../../../contract/routes/task-types.ts";
+import { parseTypeBody } from "../../../config/task-type/type-body.ts";
+import {
+  applyTaskType,
+  exportDefinitions,
+  exportDefinitionUpload,
+  findTaskType,
+  listTaskTypes,
+  removeTaskType,
+} from "../../../contract/routes/task-types.ts";
+import { invalid } from "../../../contract/schema/text-checks.ts";
+import { BlanketError } from "../../../core/errors.ts";
 import { maskTypeDocument } from "../../../core/task-type/mask.ts";
-import type { ClusterType, TypeControl } from "../../../ports/control/task-types.ts";
+import { isTypeName, typeNameAdvice } from "../../../core/task-type/type-name.ts";
+import type { SubmitControl } from "../../../ports/control/submit.ts";
+import type { ApplyControl, ClusterType, TypeControl } from "../../../ports/control/task-types.ts";
+import { decodeBody } from "../body.ts";
+import { refuseAnybody, submitterOf } from "../callers.ts";
+import { sendFile } from "../file-answer.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import { serve, type RouteDeps } from "../serve.ts";
+import { allUploads } from "./blobs.ts";
 
-export function serveTaskTypes(app: FastifyInstance, { control }: RouteDeps<TypeControl>): void {
-  serve(app, listTaskTypes, async (request) =>
-    (await controlFor(request, control).types()).map(answerOf),
-  );
+type Deps = RouteDeps<TypeControl & ApplyControl & Pick<SubmitControl, "findUploads">>;
+
+export function serveTaskTypes(app: FastifyInstance, { control }: Deps): void {
+  serve(app, listTaskTypes, async (request) => {
+    const applied = control.appliedTypes();
+    return (await controlFor(request, control).types()).map((type) => answerOf(type, applied));
+  });
   serve(app, findTaskType, async (request) =>
-    answerOf(await controlFor(request, control).type(request.params.name)),
+    answerOf(await controlFor(request, control).type(request.params.name), control.appliedTypes()),
   );
+  serve(app, applyTaskType, async (request, reply) => {
+    // A type can read any secret.
+    refuseAnybody(request);
+    const { name } = request.params;
+    if (!isTypeName(name)) {
+      const shown = JSON.stringify(name.slice(0, 80));
+      throw invalid("name", `${shown} is not a valid task type name; ${typeNameAdvice}.`);
+    }
+    const { toml, uploads } = parseTypeBody(textOf(request));
+    const includes = uploads === undefined ? undefined : await allUploads(control, { uploads });
+    const { dryRun: isDryRun, schedules: withSchedules } = request.query;
+    const update = { name, toml, includes, isDryRun, withSchedules };
+    const applied = await control.applyType(update, submitterOf(request));
+    return reply.code(applied.result === "created" && !isDryRun ? 201 : 200).send(applied);
+  });
+  serve(app, removeTaskType, (request) => {
+    refuseAnybody(request);
+    return control.removeType(request.params.name, request.query.dryRun);
+  });
+  serve(app, exportDefinitions, (request) => {
+    refuseAnybody(request);
+    return control.definitions();
+  });
+  serve(app, exportDefinitionUpload, async (request, reply) => {
+    refuseAnybody(request);
+    const { sha256 } = request.params;
+    return sendFile(reply, { node: await control.definitionUpload(sha256), path: `${sha256}.bin` });
+  });
+}
+
+function textOf(request: FastifyRequest): string {
+  if (!request.isMultipart())
+    return request.body instanceof Uint8Array ? decodeBody(request.body) : "";
+  const message =
+    "this route does not accept multipart bodies; send the file with --data-binary @FILE.";
+  throw new BlanketError("BODY_MALFORMED", message);
 }
 
 /** The file's keys come first, so that they cannot override the metadata. */
-function answerOf({ document, name, configFile, digest, loadedAt, ...view }: ClusterType) {
+function answerOf(
+  { document, name, configFile, digest, loadedAt, ...view }: ClusterType,
+  applied: readonly string[],
+) {
   return {
     ...maskTypeDocument(document ?? {}),
     name,
+    source: view.source ?? "file",
+    overridesCluster: view.source === undefined && applied.includes(name),
     configFile,
     versionHash: digest,
     loadedTs: Math.floor(loadedAt / 1_000),

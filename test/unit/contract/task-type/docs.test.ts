@@ -29,8 +29,8 @@ interface SchemaNode {
 function keysOf(node: SchemaNode, path = ""): string[] {
   return Object.entries(node.properties ?? {}).flatMap(([key, below]) => {
     const here = path === "" ? key : `${path}.${key}`;
-    const entries =
-      below.items?.properties === undefined ? [] : Object.keys(below.items.properties);
+    const names = Object.keys(below.items?.properties ?? {});
+    const entries = here === "schedule" ? names.map((name) => `schedule.${name}`) : names;
     return [here, ...keysOf(below, here), ...entries];
   });
 }

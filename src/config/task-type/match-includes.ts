@@ -1,0 +1,117 @@
+import { glob, readdir, stat } from "node:fs/promises";
+import { join, posix } from "node:path";
+
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import type { TaskType } from "../../core/task-type/task-type.ts";
+
+/** Maps a destination in the task's directory to its source file. */
+export type Placement = Map<string, string>;
+
+interface Search {
+  readonly placement: Placement;
+  /** Makes the error for a path that cannot be examined, or returns nothing to skip the path. */
+  readonly fault: (error: unknown, path: string) => Error | undefined;
+}
+
+/** Finds the files that `files_to_include` matches in the directory `from`. @throws FILE_UNKNOWN */
+export async function matchIncludes(
+  from: string,
+  patterns: TaskType["filesToInclude"],
+  fault: Search["fault"],
+): Promise<Placement> {
+  const search: Search = { placement: new Map(), fault };
+  for (const [pattern, destination] of patterns) await include(search, from, pattern, destination);
+  return search.placement;
+}
+
+/** Defense in depth: submission already rejects `..` and absolute paths. */
+export function contained(path: string): string {
+  const normal = posix.normalize(path);
+  const isOut = normal === ".." || normal.startsWith("../") || normal.startsWith("/");
+  if (!isOut && normal !== "." && !path.includes("\0")) return normal;
+  throw new BlanketError(
+    "FILE_UNKNOWN",
+    `${JSON.stringify(path)} is not a path inside the task's directory; use a relative path without "..".`,
+    { path },
+  );
+}
+
+/**
+ * Preserves directories below the fixed part of the pattern: `lib/*` copies `lib/a/b.py` to
+ * `a/b.py`. A pattern with `**` matches files one by one; other patterns copy directories whole.
+ */
+async function include(
+  search: Search,
+  from: string,
+  pattern: string,
+  destination: string,
+): Promise<void> {
+  const fixed = fixedPart(pattern);
+  let found = 0;
+  for await (const match of glob(pattern, { cwd: from })) {
+    found += 1;
+    const source = join(from, match);
+    const path = posix.join(destination, posix.relative(fixed, match));
+    await includeAt(search, source, path, !pattern.includes("**"));
+  }
+  if (found > 0 || hasWildcard(pattern)) return;
+  throw new BlanketError(
+    "FILE_UNKNOWN",
+    `files_to_include lists ${pattern}, which does not exist in ${from}; add the file or fix the path.`,
+    { pattern, from },
+  );
+}
+
+/** Skips special files, and links to directories because they can form cycles. */
+async function includeAt(
+  search: Search,
+  source: string,
+  path: string,
+  takesDirectories: boolean,
+): Promise<void> {
+  const found = await statOf(search, source);
+  if (found === undefined) return;
+  if (found.isFile()) addFile(search.placement, path, source);
+  if (!found.isDirectory() || !takesDirectories) return;
+  for (const entry of await readdir(source, { withFileTypes: true })) {
+    const below = join(source, entry.name);
+    const isLinkedDirectory =
+      entry.isSymbolicLink() && (await statOf(search, below))?.isDirectory();
+    if (isLinkedDirectory === true) continue;
+    await includeAt(search, below, posix.join(path, entry.name), true);
+  }
+}
+
+function addFile(placement: Placement, path: string, source: string): void {
+  placement.set(contained(path), source);
+  if (placement.size <= limits.includeFilesMax) return;
+  throw new BlanketError(
+    "FILE_UNKNOWN",
+    `files_to_include matches more than ${limits.includeFilesMax} files; pack them into one tarball.`,
+    { includeFilesMax: limits.includeFilesMax },
+  );
+}
+
+async function statOf({ fault }: Search, path: string) {
+  try {
+    return await stat(path);
+  } catch (error) {
+    const failure = fault(error, path);
+    if (failure === undefined) return undefined;
+    throw failure;
+  }
+}
+
+const wildcard = /[*?[\]{}!()]/;
+
+function hasWildcard(pattern: string): boolean {
+  return wildcard.test(pattern);
+}
+
+/** The pattern's leading directories that contain no wildcard, excluding its last component. */
+function fixedPart(pattern: string): string {
+  const parts = pattern.split("/");
+  const firstWild = parts.findIndex(hasWildcard);
+  return parts.slice(0, firstWild === -1 ? parts.length - 1 : firstWild).join("/");
+}

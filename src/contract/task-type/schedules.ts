@@ -1,0 +1,125 @@
+import Type, { type Static } from "typebox";
+
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
+import { scheduleSourceOf } from "../../core/task-type/applied.ts";
+import { checkSubmission } from "../../core/task-type/environment.ts";
+import type { TaskType, TypeSchedule } from "../../core/task-type/task-type.ts";
+import { checkScheduleName, parseSchedule } from "../rest/schedule.ts";
+import { notifySchema } from "../schema/notify.ts";
+
+const text = (description: string) => Type.Optional(Type.String({ description }));
+const integer = (description: string) => Type.Optional(Type.Integer({ description }));
+const amount = (description: string) =>
+  Type.Optional(Type.Unsafe<number | string>({ type: ["number", "string"], description }));
+const pairs = (description: string) =>
+  Type.Optional(Type.Unsafe<object>({ type: "object", description }));
+const choice = (choices: readonly string[], description: string) =>
+  Type.Optional(Type.Enum([...choices], { description }));
+
+// The keys are the REST fields in snake case. The REST parser checks their values.
+
+const timingKeys = {
+  when: Type.String({ description: "A cron expression, a macro or an interval. Required." }),
+  timezone: text("An IANA time zone. Default: UTC."),
+  overlap: choice(overlapPolicies, "What a tick does while a run has not ended. Default: skip."),
+  catch_up: choice(catchUpPolicies, "Which missed ticks still run. Default: latest."),
+  catch_up_window: amount("Older ticks are not caught up. 0 means no limit. Default: 1h."),
+  jitter: amount("Delays each run by a random time below this. Default: 0."),
+  start_at: amount("No tick is due before this time."),
+  end_at: amount("No tick is due after this time."),
+  nodes: amount('Runs each tick on this many eligible nodes, or on "all".'),
+  keep_runs: integer("How many ended runs to keep. Default: 100."),
+};
+
+const taskKeys = {
+  environment: pairs("The variables of each run."),
+  tags: Type.Optional(Type.Array(Type.String(), { description: "Added to the type's tags." })),
+  labels: pairs("The labels of each run."),
+  priority: integer("Overrides the type's priority."),
+  timeout: amount("Overrides the type's timeout."),
+  retries: integer("Overrides the type's number of retries."),
+  on_lost: choice(["hold", "rerun", "skip"], "Overrides the type's on_lost."),
+  notify: Type.Optional(notifySchema),
+  cwd: text("The directory in which the command runs."),
+};
+
+export const scheduleTables = Type.Array(
+  Type.Object(
+    {
+      name: text("The schedule's name. Default: the type's name, if there is one table."),
+      tz: text("Short for timezone."),
+      ...timingKeys,
+      ...taskKeys,
+    },
+    { additionalProperties: false },
+  ),
+  {
+    maxItems: limits.typeSchedulesMax,
+    description: "Schedules that `blanket apply` creates, updates and removes.",
+  },
+);
+
+type Tables = Static<typeof scheduleTables>;
+type Note = (key: string, message: string) => void;
+
+/** Checks everything except `when` and the time zone, which need the calendar. */
+export function readSchedules(type: TaskType, tables: Tables, note: Note): readonly TypeSchedule[] {
+  const names = new Set<string>();
+  return tables.flatMap((table, index) => {
+    const noteAt: Note = (key, message) => note(`schedule[${index}].${key}`, message);
+    const { name = type.name } = table;
+    if (table.name === undefined && tables.length > 1) {
+      noteAt("name", "each of several [[schedule]] tables needs a name: add one.");
+    } else if (names.has(name)) {
+      noteAt("name", `two schedules are named ${name}: rename one of them.`);
+    }
+    names.add(name);
+    if (table.tz !== undefined && table.timezone !== undefined) {
+      noteAt("tz", "tz is short for timezone: remove one of them.");
+    }
+    try {
+      const schedule = readSchedule(type, name, table);
+      const problems = checkSubmission(type, schedule.definition.task.environment);
+      for (const { message } of problems) noteAt("environment", message);
+      return [schedule];
+    } catch (error) {
+      if (!(error instanceof BlanketError)) throw error;
+      const { field } = error.details;
+      noteAt(
+        typeof field === "string" ? snakeCase(field) : "environment",
+        error.message.replaceAll(restNames, snakeCase),
+      );
+      return [];
+    }
+  });
+}
+
+const restNames = /\b(?:catchUpWindow|startAt|endAt|keepRuns)\b/g;
+
+function readSchedule(type: TaskType, name: string, table: Tables[number]): TypeSchedule {
+  const { definition, task } = parseSchedule({
+    ...(table.tz !== undefined && { timezone: table.tz }),
+    ...restFieldsOf(table, timingKeys),
+    source: scheduleSourceOf(type.name),
+    task: { type: type.name, ...restFieldsOf(table, taskKeys) },
+  });
+  return {
+    name: checkScheduleName(name),
+    definition: { ...definition, task: { ...task, files: [] } },
+  };
+}
+
+function restFieldsOf(table: object, keys: object): object {
+  const given = Object.entries(table).filter(([key]) => Object.hasOwn(keys, key));
+  return Object.fromEntries(given.map(([key, value]) => [camelCase(key), value]));
+}
+
+function camelCase(key: string): string {
+  return key.replaceAll(/_(.)/g, (_whole, letter: string) => letter.toUpperCase());
+}
+
+function snakeCase(field: string): string {
+  return field.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+}

@@ -1,0 +1,201 @@
+import { inputRulesOf } from "../../core/access/restriction.ts";
+import { sameData } from "../../core/compare.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import { namedSpec } from "../../core/named/named.ts";
+import { describeMissingSecrets } from "../../core/named/secret.ts";
+import type { StoredType } from "../../core/named/values.ts";
+import { toDefinitionView } from "../../core/schedule/view.ts";
+import {
+  type AppliedType,
+  type Definitions,
+  type RemovedType,
+  scheduleSourceOf,
+} from "../../core/task-type/applied.ts";
+import { environmentError, undeclaredVariables } from "../../core/task-type/environment.ts";
+import { placedProblem, type TaskType } from "../../core/task-type/task-type.ts";
+import { diffTypes } from "../../core/task-type/type-diff.ts";
+import type { LoadedType, TypeEntry } from "../../core/task-type/type-entry.ts";
+import type { ApplyControl, TypeUpdate } from "../../ports/control/task-types.ts";
+import type { EngineOptions } from "../base/ports.ts";
+import { assertLoaded, assertReady, type Session } from "../base/session.ts";
+import { openBlob } from "../files/open-upload.ts";
+import { callNode } from "../membership/call-node.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
+import type { Members } from "../membership/members.ts";
+import type { Replica } from "../replica/replica.ts";
+import { assertSpecSize } from "../submission/submission-spec.ts";
+import { syncSchedules, type TypeSchedulesDeps } from "./type-schedules.ts";
+
+interface ApplyApiDeps extends TypeSchedulesDeps {
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly replica: Replica;
+  readonly members: Members;
+}
+
+export function createApplyApi(deps: ApplyApiDeps): ApplyControl {
+  return {
+    applyType: (update, by) => applyType(deps, update, by),
+    removeType: (name, isDryRun = false) => removeType(deps, name, isDryRun),
+    appliedTypes: () => deps.named.all("type").map(({ name }) => name),
+    definitions: () => definitions(deps),
+    async definitionUpload(sha256) {
+      for (const record of deps.named.records()) {
+        const upload = record.decided.spec.files.find((file) => file.sha256 === sha256);
+        if (upload !== undefined) return openBlob(deps, record, upload);
+      }
+      const message = "no cluster type or schedule has a file with that SHA-256; export again.";
+      throw new BlanketError("FILE_UNKNOWN", message);
+    },
+  };
+}
+
+async function applyType(deps: ApplyApiDeps, update: TypeUpdate, by: string): Promise<AppliedType> {
+  const { ports, named, namedRecords } = deps;
+  const { name, toml, includes = [], isDryRun = false, withSchedules = true } = update;
+  assertReady(deps);
+  assertClusterSupports(deps, { requires: ["type"] }, `the type ${name}`);
+  const loaded = ports.types.parse(name, toml);
+  const type = checkedType(deps, update, loaded);
+  const value = { toml, includes, updatedAt: ports.clock.now(), updatedBy: by };
+  assertSpecSize(namedSpec("type", name, value));
+  const wanted = { type: name, schedules: type.schedules ?? [], by };
+  const planned = withSchedules ? await syncSchedules(deps, wanted, true) : [];
+
+  const isSame = (stored?: StoredType) =>
+    stored?.toml === toml && sameData(stored.includes, includes);
+  const { before } = isDryRun
+    ? { before: named.get("type", name) }
+    : await namedRecords.update("type", name, (current) => (isSame(current) ? current : value));
+  const schedules = isDryRun || !withSchedules ? planned : await syncSchedules(deps, wanted, false);
+  const contentOf = (stored?: StoredType) => ({
+    document: (stored && ports.types.parse(name, stored.toml).document) ?? {},
+    includes: stored?.includes ?? [],
+  });
+  return {
+    name,
+    result: before === undefined ? "created" : isSame(before) ? "unchanged" : "changed",
+    versionHash: loaded.digest,
+    diff: diffTypes(contentOf(before), contentOf(value)),
+    schedules,
+    warnings: await warningsFor(deps, type),
+  };
+}
+
+function checkedType(
+  { options }: ApplyApiDeps,
+  { name, toml, includes }: TypeUpdate,
+  { type, document, problems }: LoadedType,
+): TaskType {
+  const bytes = new TextEncoder().encode(toml).length;
+  const bytesMax = limits.clusterTypeBytesMax;
+  if (bytes > bytesMax) {
+    const message = `the task type ${name} is ${Math.ceil(bytes / 1_024)} KiB, but the limit for a cluster type is ${bytesMax / 1_024} KiB; move long commands into scripts and list them in files_to_include.`;
+    throw new BlanketError("SPEC_TOO_LARGE", message, { bytes, bytesMax });
+  }
+  if (type === undefined) throw invalidType(name, problems);
+  if (type.filesToInclude.length > 0 && includes === undefined) {
+    const message =
+      "files_to_include needs the files themselves: use `blanket apply`, or list them in the JSON field uploads.";
+    throw invalidType(name, [{ message, key: "files_to_include" }]);
+  }
+  if (options.strictEnvironment === true) {
+    const given = (type.schedules ?? []).flatMap((each) =>
+      Object.keys(each.definition.task.environment),
+    );
+    const undeclared = undeclaredVariables(inputRulesOf(name, document ?? {}), given);
+    if (undeclared.length > 0) throw environmentError(undeclared);
+  }
+  return type;
+}
+
+function invalidType(name: string, problems: LoadedType["problems"]): BlanketError {
+  const [first = ""] = problems.map((problem) => placedProblem(`${name}.toml`, problem));
+  const message = `the task type ${name} is invalid; fix ${first}`;
+  return new BlanketError("TYPE_INVALID", message, { type: name, problems });
+}
+
+async function warningsFor(deps: ApplyApiDeps, type: TaskType): Promise<readonly string[]> {
+  const { ports, options, members, named } = deps;
+  const { name } = type;
+  const override = (node: string, entry?: TypeEntry) =>
+    entry === undefined || entry.source === "cluster" || entry.digest === ""
+      ? []
+      : [`${node} uses its own file ${entry.configFile} instead of the cluster type ${name}`];
+  const others = members.others().map((node) =>
+    callNode(deps, node, { kind: "type", name }, "type").then(
+      ({ entry }) => override(members.nameOf(node), entry),
+      () => [`${members.nameOf(node)} did not respond, so it may get the type ${name} later`],
+    ),
+  );
+  const missing = type.secrets.filter((secret) => named.get("secret", secret) === undefined);
+  return [
+    ...override(options.name, ports.types.lookup(name)),
+    ...(await Promise.all(others)).flat(),
+    ...(options.acceptClusterTypes === false
+      ? [`${options.name} does not run cluster types, because accept_cluster_types is false`]
+      : []),
+    ...(missing.length > 0 ? [describeMissingSecrets(name, missing)] : []),
+  ];
+}
+
+async function removeType(
+  deps: ApplyApiDeps,
+  name: string,
+  isDryRun: boolean,
+): Promise<RemovedType> {
+  assertReady(deps);
+  // The schedules go first, so that none of their ticks finds the type missing.
+  const schedules = await syncSchedules(deps, { type: name, schedules: [], by: "" }, isDryRun);
+  const { before } = isDryRun
+    ? { before: deps.named.get("type", name) }
+    : await deps.namedRecords.update("type", name, () => undefined);
+  if (before !== undefined || schedules.length > 0) {
+    return { name, result: "removed", schedules, warnings: remainingUses(deps, name) };
+  }
+  const own = deps.ports.types.lookup(name);
+  const advice =
+    own === undefined
+      ? "`blanket ls types` shows the source of each type."
+      : `${deps.options.name} has it from ${own.configFile}, so delete that file.`;
+  const message = `there is no cluster type ${JSON.stringify(name.slice(0, 80))}; ${advice}`;
+  throw new BlanketError("TYPE_NOT_FOUND", message, { type: name });
+}
+
+function remainingUses({ replica, named }: ApplyApiDeps, name: string): readonly string[] {
+  const tasks = [...replica.liveTasks()]
+    .filter(
+      ({ working: { decided } }) => decided.spec.type === name && decided.value.phase === "OPEN",
+    )
+    .map(({ id }) => id.slice(0, 8));
+  const schedules = named
+    .all("schedule")
+    .filter(({ value }) => value.definition.task.type === name)
+    .filter(({ value }) => value.definition.source !== scheduleSourceOf(name))
+    .map((schedule) => schedule.name);
+  const use = (kind: string, names: readonly string[]) => {
+    if (names.length === 0) return [];
+    const subject =
+      names.length === 1 ? `1 ${kind} still uses` : `${names.length} ${kind}s still use`;
+    const more = names.length > namedUsesMax ? ", …" : "";
+    return [`${subject} the type ${name}: ${names.slice(0, namedUsesMax).join(", ")}${more}`];
+  };
+  return [...use("waiting task", tasks), ...use("schedule", schedules)];
+}
+
+const namedUsesMax = 10;
+
+function definitions(deps: ApplyApiDeps): Definitions {
+  assertLoaded(deps);
+  return {
+    types: deps.named.all("type").map(({ name, value: { toml, includes } }) => ({
+      name,
+      toml,
+      uploads: includes.map(({ sizeBytes: _size, ...upload }) => upload),
+    })),
+    schedules: deps.named
+      .all("schedule")
+      .map(({ name, value }) => ({ name, ...toDefinitionView(value.definition) })),
+  };
+}

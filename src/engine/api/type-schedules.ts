@@ -1,0 +1,95 @@
+// The schedules in a cluster type's `[[schedule]]` tables.
+
+import { BlanketError } from "../../core/errors.ts";
+import { withSettings } from "../../core/schedule/change.ts";
+import type { Schedule } from "../../core/schedule/schedule.ts";
+import { type ScheduleChange, scheduleSourceOf } from "../../core/task-type/applied.ts";
+import type { TypeSchedule } from "../../core/task-type/task-type.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { NamedRecords, Update } from "../named/named-records.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
+import type { ScheduleClock } from "../schedules/schedule-clock.ts";
+
+export interface TypeSchedulesDeps {
+  readonly ports: EnginePorts;
+  readonly named: NamedIndex;
+  readonly namedRecords: NamedRecords;
+  readonly scheduleClock: ScheduleClock;
+}
+
+interface Wanted {
+  readonly type: string;
+  readonly schedules: readonly TypeSchedule[];
+  readonly by: string;
+}
+
+/**
+ * Makes the type's schedules equal to its tables. A dry run computes the same changes from this
+ * node's replica. @throws SCHEDULE_EXISTS, TYPE_INVALID
+ */
+export async function syncSchedules(
+  deps: TypeSchedulesDeps,
+  wanted: Wanted,
+  isDryRun: boolean,
+): Promise<readonly ScheduleChange[]> {
+  const changes: ScheduleChange[] = [];
+  for (const [name, update] of updatesFor(deps, wanted)) {
+    const known = deps.named.get("schedule", name);
+    const { before, after } = isDryRun
+      ? { before: known, after: await update(known) }
+      : await deps.namedRecords.update("schedule", name, update);
+    const isListed = wanted.schedules.some((schedule) => schedule.name === name);
+    if (isListed || before !== after) changes.push({ name, result: resultOf(before, after) });
+  }
+  return changes;
+}
+
+function resultOf(before?: Schedule, after?: Schedule): ScheduleChange["result"] {
+  if (before === after) return "unchanged";
+  if (after === undefined) return "removed";
+  return before === undefined ? "created" : "changed";
+}
+
+/** Removals come first, so that a renamed schedule never exists twice. */
+function updatesFor(
+  deps: TypeSchedulesDeps,
+  wanted: Wanted,
+): ReadonlyMap<string, Update<"schedule">> {
+  const source = scheduleSourceOf(wanted.type);
+  const updates = new Map<string, Update<"schedule">>();
+  for (const { name, value } of deps.named.all("schedule")) {
+    if (value.definition.source !== source) continue;
+    updates.set(name, (current) => (current?.definition.source === source ? undefined : current));
+  }
+  for (const schedule of wanted.schedules) {
+    updates.delete(schedule.name);
+    updates.set(schedule.name, (current) => nextOf(deps, wanted, schedule, current));
+  }
+  return updates;
+}
+
+function nextOf(
+  { ports, scheduleClock }: TypeSchedulesDeps,
+  { type, by }: Wanted,
+  { name, definition }: TypeSchedule,
+  current: Schedule | undefined,
+): Schedule {
+  if (current !== undefined && current.definition.source !== definition.source) {
+    const { source = null } = current.definition;
+    const origin = source === null ? "was added by hand" : `comes from ${source}`;
+    throw new BlanketError(
+      "SCHEDULE_EXISTS",
+      `the schedule ${name} already exists and ${origin}; give the [[schedule]] of ${type} another name, or run \`blanket schedule rm ${name}\`.`,
+      { name, source },
+    );
+  }
+  try {
+    const facts = { name, by, now: scheduleClock.now(), timetable: ports.calendar.timetable };
+    return withSettings(current, { definition }, facts);
+  } catch (error) {
+    if (!(error instanceof BlanketError) || error.code !== "FIELD_INVALID") throw error;
+    const message = `the schedule ${name} of the task type ${type} is invalid: ${error.message}`;
+    const problems = [{ message: error.message, key: "schedule" }];
+    throw new BlanketError("TYPE_INVALID", message, { type, problems }, error);
+  }
+}

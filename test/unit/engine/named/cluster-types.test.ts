@@ -1,0 +1,117 @@
+import { expect, test } from "vitest";
+
+import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
+import { environmentOf } from "../../../sim/host/program.ts";
+import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
+
+const plain = 'command = "true"\n';
+const table = (name: string, when = "@daily") =>
+  `[[schedule]]\nname = "${name}"\nwhen = "${when}"\n`;
+
+async function start(...names: string[]) {
+  const cluster = await startVirtualCluster(Object.fromEntries(names.map((name) => [name, {}])));
+  const at = (act, name = "rabbit") => cluster.ask(name, act);
+  return {
+    cluster,
+    at,
+    apply: (toml: string, more = {}) =>
+      at((control) => control.applyType({ name: "job", toml, ...more }, "test")),
+    schedules: async () => (await at((control) => control.schedules())).map(({ name }) => name),
+  };
+}
+
+test("a node that was away gets the latest version, after the applying node is gone", async () => {
+  const { cluster, at, apply } = await start("rabbit", "otter", "badger");
+  await apply(plain);
+  cluster.machines.badger.killDaemon();
+  await cluster.sees("rabbit", "badger", "dead");
+  const { result, versionHash } = await apply(`${plain}priority = 7`);
+  expect(result).toBe("changed");
+  cluster.machines.rabbit.killDaemon();
+  await cluster.start("badger");
+  await cluster.until("both nodes advertise it", async () => {
+    const { nodes } = await at((control) => control.type("job"), "badger");
+    return nodes.badger === versionHash && nodes.otter === versionHash;
+  });
+  expect(await cluster.submit("badger", 10, { type: "job" })).toMatchObject({ priority: 7 });
+});
+
+test("removing a type names its users, and its tasks start when it returns", async () => {
+  const { cluster, at, apply, schedules } = await start("rabbit");
+  await apply(plain + table("own"));
+  const task = { type: "job", environment: environmentOf(10, [0], false), tags: [], files: [] };
+  const definition = { ...scheduleDefaults, when: "@yearly", task };
+  await at((control) => control.setSchedule("other", { definition }, "test"));
+  await cluster.submit("rabbit", 5_000);
+  const { id } = await cluster.submit("rabbit", 10, { type: "job" });
+
+  expect(await at((control) => control.removeType("job"))).toMatchObject({
+    schedules: [{ name: "own", result: "removed" }],
+    warnings: [expect.stringContaining(id.slice(0, 8)), expect.stringContaining("other")],
+  });
+  expect(await schedules()).toEqual(["other"]);
+  await cluster.pass(10_000);
+  expect(cluster.starts("rabbit")).toBe(1);
+  await apply(plain);
+  await cluster.pass(100);
+  expect(cluster.starts("rabbit")).toBe(2);
+});
+
+test("schedules follow the file, and a pause survives", async () => {
+  const { cluster, at, apply, schedules } = await start("rabbit");
+  const first = plain + table("a") + table("b") + table("c");
+  await apply(first);
+  await at((control) =>
+    control.editSchedule("a", async (definition) => ({ definition, paused: true }), "test"),
+  );
+  const before = await at((control) => control.schedules());
+  await cluster.pass(2_000);
+  expect(await apply(first)).toMatchObject({ result: "unchanged", diff: [] });
+  expect(await at((control) => control.schedules())).toEqual(before);
+
+  const second = plain + table("a", "@hourly") + table("b") + table("d");
+  const planned = await apply(second, { isDryRun: true });
+  expect(await at((control) => control.schedules())).toEqual(before);
+  expect(planned.schedules).toEqual([
+    { name: "c", result: "removed" },
+    { name: "a", result: "changed" },
+    { name: "b", result: "unchanged" },
+    { name: "d", result: "created" },
+  ]);
+  // As if a request had stopped after it stored the type.
+  await apply(second, { withSchedules: false });
+  expect(await apply(second)).toMatchObject({ result: "unchanged", schedules: planned.schedules });
+  expect(await schedules()).toEqual(["a", "b", "d"]);
+  const changed = await at((control) => control.schedule("a"));
+  expect(changed).toMatchObject({ paused: true, when: "@hourly", source: "type:job" });
+});
+
+test("a refused file changes nothing", async () => {
+  const { at, apply, schedules } = await start("rabbit");
+  await apply(plain + table("taken"), { name: "first" });
+  for (const [more, code] of [
+    [table("new") + table("taken"), "SCHEDULE_EXISTS"],
+    [table("new") + table("never", "0 0 30 2 *"), "TYPE_INVALID"],
+    ['files_to_include = [["run.sh"]]', "TYPE_INVALID"],
+    [`# ${"x".repeat(33_000)}`, "SPEC_TOO_LARGE"],
+  ]) {
+    await expect(apply(plain + more)).rejects.toMatchObject({ code });
+  }
+  expect(await schedules()).toEqual(["taken"]);
+  expect(await at(async (control) => control.appliedTypes())).toEqual(["first"]);
+});
+
+test("a node's own file wins, and each such node is named", async () => {
+  const { at, apply } = await start("rabbit", "otter");
+  const { warnings, versionHash } = await apply(`${plain}# other`, { name: "plain" });
+  expect(warnings).toEqual([expect.stringMatching(/^rabbit /), expect.stringMatching(/^otter /)]);
+  expect((await at((control) => control.type("plain"))).digest).not.toBe(versionHash);
+});
+
+test("a cluster type needs its secrets", async () => {
+  const { cluster, apply } = await start("rabbit");
+  const { warnings } = await apply(`${plain}secrets = ["DB_PASSWORD"]`);
+  expect(warnings).toEqual([expect.stringContaining("DB_PASSWORD")]);
+  const submitted = cluster.submit("rabbit", 10, { type: "job" });
+  await expect(submitted).rejects.toMatchObject({ code: "SECRET_MISSING" });
+});
