@@ -43,6 +43,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     service: async () => (await import("./commands/service.ts")).Service,
     dev: async () => (await import("./commands/dev.ts")).Dev,
     token: async () => (await import("./commands/token.ts")).Token,
+    apply: async () => (await import("./commands/apply.ts")).Apply,
     secret: async () => (await import("./commands/secret.ts")).Secret,
     notify: async () => (await import("./commands/notify.ts")).Notify,
     worker: async () => (await import("./commands/worker.ts")).Worker,

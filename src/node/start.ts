@@ -28,6 +28,7 @@ import type { EnginePorts } from "../engine/base/ports.ts";
 import { createEngine, type Engine } from "../engine/engine.ts";
 import type { VersionInfo } from "../ports/control/status.ts";
 import type { Types } from "../ports/types.ts";
+import { startApplying } from "./apply-directory.ts";
 import { baseEnvironment } from "./base-environment.ts";
 import { detectTags } from "./capabilities.ts";
 import { createKeyringFile } from "./cluster-file.ts";
@@ -103,6 +104,7 @@ async function build(
     uploadBytesMax: config.uploadBytesMax,
     logBytesMax: config.logBytesMax,
     strictEnvironment: config.strictEnvironment,
+    acceptClusterTypes: config.acceptClusterTypes,
     retention: config.retention,
     channels: config.channels,
     daemonPid: process.pid,
@@ -115,6 +117,7 @@ async function build(
   const resumed = await engine.start();
   stops.push(() => engine.stop({ stopTasks: config.stopTasks }));
   const url = await serve(engine, ports, { ...config, local }, stops);
+  stops.push(await startApplying({ ...ports, control: engine.control }, config));
   const [valid, broken] = countTypes(ports.types);
   return {
     greeting: {

@@ -33,6 +33,8 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   localGroup: fc.option(fc.string(), { nil: undefined }),
   taskUser: fc.option(fc.string(), { nil: undefined }),
   strictEnvironment: fc.boolean(),
+  acceptClusterTypes: fc.boolean(),
+  applyDirectory: fc.option(fc.string(), { nil: undefined }),
   readOnly: fc.boolean(),
   requestsPerSecondMax: fc.nat(),
   tlsCertificate: fc.option(fc.string(), { nil: undefined }),

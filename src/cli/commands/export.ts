@@ -6,6 +6,7 @@ import { rfc3339 } from "../../core/rfc3339.ts";
 import { countUnfinished, exportDirectory } from "../actions/export-directory.ts";
 import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
+import { definitionsText, exportDefinitions } from "../apply/export-definitions.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -36,7 +37,7 @@ const exportFlags = {
 export class Export extends Command {
   static override summary = "Export tasks and their files.";
   static override description = [
-    "Writes the tasks to tasks.jsonl, one JSON object per line, and each task's files to ID.tar.gz. Earlier attempts go to ID@1.tar.gz, ID@2.tar.gz and so on. Unfinished tasks are counted on stderr, and exported only with --all. Exits with code 1 if some files cannot be downloaded or the node has damaged records. See docs/backup.md#export-and-import.",
+    "Writes the tasks to tasks.jsonl, one JSON object per line, and each task's files to ID.tar.gz. Earlier attempts go to ID@1.tar.gz, ID@2.tar.gz and so on. Cluster types and schedules go to definitions.json; secrets are never exported. Unfinished tasks are counted on stderr, and exported only with --all. Exits with code 1 if some files cannot be downloaded or the node has damaged records. See docs/backup.md#export-and-import.",
     "An export contains unmasked environment variables, which may include secrets. You must run it on the node's machine or use an access token with the admin scope.",
   ].join("\n\n");
   static override examples = [
@@ -67,9 +68,11 @@ export class Export extends Command {
       return refuseDamage(await client.status());
     }
     const exported = await exportDirectory(client, options, args.dir);
+    const definitions = await exportDefinitions(client, args.dir, types);
     const { archives, incomplete, reason } = exported;
     const sentence = `exported ${taskCount(exported.tasks)} and ${countText(archives)} ${archives === 1 ? "tarball" : "tarballs"} to ${args.dir}\n`;
-    await print(flags.json ? asJson({ ...exported, leftBehind }) : sentence);
+    await print(flags.json ? asJson({ ...exported, leftBehind, ...definitions }) : sentence);
+    if (definitions && !flags.json) await print(`exported ${definitionsText(definitions)}\n`);
     sayLeftBehind(leftBehind);
     if (incomplete === 0) return refuseDamage(await client.status());
     throw new BlanketError(

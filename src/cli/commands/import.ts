@@ -12,6 +12,8 @@ import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-ta
 import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
 import { reportTransferProgress } from "../actions/transfer-progress.ts";
+import { type DefinitionCounts, definitionsText } from "../apply/export-definitions.ts";
+import { importDefinitions } from "../apply/import-definitions.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -26,7 +28,7 @@ import { print, say } from "../terminal/terminal.ts";
 export class Import extends Command {
   static override summary = "Import tasks from an export.";
   static override description =
-    "Accepts an export from any cluster, or a node's archive/ directory. The files are stored on the node that you connect to. Tasks that already exist are left unchanged. Unfinished tasks from `blanket export --all` arrive paused. A task whose files cannot be imported whole is refused and named on stderr.";
+    "Accepts an export from any cluster, or a node's archive/ directory. The files are stored on the node that you connect to. Tasks that already exist are left unchanged. Unfinished tasks from `blanket export --all` arrive paused. Cluster types and schedules are restored unless they exist, and the schedules arrive paused. A task whose files cannot be imported whole is refused and named on stderr.";
   static override examples = ["blanket import backup", "blanket import - < backup/tasks.jsonl"];
   static override args = {
     dir: wordArgument({
@@ -45,6 +47,8 @@ export class Import extends Command {
     const progress = createProgress();
     const total = progress.isShown && dir !== "-" ? await countLines(dir) : undefined;
     const client = connect(flags);
+    // Types come first, because unfinished tasks need them.
+    const definitions = dir === "-" ? undefined : await importDefinitions(client, dir);
     let tasks = 0;
     for await (const line of dir === "-" ? readLines(process.stdin) : linesIn(dir)) {
       const outcome = await importLine(client, line, dir);
@@ -55,11 +59,30 @@ export class Import extends Command {
       reportTransferProgress(progress, tasks, total);
     }
     progress.end();
-    await print(flags.json ? asJson(counts) : `${summaryOf(counts)}\n`);
-    if (refusal === undefined) return;
-    const sentence = `${taskCount(counts.refused)} could not be imported; fix the causes above and import again.`;
-    throw new BlanketError(refusal.code, sentence, { refused: counts.refused }, refusal);
+    await report(counts, definitions, flags.json);
+    assertNoneRefused(counts, refusal, definitions?.refusal);
   }
+}
+
+function report(counts: Counts, restored: DefinitionCounts | undefined, isJson: boolean) {
+  if (restored === undefined) return print(isJson ? asJson(counts) : `${summaryOf(counts)}\n`);
+  const { types, schedules } = restored;
+  if (isJson) return print(asJson({ ...counts, types, schedules }));
+  const advice = "; the schedules are paused until you run `blanket schedule resume NAME`";
+  const line = `${definitionsText(restored)} imported${schedules > 0 ? advice : ""}`;
+  return print(`${summaryOf(counts)}\n${line}\n`);
+}
+
+function assertNoneRefused(
+  { refused }: Counts,
+  task?: BlanketError,
+  definition?: BlanketError,
+): void {
+  const first = task ?? definition;
+  if (first === undefined) return;
+  const subject = task === undefined ? "some cluster types or schedules" : taskCount(refused);
+  const sentence = `${subject} could not be imported; fix the causes above and import again.`;
+  throw new BlanketError(first.code, sentence, { refused }, first);
 }
 
 /** Reads the task lines of an export or of a node's archive directory. */

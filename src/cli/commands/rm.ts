@@ -7,6 +7,8 @@ import { forEachId } from "../actions/for-each-id.ts";
 import { confirmRemoval, removeNode } from "../actions/remove-nodes.ts";
 import { asJson } from "../actions/submit.ts";
 import { idsArgument, readAllFilter, resolveIds } from "../actions/task-ids.ts";
+import { changeLines, sayWarnings } from "../apply/report.ts";
+import { explainOldNode } from "../apply/requests.ts";
 import { connect } from "../connect/connect.ts";
 import { filterNames } from "../flags/filter.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
@@ -22,18 +24,20 @@ const rmFlags = {
 } as const satisfies FlagTable;
 
 export class Rm extends Command {
-  static override summary = "Remove tasks, schedules, workers or nodes.";
+  static override summary = "Remove tasks, schedules, cluster types, workers or nodes.";
   static override description = [
     "Removing a task deletes its files and logs. A running task is stopped first.",
+    "`rm type` takes the names of types that `blanket apply` stored. It also removes the schedules of their files, and names the waiting tasks and other schedules that still use them.",
     "`rm worker` takes worker ids. Each worker finishes its current task and then exits.",
     "`rm node` takes node names. Use it only for machines that will never return: the cluster gives up on their running tasks and permanently rejects their identities. You must stop a live node before you can remove it. The command first reports any tasks that would be stranded or lose their files, and asks on a terminal. It returns once the other nodes have taken over the node's votes. To lose nothing, run `blanket drain NAME --evacuate` before you stop the node.",
   ].join("\n\n");
-  static override usage = "rm [task|schedule|worker|node] ID…";
+  static override usage = "rm [task|schedule|type|worker|node] ID…";
   static override examples = [
     "blanket rm 0e4f",
     "blanket ps -q -a -s ERROR | blanket rm -",
     "blanket rm all -t render -y",
     "blanket rm schedule backup",
+    "blanket rm type backup",
     "blanket rm worker rabbit-3",
     "blanket rm node badger",
   ];
@@ -62,7 +66,7 @@ interface Removal {
   remove(id: string): Promise<{ readonly id: string; readonly line: string }>;
 }
 
-type Kind = "task" | "schedule" | "worker" | "node";
+type Kind = "task" | "schedule" | "type" | "worker" | "node";
 
 const removals: Readonly<
   Record<
@@ -73,7 +77,13 @@ const removals: Readonly<
       flags: GivenFlags<typeof rmFlags>,
     ) => Promise<Removal>
   >
-> = { task: taskRemoval, schedule: scheduleRemoval, worker: workerRemoval, node: nodeRemoval };
+> = {
+  task: taskRemoval,
+  schedule: scheduleRemoval,
+  type: typeRemoval,
+  worker: workerRemoval,
+  node: nodeRemoval,
+};
 
 async function taskRemoval(
   client: Client,
@@ -106,6 +116,17 @@ async function scheduleRemoval(client: Client, words: readonly string[]): Promis
   return {
     ids: [...new Set(words)],
     remove: async (name) => ({ id: name, line: sentenceOf(await client.removeSchedule(name)) }),
+  };
+}
+
+async function typeRemoval(client: Client, names: readonly string[]): Promise<Removal> {
+  return {
+    ids: [...new Set(names)],
+    async remove(name) {
+      const removed = await client.removeTaskType(name).catch(explainOldNode(client));
+      sayWarnings(removed);
+      return { id: name, line: changeLines(removed) };
+    },
   };
 }
 
@@ -155,7 +176,12 @@ function splitKind(words: readonly string[]): {
   readonly words: readonly string[];
 } {
   const [first, ...rest] = words;
-  const isKind = first === "task" || first === "schedule" || first === "worker" || first === "node";
+  const isKind =
+    first === "task" ||
+    first === "schedule" ||
+    first === "type" ||
+    first === "worker" ||
+    first === "node";
   const kind = isKind ? first : "task";
   const own = isKind ? rest : words;
   if (own.length > 0) return { kind, words: own };

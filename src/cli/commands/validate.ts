@@ -1,5 +1,6 @@
 import { Command } from "@oclif/core/command";
 
+import { unappliedSchedules } from "../../core/task-type/applied.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
 import { asJson } from "../actions/submit.ts";
 import type { TypeReport } from "../actions/validate-files.ts";
@@ -38,8 +39,16 @@ export class Validate extends Command {
     }
     const answers = types.map((type) => {
       const { name, configFile, valid, problems } = type;
+      const notes = notesOn(type);
       const differsOn = differingNodes(type);
-      return { name, configFile, valid, problems, ...(differsOn.length > 0 && { differsOn }) };
+      return {
+        name,
+        configFile,
+        valid,
+        problems,
+        ...(differsOn.length > 0 && { differsOn }),
+        ...(notes.length > 0 && { notes }),
+      };
     });
     await print(flags.json ? asJson(answers) : types.map(reportType).join("") || "no task types\n");
     if (types.some(({ valid }) => !valid)) process.exitCode = 1;
@@ -50,10 +59,16 @@ function isPath(word: string): boolean {
   return /\/|^\.\.?$|\.toml$/i.test(word);
 }
 
+function notesOn({ source, schedule, configFile }: TypeReport): readonly string[] {
+  const isUnapplied = source !== "cluster" && Array.isArray(schedule) && schedule.length > 0;
+  return isUnapplied ? [unappliedSchedules(configFile)] : [];
+}
+
 function reportType(type: TypeReport): string {
   const { name, configFile, valid, problems } = type;
   const lines = problems.map((problem) => placedProblem(configFile, problem));
   if (valid) lines.unshift(`${name} is valid`);
+  lines.push(...notesOn(type));
   const difference = typeDifference(type);
   if (difference !== undefined) lines.push(`the file of ${name} ${difference}`);
   return lines.map((line) => `${harmless(line)}\n`).join("");

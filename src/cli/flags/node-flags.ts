@@ -85,6 +85,14 @@ export const nodeFlags = {
     environment: "BLANKET_TYPES",
     fallback: "none",
   },
+  apply: {
+    kind: "text",
+    value: "DIR",
+    summary:
+      "Apply the task types in this directory to the cluster, at startup and when they change.",
+    environment: "BLANKET_APPLY",
+    fallback: "none",
+  },
   "tls-cert": {
     kind: "text",
     value: "FILE",

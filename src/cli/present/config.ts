@@ -31,6 +31,8 @@ const settings: Readonly<
   local_group: "localGroup",
   task_user: "taskUser",
   strict_environment: "strictEnvironment",
+  accept_cluster_types: "acceptClusterTypes",
+  apply: "applyDirectory",
   read_only: "readOnly",
   requests_per_second_max: "requestsPerSecondMax",
   tls_cert: "tlsCertificate",

@@ -76,22 +76,27 @@ function isUnrunnable(
 }
 
 export function renderTypes(types: readonly TaskTypeView[], screen: ListScreen): string {
+  // Without cluster types the column would say nothing, and scripts count on the other columns.
+  const hasSource = types.some((type) => type.source === "cluster" || type.overridesCluster);
+  const ifSource = (cell: string) => (hasSource ? [cell] : []);
   const rows = types.map((type) => [
     type.name,
     type.valid ? { text: "yes" } : { text: "no", colour: "red" as const },
     tagText(Array.isArray(type.tags) ? type.tags : []),
     timeoutText(type.timeout),
+    ...ifSource(type.source ?? "file"),
     ...ifWide(screen, type.configFile, Object.keys(type.nodes).join(",")),
     typeRemark(type),
   ]);
-  const more = ifWide(screen, "FILE", "NODES");
+  const more = [...ifSource("SOURCE"), ...ifWide(screen, "FILE", "NODES")];
   return renderTable(["NAME", "VALID", "TAGS", "TIMEOUT", ...more, "DESCRIPTION"], rows, screen);
 }
 
 /** A difference between nodes comes first, because a narrow terminal cuts the end. */
 function typeRemark(type: TaskTypeView): string {
   const text = type.valid ? plainText(type.description) : (type.problems[0]?.message ?? "");
-  const difference = typeDifference(type);
+  const difference =
+    typeDifference(type) ?? (type.overridesCluster ? "overrides the cluster type" : undefined);
   return difference === undefined ? text : `[${difference}] ${text}`.trimEnd();
 }
 

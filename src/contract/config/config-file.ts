@@ -145,6 +145,16 @@ export const configFileSchema = Type.Object(
         "Reject variables that a task's type does not declare, in every submission, edit, retry and import through this node.",
       unset: "`false`",
     }),
+    accept_cluster_types: truth({
+      description:
+        "Run [cluster types](task-types.md#cluster-types). If false, the node runs only the types in its own files.",
+      unset: "`true`",
+    }),
+    apply: text({
+      description:
+        "A directory of task types to [apply to the cluster](task-types.md#apply-a-directory-automatically) at startup and whenever a file changes.",
+      unset: "none",
+    }),
     read_only: truth({
       description: "Reject REST requests that change anything.",
       unset: "`false`",

@@ -56,6 +56,10 @@ export interface NodeConfig {
   readonly readOnly: boolean;
   /** Tasks may set only the variables that their type declares. */
   readonly strictEnvironment: boolean;
+  /** If false, the node runs only the types in its own files. */
+  readonly acceptClusterTypes: boolean;
+  /** Absolute path of a directory whose type files the node applies to the cluster. */
+  readonly applyDirectory: string | undefined;
   /** Requests a second that one address of another machine may send; 0 is no limit. */
   readonly requestsPerSecondMax: number;
   /** Absolute paths of PEM files for REST; without them it is plain HTTP. */
@@ -119,6 +123,7 @@ export interface NodeFlags {
   readonly tags?: string | undefined;
   /** Directories. */
   readonly types?: readonly string[] | undefined;
+  readonly apply?: string | undefined;
   readonly insecure?: boolean | undefined;
   readonly readOnly?: boolean | undefined;
   /** Paths. */

@@ -40,6 +40,8 @@ export function defaultLayer(environment: Environment, machine: Machine): Settin
     localGroup: undefined,
     taskUser: undefined,
     strictEnvironment: false,
+    acceptClusterTypes: true,
+    applyDirectory: undefined,
     readOnly: false,
     requestsPerSecondMax: 1_000,
     tlsCertificate: undefined,

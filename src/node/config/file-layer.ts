@@ -29,7 +29,7 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     const line = places.get(key)?.line;
     return `${key} in ${path}${line === undefined ? "" : `:${line}`}`;
   };
-  const pathAt = (key: "secret_file" | "tls_cert" | "tls_key") =>
+  const pathAt = (key: "apply" | "secret_file" | "tls_cert" | "tls_key") =>
     given(file[key], (value) => readPath(value, named(key), directory));
   return present({
     name: given(file.name, (value) => readName(value, named("name"))),
@@ -57,6 +57,8 @@ export function fileLayer({ path, directory, values, text }: ConfigText, note: N
     localGroup: given(file.local_group, (name) => readAccountName(name, named("local_group"))),
     taskUser: given(file.task_user, (name) => readAccountName(name, named("task_user"))),
     strictEnvironment: file.strict_environment,
+    acceptClusterTypes: file.accept_cluster_types,
+    applyDirectory: pathAt("apply"),
     readOnly: file.read_only,
     requestsPerSecondMax: file.requests_per_second_max,
     tlsCertificate: pathAt("tls_cert"),

@@ -59,6 +59,8 @@ export function mergeLayers(layers: Layers): Settings & Pick<NodeConfig, "source
     localGroup: pick("localGroup"),
     taskUser: pick("taskUser"),
     strictEnvironment: pick("strictEnvironment"),
+    acceptClusterTypes: pick("acceptClusterTypes"),
+    applyDirectory: pick("applyDirectory"),
     readOnly: pick("readOnly"),
     requestsPerSecondMax: pick("requestsPerSecondMax"),
     tlsCertificate: pick("tlsCertificate"),

@@ -88,6 +88,7 @@ function flagLayer(flags: NodeFlags, here: string, note: Note): Layer {
     typeDirectories: given(flags.types, (paths) =>
       paths.map((path) => readPath(path, "--types", here)),
     ),
+    applyDirectory: given(flags.apply, (path) => readPath(path, "--apply", here)),
     insecure: flags.insecure,
     readOnly: flags.readOnly,
     tlsCertificate: given(flags.tlsCert, (path) => readPath(path, "--tls-cert", here)),
@@ -136,6 +137,8 @@ function environmentLayer(environment: Environment, here: string, note: Note): L
     localGroup: read("BLANKET_LOCAL_GROUP", readAccountName),
     taskUser: read("BLANKET_TASK_USER", readAccountName),
     strictEnvironment: read("BLANKET_STRICT_ENVIRONMENT", readSwitch),
+    acceptClusterTypes: read("BLANKET_ACCEPT_CLUSTER_TYPES", readSwitch),
+    applyDirectory: read("BLANKET_APPLY", (path, named) => readPath(path, named, here)),
     readOnly: read("BLANKET_READ_ONLY", readSwitch),
     requestsPerSecondMax: read("BLANKET_REQUESTS_PER_SECOND_MAX", readRate),
     tlsCertificate: read("BLANKET_TLS_CERT", (path, named) => readPath(path, named, here)),

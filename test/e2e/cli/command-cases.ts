@@ -269,6 +269,14 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket notify test https://example.org", 2],
     boundary: ["blanket notify test opps", 4],
   },
+  apply: {
+    right: [
+      `d=$(mktemp -d); echo 'command = "true"' > $d/nop.toml; blanket apply --dry-run $d && rm -r $d`,
+      0,
+    ],
+    wrong: ["blanket apply /no/such/file.toml", 2],
+    boundary: ["blanket apply --prune", 2],
+  },
   secret: {
     right: ["blanket secret", 0],
     wrong: ["blanket secret rotate", 2],

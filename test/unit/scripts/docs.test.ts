@@ -63,6 +63,8 @@ describe("docs/config.md", () => {
     local_group: "staff",
     task_user: "nobody",
     strict_environment: "1",
+    accept_cluster_types: "0",
+    apply: "jobs",
     read_only: "1",
     requests_per_second_max: "1",
     tls_cert: "cert.pem",

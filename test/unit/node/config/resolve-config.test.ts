@@ -78,6 +78,7 @@ describe("defaults", () => {
       uploadBytesMax: 1_073_741_824,
       insecure: false,
       strictEnvironment: false,
+      acceptClusterTypes: true,
       readOnly: false,
       requestsPerSecondMax: 1_000,
       localAccess: "all",

@@ -1,0 +1,61 @@
+import { existsSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { Readable } from "node:stream";
+
+import type { Client } from "../../client/client.ts";
+import { isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
+import { assert, BlanketError, errorKinds } from "../../core/errors.ts";
+import type { Definitions } from "../../core/task-type/applied.ts";
+import { saveFile } from "../actions/save-archive.ts";
+import { say } from "../terminal/terminal.ts";
+import { isOldNode } from "./requests.ts";
+
+/** The import of 0.1.0 reads every `.jsonl` file, and ignores this one. */
+export const definitionsFile = "definitions.json";
+
+export interface DefinitionCounts {
+  readonly types: number;
+  readonly schedules: number;
+}
+
+/**
+ * Adds the cluster types and schedules, and their files, to an export. `only` selects by task type.
+ * Writes and returns nothing if there are none.
+ */
+export async function exportDefinitions(
+  client: Client,
+  directory: string,
+  only: readonly string[] | undefined,
+): Promise<DefinitionCounts | undefined> {
+  const all = await client.exportDefinitions().catch(noDefinitions);
+  const types = all.types.filter(({ name }) => only?.includes(name) ?? true);
+  const schedules = all.schedules.filter(({ task }) => only?.includes(task.type) ?? true);
+  if (types.length + schedules.length === 0) return undefined;
+  const owners = [...types, ...schedules.map(({ task }) => task)];
+  for (const { path, sha256 } of owners.flatMap(({ uploads = [] }) => uploads)) {
+    assert(isSha256(sha256), `the upload ${path} has an invalid hash`);
+    const place = join(directory, uploadPathOf(sha256));
+    if (existsSync(place)) continue;
+    await mkdir(dirname(place), { recursive: true });
+    await saveFile(() => client.exportDefinitionUpload(sha256), place);
+  }
+  const text = `${JSON.stringify({ types, schedules }, undefined, 2)}\n`;
+  await saveFile(async () => Readable.from([Buffer.from(text)]), join(directory, definitionsFile));
+  return { types: types.length, schedules: schedules.length };
+}
+
+/** A caller who may export tasks but not definitions still gets the tasks. */
+function noDefinitions(error: unknown): Definitions {
+  if (error instanceof BlanketError && errorKinds[error.code] === "forbidden") {
+    say(
+      "cluster types and schedules are not exported, because that needs an unrestricted admin token",
+    );
+  } else if (!isOldNode(error)) throw error;
+  return { types: [], schedules: [] };
+}
+
+/** For example "1 cluster type and 2 schedules". */
+export function definitionsText({ types, schedules }: DefinitionCounts): string {
+  return `${types} cluster ${types === 1 ? "type" : "types"} and ${schedules} ${schedules === 1 ? "schedule" : "schedules"}`;
+}

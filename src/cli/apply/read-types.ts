@@ -1,0 +1,73 @@
+import { realpathSync } from "node:fs";
+
+import { bundleFiles, type BundlePart } from "../../archive/bundle.ts";
+import { timetable } from "../../calendar/calendar.ts";
+import {
+  includesOf,
+  readTypeSource,
+  typeFilesAt,
+  type TypeSource,
+} from "../../config/task-type/type-source.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { placedProblem } from "../../core/task-type/task-type.ts";
+import { harmless } from "../present/width.ts";
+import { say } from "../terminal/terminal.ts";
+
+export interface LocalType extends TypeSource {
+  readonly parts: readonly BundlePart[];
+}
+
+/** Reads type files and their included files, and prints every problem. @throws TYPE_INVALID */
+export async function readTypes(paths: readonly string[]): Promise<readonly LocalType[]> {
+  const sources = withoutRepeats(
+    paths.flatMap(typeFilesAt).map((path) => readTypeSource(path, timetable)),
+  );
+  const problems = [
+    ...sources.flatMap(({ path, problems: own }) => own.map((each) => placedProblem(path, each))),
+    ...duplicates("task type", sources, ({ name }) => [name]),
+    ...duplicates(
+      "schedule",
+      sources,
+      ({ type }) => type?.schedules?.map(({ name }) => name) ?? [],
+    ),
+  ];
+  const types: LocalType[] = [];
+  for (const source of sources) {
+    try {
+      types.push({ ...source, parts: await bundleFiles(await includesOf(source)) });
+    } catch (error) {
+      if (!(error instanceof BlanketError)) throw error;
+      problems.push(`${source.path}: ${error.message}`);
+    }
+  }
+  if (problems.length === 0) return types;
+  for (const problem of problems) say(harmless(problem));
+  const message = "nothing was applied; fix the problems above and apply again.";
+  throw new BlanketError("TYPE_INVALID", message, { problems });
+}
+
+/** A file may be named twice, for example alone and by its directory. */
+function withoutRepeats(sources: readonly TypeSource[]): readonly TypeSource[] {
+  return [...new Map(sources.map((source) => [keyOf(source), source])).values()];
+}
+
+function keyOf({ name, path, type }: TypeSource): string {
+  return `${name}/${type === undefined ? path : realpathSync(path)}`;
+}
+
+function duplicates(
+  kind: string,
+  sources: readonly TypeSource[],
+  namesOf: (source: TypeSource) => readonly string[],
+): readonly string[] {
+  const first = new Map<string, string>();
+  return sources.flatMap((source) =>
+    namesOf(source).flatMap((name) => {
+      const other = first.get(name);
+      if (other === undefined) first.set(name, source.path);
+      return other === undefined
+        ? []
+        : [`${source.path}: the ${kind} ${name} is also in ${other}: rename one of them.`];
+    }),
+  );
+}

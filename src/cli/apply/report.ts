@@ -1,0 +1,25 @@
+import type { AppliedType, RemovedType } from "../../core/task-type/applied.ts";
+import { harmless } from "../present/width.ts";
+import { say } from "../terminal/terminal.ts";
+
+/** One line for the type and one for each of its schedules. A dry run adds the diff. */
+export function changeLines(change: AppliedType | RemovedType, isDryRun = false): string {
+  const line = (kind: string, { name, result }: { name: string; result: string }) =>
+    `${kind} ${name} ${isDryRun && result !== "unchanged" ? "would be " : ""}${result}`;
+  const diff = isDryRun && change.result !== "removed" ? diffOf(change) : [];
+  return [
+    line("type", change),
+    ...diff.map((each) => `  ${each}`),
+    ...change.schedules.map((schedule) => line("schedule", schedule)),
+  ]
+    .map(harmless)
+    .join("\n");
+}
+
+function diffOf({ result, diff }: AppliedType): readonly string[] {
+  return result === "changed" && diff.length === 0 ? ["~ only comments or formatting"] : diff;
+}
+
+export function sayWarnings({ warnings }: AppliedType | RemovedType): void {
+  for (const warning of warnings) say(`blanket: warning: ${harmless(warning)}.`);
+}

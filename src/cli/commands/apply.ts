@@ -1,0 +1,91 @@
+import { Command } from "@oclif/core/command";
+
+import type { Client } from "../../client/client.ts";
+import type { AppliedType, RemovedType } from "../../core/task-type/applied.ts";
+import { asJson } from "../actions/submit.ts";
+import type { LocalType } from "../apply/read-types.ts";
+import { changeLines, sayWarnings } from "../apply/report.ts";
+import { explainOldNode, sendMissing } from "../apply/requests.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import { outliveReaders, print } from "../terminal/terminal.ts";
+
+const applyFlags = {
+  "dry-run": { kind: "switch", summary: "Show what would change, and change nothing." },
+  prune: {
+    kind: "switch",
+    summary: "Also remove the cluster types that are not among the files, and their schedules.",
+  },
+  ...connectionFlags,
+  ...jsonFlag,
+} as const satisfies FlagTable;
+
+export class Apply extends Command {
+  static override summary = "Store task types and their schedules in the cluster.";
+  static override description = [
+    "Every node can then run the types, with the files that `files_to_include` matches. A node's own file of the same name takes precedence. The `[[schedule]]` tables of each file are created, updated and removed. See docs/task-types.md#cluster-types.",
+    "All files are checked first, and nothing changes if one is invalid. Applying the same files again changes nothing, and finishes an interrupted apply. It needs the admin scope.",
+  ].join("\n\n");
+  static override examples = [
+    "blanket apply backup.toml",
+    "blanket apply jobs/ --dry-run",
+    "blanket apply jobs/ --prune",
+  ];
+  static override args = {
+    path: wordArgument({
+      required: true,
+      multiple: true,
+      description: "A task type's .toml file, or a directory of them.",
+    }),
+  };
+  static override flags = oclifFlags(applyFlags);
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(Apply);
+    const isDryRun = flags["dry-run"];
+    const { readTypes } = await import("../apply/read-types.ts");
+    const types = await readTypes(args.path);
+    const client = connect(flags);
+    const steps = await stepsFor(client, types, flags.prune).catch(explainOldNode(client));
+    // The node checks every file before the first one is stored.
+    const planned: Change[] = [];
+    for (const step of steps) planned.push(await step(true).catch(explainOldNode(client)));
+    outliveReaders();
+    const changes: Change[] = [];
+    try {
+      for (const [index, step] of steps.entries()) {
+        const change = (isDryRun ? planned[index] : undefined) ?? (await step(false));
+        changes.push(change);
+        if (!flags.json) await print(`${changeLines(change, isDryRun)}\n`);
+        sayWarnings(change);
+      }
+    } finally {
+      if (flags.json) await print(asJson(changes));
+    }
+  }
+}
+
+type Change = AppliedType | RemovedType;
+type Step = (dryRun: boolean) => Promise<Change>;
+
+async function stepsFor(
+  client: Client,
+  types: readonly LocalType[],
+  prunes: boolean,
+): Promise<readonly Step[]> {
+  const stored = prunes ? (await client.exportDefinitions()).types : [];
+  const others = stored.filter(({ name }) => types.every((type) => type.name !== name));
+  const applies = types.map(({ name, toml, parts }): Step => async (dryRun) => {
+    await sendMissing(client, parts);
+    const uploads = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
+    return client.applyTaskType(name, { toml, uploads }, { dryRun });
+  });
+  const removals = others.map(
+    ({ name }): Step =>
+      (dryRun) =>
+        client.removeTaskType(name, { dryRun }),
+  );
+  return [...applies, ...removals];
+}

@@ -1,0 +1,154 @@
+// `blanket node --apply DIR`. @see docs/task-types.md#apply-a-directory-automatically
+
+import { readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+
+import { errnoOf, syncDirectory, writeSynced } from "../adapters/identity-libp2p/data-file.ts";
+import { bundleFiles, type BundlePart } from "../archive/bundle.ts";
+import { timetable } from "../calendar/calendar.ts";
+import type { Placement } from "../config/task-type/match-includes.ts";
+import { stampOf } from "../config/task-type/read-type-file.ts";
+import {
+  includesOf,
+  readTypeSource,
+  typeFilesAt,
+  type TypeSource,
+} from "../config/task-type/type-source.ts";
+import type { NodeConfig } from "../contract/config/config.ts";
+import { BlanketError } from "../core/errors.ts";
+import { hexOf } from "../core/ids.ts";
+import { placedProblem } from "../core/task-type/task-type.ts";
+import { createPeriodic } from "../engine/base/lifecycle.ts";
+import { errorMessage } from "../engine/base/session.ts";
+import type { Clock } from "../ports/clock.ts";
+import type { Control } from "../ports/control/control.ts";
+import type { Files } from "../ports/files.ts";
+import type { Log } from "../ports/log.ts";
+import { sha256 } from "./sha256.ts";
+
+interface ApplyDeps {
+  readonly control: Pick<Control, "applyType" | "status">;
+  readonly files: Pick<Files, "storeBlob">;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+type ApplyConfig = Pick<NodeConfig, "applyDirectory" | "dataDirectory" | "uploadBytesMax" | "name">;
+
+/** A file and its included files at the last check. */
+interface Seen {
+  readonly stamp: string;
+  isDone: boolean;
+  failure?: { readonly error: unknown; readonly retryAt: number };
+}
+
+interface State extends ApplyDeps {
+  readonly config: ApplyConfig;
+  readonly statePath: string;
+  /** The hash of the content that this node last applied, by type name. */
+  readonly applied: Map<string, string>;
+  /** By path. */
+  readonly seen: Map<string, Seen>;
+  /** The last problem that was logged for each path. */
+  readonly logged: Map<string, string>;
+}
+
+const checkMs = 1_000;
+/** A retry reads all included files again. */
+const retryMs = 5_000;
+
+/** Returns a function that stops it. @throws CONFIG_INVALID if the state file is damaged */
+export async function startApplying(
+  deps: ApplyDeps,
+  config: ApplyConfig,
+): Promise<() => Promise<void>> {
+  const { applyDirectory } = config;
+  if (applyDirectory === undefined) return async () => undefined;
+  const statePath = join(config.dataDirectory, "applied.json");
+  const applied = await readApplied(statePath);
+  const state: State = { ...deps, config, statePath, applied, seen: new Map(), logged: new Map() };
+  const loop = createPeriodic(deps.clock, checkMs, () =>
+    logProblem(state, applyDirectory, async () => {
+      // A node that is still joining does not know the cluster's types yet.
+      if (deps.control.status().syncing) return;
+      for (const path of typeFilesAt(applyDirectory)) {
+        await logProblem(state, path, () => checkFile(state, path));
+      }
+    }),
+  );
+  loop.start();
+  return async () => loop.stop();
+}
+
+/** Logs a failure once, although it is retried. */
+async function logProblem(state: State, path: string, work: () => Promise<void>): Promise<void> {
+  try {
+    await work();
+    state.logged.delete(path);
+  } catch (error) {
+    const reason = errorMessage(error);
+    if (state.logged.get(path) !== reason) state.log.warn(`cannot apply ${path} yet: ${reason}`);
+    state.logged.set(path, reason);
+  }
+}
+
+async function checkFile(state: State, path: string): Promise<void> {
+  const source = readTypeSource(path, timetable);
+  const problems = source.problems.map((problem) => placedProblem(path, problem));
+  if (problems.length > 0) throw new BlanketError("TYPE_INVALID", problems.join(" "));
+  const includes = await includesOf(source);
+  const stamp = JSON.stringify([
+    source.toml,
+    [...includes].map(([to, from]) => [to, stampOf(from)]),
+  ]);
+  const seen = state.seen.get(path);
+  // A file that is being written may be valid but incomplete, so it must be the same at two checks.
+  if (seen?.stamp !== stamp) state.seen.set(path, { stamp, isDone: false });
+  else if (!seen.isDone) {
+    if (seen.failure && state.clock.monotonic() < seen.failure.retryAt) throw seen.failure.error;
+    await applyIfNew(state, source, includes).catch((error: unknown) => {
+      seen.failure = { error, retryAt: state.clock.monotonic() + retryMs };
+      throw error;
+    });
+    seen.isDone = true;
+  }
+}
+
+async function applyIfNew(state: State, source: TypeSource, files: Placement): Promise<void> {
+  const { control, log, config, applied } = state;
+  const { name, path, toml } = source;
+  const parts = await bundleFiles(files);
+  const includes = parts.map(({ read: _read, ...upload }) => upload);
+  const hash = hexOf(sha256(Buffer.from(JSON.stringify([toml, includes]))));
+  if (applied.get(name) === hash) return;
+  for (const part of parts) await storePart(state, part);
+  const by = `node ${config.name}`;
+  const { result, schedules, warnings } = await control.applyType({ name, toml, includes }, by);
+  await writeApplied(state.statePath, new Map(applied).set(name, hash));
+  applied.set(name, hash);
+  const changes = schedules.map((schedule) => `, schedule ${schedule.name} ${schedule.result}`);
+  log.info(`applied ${path}: type ${name} ${result}${changes.join("")}`);
+  for (const warning of warnings) log.warn(warning);
+}
+
+async function storePart({ files, config }: State, part: BundlePart): Promise<void> {
+  const stored = await files.storeBlob(part.read(), config.uploadBytesMax);
+  if (stored.sha256 === part.sha256) return;
+  throw new BlanketError("UPLOAD_INVALID", "an included file changed while it was read.");
+}
+
+async function readApplied(path: string): Promise<Map<string, string>> {
+  try {
+    const hashes = JSON.parse(await readFile(path, "utf8")) as Record<string, string>;
+    return new Map(Object.entries(hashes));
+  } catch (error) {
+    if (errnoOf(error) === "ENOENT") return new Map();
+    const message = `cannot read ${path} (${errorMessage(error)}); delete it to apply every file again.`;
+    throw new BlanketError("CONFIG_INVALID", message, { file: path }, error);
+  }
+}
+
+async function writeApplied(path: string, applied: ReadonlyMap<string, string>): Promise<void> {
+  await writeSynced(path, `${JSON.stringify(Object.fromEntries(applied))}\n`);
+  await syncDirectory(dirname(path));
+}

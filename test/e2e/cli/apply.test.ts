@@ -1,0 +1,133 @@
+/**
+ * Goal: types that are applied through one node run on the others, with their files and schedules.
+ * @module-tag smoke
+ */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+import { createCli } from "../../support/cli.ts";
+import { joinTestCluster, startTestCluster } from "../../support/cluster.ts";
+import { eventually } from "../../support/eventually.ts";
+import { startTestNode } from "../../support/node.ts";
+
+const root = mkdtempSync(join(tmpdir(), "blanket-apply-"));
+const at = (path: string) => join(root, path);
+const nodes = [];
+let cli;
+
+function write(path: string, text: string, mode = 0o644) {
+  mkdirSync(dirname(at(path)), { recursive: true });
+  writeFileSync(at(path), text, { mode });
+}
+
+const runOn = async (node: string, type: string, through = cli) =>
+  (await through.blanket("submit", type, "--tags", `node:${node}`, "--follow")).out;
+const typeOf = async (name: string) => (await nodes[1].request("GET", `/task_type/${name}`)).json();
+
+beforeAll(async () => {
+  write(
+    "jobs/run.sh",
+    '#!/bin/sh\necho "one $(cat data/deep/a) ${#DB_PASSWORD} $DB_PASSWORD"',
+    0o755,
+  );
+  write("jobs/lib/deep/a", "frogs");
+  write(
+    "jobs/job.toml",
+    `command = "./run.sh"
+secrets = ["DB_PASSWORD"]
+files_to_include = [["run.sh"], ["lib/*", "data"]]
+[[schedule]]
+when = "@yearly"`,
+  );
+  for (let index = 0; index < 20; index += 1)
+    write(`jobs/many/${index}`, "#!/bin/sh\necho many", 0o755);
+  write("jobs/tree.toml", 'command = "many/19"\nfiles_to_include = [["many"]]');
+  write("closed.toml", "accept_cluster_types = false");
+  mkdirSync(at("watched"));
+  const members = [
+    { name: "rabbit" },
+    { name: "otter" },
+    { name: "badger", args: ["--config", at("closed.toml"), "--apply", at("watched")] },
+  ];
+  nodes.push(...(await startTestCluster(members)));
+  cli = createCli(nodes[0].url);
+  await nodes[0].request("PUT", "/secret/DB_PASSWORD", { value: "hunter22" });
+});
+
+afterAll(async () => {
+  await Promise.all(nodes.map((node) => node.dispose()));
+  rmSync(root, { recursive: true });
+});
+
+test("one invalid file stops the whole apply", async () => {
+  write("bad/zone.toml", 'command = "true"\n[[schedule]]\nwhen = "@daily"\ntimezone = "Berlin"');
+  write("bad/lacks.toml", 'command = "true"\nfiles_to_include = [["absent.sh"]]');
+  const { code, err } = await cli.blanket("apply", at("jobs"), at("bad"));
+  expect(code).toBe(2);
+  expect(err).toMatch(/zone\.toml:4:.*absent\.sh/s);
+  expect((await nodes[0].request("GET", "/task_type/job")).status).toBe(404);
+});
+
+test("another node runs the type with its current files and its secret", async () => {
+  expect(await cli.output("apply", at("jobs"))).toBe(
+    "type job created\nschedule job created\ntype tree created\n",
+  );
+  expect(await runOn("otter", "job")).toContain("one frogs 8 ***\n");
+  write("jobs/lib/deep/a", "toads");
+  expect(await cli.output("apply", at("jobs"), "--dry-run")).toBe(
+    "type job would be changed\n  ~ included file data/deep/a\nschedule job unchanged\ntype tree unchanged\n",
+  );
+  await cli.output("apply", at("jobs"));
+  expect(await runOn("otter", "job")).toContain("one toads");
+  expect(await cli.output("ls", "types")).toMatch(/^job .* cluster/m);
+  expect(Object.keys((await typeOf("job")).nodes).toSorted()).toEqual(["otter", "rabbit"]);
+});
+
+test("--apply follows its directory, and does not revert a later change after a restart", async () => {
+  write("watched/auto.toml", 'command = "echo one"');
+  await eventually("it is applied", async () => (await typeOf("auto")).command === "echo one");
+  await eventually("that is recorded", () => nodes[2].output().includes("type auto created"));
+  const body = 'command = "echo two"';
+  expect((await fetch(`${nodes[0].url}/task_type/auto`, { method: "PUT", body })).status).toBe(200);
+  write("watched/later.toml", 'command = "true"');
+  nodes[2] = await nodes[2].restart();
+  await eventually("a later file is applied", async () => (await typeOf("later")).valid);
+  expect(await typeOf("auto")).toMatchObject({ command: "echo two", source: "cluster" });
+});
+
+test("--prune and rm type remove types", async () => {
+  expect(await cli.output("rm", "type", "later")).toBe("type later removed\n");
+  const changes = JSON.parse(await cli.output("apply", at("jobs"), "--prune", "--json"));
+  expect(changes.map(({ name, result }) => `${name} ${result}`)).toEqual([
+    "job unchanged",
+    "tree unchanged",
+    "auto removed",
+  ]);
+});
+
+test("an import restores the types, and the schedules paused", async () => {
+  await cli.output("export", at("export"));
+  const node = await startTestNode({ environment: { BLANKET_NAME: "fresh" } });
+  nodes.push(node);
+  const other = createCli(node.url);
+  const first = await other.blanket("import", at("export"));
+  expect(first).toMatchObject({ code: 2, err: expect.stringContaining("secret set DB_PASSWORD") });
+  await node.request("PUT", "/secret/DB_PASSWORD", { value: "other" });
+  expect(await other.blanket("import", at("export"))).toMatchObject({ code: 0 });
+  expect(await runOn("fresh", "job", other)).toContain("one toads 5");
+  expect(await other.output("apply", at("jobs/job.toml"))).toBe(
+    "type job unchanged\nschedule job unchanged\n",
+  );
+  expect((await (await node.request("GET", "/schedule/job")).json()).paused).toBe(true);
+});
+
+test("a node that joins after the applying node is gone runs the type", async () => {
+  await nodes[0].dispose();
+  const late = await joinTestCluster(nodes[1], { name: "late" });
+  nodes.push(late);
+  await eventually("it has the type", async () => (await typeOf("tree")).nodes.late !== undefined);
+  expect(await runOn("late", "tree", createCli(late.url))).toContain("many\n");
+});
