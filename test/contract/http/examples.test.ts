@@ -31,6 +31,8 @@ const refusedHere: Readonly<Record<string, number>> = {
   "GET /node/{id}/evacuation": 409,
   "DELETE /token/{id}": 404,
   "DELETE /secret/{name}": 404,
+  "DELETE /task_type/{name}": 404,
+  "GET /export/definitions/{sha256}": 404,
 };
 
 describe("the OpenAPI document", () => {
