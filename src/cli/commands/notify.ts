@@ -24,13 +24,13 @@ export class Notify extends Command {
   static override usage = "notify ls|test NAME";
   static override examples = ["blanket notify ls", "blanket notify test ops"];
   static override args = {
-    action: wordArgument({ multiple: true, description: "ls, or test followed by a name." }),
+    subcommand: wordArgument({ multiple: true, description: "ls, or test followed by a name." }),
   };
   static override flags = oclifFlags(notifyFlags);
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Notify);
-    const [action = "ls", name, ...more] = args.action ?? [];
+    const [action = "ls", name, ...more] = args.subcommand ?? [];
     if (action === "ls" && name === undefined) return list(connect(flags), flags.json);
     if (action !== "test" || name === undefined || more.length > 0) {
       throw new BlanketError(

@@ -1,5 +1,6 @@
 import { scopes } from "../../core/access/scope.ts";
 import { eventNames } from "../../core/events/event.ts";
+import { notifyEvents } from "../../core/notify/rule.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { workerChanges } from "../../core/worker.ts";
@@ -36,6 +37,8 @@ const known: Readonly<Record<string, readonly string[]>> = {
   KIND: ["tasks", "types", "schedules", "workers", "nodes"],
   ACTION: ["rotate", "create", "ls", "rm"],
   OPERATION: ["set", "ls", "rm"],
+  SUBCOMMAND: ["ls", "test"],
+  TRIGGERS: notifyEvents,
   INSTALL: ["install"],
   CHANGE: workerChanges,
   SHELL: shells,

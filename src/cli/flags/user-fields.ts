@@ -60,7 +60,7 @@ export const userFieldFlags = {
   },
   "notify-on": {
     kind: "texts",
-    value: "EVENTS",
+    value: "TRIGGERS",
     summary:
       "The events to send: success, failure, recovery, lost, missed, overdue. Default: failure, recovery, lost, missed.",
   },

@@ -1,5 +1,7 @@
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { shellLine } from "../flags/task-flags.ts";
+import { describeNotification } from "../notify/present.ts";
 import { taskSentence } from "./sentence.ts";
 import { shortId } from "./short-id.ts";
 import { renderRows, type Screen } from "./table.ts";
@@ -22,7 +24,15 @@ export function renderWhy(why: Why, screen: Screen & { readonly now: number }): 
   const hope = isStuck ? "The task will start as soon as a node can run it.\n" : "";
   const advice = tagsToRun === null ? "" : `${adviceFor(task.id, tagsToRun)}\n`;
   const waysOut = task.state === "HELD" ? waysOutOf(shortId(task.id)) : "";
-  return `${harmless(sentence)}\n${renderRows(rows, screen)}${hope}${advice}${waysOut}`;
+  return `${harmless(sentence)}\n${renderRows(rows, screen)}${hope}${advice}${waysOut}${undelivered(task)}`;
+}
+
+/** A 0.1.0 node sends no messages. */
+function undelivered({ notifications = [] }: Partial<TaskView>): string {
+  return notifications
+    .filter(({ state, error }) => state !== "delivered" && error !== null)
+    .map((message) => `Message about ${describeNotification(message)}\n`)
+    .join("");
 }
 
 function adviceFor(id: string, tags: readonly string[]): string {

@@ -1,6 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { ScheduleView, TemplateView } from "../../core/schedule/view.ts";
-import { describeNotify } from "../notify/present.ts";
+import { describeNotification, describeNotify } from "../notify/present.ts";
 import { colourOf, paint } from "../present/colour.ts";
 import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
@@ -32,6 +32,7 @@ export function renderSchedule(schedule: ScheduleView, screen: ListScreen): stri
     ["last success", lastSuccessAt && `${age(lastSuccessAt, now)} ago (${lastSuccessAt})`],
     ["takes", typicalDuration !== null && shortDuration(typicalDuration * 1_000)],
     ...schedule.skipped.map((ticks): Row => [ticks.kind, skippedText(schedule, ticks)]),
+    ...schedule.notifications.map((message): Row => ["message", describeNotification(message)]),
   ];
   const shown = rows.flatMap(([label, value]) => (value ? [[label, value] as const] : []));
   const width = Math.max(...shown.map(([label]) => label.length));

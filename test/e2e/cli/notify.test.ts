@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { Webhook } from "standardwebhooks";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { makeCertificate } from "../../support/certificate.ts";
 import { createCli } from "../../support/cli.ts";
@@ -115,6 +115,30 @@ test("a schedule takes notify beside its task, and an edit merges it", async () 
   );
   expect(await change("PATCH", { notify: { to: ["mail"] } })).toEqual({ ...notify, to: ["mail"] });
   expect(await change("PATCH", { notify: null })).toBeUndefined();
+});
+
+test("a schedule reports and shows the ticks that it missed", async () => {
+  const task = { type: "echo_task", tags: ["nobody"] };
+  const body = {
+    when: "@every 1s",
+    task,
+    catchUp: "none",
+    notify: { on: ["missed"], to: ["ops"] },
+  };
+  const alone = await startTestNode({ args: ["--config", join(directory, "blanket.conf")] });
+  let node = alone;
+  onTestFinished(() => node.dispose());
+  await alone.request("PUT", "/schedule/often", body);
+  await alone.kill("SIGKILL");
+  // A shorter outage makes a tick late, but not missed.
+  const missedAt = Date.now() + 3_500;
+  await eventually("a tick is too old", async () => Date.now() > missedAt);
+  node = await alone.restart();
+  await eventually("the message is shown", async () => {
+    const { out } = await createCli(node.url).blanket("schedule", "show", "often");
+    return out.includes("missed to ops: delivered");
+  });
+  expect(bodiesFor("often")).toMatchObject([{ event: "missed", schedule: "often" }]);
 });
 
 test("the message has the log although the node that ran the task was killed", async () => {

@@ -15,6 +15,14 @@ describe("blanket why", () => {
   const badger = { node: "badger", state: "dead", lastSeenAt: "2026-11-24T10:06:00.000Z" } as const;
   const rabbit = { ...badger, node: "rabbit", state: "alive" } as const;
 
+  test("says why a message has not been delivered", () => {
+    const message = { event: "failure", channel: "ops", state: "pending", error: "it is down" };
+    const task = shownTask({ state: "ERROR", notifications: [message] });
+    expect(renderWhy({ task, summary: "", nodes: [], tagsToRun: null }, pipe)).toContain(
+      "Message about failure to ops: pending, will retry: it is down\n",
+    );
+  });
+
   test("says of each node why it does not run a task", () => {
     const summary = "no live node has tag gpu";
     const task = shownTask({ type: "render", reason: summary });
