@@ -112,11 +112,10 @@ function nodesFor(
 ): readonly string[] | undefined {
   if (nodes === undefined) return undefined;
   const eligible = members.eligible(runNeeds(spec));
-  const chosen =
-    nodes === "all"
-      ? eligible
-      : rendezvousOrder(ports.hash, String(tick), eligible).slice(0, nodes);
-  return chosen.map(members.nameOf).toSorted();
+  const ranked = nodes === "all" ? eligible : rendezvousOrder(ports.hash, String(tick), eligible);
+  // A machine that returns with a new identity shares its name until the old one is declared dead.
+  const names = [...new Set(ranked.map(members.nameOf))];
+  return (nodes === "all" ? names : names.slice(0, nodes)).toSorted();
 }
 
 function runNeeds(spec: TaskSpec): Needs {

@@ -121,3 +121,17 @@ test("merged entries about skipped ticks cover all of them", () => {
   const schedule = skipTicks(skipTicks({ skipped: [] }, [30], "paused"), [10, 20], "paused");
   expect(schedule.skipped).toMatchObject([{ from: 10, to: 30, count: 3 }]);
 });
+
+test("a node that returns under a new identity gets one run of each tick", async () => {
+  const { cluster, set, runs } = await start(trio);
+  await set({ when: "@every 1s", nodes: "all", overlap: "allow" });
+  const { badger } = cluster.machines;
+  badger.cutPower();
+  badger.loseDisk();
+  badger.restorePower();
+  await cluster.start("badger");
+  await cluster.pass(8 * second);
+  const pins = (await runs()).map(({ scheduledAt, tags }) => `${scheduledAt} ${tags}`);
+  expect(pins.filter((pin) => pin.endsWith("badger")).length).toBeGreaterThan(4);
+  expect(pins).toEqual([...new Set(pins)]);
+});
