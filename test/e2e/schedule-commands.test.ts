@@ -141,6 +141,17 @@ test("flags become fields, with times in the schedule's zone; edit changes only 
   expect(after.task).toEqual({ ...before.task, type: "bash_task", environment });
 });
 
+test("edit replaces the whole notification rule, and swaps a command for a type", async () => {
+  await output("blanket schedule add told @yearly --notify ops --notify-overdue 1h -- true");
+  await output("blanket schedule edit told --notify dev --notify-on success --type echo_task");
+  const { task } = await get("/schedule/told");
+  expect([task.type, task.environment, task.notify]).toEqual([
+    "echo_task",
+    {},
+    { to: ["dev"], on: ["success"] },
+  ]);
+});
+
 test("backfill runs each tick of whole days in the schedule's zone once", async () => {
   await output('blanket schedule add report "0 0,23 * * *" --tz Asia/Tokyo --paused -- true');
   const backfill = "blanket schedule backfill report --from 2024-03-01 --to 2024-03-01";

@@ -81,7 +81,7 @@ export class ScheduleAdd extends Command {
       throw usage("missing what to run; pass --type TYPE, or a command after --.");
     }
     // Despite its type, oclif leaves a switch undefined if it is absent.
-    const { replace = false }: GivenFlags<typeof addFlags> = flags;
+    const replace = (flags as GivenFlags<typeof addFlags>).replace === true;
     const client = connect(flags);
     const saved = await withUploads(client, flags, (uploads) => {
       const schedule = {
