@@ -122,7 +122,7 @@ function findFlag(
 
 function argumentValues(id: string, { args: known }: Outline, args: readonly string[]): Values {
   const [kind = ""] = args;
-  if (id === "rm" && ["task", "schedule", "worker", "node"].includes(kind)) {
+  if (id === "rm" && ["task", "schedule", "type", "worker", "node"].includes(kind)) {
     return valuesOf(id, kind === "task" ? "ID" : kind.toUpperCase());
   }
   if (id === "worker" && args.length > 0) return valuesOf(id, "WORKER");
@@ -131,7 +131,7 @@ function argumentValues(id: string, { args: known }: Outline, args: readonly str
   const values = valuesOf(id, declared.name.toUpperCase());
   if (declared.name !== "id") return values;
   const others = [
-    ...(id === "rm" && args.length === 0 ? ["task", "schedule", "worker", "node"] : []),
+    ...(id === "rm" && args.length === 0 ? ["task", "schedule", "type", "worker", "node"] : []),
     ...(declared.isMany ? ["last", "all"] : ["last"]),
   ];
   return { ...values, words: others.map((word) => ({ word, text: "" })) };

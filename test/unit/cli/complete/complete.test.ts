@@ -58,6 +58,7 @@ test("what the node knows, and the command can be done to", async () => {
   expect(await offered("blanket show aaaaaaaa-")).toEqual(["aaaaaaaa-0000-8000-8000-000000000001"]);
   expect(await offered("blanket cordon r")).toEqual(["rabbit"]);
   const [worker] = await rest.control.addWorkers(["gpu"], 1);
+  expect(await offered("blanket rm type ")).toEqual(await offered("blanket submit "));
   expect(await offered("blanket rm worker ")).toEqual([worker?.id]);
   expect(await offered("blanket worker drain ")).toEqual([worker?.id]);
   expect(await offered("blanket submit bash")).toEqual(["bash_task"]);
