@@ -5,6 +5,7 @@ import { limits } from "../../core/limits.ts";
 import { namedSpec } from "../../core/named/named.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import type { StoredType } from "../../core/named/values.ts";
+import { describeNoChannel } from "../../core/notify/view.ts";
 import { toDefinitionView } from "../../core/schedule/view.ts";
 import {
   type AppliedType,
@@ -21,6 +22,7 @@ import type { EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
 import { openBlob } from "../files/open-upload.ts";
 import { callNode } from "../membership/call-node.ts";
+import { channelNodes } from "../membership/channel-nodes.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -137,7 +139,14 @@ async function warningsFor(deps: ApplyApiDeps, type: TaskType): Promise<readonly
       ? [`${options.name} does not run cluster types, because accept_cluster_types is false`]
       : []),
     ...(missing.length > 0 ? [describeMissingSecrets(name, missing)] : []),
+    ...unknownChannels(deps, type).map(describeNoChannel),
   ];
+}
+
+function unknownChannels(deps: ApplyApiDeps, type: TaskType): readonly string[] {
+  const tasks = (type.schedules ?? []).map(({ definition }) => definition.task);
+  const names = new Set([type, ...tasks].flatMap(({ notify }) => notify?.to ?? []));
+  return [...names].filter((name) => channelNodes(deps, name).length === 0);
 }
 
 async function removeType(

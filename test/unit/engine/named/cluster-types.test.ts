@@ -115,3 +115,25 @@ test("a cluster type needs its secrets", async () => {
   const submitted = cluster.submit("rabbit", 10, { type: "job" });
   await expect(submitted).rejects.toMatchObject({ code: "SECRET_MISSING" });
 });
+
+test("a channel that no node has is named", async () => {
+  const { apply } = await start("rabbit");
+  const { warnings } = await apply(`${plain}${table("a")}notify = { to = ["pager"] }`);
+  expect(warnings).toEqual([expect.stringContaining("pager")]);
+});
+
+test("a node that is not a voter downloads the included files before it needs them", async () => {
+  const { cluster, at, apply } = await start("rabbit", "otter");
+  const blob = await at((control) => control.upload(chunksOf("echo hello")));
+  await apply(plain, { includes: [{ path: "run.sh", ...blob }] });
+  await cluster.pass(1_000);
+  cluster.machines.rabbit.killDaemon();
+  await cluster.sees("otter", "rabbit", "dead");
+  await cluster.submit("otter", 10, { type: "job" });
+  await cluster.pass(1_000);
+  expect(cluster.starts("otter")).toBe(1);
+});
+
+async function* chunksOf(text: string) {
+  yield Buffer.from(text);
+}
