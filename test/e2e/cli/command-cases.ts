@@ -164,6 +164,14 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: [`blanket rm task ${unknown}`, 4],
     boundary: ["blanket rm task ''", 2],
   },
+  "rm type": {
+    right: [
+      `d=$(mktemp -d); echo 'command = "true"' > $d/old.toml; blanket apply $d && rm -r $d && blanket rm type old`,
+      0,
+    ],
+    wrong: ["blanket rm type bash_task", 4],
+    boundary: ["blanket rm type", 2],
+  },
   "rm worker": {
     right: ["blanket rm worker $WORKER", 0],
     wrong: ["blanket rm worker badger-1", 4],
