@@ -30,10 +30,6 @@ export function createLocalStatus({
   picker,
   announce,
 }: LocalStatusDeps): LocalStatus {
-  const flag = (key: "synced" | "cordoned" | "leaving", isSet: boolean): StoreOperation => {
-    return { kind: "put", table: "meta", key, value: isSet ? 1 : 0 };
-  };
-
   async function set(isCordoned: boolean, isLeaving: boolean): Promise<void> {
     await ports.store.write([flag("cordoned", isCordoned), flag("leaving", isLeaving)]);
     session.isCordoned = isCordoned;
@@ -57,4 +53,8 @@ export function createLocalStatus({
         );
     },
   };
+}
+
+function flag(key: "synced" | "cordoned" | "leaving", isSet: boolean): StoreOperation {
+  return { kind: "put", table: "meta", key, value: isSet ? 1 : 0 };
 }
