@@ -10,9 +10,11 @@ const namesMax = 10;
 export function scheduleFindings(schedules: readonly ScheduleView[] = []): readonly Finding[] {
   if (schedules.length === 0) return [];
   const held = schedules.filter(({ state }) => state === "HELD");
+  const stuck = schedules.filter(({ state, reason }) => state === "ACTIVE" && reason !== null);
   const failed = schedules.filter(hasFailedLast);
   const findings = [
     ...findingFor(held, "bad", "HELD without a quorum", "why"),
+    ...findingFor(stuck, "bad", "cannot start runs", "why"),
     ...findingFor(failed, "note", "the last run failed", "schedule show"),
   ];
   const text = `${counted(schedules.length, "schedule")}, none held or failing`;

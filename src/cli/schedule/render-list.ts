@@ -11,13 +11,13 @@ const headings = ["NAME", "WHEN", "STATE", "LAST", "NEXT", "RECENT", "TAKES", "T
 export function renderSchedules(schedules: readonly ScheduleView[], screen: ListScreen): string {
   const { now } = screen;
   const rows = schedules.map((schedule) => {
-    const { name, when, timezone, state, next, recentRuns, typicalDuration, task } = schedule;
+    const { name, when, timezone, next, recentRuns, typicalDuration, task } = schedule;
     const [tick] = next;
     const untilMs = Math.ceil((Date.parse(tick ?? "") - now) / 1_000) * 1_000;
     return [
       name,
       dependsOnZone(schedule) ? `${when} (${timezone})` : when,
-      { text: state, colour: state === "PAUSED" || state === "HELD" ? "yellow" : undefined },
+      stateCell(schedule),
       lastCell(recentRuns[0], now),
       tick === undefined ? "-" : `in ${shortDuration(untilMs)}`,
       recentRuns.map(markOf).toReversed().join("") || "-",
@@ -26,6 +26,11 @@ export function renderSchedules(schedules: readonly ScheduleView[], screen: List
     ] satisfies (Cell | string)[];
   });
   return renderTable(headings, rows, screen);
+}
+
+function stateCell({ state, reason }: ScheduleView): Cell {
+  if (state === "ACTIVE" && reason !== null) return { text: "ACTIVE,stuck", colour: "red" };
+  return { text: state, colour: state === "PAUSED" || state === "HELD" ? "yellow" : undefined };
 }
 
 function lastCell(run: RunSummary | undefined, now: number): Cell {

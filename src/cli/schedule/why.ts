@@ -49,7 +49,7 @@ export function explainSchedule(schedule: ScheduleView, now: number): ScheduleWh
 function summaryOf(schedule: ScheduleView, now: number): string {
   const { state, reason, queued, when } = schedule;
   if (state === "PAUSED") return "is paused";
-  if (reason !== null) return `is ${state === "ACTIVE" ? "idle" : state.toLowerCase()}: ${reason}`;
+  if (reason !== null) return `is ${state === "ACTIVE" ? "stuck" : state.toLowerCase()}: ${reason}`;
   if (queued > 0) return `is waiting for the previous run, with ${counted(queued, "tick")} queued`;
   const [next] = schedule.next;
   if (next === undefined) return when === atBoot ? "runs at the next boot" : "has no more ticks";

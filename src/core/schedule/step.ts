@@ -9,6 +9,8 @@ export interface StepFacts {
   readonly ableSince: number;
   /** Whether an earlier run has not ended. */
   readonly isBusy: boolean;
+  /** Why that run cannot even start, if no live node could run it. */
+  readonly stuck?: string | undefined;
   readonly timetable: Timetable;
 }
 
@@ -54,7 +56,7 @@ function withDueTicks(before: Schedule, facts: StepFacts): Schedule {
   const hasSkipped = before.skipped.some(({ kind, to }) => kind === "skipped" && to >= cursor);
   const isDraining = queued.queue.length > 0 && (before.firedAt ?? 0) > cursor && !hasSkipped;
   const due = isAll ? onTime : [...caughtUp, ...onTime];
-  const after = due.reduce((each, tick) => withTick(each, tick, facts.isBusy, isDraining), queued);
+  const after = due.reduce((each, tick) => withTick(each, tick, facts, isDraining), queued);
   const [last = first] = onTime.length > 0 ? onTime.slice(-1) : lastTicks(next, cursor, now, 1);
   return { ...after, cursor: timetable.nominal(last) };
 }
@@ -109,12 +111,15 @@ export function skipRange(
 function withTick(
   schedule: Schedule,
   tick: number,
-  isBusy: boolean,
+  { isBusy, stuck }: StepFacts,
   isDraining: boolean,
 ): Schedule {
   const { definition, queue } = schedule;
   if (definition.overlap === "skip" && isBusy && !isDraining) {
-    return skipTicks(schedule, [tick], "the previous run had not ended");
+    if (stuck === undefined) return skipTicks(schedule, [tick], "the previous run had not ended");
+    // The policy did not intend this, so it must be reported like an outage.
+    const reason = `the previous run cannot start: ${stuck}`;
+    return withSkipped(schedule, { kind: "missed", from: tick, to: tick, count: 1, reason }, true);
   }
   // A queue without the flag is a backfill or a catch-up, which a new tick must not discard.
   if (definition.overlap === "replace" && (queue.length === 0 || schedule.isReplacing)) {
@@ -132,11 +137,18 @@ export function skipTicks(schedule: Schedule, ticks: readonly number[], reason: 
   return withSkipped(schedule, { kind: "skipped", from, to, count: ticks.length, reason });
 }
 
-/** Extends the newest entry if it has the same reason and no run was started since. */
-function withSkipped(schedule: Schedule, added: SkippedTicks): Schedule {
+/**
+ * For an ongoing cause, extends the newest entry if it has the same reason and no run was started
+ * since. Each outage has its own entry.
+ */
+function withSkipped(
+  schedule: Schedule,
+  added: SkippedTicks,
+  isOngoing = added.kind === "skipped",
+): Schedule {
   const { skipped, firedAt = 0 } = schedule;
   const last = skipped.at(-1);
-  if (last?.kind === "skipped" && last.reason === added.reason && firedAt < last.to) {
+  if (isOngoing && last?.reason === added.reason && firedAt < last.to) {
     const [from, to] = [Math.min(last.from, added.from), Math.max(last.to, added.to)];
     const merged = { ...last, ...added, from, to, count: last.count + added.count };
     return { ...schedule, skipped: [...skipped.slice(0, -1), merged] };

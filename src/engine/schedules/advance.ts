@@ -1,13 +1,12 @@
 import type { TaskId } from "../../core/ids.ts";
 import { valueIn } from "../../core/named/named.ts";
 import { withMissedNotice } from "../../core/notify/notices.ts";
-import { hasTags } from "../../core/placement/eligible.ts";
+import { hasTags, needsOf } from "../../core/placement/eligible.ts";
 import { pinnedNode, runId } from "../../core/schedule/runs.ts";
 import { atBoot, type Schedule } from "../../core/schedule/schedule.ts";
 import { skipTicks, type Step, stepSchedule } from "../../core/schedule/step.ts";
 import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
 import type { NamedRecords } from "../named/named-records.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -16,10 +15,9 @@ import type { OutboxDelivery } from "./deliver.ts";
 import type { RunPlanner } from "./plan-runs.ts";
 import type { RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
+import { type UnrunnableDeps, whyUnrunnable } from "./why-unrunnable.ts";
 
-interface AdvancerDeps {
-  readonly ports: EnginePorts;
-  readonly options: EngineOptions;
+interface AdvancerDeps extends UnrunnableDeps {
   readonly replica: Replica;
   readonly taskActions: TaskActions;
   readonly namedRecords: NamedRecords;
@@ -136,7 +134,9 @@ async function afterTicks(
   const isPerNode = nodes === "all" && overlap === "skip" && schedule.queue.length === 0;
   const timetable = deps.ports.calendar.timetable(timingOf(name, schedule));
   const isBusy = unfinished.length > 0 && !isPerNode;
-  const stepped = stepSchedule(schedule, { ...facts, timetable, isBusy });
+  const [waiting] = unfinished.filter(({ decided }) => decided.value.phase === "OPEN");
+  const stuck = waiting && whyUnrunnable(deps, needsOf(waiting.decided.spec));
+  const stepped = stepSchedule(schedule, { ...facts, timetable, isBusy, stuck });
   const step = {
     ...stepped,
     schedule: await withNotice(deps, current, stepped.schedule, facts.now),

@@ -8,10 +8,12 @@ import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
+import type { Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
 import { assertQueueNotFull } from "../submission/submit.ts";
+import { whyUnrunnable } from "./why-unrunnable.ts";
 
 interface RunPlannerDeps {
   readonly ports: EnginePorts;
@@ -19,6 +21,7 @@ interface RunPlannerDeps {
   readonly session: Session;
   readonly replica: Replica;
   readonly members: Members;
+  readonly workers: Workers;
 }
 
 /** Constraints on the nodes that a tick's runs are pinned to, by node name. */
@@ -67,7 +70,7 @@ async function plan(
   const checked = await check(deps, schedule);
   const { spec } = checked;
   const pinned = only === undefined ? nodesFor(deps, schedule, spec, ticks[0] ?? now) : [only];
-  const failure = checked.failure ?? (pinned?.length === 0 ? noNode(spec) : undefined);
+  const failure = checked.failure ?? (pinned?.length === 0 ? noNode(deps, spec) : undefined);
   const nodes =
     failure === undefined ? pinned?.filter((node) => !without.includes(node)) : undefined;
   if (nodes?.length === 0) return undefined;
@@ -99,9 +102,8 @@ async function check(
   }
 }
 
-function noNode({ type, tags }: TaskSpec): string {
-  const tagged = tags.length === 0 ? "" : ` and the tags ${tags.join(", ")}`;
-  return `could not start: no live node accepts tasks and has the task type ${type}${tagged}`;
+function noNode(deps: RunPlannerDeps, spec: TaskSpec): string {
+  return `could not start: ${whyUnrunnable(deps, runNeeds(spec)) ?? "no live node accepts it"}`;
 }
 
 function nodesFor(

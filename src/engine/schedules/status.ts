@@ -2,11 +2,11 @@ import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { cursorAheadMsMax } from "../../core/schedule/change.ts";
-import { atBoot, type Schedule } from "../../core/schedule/schedule.ts";
+import { atBoot, type Schedule, type ScheduleDefinition } from "../../core/schedule/schedule.ts";
 import { firstTicks, ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import type { RunSummary, ScheduleStatus } from "../../core/schedule/view.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { EnginePorts } from "../base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { type NoticesDeps, showNotifications } from "../query/notifications.ts";
 import type { StartGate } from "../query/start-gate.ts";
@@ -14,9 +14,11 @@ import { readRecords } from "../replica/read-records.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
+import { type UnrunnableDeps, whyUnrunnable } from "./why-unrunnable.ts";
 
-export interface ScheduleStatusDeps extends NoticesDeps {
+export interface ScheduleStatusDeps extends NoticesDeps, UnrunnableDeps {
   readonly ports: EnginePorts;
+  readonly options: EngineOptions;
   readonly replica: Replica;
   readonly members: Members;
   readonly startGate: StartGate;
@@ -46,7 +48,7 @@ export async function scheduleStatus(
     .map((row) => row.id);
   const isOver = ticks(cursor) === undefined && schedule.definition.when !== atBoot;
   return {
-    ...stateOf(schedule, members.whyUndecided(voters), isOver),
+    ...stateOf(deps, schedule, members.whyUndecided(voters), isOver),
     ...(cursor - now > cursorAheadMsMax ? { reason: whyCursorAhead(cursor) } : {}),
     description: timetable.describe(),
     next: schedule.paused ? [] : next.map(rfc3339),
@@ -58,14 +60,23 @@ export async function scheduleStatus(
 }
 
 function stateOf(
-  { paused, queue }: Schedule,
+  deps: ScheduleStatusDeps,
+  { paused, queue, definition }: Schedule,
   undecided: string | undefined,
   isOver: boolean,
 ): Pick<ScheduleStatus, "state" | "reason"> {
   if (paused) return { state: "PAUSED", reason: "it is paused" };
   if (isOver && queue.length === 0) return { state: "FINISHED", reason: "it has no more ticks" };
-  if (undecided === undefined) return { state: "ACTIVE", reason: null };
+  if (undecided === undefined) return { state: "ACTIVE", reason: whyRunsFail(deps, definition) };
   return { state: "HELD", reason: `this node cannot start its runs, because ${undecided}` };
+}
+
+function whyRunsFail(deps: ScheduleStatusDeps, { when, task }: ScheduleDefinition): string | null {
+  // Such a schedule expects its machine to be down at times.
+  if (when === atBoot) return null;
+  const typeTags = deps.ports.types.lookup(task.type)?.type?.tags ?? [];
+  const why = whyUnrunnable(deps, { type: task.type, tags: [...task.tags, ...typeTags] });
+  return why === undefined ? null : `its runs cannot start: ${why}`;
 }
 
 function whyCursorAhead(cursor: number): string {

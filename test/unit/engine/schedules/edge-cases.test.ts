@@ -135,3 +135,18 @@ test("a node that returns under a new identity gets one run of each tick", async
   expect(pins.filter((pin) => pin.endsWith("badger")).length).toBeGreaterThan(4);
   expect(pins).toEqual([...new Set(pins)]);
 });
+
+test("ticks count as missed, and the schedule says why, while no node can start its run", async () => {
+  const { cluster, set, show } = await start(trio);
+  await cluster.pass(10 * second);
+  const { task } = definitionOf("a", {});
+  await set({ when: "@every 10s", overlap: "skip", task: { ...task, tags: ["node:badger"] } });
+  cluster.machines.badger.killDaemon();
+  await cluster.pass(45 * second);
+  const reason = expect.stringContaining("its node, badger, is unreachable");
+  expect(await show()).toMatchObject({
+    state: "ACTIVE",
+    reason,
+    skipped: [{ kind: "missed", count: 3, reason }],
+  });
+});

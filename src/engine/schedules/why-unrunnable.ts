@@ -1,0 +1,28 @@
+import type { Needs } from "../../core/placement/eligible.ts";
+import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
+import { pinnedNode } from "../../core/schedule/runs.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import type { Session } from "../base/session.ts";
+import { clusterTypeFault, workerGroups } from "../execution/worker-groups.ts";
+import type { Workers } from "../execution/workers.ts";
+import type { Members } from "../membership/members.ts";
+
+export interface UnrunnableDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
+  readonly members: Members;
+  readonly workers: Workers;
+}
+
+/** Why no live node could start a run with these needs, even if it were idle; else undefined. */
+export function whyUnrunnable(deps: UnrunnableDeps, needs: Needs): string | undefined {
+  const name = pinnedNode(needs.tags);
+  const node = name === undefined ? undefined : deps.members.idOf(name);
+  if (node !== undefined && !deps.members.isAlive(node)) {
+    return `its node, ${name}, ${deps.members.isRetired(node) ? "was removed" : "is unreachable"}`;
+  }
+  const fault = clusterTypeFault(deps, needs.type);
+  const groups = workerGroups(deps, needs);
+  return isUnrunnable(needs, fault, groups) ? whyWaiting(needs, fault, groups) : undefined;
+}
