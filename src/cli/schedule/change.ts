@@ -9,7 +9,8 @@ import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { outliveReaders } from "../terminal/terminal.ts";
+import { counted } from "../present/removal.ts";
+import { outliveReaders, say } from "../terminal/terminal.ts";
 import { schedulesArgument } from "./arguments.ts";
 import { timeIn, timeUntil } from "./describe.ts";
 import { quietFlag, type OutputFlags } from "./report.ts";
@@ -29,7 +30,10 @@ export class SchedulePause extends Command {
     const { args, flags } = await this.parse(SchedulePause);
     const client = connect(flags);
     await changeEach(args.schedule, flags, async (name) => {
+      const { queued } = await client.schedule(name);
       const saved = await client.editSchedule(name, { paused: true });
+      const dropped = queued - saved.queued;
+      if (dropped > 0) say(`${name}: dropped ${counted(dropped, "queued tick")}`);
       const verb = saved.result === "unchanged" ? "was already paused" : "is paused";
       return [saved, `${name} ${verb}${openRunsNote(saved)}`];
     });

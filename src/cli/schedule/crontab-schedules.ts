@@ -142,6 +142,14 @@ function taskOf(entry: CrontabEntry, options: ImportOptions): ScheduleTask {
   };
 }
 
+/** The command that `taskOf` wrapped; undefined for any other task. */
+export function importedCommand({ labels, environment }: ScheduleView["task"]): string | undefined {
+  if (labels?.[originLabel] === undefined) return undefined;
+  const wrapped = environment["DEFAULT_COMMAND"] ?? "";
+  const [, quoted] = /"\$SHELL" -c '((?:[^']|'\\'')*)'/.exec(wrapped) ?? [];
+  return quoted?.replaceAll(String.raw`'\''`, "'").replace(/^trap wait EXIT; /, "");
+}
+
 /** Another node, or this one after a change of its configuration, may have another user. */
 function userGuard(user: string): string {
   const message = quoteWord(`this job must run as the user ${user}`);

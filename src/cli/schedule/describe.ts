@@ -3,6 +3,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import { atBoot } from "../../core/schedule/schedule.ts";
 import type { RunSummary, ScheduleView, SkippedView } from "../../core/schedule/view.ts";
+import { hasFailed } from "../../core/task/state.ts";
 import { countText } from "../present/count.ts";
 import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
@@ -31,6 +32,13 @@ export function timeUntil(at: string, now: number): string {
 
 export function nextTicks(schedule: ScheduleView, now: number): readonly string[] {
   return schedule.next.map((at) => `${timeIn(schedule, at)}  ${timeUntil(at, now)}`);
+}
+
+/** The newest run. Of a tick's runs on several nodes, a failed one, so that it is not hidden. */
+export function lastRunOf({ recentRuns }: ScheduleView): RunSummary | undefined {
+  const [newest] = recentRuns;
+  const ofTick = recentRuns.filter(({ scheduledAt }) => scheduledAt === newest?.scheduledAt);
+  return ofTick.find(({ state }) => hasFailed(state)) ?? newest;
 }
 
 /** Such as `0e4f61d2 ERROR on otter, 3m ago`. */

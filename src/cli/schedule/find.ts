@@ -6,6 +6,7 @@ import { resolveId } from "../actions/task-ids.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
+import { lastRunOf } from "./describe.ts";
 
 /** For the commands that only read a task. */
 export const runArgument = wordArgument({
@@ -39,7 +40,7 @@ export async function findTaskOrSchedule(
 export async function resolveRun(client: Client, word: string): Promise<string> {
   const found = await findTaskOrSchedule(client, word);
   if (typeof found === "string") return found;
-  const [newest] = found.recentRuns;
+  const newest = lastRunOf(found);
   if (newest === undefined) {
     const message = `the schedule ${word} has no runs; see \`blanket schedule show ${word}\`.`;
     throw new BlanketError("TASK_UNKNOWN", message, { id: word });

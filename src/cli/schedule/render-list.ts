@@ -4,7 +4,8 @@ import { colourOf } from "../present/colour.ts";
 import { renderTable, type Cell, type ListScreen } from "../present/table.ts";
 import { commandText } from "../present/task-name.ts";
 import { age, shortDuration } from "../present/times.ts";
-import { dependsOnZone } from "./describe.ts";
+import { importedCommand } from "./crontab-schedules.ts";
+import { dependsOnZone, lastRunOf } from "./describe.ts";
 
 const headings = ["NAME", "WHEN", "STATE", "LAST", "NEXT", "RECENT", "TAKES", "TASK"];
 
@@ -18,11 +19,11 @@ export function renderSchedules(schedules: readonly ScheduleView[], screen: List
       name,
       dependsOnZone(schedule) ? `${when} (${timezone})` : when,
       stateCell(schedule),
-      lastCell(recentRuns[0], now),
+      lastCell(lastRunOf(schedule), now),
       tick === undefined ? "-" : `in ${shortDuration(untilMs)}`,
       recentRuns.map(markOf).toReversed().join("") || "-",
       typicalDuration === null ? "-" : shortDuration(typicalDuration * 1_000),
-      commandText(task.type, task.environment),
+      importedCommand(task) ?? commandText(task.type, task.environment),
     ] satisfies (Cell | string)[];
   });
   return renderTable(headings, rows, screen);

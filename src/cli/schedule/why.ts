@@ -3,7 +3,7 @@ import type { ScheduleView } from "../../core/schedule/view.ts";
 import { hasFailed, isFinal } from "../../core/task/state.ts";
 import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
-import { runText, skippedText, timeIn, timeUntil } from "./describe.ts";
+import { lastRunOf, runText, skippedText, timeIn, timeUntil } from "./describe.ts";
 
 export interface ScheduleWhy {
   readonly schedule: ScheduleView;
@@ -21,7 +21,7 @@ const whileBusy = {
 /** Explains when a schedule will next run, or why it will not. */
 export function explainSchedule(schedule: ScheduleView, now: number): ScheduleWhy {
   const { name, state, recentRuns, skipped, overlap, voters } = schedule;
-  const [last] = recentRuns;
+  const last = lastRunOf(schedule);
   const [notRun] = skipped;
   const open = recentRuns.find((run) => !isFinal(run.state));
   const details: string[] = [];

@@ -2,6 +2,8 @@
 import { expect, test } from "vitest";
 
 import { scheduleFindings } from "../../../src/cli/doctor/examine-schedules.ts";
+import { importedCommand, scheduleOf } from "../../../src/cli/schedule/crontab-schedules.ts";
+import { lastRunOf } from "../../../src/cli/schedule/describe.ts";
 import { readPolicies } from "../../../src/cli/schedule/policy-flags.ts";
 import { explainSchedule } from "../../../src/cli/schedule/why.ts";
 import { scheduleDefaults } from "../../../src/core/schedule/schedule.ts";
@@ -37,4 +39,27 @@ test.each([
   ["Asia/Tokyo", "2027-01-05T09:00Z", "2027-01-05T09:00:00.000Z", "2027-01-05T09:00:00.000Z"],
 ])("in %s, %s lasts from %s to %s", (zone, time, startAt, endAt) => {
   expect(readPolicies({ start: time, end: time }, zone)).toEqual({ startAt, endAt });
+});
+
+test("the last run of a tick on several nodes is one that failed", () => {
+  const recentRuns = [
+    { id: "c", state: "SUCCESS", scheduledAt: "2" },
+    { id: "b", state: "ERROR", scheduledAt: "2" },
+    { id: "a", state: "ERROR", scheduledAt: "1" },
+  ];
+  expect(lastRunOf({ recentRuns }).id).toBe("b");
+  expect(lastRunOf({ recentRuns: recentRuns.toSpliced(1, 1) }).id).toBe("c");
+});
+
+test("an imported job is listed with the command of its crontab", () => {
+  const command = `echo 'a' "$HOME" &`;
+  const entry = {
+    schedule: "@daily",
+    command,
+    stdin: "x\n",
+    environment: { PATH: "/bin" },
+    user: null,
+  };
+  const { task } = scheduleOf(entry, { node: "rabbit", origin: "stdin", timezone: "UTC" });
+  expect(importedCommand(task)).toBe(command);
 });
