@@ -124,6 +124,8 @@ export function createFakeControl(): FakeControl {
   const fake: FakeControl = {
     ...createFakeAccess(),
     restrictedTo: () => fake,
+    schedules: async () => [],
+    channels: () => [],
     submissions: [],
     lists: [],
     edits: [],

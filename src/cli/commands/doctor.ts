@@ -14,7 +14,7 @@ import { print, printColoured } from "../terminal/terminal.ts";
 export class Doctor extends Command {
   static override summary = "Check a node for problems.";
   static override description = [
-    "Checks the Blanket and Node.js versions, the keeper, disk space, the open file limit, ports, local access, clocks, task types, schedules, replication and stranded tasks. Each result is ok, note (informational) or bad. Exits with code 1 if any result is bad.",
+    "Checks the Blanket and Node.js versions, the keeper, disk space, the open file limit, ports, local access, clocks, task types, schedules, notification channels, replication and stranded tasks. Each result is ok, note (informational) or bad. Exits with code 1 if any result is bad.",
     "    bad   clocks   badger is 4s behind this node; sync both clocks with NTP\n    note  types    render cannot run here: the node lacks gpu",
   ].join("\n\n");
   static override examples = ["blanket doctor", "blanket doctor -u otter:8773"];
@@ -23,23 +23,18 @@ export class Doctor extends Command {
   async run(): Promise<void> {
     const { flags } = await this.parse(Doctor);
     const client = connect(flags);
-    const [version, status, nodes, types, config, quorums, schedules] = await Promise.all([
-      client.version(),
-      client.status(),
-      client.nodes(),
-      client.taskTypes(),
-      client.config(),
-      // A node that is still loading its store cannot count, and its status says so.
-      previewIfSupported(client, []).catch((error: unknown) => {
-        if (error instanceof BlanketError && error.code === "STORE_UNAVAILABLE") return undefined;
-        throw error;
-      }),
-      client.schedules().catch((error: unknown) => {
-        const codes = ["FEATURE_UNSUPPORTED", "STORE_UNAVAILABLE"];
-        if (error instanceof BlanketError && codes.includes(error.code)) return undefined;
-        throw error;
-      }),
-    ]);
+    const [version, status, nodes, types, config, quorums, schedules, channels] = await Promise.all(
+      [
+        client.version(),
+        client.status(),
+        client.nodes(),
+        client.taskTypes(),
+        client.config(),
+        previewIfSupported(client, []).catch(unlessUnavailable),
+        client.schedules().catch(unlessUnavailable),
+        client.channels().catch(unlessUnavailable),
+      ],
+    );
     const findings = examine({
       url: client.url,
       version,
@@ -49,10 +44,18 @@ export class Doctor extends Command {
       config,
       quorums,
       schedules,
+      channels,
       now: Date.now(),
     });
     if (flags.json) await print(asJson(findings));
     else await printColoured(renderFindings(findings, readScreen(process.env)));
     if (findings.some(({ state }) => state === "bad")) process.exitCode = 1;
   }
+}
+
+/** The node may be too old for a request, or still loading its store, which its status says. */
+function unlessUnavailable(error: unknown): undefined {
+  const codes = ["FEATURE_UNSUPPORTED", "ROUTE_UNKNOWN", "STORE_UNAVAILABLE"];
+  if (error instanceof BlanketError && codes.includes(error.code)) return undefined;
+  throw error;
 }

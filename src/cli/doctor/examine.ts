@@ -1,10 +1,12 @@
 import type { StatusView, VersionView } from "../../contract/routes/operations.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
+import type { ChannelView } from "../../core/notify/view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { countText } from "../present/count.ts";
 import { typeDifference } from "../present/type-difference.ts";
+import { channelFindings } from "./examine-channels.ts";
 import { clockFindings, keeperFindings, peerFindings, recordFindings } from "./examine-others.ts";
 import { scheduleFindings } from "./examine-schedules.ts";
 import { voteFindings } from "./examine-votes.ts";
@@ -23,6 +25,7 @@ export interface Answers {
   readonly quorums?: RemovalPreview | undefined;
   /** Absent if the node is too old for schedules. */
   readonly schedules?: readonly ScheduleView[] | undefined;
+  readonly channels?: readonly ChannelView[] | undefined;
   /** Unix milliseconds. */
   readonly now: number;
 }
@@ -54,6 +57,7 @@ export function examine(answers: Answers): readonly Finding[] {
     ...clockFindings(others),
     ...typeFindings(answers, own),
     ...scheduleFindings(answers.schedules),
+    ...channelFindings(answers.channels),
     ...recordFindings(others, answers.now),
     ...voteFindings(answers.quorums),
     ...peerFindings(others, answers.now),

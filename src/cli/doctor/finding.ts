@@ -10,6 +10,7 @@ export interface Finding {
     | "clocks"
     | "types"
     | "schedules"
+    | "notify"
     | "records"
     | "votes"
     | "peers";

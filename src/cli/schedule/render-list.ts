@@ -23,7 +23,7 @@ export function renderSchedules(schedules: readonly ScheduleView[], screen: List
       tick === undefined ? "-" : `in ${shortDuration(untilMs)}`,
       recentRuns.map(markOf).toReversed().join("") || "-",
       typicalDuration === null ? "-" : shortDuration(typicalDuration * 1_000),
-      importedCommand(task) ?? commandText(task.type, task.environment),
+      taskCell(task),
     ] satisfies (Cell | string)[];
   });
   return renderTable(headings, rows, screen);
@@ -32,6 +32,11 @@ export function renderSchedules(schedules: readonly ScheduleView[], screen: List
 function stateCell({ state, reason }: ScheduleView): Cell {
   if (state === "ACTIVE" && reason !== null) return { text: "ACTIVE,stuck", colour: "red" };
   return { text: state, colour: state === "PAUSED" || state === "HELD" ? "yellow" : undefined };
+}
+
+function taskCell(task: ScheduleView["task"]): string {
+  const imported = importedCommand(task);
+  return commandText(task.type, imported ? { DEFAULT_COMMAND: imported } : task.environment);
 }
 
 function lastCell(run: RunSummary | undefined, now: number): Cell {

@@ -46,6 +46,7 @@ export function checkScheduleName(name: string): string {
  */
 export function parseSchedule(body: unknown): ParsedSchedule {
   const { task, ...others } = withoutNulls(withNotifyInTask(body));
+  assertNoCommand(others);
   const given = relaxChoices(ScheduleFields, others);
   if (!shape.Check(given)) {
     const { sentence, field } = describeValidationError(
@@ -94,8 +95,18 @@ function parseDefinition(given: Static<typeof ScheduleFields>): ParsedSchedule["
   return definition;
 }
 
+/** Other schedulers take a command here, so say how to write one. */
+function assertNoCommand(fields: Fields): void {
+  if (!Object.hasOwn(fields, "command")) return;
+  throw invalid(
+    "command",
+    'there is no field command; write "task": {"type": "bash_task", "environment": {"DEFAULT_COMMAND": "…"}}, or name another task type.',
+  );
+}
+
 function parseTemplate(task: unknown): ParsedSchedule["task"] {
   if (!isObject(task)) throw invalid("task", `the field task must be an object, as in ${example}.`);
+  assertNoCommand(task);
   const { key, notBefore, expires, ...template } = parseSubmission(task);
   if (key !== undefined) {
     throw invalid(
