@@ -4,6 +4,7 @@
  * @module-tag smoke
  */
 import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { expect, onTestFinished, test } from "vitest";
@@ -11,6 +12,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { joinTestCluster } from "../../support/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { startTestNode } from "../../support/node.ts";
+import { tempDirectory } from "../../support/temp-directory.ts";
 import { testTool } from "../../support/test-tools.ts";
 
 test("blanket_slots_total is the only finding", { timeout: 300_000 }, async () => {
@@ -18,7 +20,9 @@ test("blanket_slots_total is the only finding", { timeout: 300_000 }, async () =
   const findings = (input: string) =>
     spawnSync(promtool, ["check", "metrics"], { input, encoding: "utf8" }).stderr.trim();
   const only = 'blanket_slots_total non-counter metrics should not have "_total" suffix';
-  const node = await startTestNode();
+  const config = join(await tempDirectory(), "blanket.toml");
+  writeFileSync(config, '[channels.ops]\nkind = "task"\ntype = "echo_task"\n');
+  const node = await startTestNode({ args: ["--config", config] });
   onTestFinished(() => node.dispose());
   const scrape = async () => (await node.request("GET", "/metrics")).text();
 
@@ -31,6 +35,8 @@ test("blanket_slots_total is the only finding", { timeout: 300_000 }, async () =
   onTestFinished(() => peer.dispose());
   await node.reaches((await node.submit({ type: "echo_task" })).id, "SUCCESS");
   await node.request("POST", "/task/", {});
+  await node.request("PUT", "/schedule/backup", { when: "@daily", task: { type: "echo_task" } });
+  await node.submit({ type: "echo_task", notify: { on: ["success"], to: ["ops"] } });
   // promtool skips a metric that has no sample.
   const complete = await eventually(
     "every metric has a sample",
