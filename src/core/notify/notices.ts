@@ -91,7 +91,8 @@ function eventTimes(record: TaskRecord, rule: NotifyRule, facts: NoticeFacts): E
   }
   const at = endedAt || record.createdAt;
   if (state === "SUCCESS") {
-    return { overdue, success: at, recovery: facts.followsFailure ? at : undefined };
+    const wasLost = rule.to.some((channel) => receiptOf(record, "lost", channel) !== undefined);
+    return { overdue, success: at, recovery: facts.followsFailure || wasLost ? at : undefined };
   }
   if (!isFailure(state)) return { overdue };
   const isLost = (state === "LOST" || state === "SKIPPED") && rule.on.includes("lost");

@@ -215,6 +215,18 @@ describe("lost", () => {
     await cluster.pass(3 * minute);
     expect(sent).toMatchObject([{ event: "lost", task: id, node: "otter", state }]);
   });
+
+  test.each(["hold", "skip"])(
+    "is followed by recovery if a %s task succeeds after all",
+    async (onLost) => {
+      const { cluster, submit, sent, restart } = await start(trio);
+      const { id } = await submit(0, { tags: ["otter"], onLost }, minute);
+      await cluster.reaches("rabbit", id, "RUNNING");
+      await restart("otter", 2 * minute);
+      await cluster.pass(2 * minute);
+      expect(sent.map(({ event }) => event)).toEqual(["lost", "recovery"]);
+    },
+  );
 });
 
 test("overdue is sent once for a task that waits or runs too long", async () => {
