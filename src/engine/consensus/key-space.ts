@@ -59,7 +59,7 @@ export interface KeySpace {
   isDamaged(): boolean;
   /**
    * Makes this node the only voter. Used when there is no key space yet, or when it can no longer
-   * decide anything because its voters were permanently removed or its only vote is damaged.
+   * decide anything because its voters were permanently removed or their votes are damaged.
    */
   take(): Promise<void>;
   isSealed(epoch: number): boolean;

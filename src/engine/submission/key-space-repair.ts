@@ -164,6 +164,8 @@ async function takeOver(state: State): Promise<void> {
   const { deps } = state;
   const { clock } = deps.ports;
   state.takeoverSince ??= clock.monotonic();
+  // Two voters with damaged votes do not know of each other. The later one finds the work done.
+  if (clock.monotonic() - state.takeoverSince < takeoverDelayMs(deps)) return;
   const requiresFullSync = clock.monotonic() - state.takeoverSince < takeoverSyncMsMax;
   for (const peer of deps.members.others()) {
     if (!(await deps.antiEntropy.syncWith(peer)) && requiresFullSync) return;
@@ -171,6 +173,12 @@ async function takeOver(state: State): Promise<void> {
   if (!shouldTakeOver(deps)) return;
   deps.ports.log.info("taking over the key space");
   await deps.keySpace.take();
+}
+
+function takeoverDelayMs(deps: KeySpaceRepairDeps): number {
+  const current = deps.keySpace.voters();
+  if (current === undefined || !isNeededVoteLost(deps, current)) return 0;
+  return current.voters.filter(deps.members.isAlive).indexOf(deps.options.nodeId) * rankDelayMs;
 }
 
 /**
@@ -182,17 +190,18 @@ function shouldTakeOver(deps: KeySpaceRepairDeps): boolean {
   const { members, session } = deps;
   if (session.isSyncing) return false;
   const current = deps.keySpace.voters();
-  if (current !== undefined && isOnlyVoteLost(deps, current)) return members.areAllAlive();
+  if (current !== undefined && isNeededVoteLost(deps, current)) return members.areAllAlive();
   const remaining = current?.voters.filter((id) => !members.isRetired(id)) ?? [];
   if (current !== undefined && remaining.length >= quorum(current.voters.length)) return false;
   return members.isFirstOfAll();
 }
 
-/** Whether this node is the only voter and its vote is damaged. */
-function isOnlyVoteLost(
-  { votes, keySpace, options }: KeySpaceRepairDeps,
+/** Whether this node's vote is damaged, and no quorum is possible without it. */
+function isNeededVoteLost(
+  { votes, keySpace, options, members }: KeySpaceRepairDeps,
   { epoch, voters }: KeyVoters,
 ): boolean {
-  const isOnlyVoter = voters.length === 1 && voters[0] === options.nodeId;
-  return isOnlyVoter && votes.get(keySpace.id, epoch) === undefined;
+  const remaining = voters.filter((id) => !members.isRetired(id));
+  const isNeeded = remaining.includes(options.nodeId) && remaining.length === quorum(voters.length);
+  return isNeeded && votes.get(keySpace.id, epoch) === undefined;
 }
