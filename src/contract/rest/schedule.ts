@@ -13,9 +13,9 @@ import {
   type TaskTemplate,
 } from "../../core/schedule/schedule.ts";
 import { type BackfillBody, ScheduleFields } from "../routes/schedules.ts";
-import { relaxChoices } from "../schema/relax.ts";
+import { isTable, relaxChoices } from "../schema/relax.ts";
 import { invalid } from "../schema/text-checks.ts";
-import { parseSubmission } from "./submission.ts";
+import { parseSubmission, withoutNulls } from "./submission.ts";
 import { describeValidationError } from "./validation-error.ts";
 
 /** The parsed body of `PUT /schedule/:name`. The task's uploads are resolved separately. */
@@ -69,7 +69,7 @@ export function parseSchedule(body: unknown): ParsedSchedule {
 export function withNotifyInTask(body: unknown): Fields {
   const { notify, ...fields } = objectOf(body);
   const { task = {} } = fields;
-  if (notify === undefined || !isObject(task)) return fields;
+  if (notify === undefined || !isTable(task)) return fields;
   if ((task["notify"] ?? null) === null) return { ...fields, task: { ...task, notify } };
   if (notify === null) return fields;
   throw invalid("notify", "both notify and task.notify are set; send only one of them.");
@@ -105,7 +105,7 @@ function assertNoCommand(fields: Fields): void {
 }
 
 function parseTemplate(task: unknown): ParsedSchedule["task"] {
-  if (!isObject(task)) throw invalid("task", `the field task must be an object, as in ${example}.`);
+  if (!isTable(task)) throw invalid("task", `the field task must be an object, as in ${example}.`);
   assertNoCommand(task);
   const { key, notBefore, expires, ...template } = parseSubmission(task);
   if (key !== undefined) {
@@ -135,22 +135,14 @@ export function parseBackfill({
 export function mergePatch(target: object, patch: unknown): Fields {
   const changes = Object.entries(objectOf(patch)).map(([name, value]): [string, unknown] => {
     const before: unknown = Object.hasOwn(target, name) ? (target as Fields)[name] : undefined;
-    return [name, isObject(value) ? mergePatch(isObject(before) ? before : {}, value) : value];
+    return [name, isTable(value) ? mergePatch(isTable(before) ? before : {}, value) : value];
   });
   return withoutNulls({ ...target, ...Object.fromEntries(changes) });
 }
 
-function isObject(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
 function objectOf(body: unknown): Fields {
-  if (isObject(body)) return body;
+  if (isTable(body)) return body;
   throw new BlanketError("BODY_MALFORMED", `the body must be a JSON object, such as ${example}.`);
-}
-
-function withoutNulls(fields: Fields): Fields {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
 }
 
 function durationOf(field: string, given: string | number): number {

@@ -6,7 +6,7 @@ import { environmentError, readEnvironment } from "../../core/task-type/environm
 import type { Submission } from "../../core/task/submission.ts";
 import { canNeverStart } from "../../core/task/user-fields.ts";
 import { SubmitBody } from "../routes/submit.ts";
-import { relaxChoices } from "../schema/relax.ts";
+import { isTable, relaxChoices } from "../schema/relax.ts";
 import { exceedsBytes, hasControlCharacter, invalid, parseTags } from "../schema/text-checks.ts";
 import { parseUserFields } from "./user-fields.ts";
 import { describeValidationError } from "./validation-error.ts";
@@ -25,7 +25,7 @@ const shape = Compile(SubmitBody);
  * @throws ENVIRONMENT_INVALID for a nested value, a NUL byte or an invalid variable name
  */
 export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmission {
-  const given = relaxChoices(SubmitBody, withoutNulls(body));
+  const given = relaxChoices(SubmitBody, isTable(body) ? withoutNulls(body) : body);
   const environment = environmentOf(given);
   if (!shape.Check(given)) throw shapeError(given);
   const { type } = given;
@@ -48,9 +48,8 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
 }
 
 /** Clients that serialize every field of a struct send null for the unset ones. */
-function withoutNulls(body: unknown): unknown {
-  if (typeof body !== "object" || body === null || Array.isArray(body)) return body;
-  return Object.fromEntries(Object.entries(body).filter(([, value]) => value !== null));
+export function withoutNulls(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
 }
 
 /** Runs before schema validation, because its errors name the variable and the fix. */
