@@ -16,6 +16,9 @@ export const supportedFeatures: readonly string[] = [
   "evacuate",
   "restricted-tokens",
   "type",
+  "outputs",
+  "after",
+  "groups",
 ];
 
 /** A spec, or anything else that may require features. */

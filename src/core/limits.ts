@@ -48,6 +48,30 @@ export const limits = {
    * Schedules that a node advances at once. More would delay the first without helping the last.
    */
   schedulesAdvancingMax: 64,
+  /** Members of one array. Each that has ended keeps an index row of about 500 bytes. */
+  arrayItemsMax: 1_000_000,
+  /** A file of items. It is in memory while its array runs. */
+  itemsBytesMax: 64 * 1024 * 1024,
+  /** One item, or one row of a table. It becomes part of its member's spec. */
+  itemBytesMax: 16 * 1024,
+  /** Files that an array hands out, one to each member. Each is a synced write on two nodes. */
+  uploadedItemsMax: 10_000,
+  /** Steps of a workflow. Each change of a run rewrites one character for each. */
+  stepsMax: 1_000,
+  /** Steps of a workflow that are arrays. Each has its counts in the run's spec. */
+  arrayStepsMax: 50,
+  /** Workflows inside one another. */
+  workflowDepthMax: 5,
+  /** Unfinished members of one group. The group's spec lists them. */
+  activeMembersMax: 1_000,
+  /** The spec of a group before it starts. The rest of a frame is for its progress. */
+  groupSpecBytesMax: 20 * 1024,
+  /** Dependencies of one task. To wait for more, make them a group. */
+  dependenciesMax: 100,
+  /** A task's `$BLANKET_OUTPUT`. It is part of the task record, so all nodes replicate it. */
+  resultBytesMax: 4 * 1024,
+  /** The variables that a task inherits from all of its dependencies. */
+  inheritedBytesMax: 12 * 1024,
   /** A JSON request body: enough for a maximal spec with heavy escaping. */
   bodyBytesMax: 512 * 1024,
   /**

@@ -12,12 +12,12 @@ import {
   namedTexts,
   nodeId,
   taskId,
-  taskSpec,
   text,
   texts,
   userFields,
   voters,
 } from "./spec-schemas.ts";
+import { taskSpec } from "./task-spec-schema.ts";
 
 // The values of named records, as stored and sent: do not rename their fields.
 

@@ -27,6 +27,7 @@ export const fileReference = Type.Object({
   sizeBytes: count,
   unpack: Type.Optional(Type.Literal(true)),
   executable: Type.Optional(Type.Literal(true)),
+  isList: Type.Optional(Type.Literal(true)),
 });
 
 export const userFields = Type.Object({
@@ -43,39 +44,4 @@ export const userFields = Type.Object({
   notify: Type.Optional(
     Type.Object({ on: texts, to: texts, overdueMs: Type.Optional(milliseconds) }),
   ),
-});
-
-export const taskSpec = Type.Object({
-  type: text,
-  environment: namedTexts,
-  tags: texts,
-  key: Type.Optional(text),
-  // Request fingerprint: detects reuse of an idempotency key with different fields.
-  givenHash: Type.Optional(text),
-  nonce: Type.Optional(text),
-  ...userFields.properties,
-  requires: Type.Optional(texts),
-  retry: Type.Object({
-    attempts: count,
-    backoff: Type.Union([
-      Type.Literal("constant"),
-      Type.Literal("linear"),
-      Type.Literal("exponential"),
-    ]),
-    delayMs: milliseconds,
-    delayMsMax: milliseconds,
-    jitterPercent: Type.Number(),
-    onExit: Type.Optional(Type.Immutable(Type.Array(Type.Integer()))),
-  }),
-  files: Type.Immutable(Type.Array(fileReference)),
-  retention: Type.Optional(
-    Type.Object({
-      successMs: Type.Optional(milliseconds),
-      errorMs: Type.Optional(milliseconds),
-      keep: Type.Optional(Type.Union([Type.Literal("nothing"), Type.Literal("archive")])),
-      copies: Type.Optional(count),
-    }),
-  ),
-  submittedBy: text,
-  schedule: Type.Optional(Type.Object({ name: text, at: milliseconds })),
 });

@@ -9,11 +9,11 @@ import {
   namedTexts,
   nodeId,
   taskId,
-  taskSpec,
   text,
   texts,
   voters,
 } from "./spec-schemas.ts";
+import { taskSpec } from "./task-spec-schema.ts";
 
 // Task schemas shared by the store and the wire protocol: do not rename their fields. Unknown
 // fields are accepted and preserved, because a newer version may have written them.
@@ -35,6 +35,8 @@ export const outcome = Type.Object({
   exitCode: Type.Optional(Type.Integer()),
   signal: Type.Optional(text),
   reason: Type.Optional(text),
+  result: Type.Optional(namedTexts),
+  outputs: Type.Optional(Type.Object({ sha256: text, sizeBytes: count })),
 });
 
 const valueBase = {

@@ -3,6 +3,7 @@ import { Type } from "typebox";
 import { deliveryStates } from "../../core/notify/receipt.ts";
 import { taskStates, type TaskState } from "../../core/task/state.ts";
 import { viewProperties } from "../rest/user-fields.ts";
+import { groupProperties } from "./group.ts";
 import { exampleId, exampleKey, Rfc3339, UnixSeconds } from "./shared.ts";
 
 export const State = Type.Enum([...taskStates] as TaskState[], {
@@ -122,6 +123,7 @@ export const Task = Type.Object(
     submittedBy: Type.String({ examples: ["local"] }),
     schedule: maybeText("The schedule, if this task is one of its runs."),
     scheduledAt: maybeText("The time of the tick that this run is for, in RFC 3339."),
+    ...groupProperties,
     notifications: Type.Array(Notification, {
       description: "The messages so far, and their delivery.",
       examples: [[]],

@@ -12,7 +12,7 @@ import type { TypeEntry } from "../task-type/type-entry.ts";
 import type { TaskRecord } from "../task/record.ts";
 import type { DirectoryEntry, LogStream } from "../task/results.ts";
 import type { FileReference, TaskSpec } from "../task/spec.ts";
-import type { Submission } from "../task/submission.ts";
+import type { PlainSubmission } from "../task/submission.ts";
 import type { WorkerView } from "../worker.ts";
 
 /** A running attempt for which its owner requests a lease from a voter. */
@@ -102,7 +102,7 @@ export type NodeRequest =
   /** Reads a kept log tail. Needs the feature `copies`. Responds with `tail`. */
   | { readonly kind: "tail"; readonly id: TaskId }
   /** Validates a submission against a task type that the caller lacks. Responds with `spec`. */
-  | { readonly kind: "check"; readonly submission: Submission; readonly submittedBy: string }
+  | { readonly kind: "check"; readonly submission: PlainSubmission; readonly submittedBy: string }
   /** Responds with `type`. */
   | { readonly kind: "type"; readonly name: string }
   /** Lists workers after the first `skip`. This and the next two respond with `workers`. */

@@ -40,6 +40,10 @@ export interface Outcome {
   readonly signal?: string;
   /** A human-readable explanation, if the exit code and signal are not enough. */
   readonly reason?: string;
+  /** The `NAME=value` lines that the command wrote to `$BLANKET_OUTPUT`. */
+  readonly result?: Readonly<Record<string, string>>;
+  /** The blob with the task's declared outputs, as an uncompressed tar file. */
+  readonly outputs?: { readonly sha256: string; readonly sizeBytes: number };
 }
 
 export type ClosedWhy = "done" | "cancelled" | "expired" | "lost" | "skipped";

@@ -1,6 +1,6 @@
 import type { NodeId, TaskId } from "../ids.ts";
 import type { TaskSpec } from "../task/spec.ts";
-import type { Submission } from "../task/submission.ts";
+import type { PlainSubmission } from "../task/submission.ts";
 import type { NominalTime } from "./timetable.ts";
 
 // Times are Unix milliseconds. @see docs/protocol.md#schedules
@@ -13,7 +13,7 @@ export const catchUpPolicies = ["latest", "none", "all"] as const;
 /** The expression of a schedule that runs once per boot of a machine, and has no ticks. */
 export const atBoot = "@reboot";
 
-export type TaskTemplate = Omit<Submission, "key" | "notBefore" | "expires" | "requires">;
+export type TaskTemplate = Omit<PlainSubmission, "key" | "notBefore" | "expires" | "requires">;
 
 /** The part of a schedule that users write. */
 export interface ScheduleDefinition {

@@ -3,6 +3,7 @@ import type { ScheduleDefinition } from "../schedule/schedule.ts";
 import type { RetentionRule } from "../task/retention.ts";
 import type { RetryPolicy } from "../task/spec.ts";
 import type { OnLost } from "../task/user-fields.ts";
+import type { Step } from "./step.ts";
 import type { Template } from "./template.ts";
 
 /** The declared `type` of a variable. */
@@ -50,6 +51,10 @@ export interface TaskType {
   /** The `[[schedule]]` tables, absent if there are none. Only a cluster type's take effect. */
   readonly schedules?: readonly TypeSchedule[];
   readonly notify?: NotifyRule;
+  /** Globs of the files that dependents receive. Absent if there are none. */
+  readonly outputs?: readonly string[];
+  /** Set in a workflow, whose own command is empty. Each step comes after those that it needs. */
+  readonly steps?: readonly Step[];
 }
 
 /** A problem in a type file. Lines and columns count from 1. */

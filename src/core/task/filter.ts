@@ -26,6 +26,12 @@ export interface TaskFilter {
   readonly name?: string;
   /** The task is a run of this schedule. */
   readonly schedule?: string;
+  /** The task is a member of this group. The engine resolves a prefix, name or key. */
+  readonly parent?: string;
+  /** The task is a member for this step of a workflow. */
+  readonly step?: string;
+  /** Includes the members of all groups, which are otherwise left out unless `parent` is set. */
+  readonly members?: boolean;
   /** The task has all of these labels. */
   readonly labels?: readonly LabelFilter[];
   /** Whether another task is a manual retry of this one. */

@@ -1,13 +1,16 @@
 import { type Canonical, canonicalBytes } from "../canonical.ts";
 import { BlanketError } from "../errors.ts";
 import { type Requirements, userTags, featureTag } from "../features.ts";
+import type { ArraySpec } from "../group/array.ts";
+import type { Dependency } from "../group/dependency.ts";
+import type { Membership, Progress } from "../group/progress.ts";
 import { hexOf, type Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { Retention } from "./retention.ts";
 import { changeUserFields, type UserFields } from "./user-fields.ts";
 
 /** Controls automatic retries. Copied from the task type at submission. */
-export interface RetryPolicy {
+export type RetryPolicy = {
   /** Total number of attempts, at least 1; 1 means no retry. */
   readonly attempts: number;
   readonly backoff: "constant" | "linear" | "exponential";
@@ -19,7 +22,9 @@ export interface RetryPolicy {
   readonly jitterPercent: number;
   /** Exit codes that trigger a retry. If absent, any failure except a cancellation does. */
   readonly onExit?: readonly number[];
-}
+  /** For a sensor: the task times out instead of retrying once it is this old, in milliseconds. */
+  readonly withinMs?: number;
+};
 
 /** The default for a type without a retry policy. */
 export const noRetry: RetryPolicy = {
@@ -31,7 +36,7 @@ export const noRetry: RetryPolicy = {
 };
 
 /** An uploaded file: its path in the task's directory and a reference to its content. */
-export interface FileReference {
+export type FileReference = {
   /** Relative, separated by `/`, and never contains `..`. Only a tree can have the path `.`. */
   readonly path: string;
   /** SHA-256 of the content in lower-case hexadecimal; also the blob's name. */
@@ -43,7 +48,9 @@ export interface FileReference {
    */
   readonly unpack?: true;
   readonly executable?: true;
-}
+  /** The content is a list of further references (`file-list.ts`), which take this one's place. */
+  readonly isList?: true;
+};
 
 /** The features that a node needs to place these uploads. */
 export function featuresOfFiles(files: readonly FileReference[]): readonly string[] {
@@ -83,6 +90,23 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly submittedBy: string;
   /** Set in a schedule's run: the schedule, and the time of the tick in Unix milliseconds. */
   readonly schedule?: { readonly name: string; readonly at: number };
+  /** The task starts only after these have ended. */
+  readonly after?: readonly Dependency[];
+  /** Variables from the results of dependencies. The task's own variables take precedence. */
+  readonly inherited?: Readonly<Record<string, string>>;
+  /** The task runs this step of its type, which is a workflow. */
+  readonly step?: string;
+  /** The task succeeds without running if this path exists. `{{.NAME}}` stands for a variable. */
+  readonly creates?: string;
+  readonly member?: Membership;
+  /** Makes the task a group. With `workflow` as well, each member is a run of the workflow. */
+  readonly array?: ArraySpec;
+  /** Makes the task a group. `plan` is the hash of one of its files. */
+  readonly workflow?: { readonly plan: string; readonly steps: number };
+  /** Set once a group has started. */
+  readonly progress?: Progress;
+  /** The round in which a user cancelled the group. */
+  readonly cancelledIn?: number;
   /** Set only in a named record, which is not a task. */
   readonly named?: NamedHeader;
 }
@@ -132,10 +156,5 @@ export function specSizeBytes(spec: TaskSpec): number {
 }
 
 function specParts({ retention, ...spec }: TaskSpec): Canonical {
-  return {
-    ...spec,
-    retry: { ...spec.retry },
-    files: spec.files.map((file) => ({ ...file })),
-    ...(retention === undefined ? {} : { retention: { ...retention } }),
-  };
+  return { ...spec, ...(retention === undefined ? {} : { retention: { ...retention } }) };
 }

@@ -1,4 +1,6 @@
 import type { Requirements } from "../features.ts";
+import type { ArrayRequest } from "../group/array.ts";
+import type { DependencyRequest } from "../group/dependency.ts";
 import type { FileReference } from "./spec.ts";
 import type { UserFields } from "./user-fields.ts";
 
@@ -10,4 +12,9 @@ export interface Submission extends Partial<UserFields>, Requirements {
   readonly key?: string;
   /** Uploads, whose content is already stored. */
   readonly files: readonly FileReference[];
+  readonly after?: readonly DependencyRequest[];
+  readonly array?: ArrayRequest;
 }
+
+/** The part of a submission that is checked against its task type. */
+export type PlainSubmission = Omit<Submission, "after" | "array">;

@@ -1,3 +1,4 @@
+import type { GroupFieldsView } from "../group/view.ts";
 import type { NotificationView } from "../notify/view.ts";
 import type { FileReference } from "./spec.ts";
 import type { TaskState } from "./state.ts";
@@ -26,7 +27,7 @@ export interface CopyView {
  * A task as the REST API returns it. Fields from the original Blanket keep its empty values (0 and
  * ""); newer fields are null when unset. `…Ts` fields are unix seconds and `…At` are RFC 3339.
  */
-export interface TaskView extends UserFieldsView {
+export interface TaskView extends UserFieldsView, GroupFieldsView {
   readonly id: string;
   readonly type: string;
   readonly state: TaskState;

@@ -1,4 +1,5 @@
 import { userTags } from "../features.ts";
+import type { GroupView } from "../group/view.ts";
 import type { NodeId } from "../ids.ts";
 import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
@@ -22,6 +23,7 @@ export interface ViewFacts {
   readonly reason: string | null;
   readonly progress: Progress | undefined;
   readonly retriedBy: string | undefined;
+  readonly group?: GroupView | undefined;
   readonly notifications: TaskView["notifications"];
   readonly resultDirectory: string;
   /** The current type, for tasks that have not started. A started attempt records its own. */
@@ -64,6 +66,8 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
     submittedBy: spec.submittedBy,
     ...scheduleFields(record),
+    ...groupFields(record, context),
+    result: outcome?.result ?? null,
     notifications: context.notifications,
     retryOf: record.retryOf ?? null,
     retriedBy: context.retriedBy ?? null,
@@ -88,6 +92,18 @@ function copiesOf(record: TaskRecord, context: ViewFacts): readonly CopyView[] |
 
 function scheduleFields({ decided: { spec } }: TaskRecord) {
   return { schedule: spec.schedule?.name ?? null, scheduledAt: timeText(spec.schedule?.at) };
+}
+
+function groupFields({ decided: { spec } }: TaskRecord, { group }: ViewFacts) {
+  const { member, after = [] } = spec;
+  return {
+    group: group ?? null,
+    parent: member?.group ?? null,
+    step: member?.step ?? null,
+    index: member?.index ?? null,
+    item: member?.item ?? null,
+    after: after.map(({ id, on, name, ended }) => ({ id, on, name, ended: ended !== undefined })),
+  };
 }
 
 function progressFields({ state, progress }: ViewFacts) {

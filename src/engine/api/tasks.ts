@@ -67,6 +67,7 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     },
     find: async (idOrPrefix) => presenter.show(await deps.lookup.record(idOrPrefix)),
     why: async (idOrPrefix) => explainTask(deps, await deps.lookup.record(idOrPrefix)),
+    steps: async () => [],
     async wait(id, signal) {
       assertLoaded(deps);
       return presenter.show(await taskActions.closed(id, signal));

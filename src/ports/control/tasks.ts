@@ -1,3 +1,4 @@
+import type { StepView } from "../../core/group/view.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { Why } from "../../core/placement/explanation.ts";
 import type { Revisions } from "../../core/register/revision.ts";
@@ -22,6 +23,11 @@ export interface TaskControl {
    * @throws TASK_UNKNOWN, ID_AMBIGUOUS, RECORD_DAMAGED
    */
   why(idOrPrefix: string): Promise<Why>;
+  /**
+   * The steps of a workflow run, each after those that it needs. Empty for any other task.
+   * @throws TASK_UNKNOWN, ID_AMBIGUOUS, RECORD_DAMAGED, NODE_AWAY
+   */
+  steps(idOrPrefix: string): Promise<readonly StepView[]>;
   /**
    * Resolves once the cancel is decided and the task's processes have exited. If the owner is
    * unreachable, the task is returned as HELD and is stopped when the owner returns. With

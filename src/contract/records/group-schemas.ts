@@ -1,0 +1,118 @@
+import Type from "typebox";
+
+import { listOf } from "../schema/list-of.ts";
+import {
+  count,
+  fileReference,
+  milliseconds,
+  namedTexts,
+  nodeId,
+  taskId,
+  text,
+  texts,
+  voters,
+} from "./spec-schemas.ts";
+
+// The parts of a spec that concern groups and dependencies: do not rename their fields.
+
+const integer = Type.Integer();
+
+const condition = Type.Union([
+  Type.Literal("success"),
+  Type.Literal("failure"),
+  Type.Literal("always"),
+]);
+
+const range = Type.Object({
+  kind: Type.Literal("range"),
+  ranges: listOf(Type.Immutable(Type.Tuple([integer, integer, integer]))),
+});
+const matrix = Type.Object({
+  kind: Type.Literal("matrix"),
+  axes: listOf(Type.Object({ name: text, values: texts })),
+});
+const list = Type.Object({ kind: Type.Literal("list"), items: texts });
+const arrayLimits = { maxParallel: Type.Optional(count), maxFailures: Type.Optional(count) };
+
+const array = Type.Object({
+  ...arrayLimits,
+  total: count,
+  items: Type.Union([
+    range,
+    matrix,
+    list,
+    Type.Object({
+      kind: Type.Literal("file"),
+      format: Type.Union([Type.Literal("lines"), Type.Literal("table")]),
+    }),
+    Type.Object({ kind: Type.Literal("uploads") }),
+    Type.Object({ kind: Type.Literal("nodes"), names: texts }),
+  ]),
+});
+
+const dependency = Type.Object({
+  id: taskId,
+  origin: nodeId,
+  boot: count,
+  seq: count,
+  on: condition,
+  name: text,
+  ended: Type.Optional(
+    Type.Union([Type.Literal("success"), Type.Literal("failure"), Type.Literal("other")]),
+  ),
+});
+
+const member = Type.Object({
+  group: taskId,
+  round: count,
+  step: Type.Optional(text),
+  index: Type.Optional(integer),
+  item: Type.Optional(text),
+  isLimited: Type.Optional(Type.Literal(true)),
+});
+
+const launch = Type.Object({
+  step: count,
+  seq: count,
+  positions: listOf(count),
+  replaces: Type.Optional(texts),
+  inputs: Type.Optional(listOf(fileReference)),
+  variables: Type.Optional(namedTexts),
+  fast: Type.Optional(nodeId),
+});
+
+const progress = Type.Object({
+  round: count,
+  startedAt: milliseconds,
+  launchedAt: milliseconds,
+  steps: text,
+  since: Type.Optional(listOf(count)),
+  tallies: Type.Record(
+    text,
+    Type.Object({ total: count, next: count, succeeded: count, failed: count, cancelled: count }),
+  ),
+  problems: Type.Optional(namedTexts),
+  sources: listOf(Type.Immutable(Type.Tuple([nodeId, count]))),
+  active: listOf(Type.Immutable(Type.Tuple([count, count, count, count, count]))),
+  outbox: Type.Optional(
+    Type.Object({
+      origin: nodeId,
+      boot: count,
+      createdAt: milliseconds,
+      voters,
+      launches: listOf(launch),
+    }),
+  ),
+});
+
+export const groupFields = {
+  after: Type.Optional(listOf(dependency)),
+  inherited: Type.Optional(namedTexts),
+  step: Type.Optional(text),
+  creates: Type.Optional(text),
+  member: Type.Optional(member),
+  array: Type.Optional(array),
+  workflow: Type.Optional(Type.Object({ plan: text, steps: count })),
+  progress: Type.Optional(progress),
+  cancelledIn: Type.Optional(count),
+};

@@ -1,0 +1,50 @@
+import Type from "typebox";
+
+import { groupFields } from "./group-schemas.ts";
+import {
+  count,
+  fileReference,
+  milliseconds,
+  namedTexts,
+  text,
+  texts,
+  userFields,
+} from "./spec-schemas.ts";
+
+/** A task's spec, as stored and sent: do not rename its fields. */
+export const taskSpec = Type.Object({
+  type: text,
+  environment: namedTexts,
+  tags: texts,
+  key: Type.Optional(text),
+  // Request fingerprint: detects reuse of an idempotency key with different fields.
+  givenHash: Type.Optional(text),
+  nonce: Type.Optional(text),
+  ...userFields.properties,
+  requires: Type.Optional(texts),
+  retry: Type.Object({
+    attempts: count,
+    backoff: Type.Union([
+      Type.Literal("constant"),
+      Type.Literal("linear"),
+      Type.Literal("exponential"),
+    ]),
+    delayMs: milliseconds,
+    delayMsMax: milliseconds,
+    jitterPercent: Type.Number(),
+    onExit: Type.Optional(Type.Immutable(Type.Array(Type.Integer()))),
+    withinMs: Type.Optional(milliseconds),
+  }),
+  files: Type.Immutable(Type.Array(fileReference)),
+  retention: Type.Optional(
+    Type.Object({
+      successMs: Type.Optional(milliseconds),
+      errorMs: Type.Optional(milliseconds),
+      keep: Type.Optional(Type.Union([Type.Literal("nothing"), Type.Literal("archive")])),
+      copies: Type.Optional(count),
+    }),
+  ),
+  submittedBy: text,
+  schedule: Type.Optional(Type.Object({ name: text, at: milliseconds })),
+  ...groupFields,
+});

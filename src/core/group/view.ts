@@ -1,0 +1,60 @@
+import type { TaskState } from "../task/state.ts";
+import type { Condition } from "./dependency.ts";
+
+/** The members of an array or the steps of a workflow, by state. The rest add up to `total`. */
+export interface GroupCounts {
+  readonly total: number;
+  readonly succeeded: number;
+  readonly failed: number;
+  readonly cancelled: number;
+  /** They never started and never will, unless the group is retried. */
+  readonly skipped: number;
+  readonly running: number;
+  readonly waiting: number;
+}
+
+export interface GroupView extends GroupCounts {
+  readonly kind: "array" | "workflow";
+  readonly maxParallel: number | null;
+  readonly maxFailures: number | null;
+}
+
+export interface DependencyView {
+  readonly id: string;
+  readonly on: Condition;
+  /** Its directory under `inputs/`. */
+  readonly name: string;
+  readonly ended: boolean;
+}
+
+/** One step of a workflow run. */
+export interface StepView {
+  readonly name: string;
+  readonly type: string;
+  readonly needs: readonly string[];
+  readonly if: Condition;
+  /** BLOCKED until the steps that it needs have ended. */
+  readonly state: TaskState;
+  readonly reason: string | null;
+  /** Its task. Null for an array, and for a step that has not been launched. */
+  readonly task: string | null;
+  readonly node: string | null;
+  /** Set once an array step has started. */
+  readonly counts: GroupCounts | null;
+  readonly startedAt: string | null;
+  readonly finishedAt: string | null;
+}
+
+/** The fields of a task's view that concern groups, dependencies and the data between them. */
+export interface GroupFieldsView {
+  /** Set if the task is an array or a workflow run. */
+  readonly group: GroupView | null;
+  /** For a member: its group, its step in a workflow, and its place in an array. */
+  readonly parent: string | null;
+  readonly step: string | null;
+  readonly index: number | null;
+  readonly item: string | null;
+  readonly after: readonly DependencyView[];
+  /** The `NAME=value` lines that the command wrote to `$BLANKET_OUTPUT`. */
+  readonly result: Readonly<Record<string, string>> | null;
+}
