@@ -68,6 +68,8 @@ export const limits = {
   groupSpecBytesMax: 20 * 1024,
   /** Dependencies of one task. To wait for more, make them a group. */
   dependenciesMax: 100,
+  /** Patterns in a task's `outputs`. Each is tested against the files in its directory. */
+  outputPatternsMax: 100,
   /** A task's `$BLANKET_OUTPUT`. It is part of the task record, so all nodes replicate it. */
   resultBytesMax: 4 * 1024,
   /** The variables that a task inherits from all of its dependencies. */

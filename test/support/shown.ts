@@ -43,6 +43,7 @@ export function shownTask(fields: Partial<TaskView> = {}): TaskView {
     retries: 0,
     cwd: null,
     stdin: null,
+    outputs: [],
     requires: [],
     createdTs: 1_764_000_000,
     createdAt: "2025-11-24T16:00:00.000Z",

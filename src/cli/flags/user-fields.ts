@@ -52,6 +52,12 @@ export const userFieldFlags = {
     summary:
       "Read stdin to its end, and send it as the task's input. Without this flag, stdin is not read.",
   },
+  output: {
+    kind: "texts",
+    value: "GLOB",
+    summary:
+      "Pass these files to dependent tasks, instead of the type's outputs; repeatable. Pass '' for none.",
+  },
   notify: {
     kind: "texts",
     value: "CHANNELS",
@@ -96,6 +102,7 @@ const readers: {
   cwd: ({ cwd }) => ifGiven(cwd, (text) => (text === "" ? text : resolve(text))),
   stdin: ({ stdin }) => (stdin === true ? stdinFile : undefined),
   notify: readNotifyFlags,
+  outputs: ({ output }) => output?.filter((glob) => glob !== ""),
 };
 
 /** Returns the request fields for the flags that were given. @throws COMMAND_INVALID */

@@ -102,13 +102,14 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
 function optionRows(task: TaskView): readonly Row[] {
   const { tags, priority, key, timeout, onLost, retryOf } = task;
   // A 0.1.0 node sends none of these.
-  const { name, labels, retries, cwd, stdin, retriedBy, notify }: Partial<TaskView> = task;
+  const { name, labels, retries, cwd, stdin, retriedBy, notify, outputs }: Partial<TaskView> = task;
   const pairs = Object.entries(labels ?? {}).map(([label, value]) => `${label}=${value}`);
   return [
     ...(name ? [["name", harmless(name)] as const] : []),
     ...(pairs.length === 0 ? [] : [["labels", harmless(pairs.join(", "))] as const]),
     ...(cwd ? [["runs in", harmless(cwd)] as const] : []),
     ...(stdin ? [["stdin", harmless(stdin)] as const] : []),
+    ...(outputs?.length ? [["outputs", harmless(outputs.join(", "))] as const] : []),
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),
     ...(priority === 0 ? [] : [["priority", String(priority)] as const]),
     ...(key === null ? [] : [["key", harmless(key)] as const]),

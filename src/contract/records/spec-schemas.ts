@@ -44,4 +44,5 @@ export const userFields = Type.Object({
   notify: Type.Optional(
     Type.Object({ on: texts, to: texts, overdueMs: Type.Optional(milliseconds) }),
   ),
+  outputs: Type.Optional(texts),
 });

@@ -2,6 +2,7 @@ import { Type, type Static, type TOptional, type TSchema } from "typebox";
 
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { limits } from "../../core/limits.ts";
+import { outputPatternProblem } from "../../core/output/patterns.ts";
 import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
 import {
   type UserFieldName,
@@ -162,6 +163,22 @@ const restFields = {
         throw invalid(key, sentence);
       }),
   }),
+  outputs: restField({
+    field: "outputs",
+    body: Type.Unsafe<readonly string[]>(
+      Type.Array(Type.String(), { maxItems: limits.outputPatternsMax, examples: [["out/*.csv"]] }),
+    ),
+    description:
+      "Files, directories or globs in the task's directory that dependent tasks receive. The task fails if one has no match. Replaces the type's `outputs`.",
+    onNull: "declares none",
+    view: Type.Unsafe<readonly string[]>(
+      Type.Array(Type.String(), {
+        description: "The files, directories or globs that dependent tasks receive.",
+        examples: [[]],
+      }),
+    ),
+    parse: (given) => [...new Set(given.map(parseOutput))],
+  }),
 } satisfies Record<keyof UserFieldsView, unknown>;
 
 type RestFields = typeof restFields;
@@ -249,6 +266,12 @@ function parseName(given: string): string {
     throw invalid("name", `the name "${given}" is reserved for selecting tasks; choose another.`);
   }
   return parseLine("name", given, limits.nameBytesMax);
+}
+
+function parseOutput(given: string): string {
+  const problem = outputPatternProblem(given);
+  if (problem === undefined) return given;
+  throw invalid("outputs", `the output ${JSON.stringify(given.slice(0, 80))} ${problem}.`);
 }
 
 function parseLine(name: string, given: string, bytesMax: number): string {

@@ -120,11 +120,14 @@ export type NamedHeader = {
 
 /**
  * Checks the options against the rest of the spec, applies `retries` to its retry policy, and
- * drops a `notify` without channels.
+ * drops a `notify` without channels and an empty `outputs`.
  * @throws FIELD_INVALID
  */
 export function withOptionsApplied(given: TaskSpec): TaskSpec {
-  const spec = given.notify?.to.length === 0 ? changeUserFields(given, { notify: null }) : given;
+  const spec = changeUserFields(given, {
+    ...(given.notify?.to.length === 0 && { notify: null }),
+    ...(given.outputs?.length === 0 && { outputs: null }),
+  });
   const { retries, retry, stdin, files, labels = {} } = spec;
   if (stdin !== undefined && !files.some(({ path, unpack }) => path === stdin && !unpack)) {
     const message = `stdin is ${JSON.stringify(stdin)}, but the task has no uploaded file with that path; upload the file or leave stdin unset.`;

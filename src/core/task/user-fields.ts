@@ -30,6 +30,8 @@ export interface UserFields {
   readonly stdin?: string;
   /** Replaces the type's rule. */
   readonly notify?: NotifyRule;
+  /** Globs of the files that dependents receive. Replaces the type's. Absent if there are none. */
+  readonly outputs?: readonly string[];
 }
 
 export type UserFieldName = keyof UserFields;
@@ -42,7 +44,7 @@ export type UserFieldChanges = {
 };
 
 /** A map is edited entry by entry, as in JSON Merge Patch (RFC 7396). */
-type Patch<T> = T extends NotifyRule
+type Patch<T> = T extends NotifyRule | readonly string[]
   ? T
   : T extends object
     ? { readonly [Key in keyof T]: T[Key] | null }
@@ -72,6 +74,7 @@ const rules: Readonly<Record<UserFieldName, FieldRule>> = {
   cwd: { feature: "cwd" },
   stdin: { feature: "stdin" },
   notify: { feature: "notify", isWhole: true },
+  outputs: { feature: "outputs" },
 };
 
 const names = Object.keys(rules) as readonly UserFieldName[];
@@ -93,6 +96,7 @@ export function userFieldsView(
     cwd: fields.cwd ?? null,
     stdin: fields.stdin ?? null,
     notify: fields.notify === undefined ? null : toNotifyView(fields.notify),
+    outputs: fields.outputs ?? [],
   };
 }
 
@@ -123,7 +127,7 @@ export function changeUserFields<T extends Partial<UserFields>>(
 
 /** Returns undefined for a cleared field and for a map that is left empty. */
 function patched(before: unknown, change: unknown): unknown {
-  if (typeof change !== "object") return change;
+  if (typeof change !== "object" || Array.isArray(change)) return change;
   if (change === null) return undefined;
   const entries = Object.entries({ ...(before as object | undefined), ...change });
   const kept = entries.filter(([, value]) => value !== null);

@@ -112,6 +112,7 @@ function specFrom(
     priority: type.priority,
     onLost: type.onLost,
     ...(type.notify && { notify: type.notify }),
+    ...(type.outputs && { outputs: type.outputs }),
     ...pickUserFields(submission),
     retry: type.retry,
     files: files.map(({ path, sha256, sizeBytes, unpack, executable }) => ({

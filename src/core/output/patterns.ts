@@ -1,0 +1,14 @@
+import { limits } from "../limits.ts";
+
+/** Why `pattern` cannot name outputs, as the end of a sentence; undefined if it can. */
+export function outputPatternProblem(pattern: string): string | undefined {
+  if (pattern.trim() === "") return "is empty; name a file, a directory or a glob";
+  if (new TextEncoder().encode(pattern).length > limits.uploadPathBytesMax) {
+    return `is longer than ${limits.uploadPathBytesMax} bytes; shorten it`;
+  }
+  if (/\p{Cc}/u.test(pattern)) return "contains a control character; remove it";
+  if (pattern.startsWith("/") || pattern.split("/").includes("..")) {
+    return "is outside the task's directory; use a relative path without ..";
+  }
+  return undefined;
+}
