@@ -1,7 +1,7 @@
 import { parse, TomlDate, TomlError } from "smol-toml";
 
-import { decodeText } from "../contract/text/decode-text.ts";
 import { locateKeys, placeProblem } from "../contract/text/locate-keys.ts";
+import { decodeText } from "../core/decode-text.ts";
 import { limits } from "../core/limits.ts";
 import type { TypeProblem } from "../core/task-type/task-type.ts";
 

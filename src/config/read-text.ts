@@ -1,6 +1,6 @@
 import { closeSync, openSync, readSync } from "node:fs";
 
-import { decodeText } from "../contract/text/decode-text.ts";
+import { decodeText } from "../core/decode-text.ts";
 import { BlanketError } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
 

@@ -1,4 +1,10 @@
-/** The only platform global that core uses. Every runtime has it, but lib.es omits it. */
+// The only platform globals that core uses. Every runtime has them, but lib.es omits them.
+
 declare class TextEncoder {
   encode(text: string): Uint8Array;
+}
+
+declare class TextDecoder {
+  constructor(encoding?: string, options?: { fatal?: boolean; ignoreBOM?: boolean });
+  decode(bytes?: Uint8Array, options?: { stream: boolean }): string;
 }

@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { parseJson } from "../../contract/rest/json-text.ts";
-import { decodeText } from "../../contract/text/decode-text.ts";
+import { decodeText } from "../../core/decode-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { MeterBody } from "./memory/incomplete-bodies.ts";

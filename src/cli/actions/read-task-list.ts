@@ -1,8 +1,8 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 
-import { createChunkDecoder, type DecodedText } from "../../contract/text/decode-text.ts";
 import { createJsonSplitter, type JsonPiece } from "../../contract/text/split-json.ts";
+import { createChunkDecoder, type DecodedText } from "../../core/decode-text.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 

@@ -9,12 +9,6 @@ export interface Masker {
   end(): Uint8Array;
 }
 
-/** Every runtime has it, but lib.es omits it. */
-declare const TextDecoder: new (
-  encoding: string,
-  options: { ignoreBOM: boolean },
-) => { decode(bytes: Uint8Array): string };
-
 const mask = new TextEncoder().encode("***");
 
 /** Offsets in the stream; `to` is exclusive. */

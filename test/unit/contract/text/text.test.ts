@@ -5,8 +5,8 @@
 
 import { describe, expect, it } from "vitest";
 
-import { createChunkDecoder, decodeText } from "../../../../src/contract/text/decode-text.ts";
 import { createJsonSplitter } from "../../../../src/contract/text/split-json.ts";
+import { createChunkDecoder, decodeText } from "../../../../src/core/decode-text.ts";
 
 const text = '{"a": "café"}\r\n{"b": "🦦 \uFEFF"}\n';
 const utf16 = (content: string) => Buffer.from(content, "utf16le");

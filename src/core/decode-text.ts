@@ -28,8 +28,17 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   return createChunkDecoder()(bytes, true);
 }
 
+/**
+ * Like {@link decodeText}, for a list that NUL bytes may separate. Such a list of one-letter names
+ * looks like unmarked UTF-16, but has no newline.
+ */
+export function decodeList(bytes: Uint8Array): DecodedText {
+  const isMarked = (bytes[0] ?? 0) >= 0xfe;
+  return createChunkDecoder(isMarked || bytes.includes(0x0a) ? detect : () => "utf-8")(bytes, true);
+}
+
 /** The streaming form of {@link decodeText}. */
-export function createChunkDecoder(): ChunkDecoder {
+export function createChunkDecoder(encodingOf = detect): ChunkDecoder {
   let encoding: Encoding | undefined;
   let carry = new Uint8Array();
   let lines = 1;
@@ -43,7 +52,7 @@ export function createChunkDecoder(): ChunkDecoder {
     if (isFirst && isUtf32(bytes)) {
       return { text: "", problem: { message: "is UTF-32: save it as UTF-8.", line: 1 } };
     }
-    encoding ??= detect(bytes);
+    encoding ??= encodingOf(bytes);
     const end = isLast ? bytes.length : wholeCharactersEnd(bytes, encoding);
     carry = Uint8Array.from(bytes.subarray(end));
     const { text: decoded, isValid } = validPrefix(bytes.subarray(0, end), encoding);
