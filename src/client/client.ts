@@ -1,5 +1,6 @@
 import type { EventView } from "../core/events/event.ts";
 import { encodedName } from "../core/file-name.ts";
+import type { StepView } from "../core/group/view.ts";
 import type { LogOrder } from "../core/log/order.ts";
 import type { Why } from "../core/placement/explanation.ts";
 import type { TaskTypeView } from "../core/task-type/type-view.ts";
@@ -37,6 +38,7 @@ import { submitTasks, type ListOutcome } from "./submit-list.ts";
 import { submitTask, type NewTask, type SubmittedTask } from "./submit.ts";
 import { explainOldNode, taskListPath, taskPath, type TaskQuery } from "./task-query.ts";
 import { typeRequests, type TypeRequests } from "./task-types.ts";
+import { withGroupFields } from "./task-view.ts";
 import { attachWorkers, type AttachedWorkers, type NewWorkers } from "./workers.ts";
 
 export interface ClientOptions {
@@ -92,6 +94,8 @@ export interface Client
   task(id: string): Promise<TaskView>;
   /** Explains, for each node, why the task is not running. */
   why(id: string): Promise<Why>;
+  /** The steps of a workflow run, each after those that it needs. Empty for any other task. */
+  steps(id: string): Promise<readonly StepView[]>;
   /** Resolves after the task is removed and its processes have exited. */
   removeTask(id: string, isForced?: boolean): Promise<{ readonly id: string }>;
   /**
@@ -103,7 +107,10 @@ export interface Client
   editTask(id: string, changes: TaskChanges, options?: EditOptions): Promise<TaskView>;
   pauseTask(id: string): Promise<TaskView>;
   resumeTask(id: string): Promise<TaskView>;
-  /** Returns the new task. `isForced` also retries a HELD task, which may then run twice. */
+  /**
+   * Returns the new task, or the same group with its failed members reopened. `isForced` also
+   * retries a HELD task, which may then run twice.
+   */
   retryTask(id: string, isForced?: boolean): Promise<TaskView>;
   /** Reports progress. If `attempt` is set, the node rejects it after that attempt ends. */
   tellProgress(id: string, progress: ProgressReport): Promise<TaskView>;
@@ -192,33 +199,46 @@ function get<T>(http: Http, path: string): Promise<T> {
 
 function taskRequests(http: Http) {
   /** No timeout: stopping a process can take as long as its task type allows. */
-  const change = <T>(method: "PUT" | "DELETE", path: string) =>
-    http.json<T>({ method, path, timeoutMs: 0 });
+  const change = (path: string) =>
+    http.json<TaskView>({ method: "PUT", path, timeoutMs: 0 }).then(withGroupFields);
   return {
     tasks: (query: TaskQuery) =>
-      get<readonly TaskView[]>(http, taskListPath(query)).catch(explainOldNode),
+      get<readonly TaskView[]>(http, taskListPath(query)).then(
+        (tasks) => tasks.map(withGroupFields),
+        explainOldNode,
+      ),
     countTasks: (query: TaskQuery) =>
       get<number>(http, taskListPath({ ...query, count: true })).catch(explainOldNode),
-    task: (id: string) => get<TaskView>(http, taskPath(id)),
-    why: (id: string) => get<Why>(http, `${taskPath(id)}/why`),
+    task: (id: string) => get<TaskView>(http, taskPath(id)).then(withGroupFields),
+    async why(id: string) {
+      const why = await get<Why>(http, `${taskPath(id)}/why`);
+      return { ...why, task: withGroupFields(why.task) };
+    },
+    steps: (id: string) => get<readonly StepView[]>(http, `${taskPath(id)}/steps`),
     removeTask: (id: string, isForced = false) =>
-      change<{ readonly id: string }>("DELETE", taskPath(id) + force(isForced)),
+      http.json<{ readonly id: string }>({
+        method: "DELETE",
+        path: taskPath(id) + force(isForced),
+        timeoutMs: 0,
+      }),
     cancelTask: (id: string, isForced = false) =>
-      change<TaskView>("PUT", `${taskPath(id)}/cancel${force(isForced)}`),
+      change(`${taskPath(id)}/cancel${force(isForced)}`),
     editTask: (id: string, changes: TaskChanges, options: EditOptions = {}) =>
-      editTask(http, taskPath(id), changes, options),
-    pauseTask: (id: string) => change<TaskView>("PUT", `${taskPath(id)}/pause`),
-    resumeTask: (id: string) => change<TaskView>("PUT", `${taskPath(id)}/resume`),
+      editTask(http, taskPath(id), changes, options).then(withGroupFields),
+    pauseTask: (id: string) => change(`${taskPath(id)}/pause`),
+    resumeTask: (id: string) => change(`${taskPath(id)}/resume`),
     retryTask: (id: string, isForced = false) =>
-      change<TaskView>("PUT", `${taskPath(id)}/retry${force(isForced)}`).catch((error) => {
+      change(`${taskPath(id)}/retry${force(isForced)}`).catch((error) => {
         throw perhapsTaken(error);
       }),
     tellProgress: (id: string, progress: ProgressReport) =>
-      http.json<TaskView>({
-        method: "PUT",
-        path: `${taskPath(id)}/progress`,
-        body: { kind: "text", text: JSON.stringify(progress) },
-      }),
+      http
+        .json<TaskView>({
+          method: "PUT",
+          path: `${taskPath(id)}/progress`,
+          body: { kind: "text", text: JSON.stringify(progress) },
+        })
+        .then(withGroupFields),
   };
 }
 

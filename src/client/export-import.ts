@@ -3,6 +3,7 @@ import type { TaskView } from "../core/task/task-view.ts";
 import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
 import { explainOldNode, taskListPath, type TaskQuery } from "./task-query.ts";
+import { withGroupFields } from "./task-view.ts";
 
 export interface ExportOptions {
   /** RFC 3339, or unix seconds. */
@@ -27,6 +28,9 @@ export type ArchiveQuery = Pick<
   | "nodes"
   | "name"
   | "schedule"
+  | "parent"
+  | "step"
+  | "members"
   | "label"
   | "search"
   | "limit"
@@ -38,7 +42,9 @@ export function exportImportRequests(http: Http) {
   return {
     archivedTasks(query: ArchiveQuery) {
       const path = taskListPath(query).replace("/task/", "/task/archived");
-      return http.json<readonly TaskView[]>({ method: "GET", path }).catch(explainOldNode);
+      return http
+        .json<readonly TaskView[]>({ method: "GET", path })
+        .then((tasks) => tasks.map(withGroupFields), explainOldNode);
     },
     exportTasks({ since, types, all = false }: ExportOptions) {
       const query = new URLSearchParams({
@@ -73,7 +79,7 @@ async function postLine(
       ? { body: { kind: "text", text: line } as const }
       : createMultipart(line, files);
   const { status, text } = await http.text({ method: "POST", path, timeoutMs: 0, ...body });
-  return { task: JSON.parse(text) as TaskView, created: status === 201 };
+  return { task: withGroupFields(JSON.parse(text) as TaskView), created: status === 201 };
 }
 
 /** Version 0.1.0 rejects the parameter `all` as unknown. */

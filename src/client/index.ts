@@ -1,6 +1,7 @@
 /** The package's entry point. Everything that it loads must also run on Node 20. */
 export { BlanketError, type ErrorCode, type ErrorDetails } from "../core/errors.ts";
 export type { EventView } from "../core/events/event.ts";
+export type { GroupView, StepView } from "../core/group/view.ts";
 export type { TaskTypeView } from "../core/task-type/type-view.ts";
 export type { TaskView } from "../core/task/task-view.ts";
 export type { WorkerView } from "../core/worker.ts";
@@ -8,5 +9,5 @@ export { createClient, type Client, type ClientOptions } from "./client.ts";
 export type { TaskChanges } from "./edit.ts";
 export type { LogItem, LogOptions } from "./log.ts";
 export type { UploadFile } from "./multipart.ts";
-export type { NewTask, SubmittedTask } from "./submit.ts";
+export type { NewArray, NewTask, SubmittedTask } from "./submit.ts";
 export type { TaskQuery } from "./task-query.ts";

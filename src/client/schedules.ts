@@ -7,6 +7,7 @@ import type {
 } from "../core/schedule/view.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import type { Http } from "./http.ts";
+import { withGroupFields } from "./task-view.ts";
 
 /** A duration in seconds or as a string such as `10m`, or a time in RFC 3339 or unix seconds. */
 type Amount = string | number;
@@ -91,7 +92,10 @@ export function scheduleRequests(http: Http): ScheduleRequests {
       }),
     editSchedule: (name, edit) => ask({ method: "PATCH", path: pathOf(name), body: jsonOf(edit) }),
     removeSchedule: (name) => ask({ method: "DELETE", path: pathOf(name) }),
-    runSchedule: (name) => ask({ method: "POST", path: `${pathOf(name)}/run` }),
+    runSchedule: (name) =>
+      ask<readonly TaskView[]>({ method: "POST", path: `${pathOf(name)}/run` }).then((tasks) =>
+        tasks.map(withGroupFields),
+      ),
     backfillSchedule: (name, options) =>
       ask({ method: "POST", path: `${pathOf(name)}/backfill`, body: jsonOf(options) }),
   };

@@ -2,6 +2,7 @@ import type { BlanketError } from "../core/errors.ts";
 import { answeredError, notBlanket } from "./failures.ts";
 import type { Http } from "./http.ts";
 import {
+  explainOldFields,
   sendKeyed,
   submittedTask,
   type AnsweredTask,
@@ -29,7 +30,10 @@ export async function submitTasks(
   return readAnswers(http.url, text).map((answer) => {
     const { status, task } = answer;
     return task === undefined
-      ? { kind: "refused", error: answeredError(http.url, status, JSON.stringify(answer)) }
+      ? {
+          kind: "refused",
+          error: explainOldFields(answeredError(http.url, status, JSON.stringify(answer))),
+        }
       : { kind: "submitted", ...submittedTask(status, task) };
   });
 }

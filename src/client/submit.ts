@@ -1,11 +1,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import type { UserFieldsBody } from "../contract/rest/user-fields.ts";
+import { BlanketError } from "../core/errors.ts";
+import type { ArrayLimits } from "../core/group/array.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
+import { withGroupFields } from "./task-view.ts";
 
 /** The request body of a submission (`SubmitBody` in the contract). */
 export interface NewTask extends UserFieldsBody {
@@ -16,6 +19,28 @@ export interface NewTask extends UserFieldsBody {
   /** Idempotency key: makes the submission safe to retry. */
   readonly key?: string;
   readonly uploads?: readonly Upload[];
+  /** Start after all of these have succeeded. Each is an id, or a unique prefix, name or key. */
+  readonly after?: readonly string[];
+  /** Start after all of these have ended. */
+  readonly afterAny?: readonly string[];
+  /** Start after all of these have ended, if at least one has failed. */
+  readonly afterFailure?: readonly string[];
+  readonly array?: NewArray;
+}
+
+type Value = string | number | boolean;
+
+/** Makes a task a group with one member for each item. Set exactly one source of items. */
+export interface NewArray extends ArrayLimits {
+  /** Such as `1-1000`, `0-100:5` or `1,3,7-9`. */
+  readonly range?: string;
+  readonly matrix?: Readonly<Record<string, readonly Value[]>>;
+  readonly items?: readonly Value[];
+  /** The path of an upload: lines, or a .csv or .tsv table. */
+  readonly each?: string;
+  /** The path of an upload in the format of `sha256sum`. Send its blobs first. */
+  readonly uploads?: string;
+  readonly everyNode?: boolean;
 }
 
 export interface SubmittedTask {
@@ -34,8 +59,20 @@ export async function submitTask(
   task: NewTask,
   files: readonly UploadFile[],
 ): Promise<SubmittedTask> {
-  const answer = await sendKeyed(http, requestFor(task, files), [task]);
+  const answer = await sendKeyed(http, requestFor(task, files), [task]).catch((error: unknown) => {
+    throw error instanceof BlanketError ? explainOldFields(error) : error;
+  });
   return readAnswer(http.url, answer);
+}
+
+/** A node without groups rejects their fields as unknown. */
+export function explainOldFields(error: BlanketError): BlanketError {
+  // The second wording is that of 0.1.0.
+  const unknownField =
+    /^(?:unknown|there is no) field "?(?:after|afterAny|afterFailure|array|outputs)\b/;
+  if (!unknownField.test(error.message)) return error;
+  const message = `the node is too old for the field ${String(error.details["field"])}; upgrade every node of the cluster.`;
+  return new BlanketError("FEATURE_UNSUPPORTED", message, error.details, error);
 }
 
 /** Sends a submission. Retries transient failures only if every task has an idempotency key. */
@@ -92,5 +129,5 @@ export function submittedTask(
   status: number,
   { warnings = [], ...task }: AnsweredTask,
 ): SubmittedTask {
-  return { task, created: status !== 200, warnings };
+  return { task: withGroupFields(task), created: status !== 200, warnings };
 }

@@ -18,6 +18,12 @@ export interface TaskQuery {
   readonly nodes?: readonly string[] | undefined;
   readonly name?: string | undefined;
   readonly schedule?: string | undefined;
+  /** Only the members of this group: an id, or a unique prefix, name or key. */
+  readonly parent?: string | undefined;
+  /** Only the members for this step. Needs `parent` or `members`. */
+  readonly step?: string | undefined;
+  /** Include the members of all groups. */
+  readonly members?: boolean | undefined;
   /** Each is `KEY` or `KEY=VALUE`, and all must match. */
   readonly label?: readonly string[] | undefined;
   readonly search?: string | undefined;

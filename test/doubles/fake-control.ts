@@ -197,6 +197,7 @@ export function createFakeControl(): FakeControl {
       fake.open -= 1;
       return found(id);
     },
+    steps: async (idOrPrefix) => (found(idOrPrefix), []),
     async why(idOrPrefix) {
       const task = found(idOrPrefix);
       const { name, state, lastSeenAt } = fakeNode;

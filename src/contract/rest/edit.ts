@@ -6,6 +6,7 @@ import type { TaskEdit } from "../../core/task/edit.ts";
 import { EditBody } from "../routes/edit.ts";
 import { relaxChoices } from "../schema/relax.ts";
 import { invalid, parseTags } from "../schema/text-checks.ts";
+import { groupFieldNames } from "./group-fields.ts";
 import { parseUserFieldChanges } from "./user-fields.ts";
 import { describeValidationError } from "./validation-error.ts";
 
@@ -58,6 +59,9 @@ function shapeError(body: unknown): BlanketError {
       field,
       "a task's type cannot be changed; cancel this task and submit a new one.",
     );
+  }
+  if (groupFieldNames.some((name) => name === field)) {
+    return invalid(field, `${field} cannot be changed; cancel this task and submit a new one.`);
   }
   return invalid(field, sentence);
 }

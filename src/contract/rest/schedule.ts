@@ -107,7 +107,15 @@ function assertNoCommand(fields: Fields): void {
 function parseTemplate(task: unknown): ParsedSchedule["task"] {
   if (!isTable(task)) throw invalid("task", `the field task must be an object, as in ${example}.`);
   assertNoCommand(task);
-  const { key, notBefore, expires, ...template } = parseSubmission(task);
+  const { key, notBefore, expires, after, array, ...template } = parseSubmission(task);
+  if (after !== undefined || array !== undefined) {
+    const [field, what] =
+      after === undefined ? ["array", "be an array"] : ["after", "have dependencies"];
+    throw invalid(
+      `task.${field}`,
+      `a schedule's task cannot ${what}; write a task type with steps, and schedule that workflow.`,
+    );
+  }
   if (key !== undefined) {
     throw invalid(
       "task.key",

@@ -8,6 +8,7 @@ import { canNeverStart } from "../../core/task/user-fields.ts";
 import { SubmitBody } from "../routes/submit.ts";
 import { isTable, relaxChoices } from "../schema/relax.ts";
 import { exceedsBytes, hasControlCharacter, invalid, parseTags } from "../schema/text-checks.ts";
+import { parseArray, parseDependencies } from "./group-fields.ts";
 import { parseUserFields } from "./user-fields.ts";
 import { describeValidationError } from "./validation-error.ts";
 
@@ -25,7 +26,8 @@ const shape = Compile(SubmitBody);
  * @throws ENVIRONMENT_INVALID for a nested value, a NUL byte or an invalid variable name
  */
 export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmission {
-  const given = relaxChoices(SubmitBody, isTable(body) ? withoutNulls(body) : body);
+  const { array, others } = splitArray(body);
+  const given = relaxChoices(SubmitBody, others);
   const environment = environmentOf(given);
   if (!shape.Check(given)) throw shapeError(given);
   const { type } = given;
@@ -38,13 +40,22 @@ export function parseSubmission(body: unknown, headerKey?: string): ParsedSubmis
       "expires must be later than notBefore, or the task could never start.",
     );
   }
+  const after = parseDependencies(given);
   return {
     type,
     environment,
     tags: parseTags(given.tags),
     ...(key === undefined ? {} : { key }),
     ...fields,
+    ...(after === undefined ? {} : { after }),
+    ...(array === undefined ? {} : { array: parseArray(array, environment) }),
   };
+}
+
+function splitArray(body: unknown): { readonly array?: unknown; readonly others: unknown } {
+  if (!isTable(body)) return { others: body };
+  const { array, ...others } = withoutNulls(body);
+  return { array, others };
 }
 
 /** Clients that serialize every field of a struct send null for the unset ones. */

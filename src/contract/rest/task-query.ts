@@ -47,6 +47,7 @@ export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTas
       ...parseTimes(query),
       ...(nodes === undefined ? {} : { nodes }),
       ...parseDetails(query),
+      ...parseMembership(query),
       ...(search === undefined || search === "" ? {} : { search }),
     },
     page: {
@@ -73,6 +74,20 @@ function parseDetails({
     ...(schedule === undefined ? {} : { schedule }),
     ...(labels === undefined ? {} : { labels }),
     ...(retried === undefined ? {} : { retried }),
+  };
+}
+
+function parseMembership({ parent, step, members }: Static<typeof listTasks.query>): TaskFilter {
+  if (parent === "") throw emptyParameter("parent", "a group's id");
+  if (step === "") throw emptyParameter("step", "a step's name");
+  if (step !== undefined && parent === undefined && members !== true) {
+    const message = "step selects members of a workflow run; also set parent, or members=true.";
+    throw new BlanketError("QUERY_INVALID", message, { field: "step" });
+  }
+  return {
+    ...(parent === undefined ? {} : { parent }),
+    ...(step === undefined ? {} : { step }),
+    ...(members === true ? { members } : {}),
   };
 }
 

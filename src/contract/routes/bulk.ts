@@ -85,4 +85,5 @@ export const changeTasks = {
       }),
     }),
   },
+  errors: ["TASK_UNKNOWN", "ID_AMBIGUOUS"],
 } as const satisfies Route;

@@ -1,5 +1,10 @@
 import { Type } from "typebox";
 
+import { limits } from "../../core/limits.ts";
+import { taskStates, type TaskState } from "../../core/task/state.ts";
+import type { Route } from "./route.ts";
+import { IdParams, Rfc3339 } from "./shared.ts";
+
 const count = (description: string) => Type.Integer({ description });
 const maybeText = (description: string) =>
   Type.Union([Type.String(), Type.Null()], { description });
@@ -50,3 +55,91 @@ export const groupProperties = {
     examples: [null],
   }),
 };
+
+const dependencies = (when: string) =>
+  Type.Optional(
+    Type.Union([Type.Array(Type.String()), Type.String()], {
+      description: `Start only after ${when}. Ids, or unique id prefixes, names or keys.`,
+      examples: [["nightly-build"]],
+    }),
+  );
+const Value = Type.Union([Type.String(), Type.Number(), Type.Boolean()]);
+const optionalText = (description: string, example: string) =>
+  Type.Optional(Type.String({ description, examples: [example] }));
+const limit = (description: string) =>
+  Type.Optional(Type.Integer({ minimum: 1, maximum: limits.arrayItemsMax, description }));
+
+/** `parseArray` validates it, because its errors name the nested field. */
+const ArrayBody = Type.Object(
+  {
+    range: optionalText("Numbers, such as `1-1000`, `0-100:5` or `1,3,7-9`.", "1-1000"),
+    matrix: Type.Optional(
+      Type.Record(Type.String(), Type.Array(Value), {
+        description: "Variables and their values. Each combination is an item.",
+        examples: [{ LR: [0.1, 0.01] }],
+      }),
+    ),
+    items: Type.Optional(Type.Array(Value, { description: "The items themselves." })),
+    each: optionalText(
+      "The path of an upload with one item on each line. In a .csv or .tsv file, the header names variables.",
+      "customers.csv",
+    ),
+    uploads: optionalText(
+      "The path of an upload in the format of `sha256sum`. Each member gets one of the blobs that it lists.",
+      "images.sha256",
+    ),
+    everyNode: Type.Optional(Type.Boolean({ description: "One member on each eligible node." })),
+    maxParallel: limit("How many members may run at once."),
+    maxFailures: limit("After how many failures no further member starts."),
+  },
+  {
+    additionalProperties: false,
+    description:
+      "Makes the task a group with one member for each item. Set exactly one of `range`, `matrix`, `items`, `each`, `uploads` and `everyNode`.",
+    examples: [{ range: "1-1000", maxParallel: 20 }],
+  },
+);
+
+/** The fields of a submission that make it a dependent or an array. */
+export const groupSubmitProperties = {
+  after: dependencies("all of these tasks have succeeded"),
+  afterAny: dependencies("all of these tasks have ended"),
+  afterFailure: dependencies("all of these tasks have ended, and at least one has failed"),
+  array: Type.Optional(ArrayBody),
+};
+
+/** Mirrors `StepView` in core; a test checks that the two match. */
+export const Step = Type.Object(
+  {
+    name: Type.String({ examples: ["resize"] }),
+    type: Type.String({ description: "The task type that it runs.", examples: ["thumbnail"] }),
+    needs: Type.Array(Type.String(), {
+      description: "The steps that must end before it starts.",
+      examples: [["list"]],
+    }),
+    if: Condition,
+    state: Type.Enum([...taskStates] as TaskState[], {
+      description: "BLOCKED until the steps that it needs have ended.",
+    }),
+    reason: maybeText("Why it waits, failed or was skipped."),
+    task: maybeText("Its task. Null for an array, and for a step that has not been launched."),
+    node: maybeText("The node that claimed its task."),
+    counts: Type.Union([Type.Object(countProperties), Type.Null()], {
+      description: "Set once an array step has started.",
+    }),
+    startedAt: Type.Union([Rfc3339, Type.Null()]),
+    finishedAt: Type.Union([Rfc3339, Type.Null()]),
+  },
+  { title: "Step" },
+);
+
+export const listSteps = {
+  method: "GET",
+  path: "/task/:id/steps",
+  scope: "read",
+  isForRestricted: true,
+  summary: "List the steps of a workflow run. Any other task has none.",
+  params: IdParams,
+  answers: { 200: Type.Array(Step) },
+  errors: ["NODE_AWAY"],
+} as const satisfies Route;

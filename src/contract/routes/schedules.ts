@@ -55,11 +55,15 @@ const source = Type.String({
 });
 const paused = Type.Boolean({ description: "Whether ticks are ignored. Default: unchanged." });
 
-const Template = Type.Omit(SubmitBody, ["key", "notBefore", "expires"], {
-  description:
-    "The task of each run, as for `POST /task/`, without `key`, `notBefore` and `expires`.",
-  examples: [{ type: "bash_task", environment: { DEFAULT_COMMAND: "make backup" } }],
-});
+const Template = Type.Omit(
+  SubmitBody,
+  ["key", "notBefore", "expires", "after", "afterAny", "afterFailure", "array"],
+  {
+    description:
+      "The task of each run, as for `POST /task/`, without `key`, `notBefore`, `expires`, dependencies and `array`.",
+    examples: [{ type: "bash_task", environment: { DEFAULT_COMMAND: "make backup" } }],
+  },
+);
 
 /** The fields other than `task`, which has its own parser. A null field counts as absent. */
 export const ScheduleFields = Type.Object(

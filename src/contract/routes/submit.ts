@@ -3,6 +3,7 @@ import { Type } from "typebox";
 import { limits } from "../../core/limits.ts";
 import { submitProperties } from "../rest/user-fields.ts";
 import { Uploads } from "./blobs.ts";
+import { groupSubmitProperties } from "./group.ts";
 import type { Route } from "./route.ts";
 import { ErrorAnswer, exampleKey, taskFaults } from "./shared.ts";
 import { Task } from "./task.ts";
@@ -33,6 +34,7 @@ export const SubmitBody = Type.Object(
     ),
     ...submitProperties,
     uploads: Type.Optional(Uploads),
+    ...groupSubmitProperties,
   },
   {
     additionalProperties: false,
@@ -108,10 +110,12 @@ export const submitTask = {
   errors: [
     ...taskFaults,
     "FEATURE_UNSUPPORTED",
+    "ID_AMBIGUOUS",
     "KEY_REUSED",
     "QUEUE_FULL",
     "STREAMS_TOO_MANY",
     "TASK_UNDECIDED",
+    "TASK_UNKNOWN",
     "WAIT_TIMEOUT",
   ],
 } as const satisfies Route;

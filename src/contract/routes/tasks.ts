@@ -26,6 +26,23 @@ export const sharedFilters = {
   schedule: Type.Optional(
     Type.String({ description: "Only the runs of this schedule.", examples: ["backup"] }),
   ),
+  parent: Type.Optional(
+    Type.String({
+      description: "Only the members of this group: its id, or a unique id prefix, name or key.",
+      examples: [exampleId.slice(0, 8)],
+    }),
+  ),
+  step: Type.Optional(
+    Type.String({
+      description: "Only the members for this step of a workflow. Needs `parent` or `members`.",
+      examples: ["resize"],
+    }),
+  ),
+  members: Type.Optional(
+    Type.Boolean({
+      description: "Include the members of all groups. By default, only `parent` finds members.",
+    }),
+  ),
   label: Type.Optional(
     Type.Union([Type.String(), Type.Array(Type.String())], {
       description:
@@ -123,6 +140,7 @@ export const listTasks = {
   query: TaskQuery,
   answers: { 200: Type.Union([Type.Array(Task), Type.Integer()]) },
   answerHeaders: { Link: 'The path of the next page (`rel="next"`). Absent on the last page.' },
+  errors: ["TASK_UNKNOWN", "ID_AMBIGUOUS"],
 } as const satisfies Route;
 
 export const findTask = {
@@ -222,12 +240,12 @@ export const retryTask = {
   path: "/task/:id/retry",
   scope: "submit",
   isForRestricted: true,
-  summary: "Retry an ended task as a new task.",
+  summary: "Retry an ended task as a new task, or rerun the failed members of a group.",
   params: IdParams,
   query: force("Retry the task even if it is HELD. The command may then run twice."),
   headers: IfMatchHeader,
   answers: { 201: Task },
-  answerHeaders: { Location: "The new task's path." },
+  answerHeaders: { Location: "The new task's path. A group keeps its id." },
   errors: [
     "TRANSITION_ILLEGAL",
     "TASK_UNDECIDED",

@@ -98,6 +98,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: [`/task/${whole}/why`, "TASK_UNKNOWN"],
     boundary: ["/task/SUCCESS/why", 200],
   },
+  "GET /task/{id}/steps": {
+    right: ["/task/WAITING/steps", 200],
+    wrong: [`/task/${whole}/steps`, "TASK_UNKNOWN"],
+    boundary: ["/task/SUCCESS/steps", 200],
+  },
   "PUT /task/{id}/cancel": {
     right: ["/task/RUNNING/cancel", 200],
     wrong: [`/task/${whole}/cancel`, "TASK_UNKNOWN"],

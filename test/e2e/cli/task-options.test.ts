@@ -7,6 +7,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
+import { groupFieldNames } from "../../../src/contract/rest/group-fields.ts";
 import { EditBody } from "../../../src/contract/routes/edit.ts";
 import { SubmitBody } from "../../../src/contract/routes/submit.ts";
 import { createCli, launcher } from "../../support/cli.ts";
@@ -60,8 +61,8 @@ describe("every field that REST takes has a flag", () => {
   const expected = Object.assign({}, ...Object.values(fields).map(([, shown]) => shown));
 
   it("and this test knows all of them", () => {
-    // The type is an argument. Keys and files have their own tests below.
-    const others = ["type", "key", "files", "uploads"];
+    // The type is an argument. Keys, files, dependencies and arrays have their own tests.
+    const others = ["type", "key", "files", "uploads", ...groupFieldNames];
     for (const { properties } of [SubmitBody, EditBody]) {
       const names = Object.keys(properties).filter((name) => !others.includes(name));
       expect(names.toSorted()).toEqual(Object.keys(fields).toSorted());

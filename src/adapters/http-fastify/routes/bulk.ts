@@ -58,7 +58,14 @@ const changes: Readonly<Record<BulkAction, Change>> = {
 
 /** Reuses the query parser of `GET /task/`, which expects lists and times as strings. */
 function readFilter(action: BulkAction, given: Static<typeof BulkBody>["filter"]) {
-  const { limit = limits.bulkTasksMax, reverseSort = false, label, retried, ...fields } = given;
+  const {
+    limit = limits.bulkTasksMax,
+    reverseSort = false,
+    label,
+    retried,
+    members,
+    ...fields
+  } = given;
   const texts = Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [name, String(value)]),
   );
@@ -70,6 +77,7 @@ function readFilter(action: BulkAction, given: Static<typeof BulkBody>["filter"]
     ...texts,
     ...(label === undefined ? {} : { label }),
     ...(retried === undefined ? {} : { retried }),
+    ...(members === undefined ? {} : { members }),
     limit,
     reverseSort,
   });

@@ -2,6 +2,7 @@ import type { FastifyInstance } from "fastify";
 
 import { formatTaskCursor } from "../../../contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
+import { listSteps } from "../../../contract/routes/group.ts";
 import {
   cancelTask,
   CheckpointBody,
@@ -46,6 +47,7 @@ export function serveTasks(
     return { id };
   });
   serve(app, explainTask, ({ params }) => control.why(params.id));
+  serve(app, listSteps, ({ params }) => control.steps(params.id));
   serve(app, cancelTask, async (request, reply) => {
     const { params, query } = request;
     const task = await control.cancel(params.id, query.force ?? false, revisionsOf(request));
