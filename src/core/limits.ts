@@ -58,6 +58,8 @@ export const limits = {
   uploadedItemsMax: 10_000,
   /** Steps of a workflow. Each change of a run rewrites one character for each. */
   stepsMax: 1_000,
+  /** A step's name. It also names a directory and starts the names of variables. */
+  stepNameBytesMax: 64,
   /** Steps of a workflow that are arrays. Each has its counts in the run's spec. */
   arrayStepsMax: 50,
   /** Workflows inside one another. */

@@ -25,11 +25,15 @@ interface Validator {
   Errors(value: unknown): readonly SchemaError[];
 }
 
-/** Describes what is wrong with an invalid document. Each problem has the path of its key. */
+/**
+ * Describes what is wrong with an invalid document. Each problem has the path of its key. `root` is
+ * the document's own path, if it is a table inside a file.
+ */
 export function schemaProblems(
   validator: Validator,
   document: unknown,
   words: KeyWords,
+  root = "",
 ): readonly TypeProblem[] {
   const problems: TypeProblem[] = [];
   /** Messages that quote the value. They are used only if validation rejects it. */
@@ -53,8 +57,8 @@ export function schemaProblems(
     return Object.fromEntries(entries);
   }
 
-  for (const error of validator.Errors(known(validator.Type(), document, ""))) {
-    const path = keyPath(error.instancePath);
+  for (const error of validator.Errors(known(validator.Type(), document, root))) {
+    const path = keyPath(error.instancePath, root);
     const message = messages.get(path);
     problems.push(
       ...(message === undefined ? describe(error, path, words) : [{ message, key: path }]),
@@ -97,14 +101,14 @@ function strings(value: unknown): readonly string[] {
 }
 
 /** Converts `/environment/default/0/name` to `environment.default[0].name`. */
-function keyPath(pointer: string): string {
+function keyPath(pointer: string, root: string): string {
   return pointer
     .split("/")
     .slice(1)
     .map((key) => key.replaceAll("~1", "/").replaceAll("~0", "~"))
     .reduce(
       (path, key) => (/^\d+$/.test(key) && path !== "" ? `${path}[${key}]` : join(path, key)),
-      "",
+      root,
     );
 }
 

@@ -8,10 +8,9 @@ export type CommandReading =
   | { readonly kind: "problems"; readonly problems: readonly TypeProblem[] };
 
 /** Parses a type's command. Lines and columns of problems are relative to the command string. */
-export function readCommand(command: string, executor: string): CommandReading {
-  const fault = unfit(command);
-  if (fault !== undefined)
-    return { kind: "problems", problems: [{ key: "command", message: fault }] };
+export function readCommand(command: string, executor: string, key = "command"): CommandReading {
+  const fault = unfit(command, key);
+  if (fault !== undefined) return { kind: "problems", problems: [{ key, message: fault }] };
   const reading = parseTemplate(command, executor);
   const problems =
     reading.kind === "problems" ? reading.problems : lateNames(reading.template, executor);
@@ -20,21 +19,23 @@ export function readCommand(command: string, executor: string): CommandReading {
   }
   return {
     kind: "problems",
-    problems: problems.map((problem) => ({ key: "command", ...problem })),
+    problems: problems.map((problem) => ({ key, ...problem })),
   };
 }
 
-function unfit(command: string): string | undefined {
-  if (command.trim() === "") return "command is blank: set it to the command to run.";
+function unfit(command: string, key: string): string | undefined {
+  if (command.trim() === "") return `${key} is blank: set it to the command to run.`;
   if (new TextEncoder().encode(command).length <= limits.commandBytesMax) return undefined;
-  return "command exceeds the system's length limit: move it to a script next to this file and list the script in files_to_include.";
+  return `${key} exceeds the system's length limit: move it to a script next to this file and list the script in files_to_include.`;
 }
 
-/** `BLANKET_` variables are not set yet when the command template is expanded. */
+const memberNames: readonly string[] = ["BLANKET_ITEM", "BLANKET_INDEX"];
+
+/** Other `BLANKET_` variables are not set yet when the command template is expanded. */
 function lateNames(template: Template, executor: string): readonly Omit<TypeProblem, "key">[] {
   const quoted = posixShellOf(executor) !== undefined;
   return templateNames(template)
-    .filter((name) => name.startsWith("BLANKET_"))
+    .filter((name) => name.startsWith("BLANKET_") && !memberNames.includes(name))
     .map((name) => {
       const advice = quoted ? `write $${name}` : `read ${name} from the environment`;
       return {

@@ -1,19 +1,17 @@
 import { Compile } from "typebox/compile";
 
-import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
-import { limits } from "../../core/limits.ts";
 import type { TaskType, TypeProblem } from "../../core/task-type/task-type.ts";
-import type { RetryPolicy } from "../../core/task/spec.ts";
-import { readNotify } from "../schema/notify.ts";
-import { relax } from "../schema/relax.ts";
-import { readRetention } from "../schema/retention.ts";
+import { isTable, relax } from "../schema/relax.ts";
 import { firstProblems, schemaProblems } from "../schema/schema-problems.ts";
 import { readCommand } from "./command.ts";
 import { taskTypeWords } from "./messages.ts";
 import { readSchedules } from "./schedules.ts";
-import { taskTypeSchema, typeDefaults, type TaskTypeDocument } from "./schema.ts";
+import { taskTypeSchema } from "./schema.ts";
 import { checkSecrets } from "./secrets.ts";
-import { readVariables, type Note } from "./variables.ts";
+import { readSettings, type Settings } from "./settings.ts";
+import { relaxSteps, stepShapeProblems, type StepTables } from "./step-schema.ts";
+import type { Note } from "./variables.ts";
+import { readWorkflow } from "./workflow.ts";
 
 export type TaskTypeReading =
   | { readonly kind: "type"; readonly type: TaskType }
@@ -25,146 +23,58 @@ type Table = Readonly<Record<string, unknown>>;
 
 /** Converts forms such as `tags = "a,b"` to the ones that {@link parseTaskType} expects. */
 export function relaxTaskType(document: Table): Table {
-  return relax(taskTypeSchema, document) as Table;
+  const { steps } = document;
+  const relaxed = relax(taskTypeSchema, document) as Table;
+  return isTable(steps) ? { ...relaxed, steps: relaxSteps(steps) } : relaxed;
 }
 
 /**
  * Validates a parsed TOML document as the task type `name`. Each problem has the path of its key.
- * For `command`, line and column are relative to that string, because only the caller knows its
+ * For a command, line and column are relative to that string, because only the caller knows its
  * position in the file.
  */
 export function parseTaskType(name: string, document: unknown): TaskTypeReading {
+  const problems = isTable(document) ? [...workProblems(document)] : [];
   if (!validator.Check(document)) {
-    return {
-      kind: "problems",
-      problems: firstProblems(schemaProblems(validator, document, taskTypeWords)),
-    };
+    return refused([...schemaProblems(validator, document, taskTypeWords), ...problems]);
   }
-  const problems: TypeProblem[] = [];
+  if (problems.length > 0) return refused(problems);
   const note: Note = (key, message) => void problems.push({ key, message });
-  const type = readType(name, document, note);
-  const command = readCommand(document.command, type.executor);
-  if (command.kind === "problems") for (const problem of command.problems) problems.push(problem);
-  else checkSecrets({ ...type, command: command.command }, note);
-  const schedules =
-    command.kind === "problems"
-      ? []
-      : readSchedules({ ...type, command: command.command }, document.schedule ?? [], note);
-  if (command.kind === "problems" || problems.length > 0)
-    return { kind: "problems", problems: firstProblems(problems) };
-  return {
-    kind: "type",
-    type: { ...type, command: command.command, ...(schedules.length > 0 && { schedules }) },
-  };
+  const report = (problem: TypeProblem) => void problems.push(problem);
+  const settings = readSettings(name, document, note);
+  const type =
+    document.command === undefined
+      ? readWorkflow(settings, document.steps as StepTables, report)
+      : readPlainType(settings, document.command, report);
+  if (type === undefined) return refused(problems);
+  checkSecrets(type, note);
+  const schedules = readSchedules(type, document.schedule ?? [], note);
+  if (problems.length > 0) return refused(problems);
+  return { kind: "type", type: { ...type, ...(schedules.length > 0 && { schedules }) } };
 }
 
-function readType(name: string, document: TaskTypeDocument, note: Note): Omit<TaskType, "command"> {
-  const timeoutMs = readDuration("timeout", document.timeout, typeDefaults.timeoutMs, note);
-  const killGraceMs = readDuration(
-    "kill_grace",
-    document.kill_grace,
-    typeDefaults.killGraceMs,
-    note,
-  );
-  return {
-    name,
-    executor: readExecutor(document, note),
-    timeoutMs,
-    killGraceMs,
-    tags: readTags(document.tags ?? [], note),
-    priority: document.priority ?? typeDefaults.priority,
-    description: document.description ?? "",
-    documentation: document.documentation ?? "",
-    variables: readVariables(document, note),
-    secrets: [...new Set(document.secrets)],
-    ...(document.strict_environment === true && { isStrict: true }),
-    filesToInclude: readFiles(document, note),
-    onLost: document.on_lost ?? typeDefaults.onLost,
-    retry: readRetry(document, note),
-    retention: readRetention(document.retention ?? {}, note),
-    ...(document.notify && { notify: readNotify(document.notify, note) }),
-  };
+function refused(problems: readonly TypeProblem[]): TaskTypeReading {
+  return { kind: "problems", problems: firstProblems(problems) };
 }
 
-function readDuration(
-  key: string,
-  given: number | string | undefined,
-  fallbackMs: number,
-  note: Note,
-): number {
-  if (given === undefined) return fallbackMs;
-  const ms = parseDuration(given);
-  if (ms === undefined) note(key, `${key} is not a valid duration: ${adviseOnDuration(given)}.`);
-  return ms ?? fallbackMs;
-}
-
-/** Reserved for later versions, which will not run them as `X -c command`. */
-const laterExecutors: readonly string[] = ["container", "slurm"];
-
-function readExecutor(document: TaskTypeDocument, note: Note): string {
-  const executor = document.executor ?? typeDefaults.executor;
-  if (laterExecutors.includes(executor)) {
-    note("executor", `executor ${executor} is not supported by this version: use a shell.`);
-  } else if (executor.includes("\0") || (/\s/.test(executor) && !executor.startsWith("/"))) {
-    note(
-      "executor",
-      `executor must be one program without arguments, not ${JSON.stringify(executor)}: put options in the command (for example set -eu).`,
-    );
+function workProblems({ command, steps }: Table): readonly TypeProblem[] {
+  if (command === undefined && steps === undefined) {
+    return [{ key: "command", message: "command is missing: add it." }];
   }
-  return executor;
-}
-
-function readTags(tags: readonly string[], note: Note): readonly string[] {
-  for (const tag of tags) {
-    if (new TextEncoder().encode(tag).length > limits.tagBytesMax) {
-      const message = `a tag is longer than ${limits.tagBytesMax} bytes: shorten ${tag.slice(0, 20)}….`;
-      note("tags", message);
-    }
+  if (command !== undefined && steps !== undefined) {
+    const message = "a type has either command or steps: move the command into a step.";
+    return [{ key: "command", message }];
   }
-  return [...new Set(tags)].toSorted();
+  return isTable(steps) ? stepShapeProblems(steps) : [];
 }
 
-function readFiles(document: TaskTypeDocument, note: Note): TaskType["filesToInclude"] {
-  return (document.files_to_include ?? []).map(([glob = "", destination = "."], index) => {
-    const key = `files_to_include[${index}]`;
-    if (!staysInside(glob)) {
-      note(
-        key,
-        `${key}: ${JSON.stringify(glob)} must be a relative path inside this file's directory.`,
-      );
-    }
-    if (!staysInside(destination)) {
-      note(key, `${key}: ${JSON.stringify(destination)} must stay inside the task's directory.`);
-    }
-    return [glob, destination] as const;
-  });
-}
-
-function staysInside(path: string): boolean {
-  if (/^[/~]|^[A-Za-z]:|\0/.test(path)) return false;
-  return !path.split(/[/\\]/).includes("..");
-}
-
-function readRetry(document: TaskTypeDocument, note: Note): RetryPolicy {
-  const { retry = {} } = document;
-  const fallback = typeDefaults.retry;
-  const delayMs = readDuration("retry.delay", retry.delay, fallback.delayMs, note);
-  const longest = Math.max(delayMs, fallback.delayMsMax);
-  const delayMsMax = readDuration("retry.max_delay", retry.max_delay, longest, note);
-  if (delayMsMax < delayMs) {
-    note(
-      "retry.max_delay",
-      "retry.max_delay is shorter than retry.delay: make it at least as long.",
-    );
-  }
-  return {
-    attempts: retry.attempts ?? fallback.attempts,
-    backoff: retry.backoff ?? fallback.backoff,
-    delayMs,
-    delayMsMax,
-    jitterPercent: retry.jitter ?? fallback.jitterPercent,
-    ...(retry.on_exit === undefined
-      ? {}
-      : { onExit: [...new Set(retry.on_exit)].toSorted((a, b) => a - b) }),
-  };
+function readPlainType(
+  settings: Settings,
+  source: string,
+  report: (problem: TypeProblem) => void,
+): TaskType | undefined {
+  const reading = readCommand(source, settings.executor);
+  if (reading.kind === "command") return { ...settings, command: reading.command };
+  for (const problem of reading.problems) report(problem);
+  return undefined;
 }

@@ -49,6 +49,7 @@ function misfit(path: string): string | undefined {
   }
   if (path === "schedule")
     return `schedule must be an array of up to ${limits.typeSchedulesMax} tables: start each with [[schedule]].`;
+  if (path === "steps") return "steps must be a table: start each step with [steps.NAME].";
   if (path === "retry") return "retry must be a table: start it with [retry].";
   if (path === "retention") return "retention must be a table: start it with [retention].";
   if (path === "retention.copies")
@@ -63,4 +64,9 @@ function misfit(path: string): string | undefined {
     return 'files_to_include must be an array of pairs, such as [["data/*.csv", "input"]].';
   }
   return undefined;
+}
+
+/** A value from the file, short enough for a message. */
+export function quoted(text: string): string {
+  return JSON.stringify(text.slice(0, limits.valueCharactersMax));
 }

@@ -17,7 +17,7 @@ export const typeDefaults = {
 
 const closed = { additionalProperties: false } as const;
 
-const duration = (description: string) =>
+export const duration = (description: string) =>
   Type.Unsafe<number | string>({ type: ["number", "string"], minimum: 0, description });
 
 const name = Type.String({
@@ -102,11 +102,19 @@ const retry = Type.Object(
 /** The schema of a task type file. @see docs/task-types.md */
 export const taskTypeSchema = Type.Object(
   {
-    command: Type.String({
-      minLength: 1,
-      description:
-        "The command to run. $NAME reads a variable; {{.NAME}} inserts its value as one shell word. Required.",
-    }),
+    command: Type.Optional(
+      Type.String({
+        minLength: 1,
+        description:
+          "The command to run. $NAME reads a variable; {{.NAME}} inserts its value as one shell word. Required unless there are steps.",
+      }),
+    ),
+    steps: Type.Optional(
+      Type.Unsafe<Readonly<Record<string, unknown>>>({
+        type: "object",
+        description: "The steps of a workflow, by name.",
+      }),
+    ),
     executor: Type.Optional(
       Type.String({
         minLength: 1,
@@ -163,6 +171,13 @@ export const taskTypeSchema = Type.Object(
       Type.Array(Type.Array(Type.String({ minLength: 1 }), { minItems: 1, maxItems: 2 }), {
         description:
           "Pairs of a glob, relative to this file, and a destination in the task's directory. Matches are copied recursively when the task starts. Default: none.",
+      }),
+    ),
+    outputs: Type.Optional(
+      Type.Array(Type.String({ holds: "path" }), {
+        maxItems: limits.outputPatternsMax,
+        description:
+          "Files, directories or globs in the task's directory that dependent tasks receive. Default: none.",
       }),
     ),
     on_lost: Type.Optional(

@@ -1,22 +1,28 @@
 import { secretNameFault } from "../../core/named/secret.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
-import { templateNames } from "../../core/task-type/template.ts";
+import { templateNames, type Template } from "../../core/task-type/template.ts";
 import type { Note } from "./variables.ts";
 
 /** Notes the secrets whose names are invalid, or that the type would expose. */
 export function checkSecrets({ secrets, variables, command }: TaskType, note: Note): void {
+  const declared = new Set(variables.map(({ name }) => name));
   for (const name of secrets) {
     const fault = secretNameFault(name);
     if (fault !== undefined) note("secrets", fault);
-    if (variables.some((variable) => variable.name === name)) {
+    if (declared.has(name)) {
       note("secrets", `${name} is declared both as a secret and as a variable: remove one.`);
     }
-    if (templateNames(command).includes(name)) {
-      const reason = "which other users can see in the process list";
-      note(
-        "secrets",
-        `{{.${name}}} would put the secret into the command, ${reason}: write "$${name}".`,
-      );
-    }
+  }
+  checkExposure(secrets, command, note);
+}
+
+/** Notes the secrets that a command would insert into its own text. */
+export function checkExposure(secrets: readonly string[], command: Template, note: Note): void {
+  const reason = "which other users can see in the process list";
+  for (const name of templateNames(command).filter((each) => secrets.includes(each))) {
+    note(
+      "secrets",
+      `{{.${name}}} would put the secret into the command, ${reason}: write "$${name}".`,
+    );
   }
 }

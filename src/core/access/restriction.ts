@@ -21,15 +21,17 @@ interface RuleKeys {
   readonly allow_uploads?: boolean | readonly string[];
   readonly tags?: readonly string[];
   readonly notify?: { readonly to: readonly string[] };
+  readonly steps?: Readonly<Record<string, Pick<RuleKeys, "environment">>>;
 }
 
 /** Reads a valid type file's document, which is all that a node has of another node's type. */
 export function inputRulesOf(name: string, document: object): InputRules {
-  const { environment = {}, allow_uploads: uploads = false, tags = [] } = document as RuleKeys;
+  const { allow_uploads: uploads = false, tags = [], steps = {} } = document as RuleKeys;
+  const tables = [document as RuleKeys, ...Object.values(steps)];
   const listed = typeof uploads === "boolean" ? [] : uploads;
   return {
     name,
-    variables: Object.values(environment).flat(),
+    variables: tables.flatMap(({ environment = {} }) => Object.values(environment).flat()),
     uploadPaths:
       uploads === true ? ["."] : listed.map((path) => path.replace(/^\.\/(?=.)|\/$/g, "")),
     tags,

@@ -42,7 +42,22 @@ type Table = Readonly<Record<string, unknown>>;
  * Masks a task type file for display. The file may be invalid, so this also covers the usual wrong
  * ways to write a default: `NAME = "value"`, `"NAME=value"` and a misspelled `value` key.
  */
-export function maskTypeDocument({ secrets, ...document }: Table): Table {
+export function maskTypeDocument(document: Table): Table {
+  const { steps } = document;
+  if (!isTable(steps)) return maskKeys(document);
+  // A step's name, such as `rotate-keys`, is not that of a variable.
+  const shown = Object.entries(steps).map(([name, step]) => [
+    name,
+    isTable(step) ? maskKeys(step) : maskTable({ [name]: step })[name],
+  ]);
+  return { ...maskKeys({ ...document, steps: {} }), steps: Object.fromEntries(shown) };
+}
+
+function isTable(value: unknown): value is Table {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function maskKeys({ secrets, ...document }: Table): Table {
   // `secrets` lists names, not values.
   const shown = Array.isArray(secrets) ? secrets.map(maskAny) : masked;
   const { schedule } = document;

@@ -10,6 +10,7 @@ import { describe, expect, it } from "vitest";
 import { loadType } from "../../../../src/config/task-type/load-type.ts";
 import { laterKeys } from "../../../../src/contract/task-type/messages.ts";
 import { taskTypeSchema, typeDefaults } from "../../../../src/contract/task-type/schema.ts";
+import { stepSchema } from "../../../../src/contract/task-type/step-schema.ts";
 import { parseDuration } from "../../../../src/core/duration.ts";
 
 const page = readFileSync(new URL("../../../../docs/task-types.md", import.meta.url), "utf8");
@@ -42,12 +43,16 @@ function shown(key: string): string {
 
 describe("docs/task-types.md", () => {
   it("has a row for every key of the schema, and none for others", () => {
-    const keys = new Set(keysOf(taskTypeSchema as SchemaNode));
+    const stepKeys = Object.keys(stepSchema.properties)
+      .filter((key) => key === "command" || !Object.hasOwn(taskTypeSchema.properties, key))
+      .map((key) => `steps.NAME.${key}`);
+    const keys = new Set([...keysOf(taskTypeSchema as SchemaNode), ...stepKeys]);
     expect([...rows.keys()].filter((key) => keys.has(key)).toSorted()).toEqual(
       [...keys].toSorted(),
     );
     const known = [...rows.keys()].filter((key) => /^[a-z]/.test(key) && !key.endsWith("_task"));
-    expect(known.filter((key) => !keys.has(key) && key !== "python_hello")).toEqual([]);
+    const shipped = ["python_hello", "sweep_example", "word_count"];
+    expect(known.filter((key) => !keys.has(key))).toEqual(shipped);
   });
 
   it("names the keys of later versions", () => {

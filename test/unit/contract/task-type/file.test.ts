@@ -150,7 +150,7 @@ describe("parseTaskType", () => {
 
   it.each([
     [{ comand: "x" }, "comand: unknown key comand: did you mean command?"],
-    [{ zzz: 1 }, "zzz: unknown key zzz: remove it, or use one of command, executor"],
+    [{ zzz: 1 }, "zzz: unknown key zzz: remove it, or use one of command, steps"],
     [
       { retry: { atempts: 2 } },
       "retry.atempts: unknown key atempts in retry: did you mean attempts?",

@@ -1,0 +1,134 @@
+import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
+import { limits } from "../../core/limits.ts";
+import { outputPatternProblem } from "../../core/output/patterns.ts";
+import type { TaskType } from "../../core/task-type/task-type.ts";
+import type { RetryPolicy } from "../../core/task/spec.ts";
+import { readNotify } from "../schema/notify.ts";
+import { readRetention } from "../schema/retention.ts";
+import { quoted } from "./messages.ts";
+import { typeDefaults, type TaskTypeDocument } from "./schema.ts";
+import { readVariables, type Note } from "./variables.ts";
+
+export type Settings = Omit<TaskType, "command">;
+
+/** Reads the keys of a type file or of a step, other than commands, steps and schedules. */
+export function readSettings(name: string, document: TaskTypeDocument, note: Note): Settings {
+  const timeoutMs = readDuration("timeout", document.timeout, typeDefaults.timeoutMs, note);
+  const killGraceMs = readDuration(
+    "kill_grace",
+    document.kill_grace,
+    typeDefaults.killGraceMs,
+    note,
+  );
+  const outputs = readOutputs(document.outputs ?? [], note);
+  return {
+    name,
+    executor: readExecutor(document, note),
+    timeoutMs,
+    killGraceMs,
+    tags: readTags(document.tags ?? [], note),
+    priority: document.priority ?? typeDefaults.priority,
+    description: document.description ?? "",
+    documentation: document.documentation ?? "",
+    variables: readVariables(document, note),
+    secrets: [...new Set(document.secrets)],
+    ...(document.strict_environment === true && { isStrict: true }),
+    filesToInclude: readFiles(document, note),
+    onLost: document.on_lost ?? typeDefaults.onLost,
+    retry: readRetry(document, note),
+    retention: readRetention(document.retention ?? {}, note),
+    ...(document.notify && { notify: readNotify(document.notify, note) }),
+    ...(outputs.length > 0 && { outputs }),
+  };
+}
+
+export function readDuration(
+  key: string,
+  given: number | string | undefined,
+  fallbackMs: number,
+  note: Note,
+): number {
+  if (given === undefined) return fallbackMs;
+  const ms = parseDuration(given);
+  if (ms === undefined) note(key, `${key} is not a valid duration: ${adviseOnDuration(given)}.`);
+  return ms ?? fallbackMs;
+}
+
+/** Reserved for later versions, which will not run them as `X -c command`. */
+const laterExecutors: readonly string[] = ["container", "slurm"];
+
+function readExecutor(document: TaskTypeDocument, note: Note): string {
+  const executor = document.executor ?? typeDefaults.executor;
+  if (laterExecutors.includes(executor)) {
+    note("executor", `executor ${executor} is not supported by this version: use a shell.`);
+  } else if (executor.includes("\0") || (/\s/.test(executor) && !executor.startsWith("/"))) {
+    note(
+      "executor",
+      `executor must be one program without arguments, not ${JSON.stringify(executor)}: put options in the command (for example set -eu).`,
+    );
+  }
+  return executor;
+}
+
+function readTags(tags: readonly string[], note: Note): readonly string[] {
+  for (const tag of tags) {
+    if (new TextEncoder().encode(tag).length > limits.tagBytesMax) {
+      const message = `a tag is longer than ${limits.tagBytesMax} bytes: shorten ${tag.slice(0, 20)}….`;
+      note("tags", message);
+    }
+  }
+  return [...new Set(tags)].toSorted();
+}
+
+function readOutputs(patterns: readonly string[], note: Note): readonly string[] {
+  for (const pattern of patterns) {
+    const problem = outputPatternProblem(pattern);
+    if (problem !== undefined) note("outputs", `the output ${quoted(pattern)} ${problem}.`);
+  }
+  return [...new Set(patterns)];
+}
+
+function readFiles(document: TaskTypeDocument, note: Note): TaskType["filesToInclude"] {
+  return (document.files_to_include ?? []).map(([glob = "", destination = "."], index) => {
+    const key = `files_to_include[${index}]`;
+    if (!staysInside(glob)) {
+      note(
+        key,
+        `${key}: ${JSON.stringify(glob)} must be a relative path inside this file's directory.`,
+      );
+    }
+    if (!staysInside(destination)) {
+      note(key, `${key}: ${JSON.stringify(destination)} must stay inside the task's directory.`);
+    }
+    return [glob, destination] as const;
+  });
+}
+
+function staysInside(path: string): boolean {
+  if (/^[/~]|^[A-Za-z]:|\0/.test(path)) return false;
+  return !path.split(/[/\\]/).includes("..");
+}
+
+function readRetry(document: TaskTypeDocument, note: Note): RetryPolicy {
+  const { retry = {} } = document;
+  const fallback = typeDefaults.retry;
+  const delayMs = readDuration("retry.delay", retry.delay, fallback.delayMs, note);
+  const longest = Math.max(delayMs, fallback.delayMsMax);
+  const delayMsMax = readDuration("retry.max_delay", retry.max_delay, longest, note);
+  if (delayMsMax < delayMs) {
+    note(
+      "retry.max_delay",
+      "retry.max_delay is shorter than retry.delay: make it at least as long.",
+    );
+  }
+  return {
+    attempts: retry.attempts ?? fallback.attempts,
+    backoff: retry.backoff ?? fallback.backoff,
+    delayMs,
+    delayMsMax,
+    jitterPercent: retry.jitter ?? fallback.jitterPercent,
+    ...(retry.on_exit === undefined
+      ? {}
+      : { onExit: [...new Set(retry.on_exit)].toSorted((a, b) => a - b) }),
+  };
+}

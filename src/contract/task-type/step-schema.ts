@@ -1,0 +1,157 @@
+import Type, { type Static } from "typebox";
+import { Compile } from "typebox/compile";
+
+import { durationAdvice } from "../../core/duration.ts";
+import { limits } from "../../core/limits.ts";
+import type { TypeProblem } from "../../core/task-type/task-type.ts";
+import { relax } from "../schema/relax.ts";
+import { schemaProblems, type KeyWords } from "../schema/schema-problems.ts";
+import { quoted, taskTypeWords } from "./messages.ts";
+import { duration, taskTypeSchema } from "./schema.ts";
+
+const typeKeys = taskTypeSchema.properties;
+
+const text = (description: string) => Type.Optional(Type.String({ minLength: 1, description }));
+const count = (description: string) =>
+  Type.Optional(Type.Integer({ minimum: 1, maximum: limits.arrayItemsMax, description }));
+
+export interface EachOutput {
+  readonly step: string;
+  readonly file: string;
+}
+
+/** The schema of a `[steps.NAME]` table. @see docs/task-types.md#steps */
+export const stepSchema = Type.Object(
+  {
+    command: typeKeys.command,
+    type: text("The task type to run instead of a command."),
+    wait_for: text("A command that is repeated until it succeeds."),
+    poll: Type.Optional(duration("The time between the tries of wait_for. Default: 30s.")),
+    needs: Type.Optional(Type.Array(Type.String(), { description: "Steps that must end first." })),
+    if: Type.Optional(
+      Type.Enum(["success", "failure", "always"], {
+        description: "How the steps in needs must end. Default: success.",
+      }),
+    ),
+    // Without `items`, a file name is not relaxed to a list with one item.
+    each: Type.Optional(
+      Type.Unsafe<EachOutput | unknown[]>({
+        type: ["object", "array"],
+        properties: { step: { type: "string" }, file: { type: "string" } },
+        required: ["step", "file"],
+        additionalProperties: false,
+        description: "A list of items, or a file of items that an earlier step writes.",
+      }),
+    ),
+    matrix: Type.Optional(
+      Type.Unsafe<Readonly<Record<string, unknown>>>({
+        type: "object",
+        description: "Variables and their values. The step runs once for each combination.",
+      }),
+    ),
+    array: text("Ranges of numbers, such as 1-10. The step runs once for each."),
+    max_parallel: count("The members that may run at once."),
+    max_failures: count("No further member starts once this many have failed."),
+    creates: text("The step is skipped, and counts as a success, if this path exists."),
+    outputs: typeKeys.outputs,
+    executor: typeKeys.executor,
+    timeout: typeKeys.timeout,
+    kill_grace: typeKeys.kill_grace,
+    tags: typeKeys.tags,
+    priority: typeKeys.priority,
+    description: typeKeys.description,
+    environment: typeKeys.environment,
+    secrets: typeKeys.secrets,
+    on_lost: typeKeys.on_lost,
+    retry: typeKeys.retry,
+    files_to_include: typeKeys.files_to_include,
+  },
+  { additionalProperties: false },
+);
+
+export type StepTable = Static<typeof stepSchema>;
+export type StepTables = Readonly<Record<string, StepTable>>;
+
+type Table = Readonly<Record<string, unknown>>;
+
+/** Compiled on first use, because most nodes have no workflow to load at startup. */
+let validator: ReturnType<typeof Compile<typeof stepSchema>> | undefined;
+
+export function relaxSteps(steps: Table): Table {
+  return Object.fromEntries(
+    Object.entries(steps).map(([name, table]) => [name, relax(stepSchema, table)]),
+  );
+}
+
+/** Checks the number of steps, their names and the types of their keys. */
+export function stepShapeProblems(steps: Table): readonly TypeProblem[] {
+  const entries = Object.entries(steps);
+  if (entries.length === 0) {
+    return [{ key: "steps", message: "steps is empty: start a step with [steps.NAME]." }];
+  }
+  const check = (validator ??= Compile(stepSchema));
+  const byPrefix = new Map<string, string>();
+  return entries.flatMap(([name, table]) => {
+    const key = `steps.${name.slice(0, limits.valueCharactersMax)}`;
+    const message = nameFault(name, byPrefix);
+    if (message !== undefined) return [{ key, message }];
+    return check.Check(table) ? [] : schemaProblems(check, table, stepWords(key), key);
+  });
+}
+
+/** The start of the variables that hold a step's results. */
+export function resultPrefixOf(step: string): string {
+  return `${step.toUpperCase().replaceAll("-", "_")}_`;
+}
+
+function nameFault(name: string, byPrefix: Map<string, string>): string | undefined {
+  if (name.length > limits.stepNameBytesMax || !/^[A-Za-z][\w-]*$/.test(name)) {
+    return `${quoted(name)} is not a valid step name: use at most ${limits.stepNameBytesMax} letters, digits, _ and -, and start with a letter.`;
+  }
+  const prefix = resultPrefixOf(name);
+  if (prefix.startsWith("BLANKET_")) {
+    return `the results of the step ${name} would start with BLANKET_, which is reserved: rename it.`;
+  }
+  const other = byPrefix.get(prefix);
+  byPrefix.set(prefix, name);
+  if (other === undefined) return undefined;
+  return `the results of the steps ${other} and ${name} would both start with ${prefix}: rename one of them.`;
+}
+
+/** The words that Airflow, Slurm and GitHub Actions have for the same keys. */
+const otherNames: ReadonlyMap<string, string> = new Map([
+  ["after", "needs"],
+  ["depends_on", "needs"],
+  ["run", "command"],
+  ["trigger_rule", "if"],
+]);
+
+function stepWords(root: string): KeyWords {
+  function unknown(key: string): string | undefined {
+    const name = otherNames.get(key);
+    if (name !== undefined) return `unknown key ${key} in ${root}: did you mean ${name}?`;
+    if (key === "steps") return "a step cannot have steps: set its type to another workflow.";
+    if (Object.hasOwn(typeKeys, key)) {
+      return `${key} applies to the whole workflow: move it out of [${root}], above the first step.`;
+    }
+    if (/^environment\.[A-Z_\d]+$/.test(key)) {
+      return `a step declares variables as a type does: write environment.default = [{ name = "NAME", value = "…" }].`;
+    }
+    return taskTypeWords.unknown(key);
+  }
+  function misfit(key: string): string | undefined {
+    if (key === "") return `${root} must be a table: start it with [${root}].`;
+    if (key === "poll") return `poll is not a valid duration: ${durationAdvice}.`;
+    if (key === "array") return 'array must be a string of ranges, such as "1-10".';
+    if (key === "matrix") return "matrix must be a table, such as { SIZE = [320, 640] }.";
+    if (key === "each") {
+      return 'each must be a list such as ["a", "b"], or { step = "list", file = "items.txt" }.';
+    }
+    // The advice names table headers, which start with the step's path here.
+    return taskTypeWords
+      .misfit(key)
+      ?.replace(/with (\[\[?)(?=environment|retry)/, `with $1${root}.`);
+  }
+  const below = (path: string) => path.slice(root.length + 1);
+  return { unknown: (path) => unknown(below(path)), misfit: (path) => misfit(below(path)) };
+}

@@ -1,0 +1,231 @@
+// Reads one `[steps.NAME]` table. Problems have keys relative to the table.
+import { limits } from "../../core/limits.ts";
+import type { Step, StepOverrides, StepWork } from "../../core/task-type/step.ts";
+import type { TaskType, TypeProblem, Variable } from "../../core/task-type/task-type.ts";
+import { readActions } from "../../core/task-type/template-actions.ts";
+import type { Template } from "../../core/task-type/template.ts";
+import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";
+import { readCommand } from "./command.ts";
+import { quoted } from "./messages.ts";
+import { checkExposure } from "./secrets.ts";
+import { readDuration, readSettings, type Settings } from "./settings.ts";
+import { eachOutputOf, readArray } from "./step-items.ts";
+import type { StepTable } from "./step-schema.ts";
+import type { Note } from "./variables.ts";
+
+const pollMsDefault = 30_000;
+const pollMsMin = 1_000;
+
+/** A sensor is limited by time, not by its number of tries. */
+const sensorAttempts = 2 ** 31 - 1;
+
+/** The command of a workflow, and the stand-in for one that has problems. */
+export const noCommand: Template = { source: "", parts: [] };
+
+export interface StepSource {
+  readonly name: string;
+  readonly table: StepTable;
+  /** The table's own keys, without the workflow's defaults. */
+  readonly own: Settings;
+  readonly note: Note;
+  readonly report: (problem: TypeProblem) => void;
+}
+
+export function stepSource(
+  name: string,
+  table: StepTable,
+  reportInFile: StepSource["report"],
+): StepSource {
+  const report = ({ key, ...problem }: TypeProblem) =>
+    reportInFile({ ...problem, key: key ? `steps.${name}.${key}` : `steps.${name}` });
+  const note: Note = (key, message) => report({ key, message });
+  return { name, table, own: readSettings(name, table, note), note, report };
+}
+
+/** Includes the step that `each` names. */
+export function needsOf(table: StepTable): readonly string[] {
+  const from = eachOutputOf(table)?.step;
+  return [...new Set([...(table.needs ?? []), ...(from === undefined ? [] : [from])])];
+}
+
+/**
+ * Returns the step, after its sensor if it has both `wait_for` and work of its own. `itemFiles` are
+ * the files from which later steps take their items.
+ */
+export function readStep(
+  workflow: Settings,
+  source: StepSource,
+  itemFiles: readonly string[],
+): readonly Step[] {
+  const { name, table, own, note } = source;
+  checkKeys(source);
+  const outputs = [...new Set([...(own.outputs ?? []), ...itemFiles])];
+  if (outputs.length > limits.outputPatternsMax) {
+    const message = `${name} has more than ${limits.outputPatternsMax} outputs, counting the files that each names: use fewer.`;
+    note("outputs", message);
+  }
+  const start = {
+    needs: needsOf(table),
+    condition: table.if ?? "success",
+    ...(table.creates !== undefined && { creates: checkCreates(table.creates, note) }),
+  };
+  const step = { name, ...start, ...readArray(table, note) };
+  const settings = withDefaults(workflow, source);
+  const work = readWork(settings, source, outputs);
+  if (work === undefined) {
+    const type = { ...sensorType(settings, source), onLost: table.on_lost ?? "rerun" };
+    return [{ ...step, work: inline(type, outputs) }];
+  }
+  if (table.wait_for === undefined) return [{ ...step, work }];
+  const sensor = `${name}.wait`;
+  // The sensor runs once, so it lacks the variables that an array's items set.
+  const variables = settings.variables.filter(({ presence }) => presence !== "required");
+  return [
+    { name: sensor, ...start, work: inline(sensorType({ ...settings, variables }, source), []) },
+    { ...step, work, sensor },
+  ];
+}
+
+/** The keys that only the file of the type itself can set. */
+const inlineKeys = ["executor", "kill_grace", "secrets", "files_to_include"] as const;
+
+function checkKeys({ name, table, note }: StepSource): void {
+  const hasWork = table.command !== undefined || table.type !== undefined;
+  if (table.command !== undefined && table.type !== undefined) {
+    note("type", `the step ${name} has both command and type: remove one.`);
+  }
+  if (!hasWork && table.wait_for === undefined) {
+    note("", `the step ${name} has nothing to run: add command, type or wait_for.`);
+  } else if (!hasWork && table.retry !== undefined) {
+    note(
+      "retry",
+      "wait_for is repeated until it succeeds: remove retry, and set poll and timeout.",
+    );
+  }
+  if (table.poll !== undefined && table.wait_for === undefined) {
+    note("poll", "poll applies only to wait_for: add wait_for, or remove poll.");
+  }
+  if (table.if === "failure" && needsOf(table).length === 0) {
+    note("if", `the step ${name} would never run: list the steps that may fail in needs.`);
+  }
+}
+
+function checkCreates(path: string, note: Note): string {
+  const { parts, faults } = readActions(path);
+  for (const { message } of faults) note("creates", message);
+  // A variable at the start may hold an absolute path, which is checked when the step starts.
+  if (path.includes("\0") || !(path.startsWith("/") || parts[0]?.part.kind === "variable")) {
+    const message = `creates must be an absolute path, not ${quoted(path)}, because each task starts in a new directory.`;
+    note("creates", message);
+  }
+  return path;
+}
+
+/** Only the run is strict, because a step also gets the variables of items and of other steps. */
+function withDefaults(workflow: Settings, { table, own }: StepSource): Settings {
+  const { isStrict: _isStrict, notify: _notify, ...defaults } = workflow;
+  return {
+    ...defaults,
+    ...givenSettings(table, own),
+    ...(table.executor !== undefined && { executor: own.executor }),
+    ...(table.kill_grace !== undefined && { killGraceMs: own.killGraceMs }),
+    description: own.description,
+    documentation: "",
+    tags: [...new Set([...workflow.tags, ...own.tags])].toSorted(),
+    secrets: [...new Set([...workflow.secrets, ...own.secrets])],
+    variables: mergeVariables(workflow.variables, own.variables),
+  };
+}
+
+function givenSettings(
+  table: StepTable,
+  own: Settings,
+): Pick<StepOverrides, "timeoutMs" | "priority" | "onLost" | "retry"> {
+  return {
+    ...(table.timeout !== undefined && { timeoutMs: own.timeoutMs }),
+    ...(table.priority !== undefined && { priority: own.priority }),
+    ...(table.on_lost !== undefined && { onLost: own.onLost }),
+    ...(table.retry !== undefined && { retry: own.retry }),
+  };
+}
+
+function mergeVariables(
+  shared: readonly Variable[],
+  own: readonly Variable[],
+): readonly Variable[] {
+  if (own.length === 0) return shared;
+  const names = new Set(own.map(({ name }) => name));
+  return [...shared.filter(({ name }) => !names.has(name)), ...own];
+}
+
+/** Returns undefined for a step that only waits. */
+function readWork(
+  settings: Settings,
+  source: StepSource,
+  outputs: readonly string[],
+): StepWork | undefined {
+  const { table, own } = source;
+  if (table.command !== undefined) {
+    return inline({ ...settings, command: commandOf(settings, source, "command") }, outputs);
+  }
+  if (table.type === undefined) return undefined;
+  checkTypeStep(table.type, settings.name, source);
+  const environment = Object.fromEntries(
+    own.variables.map(({ name, value = "" }) => [name, value]),
+  );
+  const overrides = { ...givenSettings(table, own), tags: own.tags, outputs, environment };
+  return { kind: "type", name: table.type, overrides };
+}
+
+function checkTypeStep(type: string, workflow: string, { name, table, note }: StepSource): void {
+  if (!isTypeName(type)) {
+    note("type", `${quoted(type)} is not a valid task type name: ${typeNameAdvice}.`);
+    return;
+  }
+  if (type === workflow) {
+    note("type", `the step ${name} runs ${type}, which is this workflow itself: use another type.`);
+  }
+  const refused = [
+    ...inlineKeys.filter((key) => table[key] !== undefined),
+    ...Object.keys(table.environment ?? {})
+      .filter((list) => list !== "default")
+      .map((list) => `environment.${list}`),
+  ];
+  for (const key of refused) {
+    note(key, `a step that runs a type cannot set ${key}: set it in the file of ${type}.`);
+  }
+}
+
+function inline(type: TaskType, outputs: readonly string[]): StepWork {
+  return { kind: "inline", type: { ...type, ...(outputs.length > 0 && { outputs }) } };
+}
+
+function commandOf(settings: Settings, source: StepSource, key: "command" | "wait_for"): Template {
+  const text = source.table[key];
+  if (text === undefined) return noCommand;
+  const reading = readCommand(text, settings.executor, key);
+  if (reading.kind === "problems") {
+    for (const problem of reading.problems) source.report(problem);
+    return noCommand;
+  }
+  checkExposure(settings.secrets, reading.command, (_key, message) => source.note(key, message));
+  return reading.command;
+}
+
+function sensorType(settings: Settings, source: StepSource): TaskType {
+  const pollMs = readDuration("poll", source.table.poll, pollMsDefault, source.note);
+  if (pollMs < pollMsMin) source.note("poll", "poll is too short: use at least 1s.");
+  return {
+    ...settings,
+    command: commandOf(settings, source, "wait_for"),
+    onLost: "rerun",
+    retry: {
+      attempts: sensorAttempts,
+      backoff: "constant",
+      delayMs: pollMs,
+      delayMsMax: pollMs,
+      jitterPercent: 0,
+      ...(settings.timeoutMs > 0 && { withinMs: settings.timeoutMs }),
+    },
+  };
+}
