@@ -70,6 +70,8 @@ export const limits = {
   groupSpecBytesMax: 20 * 1024,
   /** Dependencies of one task. To wait for more, make them a group. */
   dependenciesMax: 100,
+  /** Entries of a file list that a node fetches at once. Each ends with a sync, on one of 4 threads. */
+  listedFetchesMax: 4,
   /** Patterns in a task's `outputs`. Each is tested against the files in its directory. */
   outputPatternsMax: 100,
   /** A task's `$BLANKET_OUTPUT`. It is part of the task record, so all nodes replicate it. */

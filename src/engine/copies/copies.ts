@@ -1,5 +1,6 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { referencedFiles } from "../../core/output/referenced-files.ts";
 import { copiesWanted, existsOnlyOn, tailAttemptOf } from "../../core/placement/copy-plan.ts";
 import { endedAttemptsOf, hasHoldings, holderOf, holdingsOf } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -159,7 +160,7 @@ function needsCopies(record: TaskRecord, nodeDefault: number | undefined): boole
 }
 
 function consider({ deps, tails, directories }: State, record: TaskRecord): void {
-  const hasUploads = deps.session.isLeaving && record.decided.spec.files.length > 0;
+  const hasUploads = deps.session.isLeaving && referencedFiles(record).length > 0;
   if (tailAttemptOf(record) !== undefined) tails.add(record.id);
   if (hasUploads || endedAttemptsOf(record).length > 0) directories.add(record.id);
 }

@@ -1,6 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { referencedFiles } from "../../core/output/referenced-files.ts";
 import {
   directoryTargets,
   tailAttemptOf,
@@ -14,6 +15,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import type { FileReference } from "../../core/task/spec.ts";
 import type { Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
+import { localBatches } from "../files/file-lists.ts";
 import { storeBlobsOn, transferMsMax } from "../files/replicate-blobs.ts";
 import { keepsCopies, takeTail } from "../logs/kept-tail.ts";
 import type { Merger } from "../replication/merge-records.ts";
@@ -41,8 +43,8 @@ export async function sendTail(deps: SendDeps, id: TaskId): Promise<boolean> {
 }
 
 /**
- * Copies the directories of a task's attempts until enough nodes have them, and its uploads if this
- * node is leaving. False if that must be retried.
+ * Copies the directories of a task's attempts until enough nodes have them, and its uploads and
+ * outputs if this node is leaving. False if that must be retried.
  */
 export async function sendFiles(deps: SendDeps, id: TaskId): Promise<boolean> {
   const record = await refreshHolding(deps, id);
@@ -106,16 +108,17 @@ async function offer(
 }
 
 /** Any node finds an upload by its hash, so the record need not say where it is. */
-async function sendUploads(deps: SendDeps, { decided }: TaskRecord): Promise<boolean> {
-  const here: FileReference[] = [];
-  for (const file of decided.spec.files) {
-    if (await deps.ports.files.hasBlob(file.sha256)) here.push(file);
+async function sendUploads(deps: SendDeps, record: TaskRecord): Promise<boolean> {
+  for (const batch of await localBatches(deps.ports, referencedFiles(record))) {
+    if (!(await sendBatch(deps, batch))) return false;
   }
-  const [first] = here;
-  if (first === undefined) return true;
+  return true;
+}
+
+async function sendBatch(deps: SendDeps, files: readonly FileReference[]): Promise<boolean> {
   // Ordered by content, so that an upload that many tasks share goes to one node.
-  for (const node of stayingNodes(deps, first.sha256)) {
-    if ((await storeBlobsOn(deps, [node], 1, here)).length > 0) return true;
+  for (const node of stayingNodes(deps, files[0]?.sha256 ?? "")) {
+    if ((await storeBlobsOn(deps, [node], 1, files)).length > 0) return true;
   }
   return false;
 }

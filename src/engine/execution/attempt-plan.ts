@@ -10,7 +10,7 @@ import type { StoreOperation } from "../../ports/store.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, startsFrom, type Session } from "../base/session.ts";
-import { fetchBlobs } from "../files/fetch-blobs.ts";
+import { fetchFiles } from "../files/file-lists.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { planRun, type RunPlan } from "./run-plan.ts";
@@ -95,8 +95,9 @@ export async function makeDirectory(
   const { files, clock, log } = deps.ports;
   for (;;) {
     try {
-      if (!(await hasUploads(deps, task, plan.directory.files))) return { kind: "incomplete" };
-      await files.prepare(plan.directory);
+      const uploads = await fetchUploads(deps, task, plan.directory.files);
+      if (uploads === undefined) return { kind: "incomplete" };
+      await files.prepare({ ...plan.directory, files: uploads });
       return { kind: "ready" };
     } catch (error) {
       const reason = errorMessage(error);
@@ -108,24 +109,33 @@ export async function makeDirectory(
   }
 }
 
-/** Fetches missing uploads. Returns false if an unreachable node may have one that is missing. */
-async function hasUploads(
+/**
+ * Fetches missing uploads, and returns all of them with their lists expanded. Undefined if an
+ * unreachable node may have one that is missing.
+ * @throws FILE_UNKNOWN if no node has a list
+ */
+async function fetchUploads(
   deps: AttemptPlanDeps,
   { id, working }: LiveTask,
   files: readonly FileReference[],
-): Promise<boolean> {
-  if (files.length === 0) return true;
+): Promise<readonly FileReference[] | undefined> {
+  if (files.length === 0) return files;
   // A cluster type's included files are on the voters of its own record.
   const type = deps.replica.live(namedId(deps.ports.hash, "type", working.decided.spec.type));
   const likely = [working.origin, ...votersOf(working), ...(type ? votersOf(type.working) : [])];
-  const unreachable = await fetchBlobs(deps, files, likely);
-  if (unreachable.length === 0) return true;
+  const { expanded, unreachable } = await fetchFiles(deps, files, likely);
+  if (unreachable.length === 0) {
+    const path = expanded.find(({ isList }) => isList)?.path;
+    if (path === undefined) return expanded;
+    const message = `no node has the list of files for ${path} any more; submit the task again.`;
+    throw new BlanketError("FILE_UNKNOWN", message, { path });
+  }
   const nodes = unreachable.map(deps.members.nameOf);
   deps.ports.log.warn("could not fetch task files: the nodes that may have them are unreachable", {
     task: id,
     nodes,
   });
-  return false;
+  return undefined;
 }
 
 function isTransient(error: unknown): boolean {

@@ -1,4 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
+import { mapConcurrent } from "../../core/map-concurrent.ts";
 import type { BulkAnswer } from "../../core/peer/bulk.ts";
 import type { FileReference } from "../../core/task/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -8,7 +9,7 @@ import { requestBulk } from "../membership/request-bulk.ts";
 /** `sizeBytes` is an upper bound. */
 type Wanted = Pick<FileReference, "sha256" | "sizeBytes">;
 
-interface FetchBlobsDeps {
+export interface FetchBlobsDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly members: Members;
@@ -23,13 +24,15 @@ export async function fetchBlobs(
   deps: FetchBlobsDeps,
   wanted: readonly Wanted[],
   likely: readonly NodeId[],
+  atOnce = 1,
 ): Promise<readonly NodeId[]> {
   const nodes = new Set([...likely, ...deps.members.others()]);
   nodes.delete(deps.options.nodeId);
   const unreachable = new Set<NodeId>();
-  for (const file of wanted) {
+  const distinct = [...new Map(wanted.map((file) => [file.sha256, file])).values()];
+  await mapConcurrent(distinct, atOnce, async (file) => {
     for (const node of await fetchBlob(deps, file, [...nodes])) unreachable.add(node);
-  }
+  });
   return [...unreachable];
 }
 

@@ -7,6 +7,7 @@ import type { ResultNode, TreeFile } from "../../ports/files.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchBlobs } from "./fetch-blobs.ts";
+import { expandLists } from "./file-lists.ts";
 
 interface OpenUploadDeps {
   readonly ports: EnginePorts;
@@ -25,8 +26,10 @@ export async function openUpload(
   path: string,
 ): Promise<Extract<ResultNode, { kind: "file" }>> {
   const uploads = record.decided.spec.files;
-  // The last upload that provides a file wins.
-  for (const upload of uploads.toReversed()) {
+  const lists = uploads.filter(({ isList }) => isList);
+  if (lists.length > 0) await fetchUploads(deps, record, lists);
+  // A list can be read under its own path. The last upload that provides a file wins.
+  for (const upload of [...lists, ...(await expandLists(deps.ports, uploads))].toReversed()) {
     const found = await openIn(deps, record, upload, path);
     if (found === undefined) continue;
     const read = (start = 0) => skipBytes(found.read(), start);

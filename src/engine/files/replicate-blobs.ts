@@ -1,4 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
+import { referencedFiles } from "../../core/output/referenced-files.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { FileReference } from "../../core/task/spec.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
@@ -6,7 +7,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask } from "../replica/replica.ts";
-import { fetchBlobs } from "./fetch-blobs.ts";
+import { expandLists, fetchFiles, hasLists, localBatches } from "./file-lists.ts";
 
 interface ReplicateBlobsDeps {
   readonly ports: EnginePorts;
@@ -19,15 +20,23 @@ export function transferMsMax(files: readonly Pick<FileReference, "sizeBytes">[]
   return 60_000 + Math.floor(files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / 5_000);
 }
 
-/** Asks nodes to store uploads. Resolves with those that did, as soon as `needed` have. */
-export function storeBlobsOn(
-  { members }: ReplicateBlobsDeps,
+/** Extra time for each entry of a list, which takes a round trip and a sync. */
+const listedFileMs = 50;
+
+/**
+ * Asks nodes to store uploads, and the files that the lists among them name. Resolves with those
+ * that did, as soon as `needed` have.
+ */
+export async function storeBlobsOn(
+  { members, ports }: ReplicateBlobsDeps,
   nodes: readonly NodeId[],
   needed: number,
   files: readonly FileReference[],
 ): Promise<readonly NodeId[]> {
+  const listed = hasLists(files) ? await expandLists(ports, files) : [];
+  const waitMs = transferMsMax([...files, ...listed]) + listed.length * listedFileMs;
   return awaitQuorum(nodes, needed, async (node) => {
-    const response = await members.rpc.call(node, { kind: "hold", files }, transferMsMax(files));
+    const response = await members.rpc.call(node, { kind: "hold", files }, waitMs);
     return response?.kind === "done";
   });
 }
@@ -52,13 +61,12 @@ export async function moveFiles(
   task: LiveTask,
   to: readonly NodeId[],
 ): Promise<boolean> {
-  const { value, spec } = task.working.decided;
-  if (spec.files.length === 0) return true;
-  await fetchBlobs(deps, spec.files, votersOf(task.working));
-  const available: FileReference[] = [];
-  for (const file of spec.files) {
-    if (await deps.ports.files.hasBlob(file.sha256)) available.push(file);
+  const { value } = task.working.decided;
+  const files = referencedFiles(task.working);
+  if (files.length === 0) return true;
+  await fetchFiles(deps, files, votersOf(task.working));
+  for (const batch of await localBatches(deps.ports, files)) {
+    if (!(await replicateBlobs(deps, to, batch))) return false;
   }
-  const isReplicated = await replicateBlobs(deps, to, available);
-  return isReplicated && task.working.decided.value.specHash === value.specHash;
+  return task.working.decided.value.specHash === value.specHash;
 }

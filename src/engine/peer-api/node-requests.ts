@@ -9,7 +9,7 @@ import { assertReady, type Session } from "../base/session.ts";
 import type { Copies } from "../copies/copies.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
-import { fetchBlobs } from "../files/fetch-blobs.ts";
+import { fetchFiles } from "../files/file-lists.ts";
 import type { Members } from "../membership/members.ts";
 import { type SendDeps, sendTest } from "../notifications/send.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
@@ -175,9 +175,10 @@ async function storeBlobs(
   from: NodeId,
   { files }: Extract<NodeRequest, { kind: "hold" }>,
 ): Promise<RpcResponse> {
-  await fetchBlobs(deps, files, [from]);
-  for (const { sha256 } of files) {
-    if (!(await deps.ports.files.hasBlob(sha256))) return { kind: "busy" };
+  const { expanded } = await fetchFiles(deps, files, [from]);
+  for (const sha256 of new Set([...files, ...expanded].map((file) => file.sha256))) {
+    // A blob that was already here may be unused and old, and its record has yet to arrive.
+    if ((await deps.ports.files.keepBlob(sha256)) === undefined) return { kind: "busy" };
   }
   return { kind: "done" };
 }

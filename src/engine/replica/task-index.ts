@@ -1,5 +1,6 @@
 import { userTags } from "../../core/features.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import { referencedFiles } from "../../core/output/referenced-files.ts";
 import type { Value } from "../../core/register/value.ts";
 import { createSortedList, type SortedList } from "../../core/sorted-list.ts";
 import { comparePositions } from "../../core/task/filter.ts";
@@ -26,8 +27,10 @@ export interface Row {
   readonly type: string;
   readonly tags: readonly string[];
   readonly owner: NodeId | undefined;
-  /** Hashes of the task's uploads, which are kept as long as the task is. */
+  /** Hashes of the task's uploads and outputs, which are kept as long as the task is. */
   readonly blobs: readonly string[];
+  /** Those of `blobs` that are file lists. Absent if there are none. */
+  readonly lists?: readonly string[];
   readonly details: RowDetails | undefined;
   record: TaskRecord | undefined;
 }
@@ -213,7 +216,7 @@ function rowOf(state: State, record: TaskRecord): Row {
     type: internString(state, spec.type),
     tags: intern(state, userTags(spec.tags)),
     owner: ownerOf(state, value),
-    blobs: spec.files.length === 0 ? noBlobs : spec.files.map((file) => file.sha256),
+    ...blobsOf(record),
     details: detailsOf(record),
     record,
   };
@@ -244,7 +247,14 @@ function ownerOf(state: State, value: Value): NodeId | undefined {
   return owner === undefined ? undefined : internString(state, owner);
 }
 
-const noBlobs: readonly string[] = [];
+const noBlobs: Pick<Row, "blobs"> = { blobs: [] };
+
+function blobsOf(record: TaskRecord): Pick<Row, "blobs" | "lists"> {
+  const files = referencedFiles(record);
+  if (files.length === 0) return noBlobs;
+  const lists = files.filter(({ isList }) => isList).map(({ sha256 }) => sha256);
+  return { blobs: files.map(({ sha256 }) => sha256), ...(lists.length > 0 && { lists }) };
+}
 
 /** Size limit of the intern table. Values beyond it are not shared. */
 const internedMax = 10_000;

@@ -1,5 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { outputsOf, referencedFiles } from "../../core/output/referenced-files.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import { taskStates } from "../../core/task/state.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
@@ -7,6 +9,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Votes } from "../consensus/votes.ts";
 import type { Runs } from "../execution/runs.ts";
+import { readFileList } from "../files/file-lists.ts";
 import { removeFiles } from "../files/remove-files.ts";
 import type { Members } from "../membership/members.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
@@ -51,6 +54,8 @@ export function createCleaner(deps: CleanerDeps, onQuota: (id: TaskId) => void):
     ["failed to enforce the results quota", createResultsQuota(deps, onQuota)],
     ["failed to enforce the archive quota", enforceArchiveQuota],
   ];
+
+  deps.replica.onPublished(({ record }) => keepRemovedOutputs(deps, record));
 
   async function enforceArchiveQuota(): Promise<void> {
     const bytesMax = deps.options.retention.archiveBytesMax ?? diskShare(host(), 1 / 4);
@@ -109,7 +114,10 @@ async function deleteExpiredFiles(deps: CleanerDeps): Promise<void> {
 async function pruneUploads(deps: CleanerDeps): Promise<void> {
   // Until all tasks are loaded, an upload that is in use could look unreferenced.
   if (deps.session.phase !== "ready") return;
-  const needed = uploadsNeeded(deps);
+  const { needed, lists } = uploadsNeeded(deps);
+  for (const list of lists) {
+    for (const { sha256 } of (await readFileList(deps.ports, list)) ?? []) needed.add(sha256);
+  }
   await deps.ports.files.pruneBlobs((sha256) => needed.has(sha256));
 }
 
@@ -117,13 +125,30 @@ async function pruneUploads(deps: CleanerDeps): Promise<void> {
  * Includes the uploads of tasks whose first write is unfinished, and of edits that this node has
  * voted for, because a later claim may find that the edit was decided.
  */
-function uploadsNeeded({ replica, votes }: CleanerDeps): ReadonlySet<string> {
-  const needed = new Set(replica.rows.blobs());
+function uploadsNeeded({ replica, votes }: CleanerDeps) {
+  const { rows } = replica;
+  const needed = new Set(rows.blobs());
+  const lists = new Set<string>();
+  for (const bucket of rows.buckets()) {
+    for (const row of rows.bucket(bucket)) row.lists?.forEach((list) => lists.add(list));
+  }
   for (const { id, working } of replica.liveTasks()) {
     const edited = votes.get(id, working.chain.length - 1)?.edited?.files ?? [];
-    for (const { sha256 } of [...working.decided.spec.files, ...edited]) needed.add(sha256);
+    for (const { sha256, isList } of [...referencedFiles(working), ...edited]) {
+      needed.add(sha256);
+      if (isList) lists.add(sha256);
+    }
   }
-  return needed;
+  return { needed, lists };
+}
+
+/** Gives a dependent that is about to take the outputs of a removed task the time to do so. */
+function keepRemovedOutputs({ ports }: CleanerDeps, record: TaskRecord): void {
+  const outputs = record.removed ? outputsOf(record) : undefined;
+  if (outputs === undefined) return;
+  ports.files.keepBlob(outputs.sha256).catch((error: unknown) => {
+    ports.log.warn("failed to keep the outputs of a removed task", { task: record.id, error });
+  });
 }
 
 /** One batch of tasks that are due for deletion. */

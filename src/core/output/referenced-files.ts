@@ -1,0 +1,24 @@
+import type { Outcome } from "../register/value.ts";
+import type { TaskRecord } from "../task/record.ts";
+import type { FileReference } from "../task/spec.ts";
+
+/** The packed outputs of a task that has ended, including those of a late outcome. */
+export function outputsOf({ decided: { value }, late }: TaskRecord): Outcome["outputs"] {
+  return value.phase === "CLOSED" ? (late[value.n] ?? value.outcome)?.outputs : undefined;
+}
+
+/**
+ * The blobs that must be kept as long as the record is: its uploads, its outputs, and the inputs of
+ * the members that a group is about to create. Lists are not expanded.
+ */
+export function referencedFiles(record: TaskRecord): readonly FileReference[] {
+  const { files, progress } = record.decided.spec;
+  const outputs = outputsOf(record);
+  const launches = progress?.outbox?.launches;
+  if (outputs === undefined && launches === undefined) return files;
+  return [
+    ...files,
+    ...(outputs === undefined ? [] : [{ path: "outputs", ...outputs }]),
+    ...(launches ?? []).flatMap(({ inputs = [] }) => inputs),
+  ];
+}
