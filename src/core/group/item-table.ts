@@ -9,12 +9,14 @@ const quote = 0x22;
 const lineFeed = 0x0a;
 const carriageReturn = 0x0d;
 
-/** The separator of a table with one column. Spreadsheets do not always quote its commas. */
+/** The separator of a table with one column. */
 const noSeparator = -1;
 
 interface Table extends ItemText {
   /** A UTF-16 code unit. */
   readonly separator: number;
+  /** The header has a space after each separator, as in `a, b`, so such spaces are not data. */
+  readonly isSpaced: boolean;
 }
 
 /** The variable of each column, or undefined if its header cell is empty. */
@@ -27,8 +29,14 @@ export function readTable(source: ItemText): Items {
     throw source.errorAt(0, "is not CSV or TSV, because the file has NUL bytes: save it as CSV.");
   }
   const [hint = "", named] = /^"?sep=(.)"?[,;\t]*(?:\r\n?|\n|$)/i.exec(text) ?? [];
-  const separator = named?.charCodeAt(0) ?? detectSeparator(text);
-  const table = { ...source, separator };
+  const header = headerOf(text.slice(hint.length));
+  const separator = named ?? detectSeparator(header);
+  const cells = separator === undefined ? [] : header.split(separator).slice(1);
+  const table = {
+    ...source,
+    separator: separator?.charCodeAt(0) ?? noSeparator,
+    isSpaced: cells.length > 0 && cells.every((cell) => cell.startsWith(" ")),
+  };
   const starts = createOffsets();
   let columns: Columns | undefined;
   for (let start = hint.length; start < text.length;) {
@@ -40,18 +48,30 @@ export function readTable(source: ItemText): Items {
   return numbered(starts.count, (position) => itemOf(table, columns ?? [], starts.at(position)));
 }
 
-/** A tab if the header has one outside quotes, or else the more frequent of `,` and `;`. */
-function detectSeparator(text: string): number {
+/** The first line that is not empty, without its quoted cells. */
+function headerOf(text: string): string {
   const first = Math.max(0, text.search(/[^\s,;"]/));
   const start = Math.max(text.lastIndexOf("\n", first), text.lastIndexOf("\r", first)) + 1;
   const [header = ""] = text
     .slice(start, start + limits.itemBytesMax)
-    .replaceAll(/(?<=^|[,;\t])(?:"[^"]*")+/g, "")
+    .replaceAll(/(?<=^|[,;\t] ?)(?:"[^"]*")+/g, "_")
     .split(/[\r\n]/, 1);
-  if (header.includes("\t")) return 0x09;
+  return header;
+}
+
+/** A tab if there is one, or else the more frequent of `,` and `;`. */
+function detectSeparator(header: string): string | undefined {
+  if (header.includes("\t")) return "\t";
   const [commas, semicolons] = [header.split(",").length - 1, header.split(";").length - 1];
-  if (commas + semicolons === 0) return noSeparator;
-  return (commas > semicolons ? "," : ";").charCodeAt(0);
+  if (commas + semicolons === 0) return undefined;
+  return commas > semicolons ? "," : ";";
+}
+
+/** The offset of the cell after the separator at `end`. */
+function nextCell({ text, isSpaced }: Table, end: number): number {
+  let start = end + 1;
+  if (isSpaced) while (text[start] === " ") start += 1;
+  return start;
 }
 
 /** The offset of the separator or line end after the cell at `start`. */
@@ -94,6 +114,7 @@ function checkRow(
     const end = cellEnd(table, from);
     if (!isEmptyCell(table, from, end)) {
       isEmpty = false;
+      if (table.separator === noSeparator) assertOneCell(table, from, end);
       if (columns !== undefined && columns[column] === undefined) {
         throw table.errorAt(from, unnamedColumn(column, columns));
       }
@@ -102,13 +123,23 @@ function checkRow(
       if (!isEmpty) assertItemFits(table, start, end);
       return { end, isEmpty };
     }
-    from = end + 1;
+    from = nextCell(table, end);
   }
+}
+
+/** Otherwise a title above a table would pass for the header of a single column. */
+function assertOneCell(table: Table, start: number, end: number): void {
+  const cell = table.text.slice(start, end);
+  if (cell.startsWith('"') || !/[,;\t]/.test(cell)) return;
+  throw table.errorAt(
+    start,
+    "has several cells, but the header has one: remove any title above the header, or put quotes around the value.",
+  );
 }
 
 function unnamedColumn(column: number, columns: Columns): string {
   return column < columns.length
-    ? `has a value in column ${column + 1}, which has no name: name it in the header.`
+    ? `has a value in column ${column + 1}, which has no name: name it in the header, which must be the first row.`
     : `has more cells than the header's ${columns.length}: put quotes around a cell that contains the separator.`;
 }
 
@@ -120,7 +151,7 @@ function cellsOf(table: Table, start: number): readonly string[] {
     const isQuoted = cell.startsWith('"');
     cells.push(isQuoted ? cell.slice(1, cell.lastIndexOf('"')).replaceAll('""', '"') : cell);
     if (table.text.charCodeAt(end) !== table.separator) return cells;
-    from = end + 1;
+    from = nextCell(table, end);
   }
 }
 

@@ -55,8 +55,10 @@ describe("tables", () => {
     ["quotes", '"a;;",b\n"x,""y""\nz",5" disk', [{ a: 'x,"y"\nz', b: '5" disk' }]],
     ["empty rows", ';;\n\na;b\n;\n"";""\n1;2\n \n', [row]],
     ["empty columns", ",a,b,,\n,1,2,,,\n", [row]],
+    ["spaces after separators", 'a, b\n1,  "2"', [row]],
+    ["spaces that are data", "a,b\n1, 2", [{ a: "1", b: " 2" }]],
     ["a short row", "a,b\n1\n", [{ a: "1", b: "" }]],
-    ["one column", 'a\n1,5\n"x"\n', [{ a: "1,5" }, { a: "x" }]],
+    ["one column", 'a\n"1,5"\nx\n', [{ a: "1,5" }, { a: "x" }]],
     [
       "headings",
       "First Name, Prénom ,Price ($),2nd\na,b,c,d",
@@ -73,6 +75,7 @@ describe("tables", () => {
   it.each([
     ["too many cells", 'a,b\n"1\n",2\n1,2,3', 4],
     ["a value in an unnamed column", ",a\n0,1", 2],
+    ["a title above the header", "# Exported today\na;b\n1;2", 2],
     ["an open quote", 'a,b\n1,"2\n3,4\n', 2],
     ["text after a quote", 'a,b\n"1"x,2', 2],
     ["two columns with one name", "\na b,a_b\n", 2],
