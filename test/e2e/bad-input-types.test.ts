@@ -116,6 +116,8 @@ describe("a bad task type file", () => {
       "flaky_task",
       "python_hello",
       "sleep_task",
+      "sweep_example",
+      "word_count",
     ]);
     const list = await cli.output("ls", "types");
     for (const name of bad) expect(list).toMatch(new RegExp(`^${name} +no `, "m"));

@@ -79,6 +79,8 @@ describe("the shipped task types", () => {
         "flaky_task",
         "python_hello",
         "sleep_task",
+        "sweep_example",
+        "word_count",
       ]),
     );
     expect(entries.flatMap(({ problems }) => problems)).toEqual([]);
@@ -86,7 +88,9 @@ describe("the shipped task types", () => {
     expect(log.entries).toEqual([]);
   });
 
-  it.each(types.all().map(({ name }) => name))("run without any variables: %s", async (name) => {
+  const plain = types.all().filter(({ type }) => type?.steps === undefined);
+
+  it.each(plain.map(({ name }) => name))("run without any variables: %s", async (name) => {
     const { code, stdout, stderr } = await run(name);
     expect([0, ...(types.lookup(name)?.type?.retry.onExit ?? [])], stderr).toContain(code);
     expect(stdout + stderr).not.toBe("");
