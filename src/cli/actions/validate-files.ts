@@ -3,7 +3,7 @@ import { readTypeSource, typeFilesAt } from "../../config/task-type/type-source.
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 
 export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems"> &
-  Partial<Pick<TaskTypeView, "nodes" | "source" | "schedule">>;
+  Partial<Pick<TaskTypeView, "nodes" | "source" | "schedule" | "steps">>;
 
 /**
  * Checks a type file, or the type files in a directory, with the code that a node uses.
@@ -12,7 +12,9 @@ export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "p
  */
 export function validateFiles(path: string): readonly TypeReport[] {
   return typeFilesAt(path).map((configFile) => {
-    const { name, type, problems } = readTypeSource(configFile, timetable);
-    return { name, configFile, valid: problems.length === 0, problems, schedule: type?.schedules };
+    const { name, type, document, problems } = readTypeSource(configFile, timetable);
+    const valid = problems.length === 0;
+    const steps = document?.["steps"];
+    return { name, configFile, valid, problems, schedule: type?.schedules, steps };
   });
 }

@@ -2,6 +2,7 @@ import { Command } from "@oclif/core/command";
 
 import { unappliedSchedules } from "../../core/task-type/applied.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
+import { stepNamesOf } from "../../core/task-type/type-view.ts";
 import { asJson } from "../actions/submit.ts";
 import type { TypeReport } from "../actions/validate-files.ts";
 import { connect } from "../connect/connect.ts";
@@ -41,11 +42,13 @@ export class Validate extends Command {
       const { name, configFile, valid, problems } = type;
       const notes = notesOn(type);
       const differsOn = differingNodes(type);
+      const steps = valid ? stepNamesOf(type) : [];
       return {
         name,
         configFile,
         valid,
         problems,
+        ...(steps.length > 0 && { steps }),
         ...(differsOn.length > 0 && { differsOn }),
         ...(notes.length > 0 && { notes }),
       };
@@ -67,7 +70,8 @@ function notesOn({ source, schedule, configFile }: TypeReport): readonly string[
 function reportType(type: TypeReport): string {
   const { name, configFile, valid, problems } = type;
   const lines = problems.map((problem) => placedProblem(configFile, problem));
-  if (valid) lines.unshift(`${name} is valid`);
+  const steps = stepNamesOf(type).join(", ");
+  if (valid) lines.unshift(`${name} is valid${steps && ` (steps: ${steps})`}`);
   lines.push(...notesOn(type));
   const difference = typeDifference(type);
   if (difference !== undefined) lines.push(`the file of ${name} ${difference}`);

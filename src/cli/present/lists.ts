@@ -1,7 +1,7 @@
 import { bytesText } from "../../core/bytes.ts";
 import { formatDuration } from "../../core/duration.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
-import type { TaskTypeView } from "../../core/task-type/type-view.ts";
+import { stepNamesOf, type TaskTypeView } from "../../core/task-type/type-view.ts";
 import { taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { WorkerView } from "../../core/worker.ts";
@@ -94,10 +94,16 @@ export function renderTypes(types: readonly TaskTypeView[], screen: ListScreen):
 
 /** A difference between nodes comes first, because a narrow terminal cuts the end. */
 function typeRemark(type: TaskTypeView): string {
-  const text = type.valid ? plainText(type.description) : (type.problems[0]?.message ?? "");
+  const text = type.valid ? typeSummary(type) : (type.problems[0]?.message ?? "");
   const difference =
     typeDifference(type) ?? (type.overridesCluster ? "overrides the cluster type" : undefined);
   return difference === undefined ? text : `[${difference}] ${text}`.trimEnd();
+}
+
+function typeSummary(type: TaskTypeView): string {
+  const { length } = stepNamesOf(type);
+  const steps = length === 0 ? "" : `(${countText(length)} ${length === 1 ? "step" : "steps"}) `;
+  return `${steps}${plainText(type.description)}`.trimEnd();
 }
 
 /** The type's file gives either seconds or a duration such as `1h`. */

@@ -21,6 +21,7 @@ export interface TypeSource {
   readonly name: string;
   readonly path: string;
   readonly toml: string;
+  readonly document?: LoadedType["document"];
   /** Absent if there are problems. */
   readonly type?: TaskType;
   readonly problems: readonly TypeProblem[];
@@ -63,7 +64,7 @@ export function readTypeSource(path: string, timetable: (timing: Timing) => Time
     }
   });
   const problems = [...nameProblems(fileName), ...found, ...timing];
-  return { name, path, toml, problems, ...(type && problems.length === 0 && { type }) };
+  return { name, path, toml, document, problems, ...(type && problems.length === 0 && { type }) };
 }
 
 function zoneKey(document: LoadedType["document"], index: number): string {

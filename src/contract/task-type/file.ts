@@ -7,7 +7,7 @@ import { readCommand } from "./command.ts";
 import { taskTypeWords } from "./messages.ts";
 import { readSchedules } from "./schedules.ts";
 import { taskTypeSchema } from "./schema.ts";
-import { checkSecrets } from "./secrets.ts";
+import { checkExposure, checkSecrets } from "./secrets.ts";
 import { readSettings, type Settings } from "./settings.ts";
 import { relaxSteps, stepShapeProblems, type StepTables } from "./step-schema.ts";
 import type { Note } from "./variables.ts";
@@ -47,7 +47,8 @@ export function parseTaskType(name: string, document: unknown): TaskTypeReading 
       ? readWorkflow(settings, document.steps as StepTables, report)
       : readPlainType(settings, document.command, report);
   if (type === undefined) return refused(problems);
-  checkSecrets(type, note);
+  checkSecrets(settings.secrets, new Set(type.variables.map((variable) => variable.name)), note);
+  checkExposure(settings.secrets, type.command, note);
   const schedules = readSchedules(type, document.schedule ?? [], note);
   if (problems.length > 0) return refused(problems);
   return { kind: "type", type: { ...type, ...(schedules.length > 0 && { schedules }) } };

@@ -1,11 +1,13 @@
 import { secretNameFault } from "../../core/named/secret.ts";
-import type { TaskType } from "../../core/task-type/task-type.ts";
 import { templateNames, type Template } from "../../core/task-type/template.ts";
 import type { Note } from "./variables.ts";
 
-/** Notes the secrets whose names are invalid, or that the type would expose. */
-export function checkSecrets({ secrets, variables, command }: TaskType, note: Note): void {
-  const declared = new Set(variables.map(({ name }) => name));
+/** Notes the secrets whose names are invalid, or are `declared` as variables too. */
+export function checkSecrets(
+  secrets: readonly string[],
+  declared: ReadonlySet<string>,
+  note: Note,
+): void {
   for (const name of secrets) {
     const fault = secretNameFault(name);
     if (fault !== undefined) note("secrets", fault);
@@ -13,7 +15,6 @@ export function checkSecrets({ secrets, variables, command }: TaskType, note: No
       note("secrets", `${name} is declared both as a secret and as a variable: remove one.`);
     }
   }
-  checkExposure(secrets, command, note);
 }
 
 /** Notes the secrets that a command would insert into its own text. */

@@ -4,6 +4,7 @@ import { formatOfPath } from "../../core/group/item-file.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskType, TypeProblem, Variable } from "../../core/task-type/task-type.ts";
 import { quoted } from "./messages.ts";
+import { checkSecrets } from "./secrets.ts";
 import type { Settings } from "./settings.ts";
 import { eachOutputOf, isArrayStep } from "./step-items.ts";
 import { resultPrefixOf, type StepTable, type StepTables } from "./step-schema.ts";
@@ -42,12 +43,15 @@ export function readWorkflow(
   const steps = inOrder(sources).flatMap((source) =>
     readStep(defaults, source, readers.get(source.name)?.map(({ file }) => file) ?? []),
   );
+  const variables = runVariables(settings, all);
+  const declared = new Set(variables.map(({ name }) => name));
+  for (const { own, note } of all) checkSecrets(own.secrets, declared, note);
   checkMatrixNames(all, new Set(secrets));
   return {
     ...defaults,
     command: noCommand,
     secrets,
-    variables: runVariables(settings, all),
+    variables,
     steps,
   };
 }

@@ -18,9 +18,15 @@ export interface TaskTypeView {
   readonly problems: readonly TypeProblem[];
   /** The hash of each node's copy, by node name. */
   readonly nodes: Readonly<Record<string, string>>;
-  /** Copied from the file, so these three can have any type if the file is invalid. */
+  /** Copied from the file, so these can have any type if the file is invalid. */
   readonly description?: unknown;
   readonly tags?: unknown;
   readonly timeout?: unknown;
   readonly schedule?: unknown;
+  readonly steps?: unknown;
+}
+
+/** The names of a workflow's steps, in the order of its file. Empty for other types. */
+export function stepNamesOf({ steps }: Pick<TaskTypeView, "steps">): readonly string[] {
+  return typeof steps === "object" && steps !== null ? Object.keys(steps) : [];
 }

@@ -202,6 +202,7 @@ describe("a workflow is refused", () => {
     ["for a large matrix", step("a", `matrix = {A=${thousand}, B=${thousand}}`), 3, "1002001"],
     ["for an empty axis", step("a", "matrix.A = []"), 3, "at least one"],
     ["for a secret as an axis", step("a", 'secrets = "A"', "matrix.A = [1]"), 4, "secret"],
+    ["for a bad secret", step("a", 'secrets = "a b"'), 3, "secret"],
     ["for a limit without an array", step("a", "max_parallel = 2"), 3, "only to an array"],
     ["for failure without needs", step("a", 'if = "failure"'), 3, "never run"],
     ["for a bad name", step('"a b"'), 1, "step name"],
