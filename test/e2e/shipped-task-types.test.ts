@@ -14,6 +14,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import { createTomlTypes } from "../../src/adapters/types-toml/types-toml.ts";
 import { argvOf } from "../../src/core/task-type/argv.ts";
 import { checkSubmission, mergedEnvironment } from "../../src/core/task-type/environment.ts";
+import type { TaskType } from "../../src/core/task-type/task-type.ts";
 import { renderTemplate } from "../../src/core/task-type/template.ts";
 import { createManualClock } from "../doubles/manual-clock.ts";
 import { createSilentLog } from "../doubles/silent-log.ts";
@@ -42,13 +43,21 @@ function directory(): string {
   return path;
 }
 
+/** `name` is a type, or `WORKFLOW/STEP`. */
+function typeOf(name: string): TaskType | undefined {
+  const [file = "", step] = name.split("/");
+  const type = types.lookup(file)?.type;
+  const work = type?.steps?.find((each) => each.name === step)?.work;
+  return work?.kind === "inline" ? work.type : type;
+}
+
 function run(
   name: string,
   environment: Readonly<Record<string, string>> = {},
   cwd = directory(),
   node: Readonly<Record<string, string>> = {},
 ): Promise<Ended> {
-  const type = types.lookup(name)?.type;
+  const type = typeOf(name);
   if (type === undefined) throw new Error(`${name} does not load`);
   expect(checkSubmission(type, environment)).toEqual([]);
   const merged = mergedEnvironment(type, environment);
@@ -180,6 +189,39 @@ describe("flaky_task", () => {
     expect(never).toMatchObject({ code: 0, stdout: "attempt 1 succeeded\n" });
     expect(always).toMatchObject({ code: 75, stderr: "attempt 3 failed\n" });
     expect(types.lookup("flaky_task")?.type?.retry).toMatchObject({ attempts: 5, onExit: [75] });
+  });
+});
+
+/** Runs a step in `cwd`, and returns what it wrote to `$BLANKET_OUTPUT`. */
+async function runStep(name: string, cwd: string, variables = {}): Promise<string> {
+  const output = join(directory(), "output");
+  mkdirSync(cwd, { recursive: true });
+  writeFileSync(output, "");
+  const { code, stderr } = await run(name, {}, cwd, { ...variables, BLANKET_OUTPUT: output });
+  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  return readFileSync(output, "utf8");
+}
+
+describe("the commands of the workflows", () => {
+  it("sweep_example picks the lowest loss", async () => {
+    const cwd = directory();
+    for (const [index, RATE] of ["0.01", "0.3", "0.1"].entries()) {
+      await runStep("sweep_example/try", join(cwd, `inputs/try/${index}`), { RATE, START: "0" });
+    }
+    expect(await runStep("sweep_example/best", cwd)).toMatch(/^LOSS=.*\nRATE=0.3\nSTART=0\n$/);
+  });
+
+  it("word_count adds up the parts", async () => {
+    const cwd = directory();
+    const split = join(cwd, "inputs/split");
+    expect(await runStep("word_count/split", split)).toBe("PARTS=3\n");
+    for (const part of readFileSync(join(split, "parts.txt"), "utf8").trim().split("\n")) {
+      const member = join(cwd, "inputs/count", part);
+      mkdirSync(join(member, "inputs"), { recursive: true });
+      symlinkSync(split, join(member, "inputs/split"));
+      await runStep("word_count/count", member, { BLANKET_ITEM: part });
+    }
+    expect(await runStep("word_count/total", cwd, { SPLIT_PARTS: "3" })).toBe("WORDS=29\n");
   });
 });
 
