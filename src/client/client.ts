@@ -84,7 +84,10 @@ export interface Client
   readonly url: string;
   /** Retries transient failures if the task has an idempotency key. */
   submit(task: NewTask, files?: readonly UploadFile[]): Promise<SubmittedTask>;
-  /** Returns one outcome per task, in order. Retries only if every task has a key. */
+  /**
+   * Returns one outcome per task, in order. Tasks may depend on each other by name or key. Retries
+   * only if every task has a key.
+   */
   submitAll(tasks: readonly NewTask[]): Promise<readonly ListOutcome[]>;
   tasks(query: TaskQuery): Promise<readonly TaskView[]>;
   /** Ignores `limit`. */

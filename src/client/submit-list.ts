@@ -1,4 +1,5 @@
 import type { BlanketError } from "../core/errors.ts";
+import { referencesOf } from "../core/input/task-list.ts";
 import { answeredError, notBlanket } from "./failures.ts";
 import type { Http } from "./http.ts";
 import {
@@ -26,7 +27,10 @@ export async function submitTasks(
   tasks: readonly NewTask[],
 ): Promise<readonly ListOutcome[]> {
   const body = { kind: "text", text: JSON.stringify(tasks) } as const;
-  const { text } = await sendKeyed(http, { method: "POST", path: "/task/", body }, tasks);
+  // The node writes a chain of dependent tasks one by one, and is silent until the last.
+  const timeout = tasks.some((task) => referencesOf(task).length > 0) ? { timeoutMs: 0 } : {};
+  const request = { method: "POST", path: "/task/", body, ...timeout } as const;
+  const { text } = await sendKeyed(http, request, tasks);
   return readAnswers(http.url, text).map((answer) => {
     const { status, task } = answer;
     return task === undefined

@@ -182,6 +182,8 @@ export const limits = {
    */
   submissionsMax: 1_000,
   submittedAtOnceMax: 64,
+  /** Lines of `submit --from` that the CLI keeps in memory to resolve references between them. */
+  linkedLinesMax: 100_000,
   /** Tasks per bulk action, and how many change concurrently; some wait for a process to exit. */
   bulkTasksMax: 10_000,
   bulkAtOnceMax: 256,

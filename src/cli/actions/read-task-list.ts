@@ -35,12 +35,31 @@ export async function* readTaskList(from: string): AsyncGenerator<readonly JsonP
   throw invalid(from, unclosedLine, "the array has no closing ], so the input may be incomplete.");
 }
 
+/** Whether a value matches. False for a pipe, which can be read only once. */
+export async function fileHas(
+  from: string,
+  matches: (piece: JsonPiece) => boolean,
+): Promise<boolean> {
+  if (!(await isRegularFile(from))) return false;
+  try {
+    for await (const pieces of readTaskList(from)) if (pieces.some(matches)) return true;
+  } catch (error) {
+    // The caller meets the same error when it reads the file.
+    if (!(error instanceof BlanketError)) throw error;
+  }
+  return false;
+}
+
+async function isRegularFile(from: string): Promise<boolean> {
+  const stats = from === "-" ? undefined : await stat(from).catch(() => undefined);
+  return stats?.isFile() === true;
+}
+
 export const tooLarge = `the task is larger than ${limits.bodyBytesMax / 1_024} KiB; upload large content as a file.`;
 
 /** Rejects a regular file as a whole, so that it can be submitted again without duplicates. */
 async function checkEncoding(from: string): Promise<void> {
-  const stats = from === "-" ? undefined : await stat(from).catch(() => undefined);
-  if (stats?.isFile() !== true) return;
+  if (!(await isRegularFile(from))) return;
   for await (const { problem } of decodeInput(from)) {
     if (problem === undefined) continue;
     throw invalid(from, problem.line, `the file ${problem.message} Nothing was submitted.`);

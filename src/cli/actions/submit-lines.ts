@@ -4,12 +4,23 @@ import type { NewTask } from "../../client/submit.ts";
 import { isTable } from "../../contract/schema/relax.ts";
 import type { JsonPiece } from "../../contract/text/split-json.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { isTaskId } from "../../core/ids.ts";
+import { listItemOf, referencesOf } from "../../core/input/task-list.ts";
 import { limits } from "../../core/limits.ts";
 import { submittedSentence } from "../present/sentence.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { outliveReaders, print, say } from "../terminal/terminal.ts";
-import { placeIn, readTaskList, tooLarge } from "./read-task-list.ts";
+import {
+  batchesOf,
+  bytesOf,
+  linkLines,
+  type Line,
+  type LinkedLines,
+  type SentLine,
+} from "./linked-lines.ts";
+import { fileHas, placeIn, readTaskList, tooLarge } from "./read-task-list.ts";
 import { asJson } from "./submit.ts";
+import { taskCount } from "./task-ids.ts";
 
 export interface LinesOptions {
   /** A file, or `-` for stdin. */
@@ -20,29 +31,71 @@ export interface LinesOptions {
   readonly json: boolean;
 }
 
-interface Line {
-  /** Such as `tasks.jsonl:4`. */
-  readonly place: string;
-  readonly task: NewTask;
-  readonly bytes: number;
+interface Reading {
+  readonly client: Client;
+  readonly options: LinesOptions;
+  /** The lines with a name or key that have been sent, up to just over `linkedLinesMax`. */
+  readonly sent: SentLine[];
+  /** Set once lines may refer to each other. They then wait here for the end of the input. */
+  held: Line[] | undefined;
+  hasUnreadable: boolean;
+  isFirst: boolean;
 }
 
 /**
  * Submits one task per JSON object, in batches as the input arrives. A rejected task is reported
- * and does not stop the others. The first failure sets the exit code.
+ * and does not stop the others. The first failure sets the exit code. Lines that refer to each
+ * other are checked as a whole first.
  */
 export async function submitLines(client: Client, options: LinesOptions): Promise<void> {
   outliveReaders();
-  let isFirst = true;
+  const held = (await fileHas(options.from, hasLinks)) ? [] : undefined;
+  const reading: Reading = { client, options, sent: [], held, hasUnreadable: false, isFirst: true };
+  const linked = await readAndLink(reading).catch((error: unknown) => {
+    const first = reading.held?.[0]?.place;
+    if (first !== undefined) {
+      say(`blanket: nothing ${reading.isFirst ? "" : `from ${first} on `}was submitted`);
+    }
+    throw error;
+  });
+  if (linked !== undefined) await submitLinked(reading, linked);
+}
+
+async function readAndLink(reading: Reading): Promise<LinkedLines | undefined> {
+  const { client, options, sent } = reading;
   let count = 0;
   for await (const pieces of readTaskList(options.from)) {
     count += pieces.length;
-    for (const list of listsOf(pieces.flatMap((piece) => readLine(piece, options) ?? []))) {
-      await submitList(client, list, options, isFirst);
-      isFirst = false;
+    const lines = pieces.flatMap((piece) => readLine(piece, options) ?? []);
+    reading.hasUnreadable ||= lines.length < pieces.length;
+    reading.held ??= pieces.some(hasLinks) ? [] : undefined;
+    if (reading.held === undefined) {
+      for (const batch of batchesOf(lines)) await submitBatch(reading, batch);
+    } else {
+      for (const line of lines) reading.held.push(line);
+      assertFewEnough(reading.held.length + sent.length);
     }
   }
   if (count === 0) say("blanket: warning: the --from input contains no tasks");
+  if (reading.held === undefined) return undefined;
+  if (!reading.hasUnreadable) return linkLines(client, sent, reading.held);
+  // A reference to an unreadable line would find an older task with the same name instead.
+  const sentence = "the tasks depend on each other, so every line must be readable; fix them all.";
+  throw new BlanketError("COMMAND_INVALID", sentence);
+}
+
+/** Whether a line has a dependency that could be another line. A full id cannot. */
+function hasLinks(piece: JsonPiece): boolean {
+  const given = piece.text.includes('"after') ? parseObject(piece) : "";
+  return typeof given !== "string" && referencesOf(given).some((one) => !isTaskId(one));
+}
+
+function assertFewEnough(count: number): void {
+  if (count <= limits.linkedLinesMax) return;
+  throw new BlanketError(
+    "COMMAND_INVALID",
+    `at most ${limits.linkedLinesMax} tasks can be submitted together if they refer to each other; split the input, or use an array.`,
+  );
 }
 
 /** Reports the error and returns undefined if the text is not a JSON object. */
@@ -54,7 +107,7 @@ function readLine(piece: JsonPiece, { from, defaults }: LinesOptions): Line | un
   // A non-object is passed on for the node to reject.
   const environment = isTable(own) ? { ...defaults.environment, ...own } : own;
   const task = { ...defaults, ...given, environment } as NewTask;
-  const bytes = Buffer.byteLength(JSON.stringify(task)) + 1;
+  const bytes = bytesOf(task);
   if (bytes < limits.bodyBytesMax) return { place, task, bytes };
   return reject(place, tooLarge);
 }
@@ -87,53 +140,57 @@ function rejectInfinity(_key: string, value: unknown): unknown {
   return value;
 }
 
-/** Splits lines into batches that fit the node's count and body size limits. */
-function listsOf(lines: readonly Line[]): readonly (readonly Line[])[] {
-  const lists: Line[][] = [];
-  let left = 0;
-  for (const line of lines) {
-    const last = lists.at(-1);
-    left -= line.bytes;
-    if (last !== undefined && last.length < limits.submissionsMax && left >= 0) last.push(line);
-    else {
-      lists.push([line]);
-      left = limits.bodyBytesMax - 2 - line.bytes;
-    }
+async function submitBatch(reading: Reading, lines: readonly Line[]): Promise<void> {
+  const { client, options, sent, isFirst } = reading;
+  const outcomes = await client.submitAll(lines.map(({ task }) => task)).catch((error: unknown) => {
+    if (!isFirst) say(`blanket: no response for the task at ${lines[0]?.place} or any later task`);
+    throw error;
+  });
+  reading.isFirst = false;
+  for (const [index, { place, task }] of lines.entries()) {
+    if ((task.name ?? task.key) === undefined || sent.length > limits.linkedLinesMax) continue;
+    const outcome = outcomes[index];
+    const id = outcome?.kind === "submitted" ? outcome.task.id : undefined;
+    sent.push({ ...listItemOf(place, task), references: [], id });
   }
-  return lists;
+  await report(lines, outcomes, options);
 }
 
-async function submitList(
-  client: Client,
+/** Sends the lines in dependency order, and reports them in the order of the input. */
+async function submitLinked({ held = [], options }: Reading, linked: LinkedLines): Promise<void> {
+  const outcomes = new Map<Line, ListOutcome | undefined>();
+  try {
+    for (const batch of linked.batches) {
+      const answers = await linked.send(batch);
+      for (const [index, line] of batch.entries()) outcomes.set(line, answers[index]);
+    }
+  } finally {
+    await report(
+      held,
+      held.map((line) => outcomes.get(line)),
+      options,
+    );
+    const left = held.filter((line) => !outcomes.has(line));
+    if (outcomes.size > 0 && left.length > 0) {
+      say(`blanket: no response for ${taskCount(left.length)}, starting at ${left[0]?.place}`);
+    }
+  }
+}
+
+async function report(
   lines: readonly Line[],
+  outcomes: readonly (ListOutcome | undefined)[],
   { quiet, json }: LinesOptions,
-  isFirst: boolean,
 ): Promise<void> {
-  const outcomes = await sendList(client, lines, isFirst);
   let text = "";
   for (const [index, outcome] of outcomes.entries()) {
-    if (outcome.kind === "refused") {
-      fail(lines[index]?.place ?? "", outcome.error);
-      continue;
-    }
+    if (outcome?.kind === "refused") fail(lines[index]?.place ?? "", outcome.error);
+    if (outcome?.kind !== "submitted") continue;
     const { task, created, warnings } = outcome;
     if (json) text += asJson({ ...task, warnings });
     else text += `${quiet ? task.id : submittedSentence(task, created, Date.now())}\n`;
   }
   await print(text);
-}
-
-async function sendList(
-  client: Client,
-  lines: readonly Line[],
-  isFirst: boolean,
-): Promise<readonly ListOutcome[]> {
-  try {
-    return await client.submitAll(lines.map(({ task }) => task));
-  } catch (error) {
-    if (!isFirst) say(`blanket: no response for the task at ${lines[0]?.place} or any later task`);
-    throw error;
-  }
 }
 
 function fail(place: string, { code, message, details }: BlanketError): void {

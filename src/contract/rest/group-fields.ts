@@ -4,29 +4,29 @@ import { didYouMean } from "../../core/did-you-mean.ts";
 import type { ArrayLimits, ArrayRequest, Axis, InlineItems } from "../../core/group/array.ts";
 import type { Condition, DependencyRequest } from "../../core/group/dependency.ts";
 import { inlineItems, parseRanges } from "../../core/group/inline-items.ts";
+import { dependencyFields } from "../../core/input/task-list.ts";
 import { limits } from "../../core/limits.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { isVariableName, nameAdvice, scalarText } from "../../core/task-type/variable.ts";
 import { isTable } from "../schema/relax.ts";
 import { exceedsBytes, hasControlCharacter, invalid } from "../schema/text-checks.ts";
 
+type AfterField = (typeof dependencyFields)[number];
+
 const conditions = {
   after: "success",
   afterAny: "always",
   afterFailure: "failure",
-} as const satisfies Record<string, Condition>;
+} as const satisfies Record<AfterField, Condition>;
 
-type AfterField = keyof typeof conditions;
-const afterFields = Object.keys(conditions) as AfterField[];
-
-export const groupFieldNames = [...afterFields, "array"] as const;
+export const groupFieldNames = [...dependencyFields, "array"] as const;
 
 /** Undefined if the task has no dependencies. @throws FIELD_INVALID */
 export function parseDependencies(body: {
   readonly [Field in AfterField]?: string | readonly string[];
 }): readonly DependencyRequest[] | undefined {
   const found = new Map<string, DependencyRequest>();
-  for (const field of afterFields) {
+  for (const field of dependencyFields) {
     for (const task of [body[field] ?? []].flat()) {
       checkReference(field, task);
       if (found.has(task)) {

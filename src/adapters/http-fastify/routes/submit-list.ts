@@ -3,42 +3,101 @@ import type { FastifyReply } from "fastify";
 import { parseSubmission } from "../../../contract/rest/submission.ts";
 import type { submitTask } from "../../../contract/routes/submit.ts";
 import { BlanketError } from "../../../core/errors.ts";
+import type { DependencyRequest } from "../../../core/group/dependency.ts";
+import {
+  dependencyRefused,
+  listItemOf,
+  outsideError,
+  planList,
+  type ListPlan,
+} from "../../../core/input/task-list.ts";
 import { limits } from "../../../core/limits.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
+import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import type { RequestOf, RouteDeps } from "../serve.ts";
 import { allUploads } from "./blobs.ts";
 
+type Control = SubmitControl & Pick<TaskControl, "find">;
+
+interface Outcome {
+  readonly status: number;
+  readonly task?: TaskView & { readonly warnings: readonly string[] };
+}
+
 /**
- * Submits each task of an array independently, so a rejected one does not affect the rest.
- * Submissions that start in the same event-loop turn share a store batch. Concurrency is limited,
- * because starting all of them at once would block the node until its peers declare it dead.
+ * Submits the tasks of an array, each after those that it depends on. A rejected task affects only
+ * its dependents. Submissions that start in the same event-loop turn share a store batch.
+ * Concurrency is limited, because starting all of them at once would block the node until its peers
+ * declare it dead.
  */
 export async function submitList(
   request: RequestOf<typeof submitTask>,
   reply: FastifyReply,
-  deps: RouteDeps<SubmitControl>,
+  deps: RouteDeps<Control>,
   bodies: readonly unknown[],
 ): Promise<readonly object[]> {
   refuseForList(request, bodies.length);
   const control = controlFor(request, deps.control);
   const submittedBy = submitterOf(request);
-  const outcomes = await mapConcurrent(bodies, limits.submittedAtOnceMax, async (body) => {
+  const items = bodies.map((body, index) => listItemOf(`item ${index + 1}`, body));
+  const plan = planList(items);
+  const outside = await findOutside(control, plan);
+  const started = new Map<number, Promise<Outcome>>();
+
+  async function pinned(
+    index: number,
+    { task, on }: DependencyRequest,
+  ): Promise<DependencyRequest> {
+    const target = plan.links[index]?.get(task) ?? -1;
+    const item = items[target];
+    if (item === undefined) return { task: outside.get(task) ?? task, on };
+    const outcome = await started.get(target);
+    // An undecided key may turn out to belong to another task.
+    if (outcome?.task === undefined || outcome.status === 202) throw dependencyRefused(item);
+    return { task: outcome.task.id, on };
+  }
+
+  async function submit(index: number): Promise<Outcome> {
     try {
-      const submission = { ...parseSubmission(body), files: await allUploads(control, body) };
+      const parsed = parseSubmission(bodies[index]);
+      const after =
+        parsed.after && (await Promise.all(parsed.after.map((one) => pinned(index, one))));
+      const files = await allUploads(control, bodies[index]);
+      const submission = { ...parsed, ...(after && { after }), files };
       const { task, created, warnings } = await control.submit(submission, submittedBy);
       return { status: submittedStatus(task, created), task: { ...task, warnings } };
     } catch (error) {
       const { status, body: refusal } = refuse(deps, error, request);
       return { status, ...refusal };
     }
+  }
+
+  await mapConcurrent(plan.order, limits.submittedAtOnceMax, (index) => {
+    const outcome = submit(index);
+    started.set(index, outcome);
+    return outcome;
   });
+  const outcomes = await Promise.all(items.flatMap((_item, index) => started.get(index) ?? []));
   reply.code(outcomes.some(({ status }) => status >= 400) ? 207 : 200);
   return outcomes;
+}
+
+/** Resolves references before the list adds tasks that could also match them. */
+async function findOutside(control: Control, plan: ListPlan): Promise<ReadonlyMap<string, string>> {
+  const ids = new Map<string, string>();
+  // One at a time, so that the first unknown reference ends the search of the peers.
+  for (const [reference, item] of plan.outside) {
+    const { id } = await control.find(reference).catch((error: unknown) => {
+      throw outsideError(item, reference, error);
+    });
+    ids.set(reference, id);
+  }
+  return ids;
 }
 
 /**

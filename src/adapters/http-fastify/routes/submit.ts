@@ -21,7 +21,7 @@ import { parseWait } from "../wait.ts";
 import { allUploads } from "./blobs.ts";
 import { submitList, submittedStatus } from "./submit-list.ts";
 
-type Deps = RouteDeps<SubmitControl & Pick<TaskControl, "wait">>;
+type Deps = RouteDeps<SubmitControl & Pick<TaskControl, "wait" | "find">>;
 
 const example = '{"type": "bash_task"}';
 
