@@ -14,6 +14,7 @@ export interface InputRules {
   readonly tags: readonly string[];
   /** The channels of the type's own `[notify]` table. */
   readonly channels: readonly string[];
+  readonly outputs: readonly string[];
 }
 
 interface RuleKeys {
@@ -22,6 +23,7 @@ interface RuleKeys {
   readonly tags?: readonly string[];
   readonly notify?: { readonly to: readonly string[] };
   readonly steps?: Readonly<Record<string, Pick<RuleKeys, "environment">>>;
+  readonly outputs?: readonly string[];
 }
 
 /** Reads a valid type file's document, which is all that a node has of another node's type. */
@@ -36,6 +38,7 @@ export function inputRulesOf(name: string, document: object): InputRules {
       uploads === true ? ["."] : listed.map((path) => path.replace(/^\.\/(?=.)|\/$/g, "")),
     tags,
     channels: (document as RuleKeys).notify?.to ?? [],
+    outputs: (document as RuleKeys).outputs ?? [],
   };
 }
 
@@ -47,6 +50,7 @@ export interface TaskInput {
   readonly stdin?: string | null;
   readonly cwd?: string | null;
   readonly notify?: { readonly to: readonly string[] } | null;
+  readonly outputs?: readonly string[] | null;
 }
 
 /** @throws SCOPE_EXCEEDED */
@@ -72,6 +76,7 @@ export function assertInputAllowed(rules: InputRules, input: TaskInput): void {
     );
   }
   if (input.notify !== undefined) assertChannelsKept(rules, input.notify?.to ?? []);
+  if (input.outputs !== undefined) assertOutputsKept(rules, input.outputs ?? []);
   const paths = [...files.map(({ path }) => path), ...removedFiles, ...(stdin ? [stdin] : [])];
   const path = paths.find((one) => !mayUpload(rules, one));
   if (path === undefined) return;
@@ -86,11 +91,32 @@ export function assertInputAllowed(rules: InputRules, input: TaskInput): void {
 
 /** A channel can start a task of another type, so only the type chooses the channels. */
 function assertChannelsKept({ name, channels }: InputRules, to: readonly string[]): void {
-  if (to.every((one) => channels.includes(one)) && channels.every((one) => to.includes(one)))
-    return;
+  if (isSameSet(to, channels)) return;
   throw exceeded(
     `this token cannot choose other channels than those of ${name}; leave notify unset, or change [notify] in the type's file.`,
     { field: "notify" },
+  );
+}
+
+/** Outputs reach the dependents of the task, which can be of other types. */
+function assertOutputsKept({ name, outputs }: InputRules, given: readonly string[]): void {
+  if (isSameSet(given, outputs)) return;
+  throw exceeded(
+    `this token cannot choose other outputs than those of ${name}; leave outputs unset, or change them in the type's file.`,
+    { field: "outputs" },
+  );
+}
+
+function isSameSet(a: readonly string[], b: readonly string[]): boolean {
+  return a.every((one) => b.includes(one)) && b.every((one) => a.includes(one));
+}
+
+/** A dependency's outputs arrive under `inputs/`, like uploads. @throws SCOPE_EXCEEDED */
+export function assertOutputsAccepted(rules: InputRules, dependency: string): void {
+  if (mayUpload(rules, "inputs")) return;
+  throw exceeded(
+    `with this token, ${rules.name} accepts no files from its dependency ${dependency}; add inputs to allow_uploads in the type's file.`,
+    { path: "inputs" },
   );
 }
 

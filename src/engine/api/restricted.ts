@@ -1,19 +1,25 @@
 import {
   assertAnyUploadAllowed,
   assertInputAllowed,
+  assertOutputsAccepted,
   assertTagsKept,
   assertTypeAllowed,
   inputRulesOf,
+  type InputRules,
 } from "../../core/access/restriction.ts";
+import { BlanketError } from "../../core/errors.ts";
 import type { EventView } from "../../core/events/event.ts";
+import type { DependencyRequest } from "../../core/group/dependency.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskFilter } from "../../core/task/filter.ts";
+import type { Submission } from "../../core/task/submission.ts";
 import type { EventItem } from "../../ports/control/events.ts";
 import type { RestrictedControl, RestrictionControl } from "../../ports/control/restricted.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
+import { arrayUploads, arrayVariables } from "./array-input.ts";
 import { fetchInputRules, type InputRulesDeps } from "./input-rules.ts";
 
 interface RestrictedApiDeps extends InputRulesDeps {
@@ -45,7 +51,9 @@ export function createRestrictedApi(
   };
 }
 
-type Reading = "list" | "count" | "archived" | "find" | "events" | "types" | "type" | "nodes";
+type Reading = Exclude<keyof RestrictedControl, Changing | Uploading>;
+type Changing = "submit" | "edit" | "retry";
+type Uploading = "upload" | "findUploads";
 
 function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
   const { deps, api, types } = restriction;
@@ -53,11 +61,20 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
     ...filter,
     types: filter.types?.filter((type) => types.includes(type)) ?? types,
   });
+  async function visible({ parent, ...filter }: TaskFilter): Promise<TaskFilter> {
+    if (parent === undefined) return narrowed(filter);
+    return narrowed({ ...filter, parent: (await deps.lookup.record(parent, types)).id });
+  }
   return {
-    list: (filter, page) => api.list(narrowed(filter), page),
-    count: (filter) => api.count(narrowed(filter)),
+    list: async (filter, page) => api.list(await visible(filter), page),
+    count: async (filter) => api.count(await visible(filter)),
     archived: (filter, page, signal) => api.archived(narrowed(filter), page, signal),
     find: async (idOrPrefix) => deps.presenter.show(await deps.lookup.record(idOrPrefix, types)),
+    async steps(idOrPrefix) {
+      const steps = await api.steps((await deps.lookup.record(idOrPrefix, types)).id);
+      const hidden = { task: null, node: null, reason: null };
+      return steps.map((step) => (types.includes(step.type) ? step : { ...step, ...hidden }));
+    },
     events: async (...request) => visibleEvents(restriction, await api.events(...request)),
     types: async () => (await api.types()).filter(({ name }) => types.includes(name)),
     async type(name) {
@@ -98,16 +115,17 @@ function isVisible({ deps, types }: Restriction, event: EventView): boolean {
   return type !== undefined && types.includes(type);
 }
 
-function changing({
-  deps,
-  api,
-  types,
-}: Restriction): Pick<RestrictedControl, "submit" | "edit" | "retry"> {
+function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
+  const { deps, api, types } = restriction;
   return {
     async submit(submission, submittedBy) {
       assertTypeAllowed(types, submission.type);
-      assertInputAllowed(await fetchInputRules(deps, submission.type), submission);
-      return api.submit(submission, submittedBy);
+      const rules = await fetchInputRules(deps, submission.type);
+      assertInputAllowed(rules, submission);
+      await assertArrayAllowed(restriction, rules, submission);
+      if (submission.after === undefined) return api.submit(submission, submittedBy);
+      const after = await visibleDependencies(restriction, rules, submission.after);
+      return api.submit({ ...submission, after }, submittedBy);
     },
     async edit(idOrPrefix, edit, revisions) {
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
@@ -125,11 +143,44 @@ function changing({
   };
 }
 
+async function assertArrayAllowed(
+  restriction: Restriction,
+  rules: InputRules,
+  submission: Submission,
+): Promise<void> {
+  const { ports } = restriction.deps;
+  const files = await arrayUploads(ports, submission);
+  assertInputAllowed(rules, { environment: await arrayVariables(ports, submission), files });
+  const found = await uploading(restriction).findUploads(files.map(({ sha256 }) => sha256));
+  const missing = files.find(({ sha256 }) => !found.has(sha256));
+  if (missing === undefined) return;
+  throw new BlanketError(
+    "UPLOAD_INVALID",
+    `the content of ${missing.path} has not been uploaded; PUT it to /blob/${missing.sha256}.`,
+  );
+}
+
+/** Replaces each reference with an id, so that the engine cannot find a task of another type. */
+async function visibleDependencies(
+  { deps, types }: Restriction,
+  rules: InputRules,
+  requests: readonly DependencyRequest[],
+): Promise<readonly DependencyRequest[]> {
+  const visible: DependencyRequest[] = [];
+  for (const { task, on } of requests) {
+    const { id, decided } = await deps.lookup.record(task, types);
+    const { outputs = [], workflow } = decided.spec;
+    if (outputs.length > 0 || workflow !== undefined) assertOutputsAccepted(rules, id);
+    visible.push({ task: id, on });
+  }
+  return visible;
+}
+
 /**
  * Knowing a hash must neither confirm nor grant another task's upload. So a token finds only the
  * content that tasks of its types have, or that was recently uploaded for those types.
  */
-function uploading(restriction: Restriction): Pick<RestrictedControl, "upload" | "findUploads"> {
+function uploading(restriction: Restriction): Pick<RestrictedControl, Uploading> {
   const { deps, api, types, uploaded } = restriction;
   const keyOf = (sha256: string) => `${types.join()}/${sha256}`;
   return {

@@ -4,6 +4,7 @@ import { assertReady, type Session } from "../base/session.ts";
 import { findUploads, type FindUploadsDeps } from "../files/find-uploads.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Submitter } from "../submission/submit.ts";
+import { arrayVariables } from "./array-input.ts";
 import { assertDeclared } from "./input-rules.ts";
 
 interface SubmitApiDeps extends FindUploadsDeps {
@@ -20,7 +21,13 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
     async submit(submission, submittedBy) {
       assertReady(deps);
       // A strict type is enforced with the type's other rules.
-      if (options.strictEnvironment === true) await assertDeclared(deps, submission);
+      if (options.strictEnvironment === true) {
+        const environment = {
+          ...(await arrayVariables(ports, submission)),
+          ...submission.environment,
+        };
+        await assertDeclared(deps, { ...submission, environment });
+      }
       const { record, created, warnings } = await submitter.submit(submission, submittedBy);
       return { task: presenter.show(record), created, warnings };
     },

@@ -47,7 +47,7 @@ export function serveTasks(
     return { id };
   });
   serve(app, explainTask, ({ params }) => control.why(params.id));
-  serve(app, listSteps, ({ params }) => control.steps(params.id));
+  serve(app, listSteps, (request) => controlFor(request, control).steps(request.params.id));
   serve(app, cancelTask, async (request, reply) => {
     const { params, query } = request;
     const task = await control.cancel(params.id, query.force ?? false, revisionsOf(request));
