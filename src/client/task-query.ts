@@ -20,7 +20,7 @@ export interface TaskQuery {
   readonly schedule?: string | undefined;
   /** Only the members of this group: an id, or a unique prefix, name or key. */
   readonly parent?: string | undefined;
-  /** Only the members for this step. Needs `parent` or `members`. */
+  /** Only the members for this step, in any run unless `parent` is set. */
   readonly step?: string | undefined;
   /** Include the members of all groups. */
   readonly members?: boolean | undefined;

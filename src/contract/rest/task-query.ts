@@ -80,14 +80,12 @@ function parseDetails({
 function parseMembership({ parent, step, members }: Static<typeof listTasks.query>): TaskFilter {
   if (parent === "") throw emptyParameter("parent", "a group's id");
   if (step === "") throw emptyParameter("step", "a step's name");
-  if (step !== undefined && parent === undefined && members !== true) {
-    const message = "step selects members of a workflow run; also set parent, or members=true.";
-    throw new BlanketError("QUERY_INVALID", message, { field: "step" });
-  }
+  // Only members have a step.
+  const isAll = members ?? (step !== undefined && parent === undefined);
   return {
     ...(parent === undefined ? {} : { parent }),
     ...(step === undefined ? {} : { step }),
-    ...(members === true ? { members } : {}),
+    ...(isAll ? { members: true } : {}),
   };
 }
 

@@ -25,6 +25,8 @@ export interface TaskEvent {
   readonly id: string;
   readonly type: string;
   readonly state: TaskState;
+  /** The group, if the task is one of its members. */
+  readonly parent: string | null;
   /** Name of the node that owns the task, or last owned it. */
   readonly node: string | null;
   /** The number of attempts so far. */

@@ -24,6 +24,7 @@ export function taskEvents(
     id: record.id,
     type: spec.type,
     state,
+    parent: spec.member?.group ?? null,
     node: owner === undefined ? null : nameOf(owner),
     attempt: value.n,
     exitCode: outcome?.exitCode ?? null,

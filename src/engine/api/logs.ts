@@ -134,20 +134,32 @@ async function startOf(
 /**
  * Resolves the task id, and rejects an attempt that a finished task never had, so that it does not
  * look like an empty log. An unfinished task may reach that attempt later, or may already have on
- * another node.
+ * another node. Rejects a group, which has no attempts.
  */
 async function findAttempt(
   deps: LogApiDeps,
   idOrPrefix: string,
   attempt: number | undefined,
 ): Promise<TaskId> {
-  if (attempt === undefined) return deps.lookup.id(idOrPrefix);
-  const record = await deps.lookup.record(idOrPrefix);
-  const { id } = record;
+  const id = await deps.lookup.id(idOrPrefix);
+  const record = await deps.lookup.record(id).catch((error: unknown) => {
+    // The files of a damaged record are still readable.
+    const isDamaged = error instanceof BlanketError && error.code === "RECORD_DAMAGED";
+    if (attempt !== undefined || !isDamaged) throw error;
+  });
+  if (record === undefined) return id;
+  const { array, workflow } = record.decided.spec;
+  if (array !== undefined || workflow !== undefined) throw groupHasNoFiles(id);
+  if (attempt === undefined) return id;
   const { n } = record.decided.value;
   if (attempt <= n || !isFinal(deps.presenter.stateOf(record))) return id;
   const last = n === 0 ? "it never started" : `its last attempt was ${n}`;
   throw new BlanketError("FILE_UNKNOWN", `${id} has no attempt ${attempt}: ${last}.`, { id });
+}
+
+function groupHasNoFiles(id: TaskId): BlanketError {
+  const message = `${id} is a group and has no logs or files of its own; read those of its members, which \`GET /task/?parent=${id}\` lists.`;
+  return new BlanketError("FILE_UNKNOWN", message, { id, isGroup: true });
 }
 
 function noResult(id: TaskId, path: string): BlanketError {

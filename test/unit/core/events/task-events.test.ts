@@ -58,6 +58,7 @@ describe("events of a task", () => {
         id: failed.id,
         type: spec.type,
         state: "ERROR",
+        parent: null,
         node: "rabbit",
         attempt: 1,
         exitCode: 3,
