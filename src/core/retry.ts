@@ -1,7 +1,10 @@
+import { formatDuration } from "./duration.ts";
 import type { RunEnd } from "./journal.ts";
 import type { Command } from "./register/commands.ts";
 import type { Outcome } from "./register/value.ts";
-import type { RetryPolicy } from "./task/spec.ts";
+import { rfc3339 } from "./rfc3339.ts";
+import type { TaskRecord } from "./task/record.ts";
+import { isSensor, type RetryPolicy } from "./task/spec.ts";
 import type { OnLost } from "./task/user-fields.ts";
 
 /** Converts the keeper's report into the outcome that the register stores. */
@@ -91,6 +94,8 @@ export interface EndedAttempt {
   readonly stop: boolean;
   readonly onLost: OnLost;
   readonly retry: RetryPolicy;
+  /** When the task was created, in Unix milliseconds. A sensor's time limit counts from then. */
+  readonly createdAt?: number;
 }
 
 /**
@@ -105,7 +110,16 @@ export function commandAfter(ended: EndedAttempt, now: number, random01: number)
   }
   const delayMs = delayOf(ended, random01);
   if (delayMs === undefined) return { kind: "finish", n, outcome };
-  return { kind: "retry", n, outcome, notBefore: now + delayMs };
+  const { withinMs = Infinity } = ended.retry;
+  const deadline = (ended.createdAt ?? now) + withinMs;
+  // A sensor's last try is at its deadline, however long its interval is.
+  if (now < deadline) {
+    return { kind: "retry", n, outcome, notBefore: Math.min(now + delayMs, deadline) };
+  }
+  const tries = ended.endedBefore === 0 ? "1 check" : `${ended.endedBefore + 1} checks`;
+  const last = outcome.reason === undefined ? "" : `; the last one failed: ${outcome.reason}`;
+  const reason = `its condition was not met within ${formatDuration(withinMs)} (${tries})${last}`;
+  return { kind: "finish", n, outcome: { kind: "timedout", at: outcome.at, reason } };
 }
 
 /** Reruns of lost attempts are unlimited but back off, since the task may be causing the loss. */
@@ -113,4 +127,14 @@ function delayOf({ endedBefore, outcome, onLost, retry }: EndedAttempt, random01
   const tries = endedBefore + 1;
   if (outcome.kind !== "lost") return nextAttempt(retry, tries, outcome, random01)?.delayMs;
   return onLost === "rerun" ? delayAfter(retry, tries, random01) : undefined;
+}
+
+/** The reason of a task that waits for its next attempt. `last` is its last attempt's outcome. */
+export function whyRetrying({ decided, createdAt }: TaskRecord, last: Outcome): string {
+  const { retry } = decided.spec;
+  if (!isSensor(retry)) return "waiting before its next attempt";
+  const why = last.reason === undefined ? "" : ` (${last.reason.replace(/\.$/, "")})`;
+  const waiting = `waiting for its condition: not met at check ${decided.value.ended ?? 1}${why}`;
+  if (retry.withinMs === undefined) return waiting;
+  return `${waiting}; gives up at ${rfc3339(createdAt + retry.withinMs).replace(/\.\d+Z$/, "Z")}`;
 }

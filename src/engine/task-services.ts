@@ -82,6 +82,7 @@ function createDispatchServices(
   const unrecorded = lifecycle.add(createUnrecordedAttempts());
   const runs: Runs = createRuns(node, {
     over: (id, attempt, end) => completer.ended(id, attempt, end),
+    skipped: (id, attempt, reason) => completer.skipped(id, attempt, reason),
     unstarted: (id, attempt) => completer.unstarted(id, attempt),
     incomplete: (id, attempt) => completer.incomplete(id, attempt),
     progressed,

@@ -28,7 +28,14 @@ export interface DirectoryPlan {
   readonly isForKeeper?: boolean;
   /** Earlier attempts that are not known to have started. */
   readonly unstarted?: readonly number[];
+  /** Deletes the previous attempt's directory instead of keeping it. */
+  readonly dropsPrevious?: true;
 }
+
+export type PackedOutputs =
+  | { readonly kind: "packed"; readonly blob: StoredBlob }
+  /** These patterns match nothing, so nothing was stored. */
+  | { readonly kind: "unmatched"; readonly patterns: readonly string[] };
 
 /** A file under a task's directory. */
 export interface ResultFile {
@@ -138,6 +145,24 @@ export interface Files {
    * @throws UPLOAD_TOO_LARGE if it exceeds the quota
    */
   unpack(id: TaskId, archive: AsyncIterable<Uint8Array>, quota: UnpackQuota): Promise<void>;
+  /**
+   * Stores the files that `patterns` select (`core/output/select.ts`) as an uncompressed tar blob.
+   * Equal files give equal bytes. Never follows a symbolic link out of the directory.
+   * @throws FILE_UNKNOWN if a selected file cannot be packed, UPLOAD_TOO_LARGE, STORE_UNAVAILABLE
+   */
+  packOutputs(
+    id: TaskId,
+    attempt: number,
+    patterns: readonly string[],
+    bytesMax: number,
+  ): Promise<PackedOutputs>;
+  /**
+   * Whether the attempt's directory may have an entry `blanket.output`. Synchronous, so that an
+   * outcome without one shares its write with the next claim. Never throws.
+   */
+  hasResultFile(id: TaskId, attempt?: number): boolean;
+  /** Whether an absolute path on this node exists. @throws STORE_UNAVAILABLE if that is unknown */
+  pathExists(path: string): Promise<boolean>;
   hasAttempt(id: TaskId, attempt: number): Promise<boolean>;
   /** Extracts another node's `pack`. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   stageCopy(archive: AsyncIterable<Uint8Array>): Promise<StagedCopy>;

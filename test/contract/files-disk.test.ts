@@ -10,6 +10,7 @@ import { createDiskFiles } from "../../src/adapters/files-disk/files-disk.ts";
 import { createManualClock } from "../doubles/manual-clock.ts";
 import { createSilentLog } from "../doubles/silent-log.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
+import { describeOutputs } from "./files-outputs.ts";
 import { describePacking } from "./files-packing.ts";
 import { describeFiles, type FilesHarness } from "./files.ts";
 
@@ -37,3 +38,4 @@ async function open(): Promise<FilesHarness> {
 
 describeFiles("on disk", open);
 describePacking("on disk", open);
+describeOutputs("on disk", open);

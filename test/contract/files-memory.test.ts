@@ -4,6 +4,7 @@
  */
 import { createManualClock } from "../doubles/manual-clock.ts";
 import { createMemoryFiles } from "../doubles/memory-files.ts";
+import { describeOutputs } from "./files-outputs.ts";
 import { describePacking } from "./files-packing.ts";
 import { describeFiles, type FilesHarness } from "./files.ts";
 
@@ -24,3 +25,4 @@ function open(): Promise<FilesHarness> {
 
 describeFiles("in memory", open);
 describePacking("in memory", open);
+describeOutputs("in memory", open);

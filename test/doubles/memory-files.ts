@@ -13,6 +13,8 @@ import { BlanketError } from "../../src/core/errors.ts";
 import { isTaskId, type TaskId } from "../../src/core/ids.ts";
 import { holeFor, type LogHole } from "../../src/core/log/hole.ts";
 import type { LogTail } from "../../src/core/log/tail.ts";
+import { resultFileName } from "../../src/core/output/result.ts";
+import { selectOutputs } from "../../src/core/output/select.ts";
 import type { ExportedTask } from "../../src/core/task/exported-task.ts";
 import type { DirectoryEntry } from "../../src/core/task/results.ts";
 import type { Clock } from "../../src/ports/clock.ts";
@@ -75,14 +77,17 @@ export function createMemoryFiles(
     directory(id).set(path, { bytes: bytesOf(content), modifiedAt: clock.now() });
   }
 
-  function place(plan: DirectoryPlan): void {
+  async function place(plan: DirectoryPlan): Promise<void> {
     for (const [glob, destination] of plan.include) include(plan, glob, destination);
-    for (const { path, sha256 } of plan.files) {
+    for (const { path, sha256, unpack } of plan.files) {
       const blob = blobs.get(sha256);
       if (blob === undefined) {
         throw new BlanketError("FILE_UNKNOWN", `the upload ${sha256} is not here.`, { sha256 });
       }
-      write(plan.id, path, blob.bytes);
+      if (!unpack) write(plan.id, path, blob.bytes);
+      for (const [inner, { bytes }] of unpack ? await untarred(blob.bytes, 0) : []) {
+        write(plan.id, posix.join(path, inner), bytes);
+      }
     }
   }
 
@@ -111,7 +116,7 @@ export function createMemoryFiles(
     write(id, path, joined([before, bytesOf(content)]));
   }
 
-  return {
+  const files: MemoryFiles = {
     write,
     append,
     has: (id, attempt) => directories.has(nameOf(id, attempt)),
@@ -123,7 +128,8 @@ export function createMemoryFiles(
       for await (const chunk of chunks) {
         sizeBytes += chunk.length;
         if (sizeBytes > bytesMax) {
-          throw new BlanketError("UPLOAD_TOO_LARGE", `an upload has at most ${bytesMax} bytes.`);
+          const message = `an upload has at most ${bytesMax} bytes.`;
+          throw new BlanketError("UPLOAD_TOO_LARGE", message, { bytesMax });
         }
         parts.push(chunk.slice());
       }
@@ -149,11 +155,11 @@ export function createMemoryFiles(
       const there = directories.get(id);
       if (before !== undefined && before < attempt && there !== undefined) {
         const hasRun = !unstarted.includes(before) || there.has("blanket.stdout.log");
-        if (hasRun) directories.set(`${id}@${before}`, there);
+        if (hasRun && !plan.dropsPrevious) directories.set(`${id}@${before}`, there);
       }
       attempts.set(id, attempt);
       directories.set(id, new Map());
-      place(plan);
+      await place(plan);
     },
     remove(id) {
       for (const name of directories.keys()) {
@@ -179,6 +185,21 @@ export function createMemoryFiles(
       const names = [...directories.keys(), ...tails.keys()];
       return [...new Set(names.map((name) => name.replace(/@\d+$/, "")))].filter(isTaskId);
     },
+    async packOutputs(id, attempt, patterns, bytesMax) {
+      const there: Directory = directories.get(nameOf(id, attempt)) ?? new Map();
+      const { entries, unmatched } = await selectOutputs(patterns, {
+        names: async (path) => entriesUnder(there, path && `${path}/`).map(({ name }) => name),
+        isDirectory: async (path) => !there.has(path),
+      });
+      if (unmatched.length > 0) return { kind: "unmatched", patterns: unmatched };
+      const paths = new Set(entries.map(({ path }) => path));
+      const selected = new Map([...there].filter(([path]) => paths.has(path)));
+      return { kind: "packed", blob: await files.storeBlob(tarOf(entriesOf(selected)), bytesMax) };
+    },
+    hasResultFile: (id, attempt) =>
+      nodeAt(directories.get(nameOf(id, attempt)), resultFileName) !== undefined,
+    pathExists: async (path) =>
+      Object.keys(sources).some((source) => `${source}/`.startsWith(`${path}/`)),
     hasAttempt: async (id, attempt) => directories.has(nameOf(id, attempt)),
     async stageCopy(archive) {
       const copy = await unzipped(archive, clock.now());
@@ -200,7 +221,7 @@ export function createMemoryFiles(
     usedBytes(id) {
       const sizes = [...directories]
         .filter(([name]) => name === id || name.startsWith(`${id}@`))
-        .flatMap(([, files]) => [...files.values()].map(({ bytes }) => bytes.length));
+        .flatMap(([, there]) => [...there.values()].map(({ bytes }) => bytes.length));
       return Promise.resolve(sizes.reduce((sum, size) => sum + size, 0));
     },
     pruneBlobs(isNeeded) {
@@ -269,6 +290,7 @@ export function createMemoryFiles(
       return Promise.resolve(text === "" || mark === lastMark ? undefined : { text, mark });
     },
   };
+  return files;
 }
 
 /** Synchronous compression, because the simulator cannot wait for the thread pool. */
@@ -277,8 +299,12 @@ async function* zipped(directory: Directory): AsyncGenerator<Uint8Array> {
 }
 
 async function unzipped(archive: AsyncIterable<Uint8Array>, modifiedAt: number) {
+  return untarred(gunzipSync(joined(await Array.fromAsync(archive))), modifiedAt);
+}
+
+async function untarred(tar: Uint8Array, modifiedAt: number) {
   const directory: Directory = new Map();
-  for await (const entry of readTar(read(gunzipSync(joined(await Array.fromAsync(archive)))))) {
+  for await (const entry of readTar(read(tar))) {
     if (entry.kind !== "file") continue;
     const pieces = await Array.fromAsync(entry.pieces, ({ bytes }) => bytes);
     directory.set(entry.name, { bytes: joined(pieces), modifiedAt });

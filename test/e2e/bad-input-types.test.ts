@@ -205,8 +205,12 @@ describe("a type whose file changes between submit and start", () => {
       writeType(type, `command = '${command}'\n${more}`);
       const ended = await runs(task, "ERROR");
       expect(ended).toMatchObject({ exitCode: null, pid: 0 });
-      expect(ended.reason).toMatch(/its task type was changed: .*SHAPE/);
-      expectFailed(await cli.blanket("wait", task.id), 1, /its task type was changed: .*SHAPE/);
+      expect(ended.reason).toMatch(/do not fit the current task type: .*SHAPE/);
+      expectFailed(
+        await cli.blanket("wait", task.id),
+        1,
+        /do not fit the current task type: .*SHAPE/,
+      );
     },
   );
 

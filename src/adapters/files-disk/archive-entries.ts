@@ -53,7 +53,7 @@ const unreadable: Readonly<Record<string, string>> = {
   ENAMETOOLONG: "its path is too long to open",
 };
 
-async function namesIn(root: string, directory: string): Promise<readonly string[]> {
+export async function namesIn(root: string, directory: string): Promise<readonly string[]> {
   const names: string[] = [];
   for await (const name of namesBelow(root, directory)) {
     names.push(name);

@@ -2,14 +2,16 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
 import { logName } from "../../core/log/live.ts";
+import { resultFileName } from "../../core/output/result.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { DirectoryPlan, Files } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
-import { createBlobs } from "./blobs.ts";
+import { createBlobs, type Blobs } from "./blobs.ts";
 import { createDiskCopies } from "./copies.ts";
 import { diskFault } from "./fault.ts";
 import { createKeptTasks } from "./kept-tasks.ts";
+import { exists } from "./live-files.ts";
 import { openWithLiveFiles } from "./live-results.ts";
 import { readHole, trimLogs } from "./log-holes.ts";
 import { appendPart, logPlaces, logSize, readPart, readProgressLine } from "./logs.ts";
@@ -17,8 +19,8 @@ import { createOrderNotes } from "./order-notes.ts";
 import { handOver, type TaskOwner } from "./other-user.ts";
 import { createPacking } from "./packing.ts";
 import { placeFiles, placeResult } from "./place-files.ts";
-import { createTaskDirectories } from "./task-directories.ts";
-import { checkWorkingDirectory } from "./working-directory.ts";
+import { createTaskDirectories, type TaskDirectories } from "./task-directories.ts";
+import { checkWorkingDirectory, pathExists } from "./working-directory.ts";
 
 interface DiskFilesOptions {
   readonly dataDirectory: string;
@@ -77,6 +79,7 @@ export function createDiskFiles(
     usedBytes: directories.usedBytes,
     open: async (id, path, attempt) => openWithLiveFiles(directories.pathOf(id, attempt), path),
     ...packing,
+    ...outputAccess(blobs, directories),
     ...copies,
     ...createKeptTasks(clock, join(dataDirectory, "archive"), packing.pack),
     logSize: async (id, stream, attempt) => logSize(directories.pathOf(id, attempt), stream),
@@ -94,6 +97,27 @@ export function createDiskFiles(
     placeResult: async (id, { path, sha256 }, attempt) =>
       placeResult(directories.pathOf(id, attempt), path, blobs.pathOf(sha256)),
     readProgress: (id, lastMark) => readProgressLine(directories.pathOf(id), lastMark),
+  };
+}
+
+function outputAccess(
+  blobs: Blobs,
+  { pathOf }: TaskDirectories,
+): Pick<Files, "packOutputs" | "hasResultFile" | "pathExists"> {
+  return {
+    async packOutputs(id, attempt, patterns, bytesMax) {
+      const { packOutputs } = await import("./outputs.ts");
+      return packOutputs(blobs, pathOf(id, attempt), patterns, bytesMax);
+    },
+    hasResultFile(id, attempt) {
+      try {
+        return exists(`${pathOf(id, attempt)}/${resultFileName}`);
+      } catch {
+        // Reading the file reports the disk error.
+        return true;
+      }
+    },
+    pathExists,
   };
 }
 

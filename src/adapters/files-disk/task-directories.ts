@@ -2,6 +2,7 @@ import {
   existsSync,
   mkdir,
   mkdirSync,
+  readdirSync,
   readlinkSync,
   renameSync,
   rmSync,
@@ -13,6 +14,7 @@ import { promisify } from "node:util";
 
 import { assert, BlanketError } from "../../core/errors.ts";
 import { isTaskId, type TaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
 import { livePath, ownerOfLiveFile } from "../../core/log/live.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import { diskFault, errnoOf } from "./fault.ts";
@@ -48,7 +50,7 @@ export interface TaskDirectories {
   parents(): readonly string[];
 }
 
-type AttemptPlan = Pick<DirectoryPlan, "id" | "attempt" | "unstarted">;
+type AttemptPlan = Pick<DirectoryPlan, "id" | "attempt" | "unstarted" | "dropsPrevious">;
 
 function layoutOf(results: string, attempts: string) {
   const presentPath = (id: TaskId): string => `${results}/${id}`;
@@ -65,16 +67,23 @@ function layoutOf(results: string, attempts: string) {
 
   /** The directories of the current attempt and of every possible earlier one. */
   function pathsOf(id: TaskId): readonly string[] {
-    const earlier = Array.from({ length: presentAttempt(id) - 1 }, (_, index) => index + 1);
+    const count = presentAttempt(id) - 1;
+    // A sensor makes too many attempts to look for each, and keeps almost none of them.
+    const earlier =
+      count > limits.attemptsMax
+        ? earlierAttemptsIn(results, id)
+        : Array.from({ length: count }, (_, index) => index + 1);
     return [presentPath(id), ...earlier.map((attempt) => earlierPath(id, attempt))];
   }
 
   /** Order matters: move the previous attempt's directory before updating the link. */
-  async function makeRoom({ id, attempt, unstarted = [] }: AttemptPlan): Promise<void> {
+  async function makeRoom(plan: AttemptPlan): Promise<void> {
+    const { id, attempt, unstarted = [] } = plan;
     const present = presentAttempt(id);
     assert(present <= attempt, `cannot prepare attempt ${attempt} of ${id} after ${present}`);
     if (present === attempt) return;
-    await putAside(presentPath(id), earlierPath(id, present), unstarted.includes(present));
+    if (plan.dropsPrevious) await removeEach([presentPath(id)]);
+    else await putAside(presentPath(id), earlierPath(id, present), unstarted.includes(present));
     const mark = join(attempts, id);
     mkdirSync(attempts, { recursive: true });
     rmSync(`${mark}.new`, { force: true });
@@ -137,7 +146,7 @@ export function createTaskDirectories(dataDirectory: string): TaskDirectories {
       const paths = pathsOf(id);
       rmSync(tailPathOf(id), { force: true });
       const left = await removeEach(paths);
-      if (paths.length > 1) rmSync(join(attempts, id), { force: true });
+      if (presentAttempt(id) > 1) rmSync(join(attempts, id), { force: true });
       if (left.length > 0) throw notDeleted(left);
     },
   };
@@ -169,6 +178,13 @@ async function putAside(path: string, aside: string, isUnstarted: boolean): Prom
   }
   renameLiveFiles(path, aside);
   if (existsSync(path)) renameSync(path, aside);
+}
+
+function earlierAttemptsIn(results: string, id: TaskId): readonly number[] {
+  const names = existsSync(results) ? readdirSync(results) : [];
+  const owners = names.map((name) => ownerOfLiveFile(name) ?? name);
+  const earlier = owners.filter((name) => name.startsWith(`${id}@`));
+  return [...new Set(earlier.map((name) => Number(name.slice(id.length + 1))))];
 }
 
 async function taskIdsIn(results: string): Promise<readonly TaskId[]> {

@@ -1,4 +1,4 @@
-import { access, constants } from "node:fs/promises";
+import { access, constants, stat } from "node:fs/promises";
 
 import { BlanketError } from "../../core/errors.ts";
 import { errnoOf } from "./fault.ts";
@@ -22,5 +22,18 @@ export async function checkWorkingDirectory(path: string): Promise<void> {
       { path },
       error,
     );
+  }
+}
+
+/** A link counts only if its target exists. @throws STORE_UNAVAILABLE if that is unknown */
+export async function pathExists(path: string): Promise<boolean> {
+  try {
+    await stat(path);
+    return true;
+  } catch (error) {
+    const errno = errnoOf(error);
+    if (errno === "ENOENT" || errno === "ENOTDIR") return false;
+    const message = `cannot check whether ${path.slice(0, 200)} exists (${errno}); make sure that the node's user can reach it.`;
+    throw new BlanketError("STORE_UNAVAILABLE", message, { path, errno }, error);
   }
 }

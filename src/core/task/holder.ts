@@ -1,5 +1,6 @@
 import type { NodeId } from "../ids.ts";
 import type { TaskRecord } from "./record.ts";
+import { isSensor } from "./spec.ts";
 
 /**
  * One node's statement about which of a task's files it has. It is stored in the extension field
@@ -85,6 +86,9 @@ export function endedAttemptsOf(record: TaskRecord): readonly number[] {
     value.phase === "CLOSED"
       ? value.n > 0 && holderOf(record, value.n) !== undefined
       : value.phase === "OPEN" && value.n in record.started;
+  if (isSensor(record.decided.spec.retry)) {
+    return hasEnded && value.phase === "CLOSED" ? [value.n] : [];
+  }
   return hasEnded ? [...earlier, value.n] : earlier;
 }
 

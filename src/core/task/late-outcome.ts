@@ -9,7 +9,7 @@ import type { TaskRecord } from "./record.ts";
  */
 export function withLateOutcome(record: TaskRecord, n: number, outcome: Outcome): TaskRecord {
   const { value } = record.decided;
-  if (value.n === n && isUnknown(value)) {
+  if (awaitsLateOutcome(record, n)) {
     if (outcome.kind === "lost" || record.late[n] !== undefined) return record;
     return { ...record, late: { ...record.late, [n]: outcome } };
   }
@@ -20,7 +20,14 @@ export function withLateOutcome(record: TaskRecord, n: number, outcome: Outcome)
 /** Records the outcome of attempt `n`, which another attempt follows. The first write wins. */
 export function withAttemptEnd(record: TaskRecord, n: number, outcome: Outcome): TaskRecord {
   if (record.ended[n] !== undefined) return record;
-  return { ...record, ended: newestAttempts({ ...record.ended, [n]: outcome }) };
+  // The results of all kept attempts would not fit in a frame, and only the last one is used.
+  const { result: _result, outputs: _outputs, ...brief } = outcome;
+  return { ...record, ended: newestAttempts({ ...record.ended, [n]: brief }) };
+}
+
+/** Whether the real outcome of attempt `n` would be displayed as the task's. */
+export function awaitsLateOutcome({ decided: { value } }: TaskRecord, n: number): boolean {
+  return value.n === n && isUnknown(value);
 }
 
 /** Whether the task closed without a known outcome, possibly because its owner lost track of it. */

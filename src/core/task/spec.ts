@@ -26,6 +26,14 @@ export type RetryPolicy = {
   readonly withinMs?: number;
 };
 
+/**
+ * A sensor repeats its command until it succeeds, and keeps only the files of its last try. One
+ * without a timeout is known by its number of attempts, which no other policy may have.
+ */
+export function isSensor({ withinMs, attempts }: RetryPolicy): boolean {
+  return withinMs !== undefined || attempts > limits.attemptsMax;
+}
+
 /** The default for a type without a retry policy. */
 export const noRetry: RetryPolicy = {
   attempts: 1,

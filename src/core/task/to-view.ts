@@ -33,6 +33,8 @@ export interface ViewFacts {
     readonly digest: string;
     readonly timeoutMs: number;
   };
+  /** The task's own variables with those that it inherits or gets as a member. */
+  readonly variables?: Readonly<Record<string, string>>;
   nodeName(id: NodeId): string;
   /** The name of a node that holds files; undefined if it was removed from the cluster. */
   holderName(id: NodeId): string | undefined;
@@ -119,7 +121,7 @@ function runFields(record: TaskRecord, started: Started | undefined, context: Vi
   const type = started === undefined ? context.type.environment : started.typeEnvironment;
   const timeoutMs = started?.timeoutMs ?? spec.timeoutMs ?? context.type.timeoutMs;
   return {
-    defaultEnv: context.mask({ ...type, ...spec.environment }),
+    defaultEnv: context.mask({ ...type, ...(context.variables ?? spec.environment) }),
     pid: started?.pid ?? 0,
     workerId: started?.worker ?? "",
     typeDigest: started?.typeDigest ?? context.type.digest,

@@ -2,6 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { WorkerView } from "../../core/worker.ts";
 import type { Assignment, ExternalControl } from "../../ports/control/external-workers.ts";
 import type { WorkerControl } from "../../ports/control/workers.ts";
+import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import type { ExternalPoll } from "../dispatch/external-poll.ts";
@@ -19,6 +20,7 @@ interface ExternalWorkerApiDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
+  readonly secrets: Secrets;
   readonly replica: Replica;
   readonly members: Members;
   readonly external: ExternalRuns;

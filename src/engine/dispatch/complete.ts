@@ -7,11 +7,13 @@ import { sleep } from "../../core/sleep.ts";
 import { withAttemptEnd } from "../../core/task/late-outcome.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
+import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { canSettle, type Session } from "../base/session.ts";
 import { decideAfterClaim } from "../consensus/after-claim.ts";
 import type { ChangeResult, Decisions } from "../consensus/decisions.ts";
-import { storeLateOutcome } from "../execution/late-outcome.ts";
+import { collectOutputs, hasAnythingToCollect } from "../execution/collect-outputs.ts";
+import { collectLate, storeLateOutcome } from "../execution/late-outcome.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
@@ -21,6 +23,7 @@ interface CompleterDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
+  readonly secrets: Secrets;
   readonly replica: Replica;
   readonly members: Members;
   readonly decisions: Decisions;
@@ -32,6 +35,8 @@ interface CompleterDeps {
 export interface Completer {
   /** The runner reports that the attempt has ended. */
   ended(id: TaskId, attempt: number, end: RunEnd): void;
+  /** The attempt succeeds without running, and so without outputs. */
+  skipped(id: TaskId, attempt: number, reason: string): void;
   /** The runner reports that the attempt never started and never will. */
   voided(id: TaskId, attempt: number, reason: string): void;
   /** This node did not start the attempt and will not. Releases the task for any node to claim. */
@@ -54,9 +59,20 @@ const outcomeBackoffMs = { first: 500, max: 10_000 };
 /** A shorter maximum, used if the voters are reachable and only wait for a lease to expire. */
 const refusedBackoffMsMax = 2_000;
 
+/** The attempt of each task whose collection has begun. The runner may report an end twice. */
+type Collected = WeakMap<LiveTask, number>;
+
 export function createCompleter(deps: CompleterDeps): Completer {
+  const collected: Collected = new WeakMap();
   return {
-    ended: (id, attempt, end) => ended(deps, id, attempt, end),
+    ended: (id, attempt, end) => ended(deps, collected, id, attempt, outcomeOf(end)),
+    skipped(id, attempt, reason) {
+      if (!canSettle(deps.session)) return;
+      const outcome = { kind: "success", at: deps.ports.clock.now(), reason } as const;
+      const task = claimedHere(deps, id, attempt);
+      if (task === undefined) reportLateOutcome(deps, id, attempt, outcome);
+      else concludeWith(deps, task, attempt, outcome);
+    },
     voided(id, attempt, reason) {
       const { log, clock } = deps.ports;
       if (!canSettle(deps.session)) return;
@@ -72,12 +88,62 @@ export function createCompleter(deps: CompleterDeps): Completer {
   };
 }
 
-function ended(deps: CompleterDeps, id: TaskId, attempt: number, end: RunEnd): void {
-  const { ports, session, members } = deps;
-  if (!canSettle(session)) return;
-  const outcome = outcomeOf(end);
+function ended(
+  deps: CompleterDeps,
+  collected: Collected,
+  id: TaskId,
+  attempt: number,
+  outcome: Outcome,
+): void {
+  if (!canSettle(deps.session)) return;
   const task = claimedHere(deps, id, attempt);
-  if (task === undefined) return reportLateOutcome(deps, id, attempt, outcome);
+  if (task === undefined) {
+    return reportLateOutcome(deps, id, attempt, collectLate(deps, id, attempt, outcome));
+  }
+  if (collected.get(task) === attempt) return;
+  if (!hasAnythingToCollect(deps, task.working, outcome)) {
+    return concludeWith(deps, task, attempt, outcome);
+  }
+  collected.set(task, attempt);
+  void collectAndConclude(deps, task, attempt, outcome);
+}
+
+/**
+ * Until the outcome is complete, the attempt keeps its run, its lease and its journal entry. So no
+ * node releases it as an orphan or takes it over, and recovery repeats this after a crash.
+ */
+async function collectAndConclude(
+  deps: CompleterDeps,
+  task: LiveTask,
+  attempt: number,
+  exit: Outcome,
+): Promise<void> {
+  const { session } = deps;
+  const { boot } = session;
+  const isCurrent = (): boolean => canSettle(session) && session.boot === boot;
+  // An attempt that was given up is still wanted, because its outcome is reported late.
+  const isWanted = (): boolean =>
+    isCurrent() &&
+    (claimedHere(deps, task.id, attempt) ?? task) === task &&
+    deps.replica.rows.get(task.id) !== undefined &&
+    task.working.decided.value.n === attempt &&
+    !isStopping(task);
+  const record = task.working;
+  const outcome = await collectOutputs(deps, { record, attempt, outcome: exit, isWanted });
+  if (!isCurrent()) return;
+  const current = claimedHere(deps, task.id, attempt);
+  if (current === undefined) reportLateOutcome(deps, task.id, attempt, outcome);
+  // Otherwise the store was reloaded, and recovery reports this outcome.
+  else if (current === task) concludeWith(deps, task, attempt, outcome);
+}
+
+function concludeWith(
+  deps: CompleterDeps,
+  task: LiveTask,
+  attempt: number,
+  outcome: Outcome,
+): void {
+  const { ports, members } = deps;
   const { spec, value } = task.working.decided;
   const attemptEnd = {
     n: attempt,
@@ -86,6 +152,7 @@ function ended(deps: CompleterDeps, id: TaskId, attempt: number, end: RunEnd): v
     stop: isStopping(task),
     onLost: spec.onLost,
     retry: spec.retry,
+    createdAt: task.working.createdAt,
   };
   conclude(deps, task, attempt, commandAfter(attemptEnd, members.time(), ports.random.float()));
 }
@@ -158,12 +225,19 @@ async function decideEnd(
     const isRefused = result.kind === "refused";
     if (isRefused) await publishLoss(deps, task, attempt, command);
     await sleep(ports.clock, isRefused ? Math.min(delayMs, refusedBackoffMsMax) : delayMs);
+    await keepOutputs(deps, command);
     if (!canSettle(session) || session.boot !== boot) return undefined;
     const current = claimedHere(deps, task.id, attempt);
     if (current === undefined) return { kind: "decided", applied: false, record: task.working };
     // The store was reloaded after an outage. Recovery queried the keeper and reports this outcome.
     if (current !== task) return undefined;
   }
+}
+
+/** No record refers to the outputs until the outcome is decided, which can take hours. */
+async function keepOutputs({ ports }: CompleterDeps, command: Command): Promise<void> {
+  const outputs = outcomeIn(command)?.outputs;
+  if (outputs !== undefined) await ports.files.keepBlob(outputs.sha256).catch(() => undefined);
 }
 
 /** Publishes the attempt's end, so that no node shows it as running while its lease runs out. */
@@ -183,12 +257,13 @@ function reportLateOutcome(
   deps: CompleterDeps,
   id: TaskId,
   attempt: number,
-  outcome: Outcome | undefined,
+  outcome: Outcome | Promise<Outcome> | undefined,
 ): void {
   const { runs, picker, ports } = deps;
   runs.finish(id, attempt);
   picker.pick();
-  storeLateOutcome(deps, id, attempt, outcome).then(
+  const store = async (): Promise<void> => storeLateOutcome(deps, id, attempt, await outcome);
+  store().then(
     () => ports.runner.acknowledge(id, attempt),
     () => ports.log.warn("could not store an outcome yet", { task: id, attempt }),
   );

@@ -38,11 +38,12 @@ export interface AttemptPlan {
 
 /**
  * The result of preparing the task's directory. `abandoned`: the attempt is no longer wanted.
- * `incomplete`: the nodes that may have the task's uploads are unreachable.
+ * `incomplete`: the nodes that may have the task's uploads are unreachable. `skipped`: the path
+ * that the task creates exists.
  */
 export type DirectoryResult =
   | { readonly kind: "ready" | "abandoned" | "incomplete" }
-  | { readonly kind: "failed"; readonly reason: string };
+  | { readonly kind: "failed" | "skipped"; readonly reason: string };
 
 /**
  * Plans an attempt on a free local worker, using the current version of the task type. Returns
@@ -95,6 +96,12 @@ export async function makeDirectory(
   const { files, clock, log } = deps.ports;
   for (;;) {
     try {
+      if (plan.creates !== undefined && (await files.pathExists(plan.creates))) {
+        // Readers of logs and results expect every ended task to have a directory.
+        const { cwd: _cwd, ...directory } = plan.directory;
+        await files.prepare({ ...directory, files: [], include: [] });
+        return { kind: "skipped", reason: `skipped: ${plan.creates} exists` };
+      }
       const uploads = await fetchUploads(deps, task, plan.directory.files);
       if (uploads === undefined) return { kind: "incomplete" };
       await files.prepare({ ...plan.directory, files: uploads });

@@ -1,12 +1,28 @@
 import type { TaskId } from "../../core/ids.ts";
 import type { Outcome } from "../../core/register/value.ts";
-import { withLateOutcome } from "../../core/task/late-outcome.ts";
+import { awaitsLateOutcome, withLateOutcome } from "../../core/task/late-outcome.ts";
 import type { EnginePorts } from "../base/ports.ts";
+import { canSettle, type Session } from "../base/session.ts";
 import type { Replica } from "../replica/replica.ts";
+import { collectOutputs, type CollectDeps } from "./collect-outputs.ts";
 
 interface LateOutcomeDeps {
   readonly ports: EnginePorts;
   readonly replica: Replica;
+}
+
+/** Adds the result and the outputs to a late outcome, if it will be displayed as the task's. */
+export async function collectLate(
+  deps: LateOutcomeDeps & CollectDeps & { readonly session: Session },
+  id: TaskId,
+  attempt: number,
+  outcome: Outcome,
+): Promise<Outcome> {
+  const { replica, session } = deps;
+  const record = replica.live(id)?.working ?? (await replica.fetch(id));
+  if (record === undefined || record.removed || !awaitsLateOutcome(record, attempt)) return outcome;
+  const isWanted = (): boolean => canSettle(session) && replica.rows.get(id) !== undefined;
+  return collectOutputs(deps, { record, attempt, outcome, isWanted });
 }
 
 /**

@@ -1,12 +1,14 @@
+import { createdPath } from "../../core/output/creates.ts";
+import { resultFileName } from "../../core/output/result.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
-import { checkSubmission, typeEnvironment } from "../../core/task-type/environment.ts";
+import { checkRunVariables, runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import { renderTemplate } from "../../core/task-type/template.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { firstKnownAttempt } from "../../core/task/attempts.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import type { FileReference } from "../../core/task/spec.ts";
+import { isSensor, type FileReference, type TaskSpec } from "../../core/task/spec.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import type { RunRequest } from "../../ports/runner.ts";
 import type { Secrets } from "../access/secrets.ts";
@@ -28,49 +30,47 @@ export type RunPlan =
       readonly request: RunRequest;
       readonly directory: DirectoryPlan;
       readonly typeEnvironment: Readonly<Record<string, string>>;
+      /** The attempt succeeds without running if this path exists. */
+      readonly creates: string | undefined;
     }
   | { readonly kind: "impossible"; readonly reason: string };
+
+interface PlannedRun {
+  readonly record: TaskRecord;
+  readonly attempt: number;
+  readonly entry: TypeEntry;
+  readonly type: TaskType;
+  /** An external worker runs the command, possibly on another machine. */
+  readonly isExternal: boolean;
+}
 
 /**
  * Builds the command, its environment and its limits from the current task type, which may have
  * been edited since the task was submitted.
  */
-export function planRun(
-  deps: RunPlanDeps,
-  served: ServedAt,
-  run: {
-    readonly record: TaskRecord;
-    readonly attempt: number;
-    readonly entry: TypeEntry;
-    readonly type: TaskType;
-    /** An external worker runs the command, possibly on another machine. */
-    readonly isExternal: boolean;
-  },
-): RunPlan {
+export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): RunPlan {
   const { ports, options } = deps;
-  const { record, attempt, type } = run;
+  const { record, attempt } = run;
   const { spec } = record.decided;
-  const problems = checkSubmission(type, spec.environment);
-  const first = problems[0];
-  if (first !== undefined) {
-    return { kind: "impossible", reason: `its task type was changed: ${first.message}` };
+  const type = typeToRun(run.type, spec);
+  if (type === undefined || type.steps !== undefined) {
+    return { kind: "impossible", reason: whyNoCommand(spec) };
   }
-  const added = typeEnvironment(type, spec.environment);
-  const merged = { ...added, ...spec.environment };
+  const variables = runVariables(type, spec, options.strictEnvironment);
+  const [first] = checkRunVariables(type, spec, variables);
+  if (first !== undefined) {
+    const reason = `its variables do not fit the current task type: ${first.message}`;
+    return { kind: "impossible", reason };
+  }
+  const merged = { ...variables.defaults, ...variables.given };
+  const creates = spec.creates === undefined ? undefined : createdPath(spec.creates, merged);
+  if (creates?.kind === "problem") return { kind: "impossible", reason: creates.reason };
   const directory = ports.files.directoryOf(record.id);
   return {
     kind: "ready",
-    typeEnvironment: added,
-    directory: {
-      id: record.id,
-      attempt,
-      files: withIncludes(spec.files, run.entry.includes),
-      ...(spec.cwd === undefined || run.isExternal ? {} : { cwd: spec.cwd }),
-      isForKeeper: !run.isExternal,
-      include: run.entry.includes === undefined ? type.filesToInclude : [],
-      includeFrom: run.entry.configFile.slice(0, run.entry.configFile.lastIndexOf("/")),
-      unstarted: unstartedBefore(record, attempt),
-    },
+    typeEnvironment: variables.defaults,
+    creates: creates?.path,
+    directory: planDirectory(run, type),
     request: {
       id: record.id,
       attempt,
@@ -85,6 +85,8 @@ export function planRun(
         BLANKET_URL: served.url,
         BLANKET_TASK_TOKEN: taskCredential(deps, record.id, attempt),
         BLANKET_PROGRESS_FILE: `${directory}/blanket.progress`,
+        // An external worker has its own directory, and uploads the file from there.
+        BLANKET_OUTPUT: run.isExternal ? resultFileName : `${directory}/${resultFileName}`,
         ...(record.checkpoint && { BLANKET_CHECKPOINT: record.checkpoint.text }),
         ...(spec.schedule && {
           BLANKET_SCHEDULE: spec.schedule.name,
@@ -104,18 +106,43 @@ export function planRun(
   };
 }
 
+function whyNoCommand({ type, step }: TaskSpec): string {
+  return step === undefined
+    ? `its task type ${type} has become a workflow; submit the task again.`
+    : `the workflow ${type} no longer has a step ${step} with its own command; restore the step and retry, or submit the workflow again.`;
+}
+
+function planDirectory(
+  { record, attempt, entry, isExternal }: PlannedRun,
+  type: TaskType,
+): DirectoryPlan {
+  const { spec } = record.decided;
+  return {
+    id: record.id,
+    attempt,
+    files: withIncludes(spec.files, entry.includes),
+    ...(spec.cwd === undefined || isExternal ? {} : { cwd: spec.cwd }),
+    isForKeeper: !isExternal,
+    include: entry.includes === undefined ? type.filesToInclude : [],
+    includeFrom: entry.configFile.slice(0, entry.configFile.lastIndexOf("/")),
+    ...(isSensor(spec.retry)
+      ? { dropsPrevious: true }
+      : { unstarted: unstartedBefore(record, attempt) }),
+  };
+}
+
 /** An upload overrides an included file with the same path. */
 function withIncludes(
   uploads: readonly FileReference[],
   includes: readonly FileReference[] = [],
 ): readonly FileReference[] {
   const isKept = ({ path, unpack }: FileReference): boolean =>
-    unpack === true || uploads.every((upload) => upload.path !== path);
+    unpack === true || uploads.every((upload) => upload.isList || upload.path !== path);
   return [...includes.filter(isKept), ...uploads];
 }
 
 function unstartedBefore({ started }: TaskRecord, attempt: number): readonly number[] {
   const first = firstKnownAttempt(started);
-  const earlier = Array.from({ length: attempt - 1 }, (_, index) => index + 1);
-  return earlier.filter((each) => each >= first && started[each] === undefined);
+  const earlier = Array.from({ length: attempt - first }, (_, index) => first + index);
+  return earlier.filter((each) => started[each] === undefined);
 }

@@ -75,6 +75,8 @@ export interface Runs {
 /** Receives progress, and the attempts that end before they reach the keeper. */
 export interface RunCallbacks {
   over(id: TaskId, attempt: number, end: RunEnd): void;
+  /** The attempt succeeds without running. */
+  skipped(id: TaskId, attempt: number, reason: string): void;
   /** No quorum granted the lease, or this node is stopping. Another node may run the task. */
   unstarted(id: TaskId, attempt: number): void;
   /** The nodes that may have the task's files are unreachable. Any node may retry it later. */
@@ -176,6 +178,7 @@ async function launch(
   if (prepared.kind === "failed") {
     return state.over(run.id, attempt, { cause: "unstartable", at, reason: prepared.reason });
   }
+  if (prepared.kind === "skipped") return state.skipped(run.id, attempt, prepared.reason);
   if (prepared.kind === "incomplete") return state.incomplete(run.id, attempt);
   // Leave the task claimed. The next recovery finds that the attempt never started.
   if (prepared.kind === "abandoned" || plan.kind === "impossible") return;

@@ -7,6 +7,10 @@ type BlobPorts = Pick<EnginePorts, "files">;
 export async function readWholeBlob({ files }: BlobPorts, sha256: string): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of files.readBlob(sha256)) chunks.push(chunk);
+  return joinChunks(chunks);
+}
+
+export function joinChunks(chunks: readonly Uint8Array[]): Uint8Array {
   const whole = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
   let offset = 0;
   for (const chunk of chunks) {

@@ -1,8 +1,9 @@
 import { describeFeatures } from "../../core/features.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
-import { typeEnvironment } from "../../core/task-type/environment.ts";
+import { whyRetrying } from "../../core/retry.ts";
 import { maskSecrets } from "../../core/task-type/mask.ts";
+import { runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { holderOf } from "../../core/task/holder.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
@@ -62,6 +63,8 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
   const { spec } = record.decided;
   const state = deps.startGate.stateOf(record);
   const entry = lookup(spec.type);
+  const type = entry?.type && typeToRun(entry.type, spec);
+  const { defaults, given } = runVariables(type, spec, deps.options.strictEnvironment);
   return toTaskView(record, {
     state,
     reason: reasonFor(deps, record, state),
@@ -70,10 +73,11 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
     notifications: showNotifications(deps, record),
     resultDirectory: directoryOf(deps, record),
     type: {
-      environment: entry?.type === undefined ? {} : typeEnvironment(entry.type, spec.environment),
+      environment: defaults,
       digest: entry?.digest ?? digestElsewhere(deps, spec.type),
-      timeoutMs: entry?.type?.timeoutMs ?? 0,
+      timeoutMs: type?.timeoutMs ?? 0,
     },
+    variables: given,
     nodeName: (id) => record.imported?.names[id] ?? deps.members.nameOf(id),
     holderName: (id) => (deps.members.isRetired(id) ? undefined : deps.members.nameOf(id)),
     mask: maskSecrets,
@@ -117,7 +121,8 @@ function reasonFor(deps: PresenterDeps, record: TaskRecord, state: TaskState): s
  * its files could not be fetched.
  */
 function whyDelayed({ members }: PresenterDeps, record: TaskRecord): string {
-  if (record.ended[record.decided.value.n] !== undefined) return "waiting before its next attempt";
+  const last = record.ended[record.decided.value.n];
+  if (last !== undefined) return whyRetrying(record, last);
   const sources = new Set([record.origin, ...votersOf(record)]);
   const unreachable = [...sources].filter(
     (node) => !members.isAlive(node) && !members.isRetired(node),

@@ -63,7 +63,13 @@ export async function recoverAttempt(
   if (!isCurrent || ownAttempt(deps, task) !== attempt) return;
   const recovery = decide(deps, task, attempt, entry, facts);
   log.info("recovering an attempt", { task: task.id, attempt, recovery: recovery.kind });
-  applyRecovery(deps, task, attempt, entry, recovery);
+  if (recovery.kind !== "change" || facts?.kind !== "ended") {
+    return applyRecovery(deps, task, attempt, entry, recovery);
+  }
+  // Take the usual path, because the attempt's result and outputs have yet to be collected.
+  adopt(deps, task.id, attempt, entry, facts);
+  deps.completer.ended(task.id, attempt, facts.end);
+  if (deps.runs.has(task.id, attempt)) deps.leases.adopt(task, attempt);
 }
 
 /**

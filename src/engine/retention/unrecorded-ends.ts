@@ -9,7 +9,8 @@ interface UnrecordedEndsDeps {
 
 /**
  * The tasks whose local commands have all exited. While the store is unavailable, their records
- * still show them as running, and only the keeper knows better.
+ * still show them as running, and only the keeper knows better. A task with a result file is left
+ * out, because its outcome would silently lack the result if its files were deleted.
  */
 export async function unrecordedEnds({
   ports,
@@ -20,6 +21,7 @@ export async function unrecordedEnds({
   for (const run of all) {
     const facts = isWithKeeper(run) ? await ports.runner.inquire(run.id, run.attempt) : undefined;
     if (facts === undefined || facts.kind === "running") ended.delete(run.id);
+    else if (ports.files.hasResultFile(run.id)) ended.delete(run.id);
   }
   return ended;
 }

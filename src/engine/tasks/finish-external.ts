@@ -4,12 +4,13 @@ import { outcomeOf } from "../../core/retry.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { ReportedOutcome } from "../../ports/control/external-workers.ts";
+import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import { attemptNotOwned } from "../execution/external-attempt.ts";
 import { noPid, type ExternalRun } from "../execution/external-run.ts";
 import type { ExternalRuns } from "../execution/external-runs.ts";
-import { storeLateOutcome } from "../execution/late-outcome.ts";
+import { collectLate, storeLateOutcome } from "../execution/late-outcome.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -19,6 +20,7 @@ interface FinishExternalDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
+  readonly secrets: Secrets;
   readonly replica: Replica;
   readonly members: Members;
   readonly external: ExternalRuns;
@@ -52,7 +54,7 @@ export async function finishTask(
     if (run.status().kind === "offered") throw notStarted(run);
     run.end(end);
   } else if (isLostHere(deps, record, attempt)) {
-    await storeLateOutcome(deps, id, attempt, outcomeOf(end));
+    await storeLateOutcome(deps, id, attempt, await collectLate(deps, id, attempt, outcomeOf(end)));
   } else if (!external.has(id, attempt) && !hasFinished(record, attempt)) {
     throw attemptNotOwned(deps, record, attempt);
   }

@@ -25,6 +25,17 @@ beforeAll(async () => {
 
 afterAll(() => node.dispose());
 
+it("--output and $BLANKET_OUTPUT decide how a command ends", async () => {
+  const script = 'mkdir out && touch out/a.csv && echo "ROWS=3" >> "$BLANKET_OUTPUT"';
+  const run = (glob) => cli.blanket("run", "--wait", "--output", glob, "--", "sh", "-c", script);
+  expect((await run("out/*.csv")).code).toBe(0);
+  const shown = JSON.parse((await cli.blanket("show", "last", "--json")).out);
+  expect(shown).toMatchObject({ outputs: ["out/*.csv"], result: { ROWS: "3" } });
+  const failed = await run("*.png");
+  expect(failed.code).toBe(1);
+  expect(failed.err).toContain('no file matches the output "*.png"');
+});
+
 async function withInput(input, ...args) {
   const { child, ended } = cli.start(args);
   child.stdin.end(input);
@@ -55,7 +66,11 @@ describe("every field that REST takes has a flag", () => {
       ["--notify", "ops,dev", "--notify-on", "Failure", "--notify-overdue", "1h"],
       { notify: { on: ["failure", "overdue"], to: ["ops", "dev"], overdue: 3_600 } },
     ],
-    stdin: [["--stdin"], { stdin: "blanket.stdin", requires: ["cwd", "notify", "stdin"] }],
+    outputs: [["--output", "a,b", "--output", "*.csv"], { outputs: ["a,b", "*.csv"] }],
+    stdin: [
+      ["--stdin"],
+      { stdin: "blanket.stdin", requires: ["cwd", "notify", "outputs", "stdin"] },
+    ],
   };
   const flags = Object.values(fields).flatMap(([words]) => words);
   const expected = Object.assign({}, ...Object.values(fields).map(([, shown]) => shown));
@@ -85,7 +100,7 @@ describe("every field that REST takes has a flag", () => {
     expect(await taskOf("edit", id, "--json", ...flags)).toMatchObject({ ...expected, labels });
 
     const clear = ["--name", "", "--cwd", "", "--unlabel", "old", "--rm-file", "blanket.stdin"];
-    const cleared = await taskOf("edit", id, "--json", ...clear, "--notify", "");
+    const cleared = await taskOf("edit", id, "--json", ...clear, "--notify", "", "--output", "");
     expect(cleared).toMatchObject({ name: null, cwd: null, stdin: null, requires: [], files: [] });
     expect(cleared.labels).toEqual({ team: "data", q: "a=b" });
   });

@@ -318,7 +318,7 @@ function traceLog(trace: Trace, name: string): Log {
 
 const commonOptions = {
   baseEnvironment: {},
-  uploadBytesMax: 1_024,
+  uploadBytesMax: 100_000,
   logBytesMax: 1_000_000,
   retention: {},
   daemonPid: 4_242,

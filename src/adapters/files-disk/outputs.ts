@@ -1,0 +1,94 @@
+import { join, posix } from "node:path";
+
+import type { ArchiveEntry } from "../../archive/entry.ts";
+import { innerLinkTarget } from "../../archive/inner-link.ts";
+import { tarOf } from "../../archive/pack.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { shownName } from "../../core/file-name.ts";
+import { limits } from "../../core/limits.ts";
+import { selectOutputs, type SelectedEntry } from "../../core/output/select.ts";
+import type { PackedOutputs } from "../../ports/files.ts";
+import { namesIn } from "./archive-entries.ts";
+import type { Blobs } from "./blobs.ts";
+import { diskFault, errnoOf } from "./fault.ts";
+import { exists } from "./live-files.ts";
+import { openResult } from "./open-result.ts";
+import { atEntry, linkTarget, lstatBelow } from "./owner-access.ts";
+
+/** Packs the outputs in the task directory `root`. See `Files.packOutputs`. */
+export async function packOutputs(
+  blobs: Pick<Blobs, "store">,
+  root: string,
+  patterns: readonly string[],
+  bytesMax: number,
+): Promise<PackedOutputs> {
+  // A task may have deleted its directory, or replaced it with a link.
+  if (!exists(root) || !(await lstatBelow(root, root)).isDirectory()) {
+    return { kind: "unmatched", patterns };
+  }
+  const { entries, unmatched } = await selectOutputs(patterns, {
+    names: (path) => reading(root, path, namesIn(root, join(root, path))),
+    isDirectory: async (path) =>
+      (await reading(root, path, lstatBelow(root, join(root, path)))).isDirectory(),
+  });
+  if (unmatched.length > 0) return { kind: "unmatched", patterns: unmatched };
+  return { kind: "packed", blob: await blobs.store(tarOf(entriesOf(root, entries)), bytesMax) };
+}
+
+async function* entriesOf(
+  root: string,
+  selected: readonly SelectedEntry[],
+): AsyncGenerator<ArchiveEntry> {
+  const paths = new Set(selected.map(({ path }) => path));
+  for (const { path, isDirectory } of selected) {
+    if (isDirectory) yield { kind: "directory", path };
+    else yield await reading(root, path, entryAt(root, path, paths));
+  }
+}
+
+/** A link stays a link if its target is packed too. Otherwise it becomes the file it points to. */
+async function entryAt(
+  root: string,
+  path: string,
+  packed: ReadonlySet<string>,
+): Promise<ArchiveEntry> {
+  const found = await lstatBelow(root, join(root, path));
+  if (found.isFile()) return fileAt(root, path, found.mode, "changed while it was being packed");
+  if (!found.isSymbolicLink()) throw refused(path, "is a pipe, a socket or a device");
+  const target = innerLinkTarget(root, path, await atEntry(root, join(root, path), linkTarget));
+  if (target === undefined) throw refused(path, "is a link that leaves the task's directory");
+  const destination = posix.join(posix.dirname(path), target);
+  if (packed.has(destination)) return { kind: "link", path, target };
+  const behind = await lstatBelow(root, join(root, destination)).catch(() => undefined);
+  const why = "is a link to neither an output nor a file in the task's directory";
+  return fileAt(root, path, behind?.isFile() === true ? behind.mode : 0, why);
+}
+
+async function fileAt(
+  root: string,
+  path: string,
+  mode: number,
+  whyNot: string,
+): Promise<ArchiveEntry> {
+  // The checks of a download: a process that the task left behind may be swapping in links.
+  const file = await openResult(root, path);
+  if (file?.kind !== "file") throw refused(path, whyNot);
+  const { sizeBytes, read } = file;
+  return { kind: "file", path, sizeBytes, isExecutable: (mode & 0o100) !== 0, read };
+}
+
+async function reading<T>(root: string, path: string, read: Promise<T>): Promise<T> {
+  try {
+    return await read;
+  } catch (error) {
+    if (error instanceof BlanketError) throw error;
+    if (errnoOf(error) === "EACCES") throw refused(path, "is not readable by the node's user");
+    throw diskFault(error, join(root, shownName(path)));
+  }
+}
+
+function refused(path: string, why: string): BlanketError {
+  const shown = shownName(path).slice(0, limits.omissionCharsMax) || ".";
+  const message = `${shown} ${why}; replace it with a regular file, or leave it out of outputs.`;
+  return new BlanketError("FILE_UNKNOWN", message, { path: shown });
+}

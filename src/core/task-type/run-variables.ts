@@ -1,0 +1,75 @@
+import type { TaskSpec } from "../task/spec.ts";
+import {
+  checkSubmission,
+  typeEnvironment,
+  type Environment,
+  type EnvironmentProblem,
+} from "./environment.ts";
+import type { TaskType } from "./task-type.ts";
+
+type RunSpec = Pick<TaskSpec, "environment" | "inherited" | "member" | "step">;
+
+/** The variables of a command and its templates. */
+export interface RunVariables {
+  /** The type's defaults for the variables that `given` lacks. */
+  readonly defaults: Environment;
+  /** In rising precedence: the inherited variables, the task's own, and those of a member. */
+  readonly given: Environment;
+}
+
+/** The type whose command the task runs. Undefined if the workflow has no such inline step. */
+export function typeToRun(type: TaskType, { step }: Pick<TaskSpec, "step">): TaskType | undefined {
+  if (step === undefined) return type;
+  const work = type.steps?.find(({ name }) => name === step)?.work;
+  return work?.kind === "inline" ? work.type : undefined;
+}
+
+/**
+ * Merges a task's variables. `type` is from `typeToRun`, and is undefined if this node lacks it.
+ * `isNodeStrict` makes every type inherit as a strict one does.
+ */
+export function runVariables(
+  type: TaskType | undefined,
+  spec: RunSpec,
+  isNodeStrict = false,
+): RunVariables {
+  const isStrict = isNodeStrict || type?.isStrict === true;
+  const isAccepted = (name: string): boolean => {
+    if (type === undefined || isBlankets(name)) return true;
+    if (type.secrets.includes(name)) return false;
+    return !isStrict || declares(type, name);
+  };
+  const inherited = Object.entries(spec.inherited ?? {}).filter(([name]) => isAccepted(name));
+  const given = { ...Object.fromEntries(inherited), ...spec.environment, ...memberVariables(spec) };
+  return { defaults: type === undefined ? {} : typeEnvironment(type, given), given };
+}
+
+/** Like `checkSubmission`, but a strict type need not declare the variables that Blanket sets. */
+export function checkRunVariables(
+  type: TaskType,
+  spec: RunSpec,
+  { given }: RunVariables,
+): readonly EnvironmentProblem[] {
+  const implied = Object.keys({ ...spec.inherited, ...memberVariables(spec) })
+    .filter((name) => isBlankets(name) && !declares(type, name))
+    .map((name) => ({ name, kind: "string", presence: "optional" }) as const);
+  return checkSubmission({ ...type, variables: [...type.variables, ...implied] }, given);
+}
+
+function memberVariables({ member, step: ownStep }: RunSpec): Environment {
+  const step = member?.step ?? ownStep;
+  return {
+    ...(member && { BLANKET_GROUP: member.group }),
+    ...(step !== undefined && { BLANKET_STEP: step }),
+    ...(member?.item !== undefined && { BLANKET_ITEM: member.item }),
+    ...(member?.index !== undefined && { BLANKET_INDEX: String(member.index) }),
+  };
+}
+
+function isBlankets(name: string): boolean {
+  return name.startsWith("BLANKET_");
+}
+
+function declares({ variables }: TaskType, name: string): boolean {
+  return variables.some((variable) => variable.name === name);
+}

@@ -1,0 +1,187 @@
+import { bytesText } from "../../core/bytes.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { supports } from "../../core/features.ts";
+import type { NodeId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { parseResult, resultFileName, type ResultReading } from "../../core/output/result.ts";
+import { rendezvousOrder } from "../../core/placement/rank.ts";
+import type { Outcome } from "../../core/register/value.ts";
+import { sleep } from "../../core/sleep.ts";
+import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import type { StoredBlob } from "../../ports/files.ts";
+import type { Secrets } from "../access/secrets.ts";
+import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { errorMessage } from "../base/session.ts";
+import { joinChunks } from "../files/blob-text.ts";
+import { storeBlobsOn } from "../files/replicate-blobs.ts";
+import type { Members } from "../membership/members.ts";
+
+export interface CollectDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+  readonly secrets: Secrets;
+}
+
+/** An attempt of this node whose command has ended. */
+export interface EndedRun {
+  readonly record: TaskRecord;
+  readonly attempt: number;
+  readonly outcome: Outcome;
+  /** Once this is false, the outcome no longer waits for a second copy of the outputs. */
+  isWanted(): boolean;
+}
+
+const copyBackoffMs = { first: 500, max: 30_000 };
+/** How long an unreachable peer is waited for, which covers connecting after a restart. */
+const peerWaitMs = 3_000;
+/** The reason is part of the task's record, so it names only a few patterns. */
+const patternsNamedMax = 3;
+const patternCharsMax = 100;
+
+/** Whether the task's current attempt left anything to collect. It runs for every task. */
+export function hasAnythingToCollect(
+  { ports }: CollectDeps,
+  { id, decided }: TaskRecord,
+  { kind }: Outcome,
+): boolean {
+  if (kind === "lost") return false;
+  if (kind === "success" && decided.spec.outputs !== undefined) return true;
+  return ports.files.hasResultFile(id);
+}
+
+/**
+ * Adds the attempt's result and outputs to its outcome. A success becomes an error if either cannot
+ * be collected. Never rejects, and can be repeated after a crash.
+ */
+export async function collectOutputs(deps: CollectDeps, run: EndedRun): Promise<Outcome> {
+  const { outcome, record } = run;
+  const reading = await readResult(deps, run).catch((error: unknown) =>
+    problem(`$BLANKET_OUTPUT cannot be read: ${errorMessage(error)}`),
+  );
+  if (reading.kind === "problem") {
+    return outcome.kind === "success" ? failed(outcome, reading.reason) : outcome;
+  }
+  const { result } = reading;
+  const reported = Object.keys(result).length === 0 ? outcome : { ...outcome, result };
+  const { spec } = record.decided;
+  if (outcome.kind !== "success" || spec.outputs === undefined) return reported;
+  const { uploadBytesMax } = deps.options;
+  try {
+    const { files } = deps.ports;
+    const packed = await files.packOutputs(record.id, run.attempt, spec.outputs, uploadBytesMax);
+    if (packed.kind === "unmatched") return failed(reported, unmatched(spec, packed.patterns));
+    await copyToSecondNode(deps, run, packed.blob);
+    return { ...reported, outputs: packed.blob };
+  } catch (error) {
+    const reason =
+      error instanceof BlanketError && "bytesMax" in error.details
+        ? `its outputs exceed ${bytesText(uploadBytesMax)}; declare fewer, or raise upload_bytes_max`
+        : `its outputs cannot be packed: ${deps.secrets.mask(spec.type, errorMessage(error))}`;
+    return failed(reported, reason);
+  }
+}
+
+/** Drops the exit code, because callers take 0 to mean success. */
+function failed({ at, result }: Outcome, why: string): Outcome {
+  const reason = `the command succeeded, but ${why}`;
+  return { kind: "error", at, reason, ...(result && { result }) };
+}
+
+function problem(reason: string): ResultReading {
+  return { kind: "problem", reason };
+}
+
+async function readResult(
+  { ports: { files }, secrets }: CollectDeps,
+  { record: { id, decided }, attempt }: EndedRun,
+): Promise<ResultReading> {
+  if (!files.hasResultFile(id, attempt)) return { kind: "result", result: {} };
+  const file = await files.open(id, resultFileName, attempt);
+  if (file?.kind !== "file") {
+    return problem("$BLANKET_OUTPUT is not a regular file; write NAME=value lines to it");
+  }
+  const { resultBytesMax } = limits;
+  const chunks: Uint8Array[] = [];
+  let sizeBytes = 0;
+  for await (const chunk of file.read()) {
+    chunks.push(chunk);
+    sizeBytes += chunk.length;
+    if (sizeBytes > resultBytesMax) break;
+  }
+  const bytes = joinChunks(chunks).subarray(0, resultBytesMax);
+  const lines = new TextDecoder().decode(bytes).split("\n");
+  if (sizeBytes > resultBytesMax) {
+    return problem(
+      `line ${lines.length} of $BLANKET_OUTPUT exceeds the file's limit of ${resultBytesMax} bytes; pass large data in outputs`,
+    );
+  }
+  if (!isUtf8(bytes)) {
+    const line = lines.findIndex((each) => each.includes("\uFFFD")) + 1;
+    return problem(`line ${line} of $BLANKET_OUTPUT is not UTF-8; pass binary data in outputs`);
+  }
+  // Mask first, because a secret may span lines and an error quotes its line.
+  return parseResult(secrets.mask(decided.spec.type, lines.join("\n")));
+}
+
+function isUtf8(bytes: Uint8Array): boolean {
+  try {
+    new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function unmatched({ cwd }: TaskSpec, patterns: readonly string[]): string {
+  const named = patterns
+    .slice(0, patternsNamedMax)
+    .map((pattern) => JSON.stringify(pattern.slice(0, patternCharsMax)));
+  const more = patterns.length > named.length ? ` and ${patterns.length - named.length} more` : "";
+  const advice =
+    cwd === undefined
+      ? "create it in the task's directory, or fix outputs"
+      : "outputs are relative to the task's directory, not to cwd, so write it to $BLANKET_APP_TASK_RESULTS_DIRECTORY";
+  return `no file matches the ${patterns.length === 1 ? "output" : "outputs"} ${named.join(", ")}${more}; ${advice}`;
+}
+
+/** Retries while another node is alive, or is about to be. */
+async function copyToSecondNode(deps: CollectDeps, run: EndedRun, blob: StoredBlob): Promise<void> {
+  const { ports, members } = deps;
+  const files = [{ path: "outputs", ...blob }];
+  for (let delayMs = copyBackoffMs.first; run.isWanted(); delayMs *= 2) {
+    const nodes = candidates(deps, blob.sha256);
+    if (nodes.length === 0 && !isPeerExpected(deps, run.record)) return;
+    for (const node of nodes) if ((await storeBlobsOn(deps, [node], 1, files)).length > 0) return;
+    if (nodes.length > 0) {
+      ports.log.warn("no other node has stored a task's outputs; retrying", {
+        task: run.record.id,
+        nodes: nodes.map(members.nameOf),
+      });
+    }
+    await sleep(ports.clock, Math.min(delayMs, copyBackoffMs.max));
+    // No record refers to the blob yet.
+    await ports.files.keepBlob(blob.sha256);
+  }
+}
+
+/**
+ * Recovery runs before this node has reached its peers. And if the voters are out of reach, the
+ * outcome can be decided only after one of them is back.
+ */
+function isPeerExpected({ members }: CollectDeps, record: TaskRecord): boolean {
+  const all = members.all();
+  if (all.length === 0 || members.whyUndecided(votersOf(record)) !== undefined) return true;
+  return all.some(({ member: { id } }) => {
+    return !members.isRetired(id) && (members.awayMs(id) ?? Infinity) < peerWaitMs;
+  });
+}
+
+/** A node without the feature would prune the blob, and a leaving one may already count as empty. */
+function candidates({ members, ports }: CollectDeps, sha256: string): readonly NodeId[] {
+  const canKeep = (node: NodeId): boolean =>
+    !members.isLeaving(node) &&
+    supports({ requires: ["outputs"] }, members.find(node)?.member.features);
+  return rendezvousOrder(ports.hash, sha256, members.others().filter(canKeep));
+}

@@ -1,0 +1,93 @@
+/**
+ * Goal: every Files adapter packs the same outputs, and keeps no old tries of a sensor.
+ * Method: part of the suite in files.ts. Outputs are unpacked as another task's upload.
+ */
+import { describe, expect, it } from "vitest";
+
+import type { Files } from "../../src/ports/files.ts";
+import { taskIdAt } from "../support/stored.ts";
+import type { FilesHarness } from "./files.ts";
+
+const [id, dependent] = [taskIdAt(1), taskIdAt(2)];
+const plan = { id, attempt: 1, files: [], include: [], includeFrom: "/" };
+const written = [
+  "a.csv",
+  "b.json",
+  ".hidden",
+  "out/c.csv",
+  "out/.keep",
+  "out/deep/d.csv",
+  "inputs/x/e.csv",
+  "blanket.output",
+  "blanket.progress",
+  "blanket.stdout.log",
+];
+
+async function pathsIn(files: Files, path: string): Promise<readonly string[]> {
+  const node = await files.open(dependent, path);
+  if (node?.kind !== "directory") return [path];
+  const below = await Promise.all(
+    node.entries.map(({ name }) => pathsIn(files, `${path}/${name}`)),
+  );
+  return below.flat();
+}
+
+export function describeOutputs(name: string, open: () => Promise<FilesHarness>): void {
+  async function openWritten(): Promise<Files> {
+    const { files, write } = await open();
+    await files.prepare(plan);
+    for (const path of written) await write(id, path, path);
+    return files;
+  }
+
+  describe(`files ${name}: outputs`, () => {
+    it.each([
+      ["a.csv", "a.csv"],
+      ["*.{csv,json}", "a.csv b.json"],
+      ["./out/", "out/.keep out/c.csv out/deep/d.csv"],
+      ["**/*.csv", "a.csv out/c.csv out/deep/d.csv"],
+      ["*/d?ep/[a-d].csv", "out/deep/d.csv"],
+      ["out/deep/**", "out/deep/d.csv"],
+      ["inputs/*/e.csv", "inputs/x/e.csv"],
+      ["*", "a.csv b.json out/.keep out/c.csv out/deep/d.csv"],
+      [".", ".hidden a.csv b.json out/.keep out/c.csv out/deep/d.csv"],
+    ])("%s gives a dependent %s", async (pattern, expected) => {
+      const files = await openWritten();
+      const packed = await files.packOutputs(id, 1, [pattern], 100_000);
+      if (packed.kind !== "packed") throw new Error(`${pattern} has no match`);
+      expect(await files.packOutputs(id, 1, [pattern], 100_000)).toStrictEqual(packed);
+      const upload = { path: "in", ...packed.blob, unpack: true } as const;
+      await files.prepare({ ...plan, id: dependent, files: [upload] });
+      expect(await pathsIn(files, "in")).toStrictEqual(expected.split(" ").map((p) => `in/${p}`));
+    });
+
+    it("name the patterns without a match, and have a size limit", async () => {
+      const files = await openWritten();
+      const patterns = ["*.png", "blanket.*", "a.csv/**"];
+      const packed = await files.packOutputs(id, 1, ["out", "out/c.csv", ...patterns], 100_000);
+      expect(packed).toStrictEqual({ kind: "unmatched", patterns });
+      await expect(files.packOutputs(id, 1, ["out"], 100)).rejects.toMatchObject({
+        code: "UPLOAD_TOO_LARGE",
+      });
+    });
+
+    it("belong to one attempt, whose directory the next one can drop", async () => {
+      const files = await openWritten();
+      expect(files.hasResultFile(id)).toBe(true);
+      await files.prepare({ ...plan, attempt: 2 });
+      expect([files.hasResultFile(id), files.hasResultFile(id, 1)]).toStrictEqual([false, true]);
+      await files.prepare({ ...plan, attempt: 50_000, dropsPrevious: true });
+      expect(await files.hasAttempt(id, 2)).toBe(false);
+      expect(await files.usedBytes(id)).toBeGreaterThan(0);
+      await files.remove(id);
+      expect(await files.ids()).toStrictEqual([]);
+    });
+
+    it("may exist elsewhere on the node", async () => {
+      const { files, source } = await open();
+      const directory = await source("made", "x");
+      expect(await files.pathExists(`${directory}/made`)).toBe(true);
+      expect(await files.pathExists(`${directory}/made/below`)).toBe(false);
+    });
+  });
+}

@@ -1,0 +1,64 @@
+/**
+ * Goal: outputs keep links and executable bits, and never contain a file from outside the task's
+ * directory.
+ * Method: a real temporary directory. The outputs are unpacked as another task's upload.
+ */
+import { execFileSync } from "node:child_process";
+import { lstat, mkdir, readFile, readlink, rm, symlink, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import { expect, it } from "vitest";
+
+import { createDiskFiles } from "../../../../src/adapters/files-disk/files-disk.ts";
+import { createManualClock } from "../../../doubles/manual-clock.ts";
+import { createSilentLog } from "../../../doubles/silent-log.ts";
+import { taskIdAt } from "../../../support/stored.ts";
+import { tempDirectory } from "../../../support/temp-directory.ts";
+
+async function start() {
+  const dataDirectory = await tempDirectory();
+  const ports = { log: createSilentLog(), clock: createManualClock(Date.now()) };
+  const files = createDiskFiles(ports, { dataDirectory });
+  const plan = { id: taskIdAt(1), attempt: 1, files: [], include: [], includeFrom: "/" };
+  await files.prepare(plan);
+  const root = files.directoryOf(plan.id);
+  await mkdir(join(root, "out"));
+  const outside = await tempDirectory();
+  await writeFile(join(outside, "private"), "private");
+  const pack = (pattern: string) => files.packOutputs(plan.id, 1, [pattern], 100_000);
+  return { files, plan, root, outside, pack };
+}
+
+it("a link to an output stays a link, and a link to another file becomes that file", async () => {
+  const { files, plan, root, pack } = await start();
+  await writeFile(join(root, "out/run"), "run", { mode: 0o755 });
+  await writeFile(join(root, "scratch"), "scratch");
+  await symlink(join(root, "out/run"), join(root, "out/latest"));
+  await symlink("../scratch", join(root, "out/copy"));
+  const packed = await pack("out");
+  if (packed.kind !== "packed") throw new Error("nothing was packed");
+  const id = taskIdAt(2);
+  await files.prepare({ ...plan, id, files: [{ path: "in", ...packed.blob, unpack: true }] });
+  const received = join(files.directoryOf(id), "in/out");
+  expect(await readlink(join(received, "latest"))).toBe("run");
+  expect(await readFile(join(received, "copy"), "utf8")).toBe("scratch");
+  expect((await lstat(join(received, "run"))).mode & 0o100).toBe(0o100);
+});
+
+it("a link that leaves the directory is refused, directly or through another link", async () => {
+  const { root, outside, pack } = await start();
+  await symlink(outside, join(root, "away"));
+  await symlink("../away/private", join(root, "out/indirect"));
+  await expect(pack("away")).rejects.toMatchObject({ details: { path: "away" } });
+  await expect(pack("out")).rejects.toMatchObject({ details: { path: "out/indirect" } });
+  expect(await pack("away/private")).toMatchObject({ kind: "unmatched" });
+  await rm(root, { recursive: true });
+  await symlink(outside, root);
+  expect(await pack("private")).toMatchObject({ kind: "unmatched" });
+});
+
+it("a pipe is refused instead of left out", async () => {
+  const { root, pack } = await start();
+  execFileSync("mkfifo", [join(root, "out/pipe")]);
+  await expect(pack("out")).rejects.toMatchObject({ details: { path: "out/pipe" } });
+});
