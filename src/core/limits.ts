@@ -68,6 +68,8 @@ export const limits = {
   activeMembersMax: 1_000,
   /** The spec of a group before it starts. The rest of a frame is for its progress. */
   groupSpecBytesMax: 20 * 1024,
+  /** A workflow's plan in a line of an export, as JSON. The line must fit in a request body. */
+  exportedPlanBytesMax: 384 * 1024,
   /** Dependencies of one task. To wait for more, make them a group. */
   dependenciesMax: 100,
   /** Entries of a file list that a node fetches at once. Each ends with a sync, on one of 4 threads. */

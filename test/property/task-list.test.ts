@@ -15,7 +15,10 @@ import { parseArray } from "../../src/contract/rest/group-fields.ts";
 import type { BlanketError } from "../../src/core/errors.ts";
 import { listItemOf, planList } from "../../src/core/input/task-list.ts";
 
-const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 300) };
+const runs = {
+  numRuns: Number(process.env["BLANKET_RUNS"] ?? 300),
+  seed: Number(process.env["BLANKET_SEED"] ?? 7),
+};
 
 const listOf = (edges: readonly (readonly number[])[]) =>
   edges.map((targets, index) =>

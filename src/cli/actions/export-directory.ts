@@ -7,7 +7,11 @@ import type { Client } from "../../client/client.ts";
 import type { ExportOptions } from "../../client/export-import.ts";
 import { archiveNameOf, isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { assert, BlanketError } from "../../core/errors.ts";
-import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
+import {
+  importObstacle,
+  unfinishedFormat,
+  type ExportedTask,
+} from "../../core/task/exported-task.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
 import { shortId } from "../present/short-id.ts";
 import { harmless } from "../present/width.ts";
@@ -54,8 +58,7 @@ export async function exportDirectory(
   try {
     for await (const line of lines) {
       const task = JSON.parse(line) as ExportedTask;
-      const save = task.format === unfinishedFormat ? saveUploads : saveAttempts;
-      const saved = await save(client, task, directory);
+      const saved = await saveFiles(client, task, directory);
       await list.appendFile(`${line}\n`);
       tasks += 1;
       archives += saved.archives;
@@ -86,6 +89,24 @@ export function countUnfinished(client: Client, { types }: ExportOptions): Promi
 interface Saved {
   readonly archives: number;
   readonly reason?: string;
+}
+
+async function saveFiles(client: Client, task: ExportedTask, directory: string): Promise<Saved> {
+  const { spec } = task.record.decided;
+  if (task.format === unfinishedFormat) {
+    const obstacle = importObstacle(spec);
+    if (obstacle === undefined) return saveUploads(client, task, directory);
+    say(
+      `${shortId(task.id)} ${obstacle}, so an import will refuse it; export it again when it has ended`,
+    );
+    return { archives: 0 };
+  }
+  if (spec.workflow === undefined || task.plan !== undefined) {
+    return saveAttempts(client, task, directory);
+  }
+  const reason = "the workflow's plan is too large, or no reachable node has it";
+  say(`${shortId(task.id)}: left out the list of steps: ${reason}`);
+  return { archives: 0, reason };
 }
 
 async function saveUploads(

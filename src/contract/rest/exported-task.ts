@@ -23,11 +23,13 @@ const recordShape = Compile(taskRecord);
  */
 export function parseImportedTaskBody(body: unknown, isAll = false): ImportedTaskBody {
   if (shape.Check(body) && recordShape.Check(body.record)) {
-    const { record, nodes, format = 1 } = body;
+    const { record, nodes, plan, format = 1 } = body;
     const { value, spec } = record.decided;
     const isValid = !record.removed && isTaskId(record.id) && spec.type !== "";
     checkLengths(spec);
-    if (isValid && value.phase === "CLOSED" && format === 1) return { record, nodes };
+    if (isValid && value.phase === "CLOSED" && format === 1) {
+      return { record, nodes, ...(plan === undefined ? {} : { plan }) };
+    }
     if (
       isValid &&
       value.phase !== "CLOSED" &&

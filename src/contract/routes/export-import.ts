@@ -14,7 +14,7 @@ import {
 import { Task } from "./task.ts";
 import { TaskQuery } from "./tasks.ts";
 
-const { since, until, nodes, name, schedule, label, search } = TaskQuery.properties;
+const { since, until, nodes, name, schedule, step, members, label, search } = TaskQuery.properties;
 
 const types = Type.Optional({
   ...CommaList,
@@ -85,6 +85,14 @@ export const listArchived = {
       nodes,
       name,
       schedule,
+      parent: Type.Optional(
+        Type.String({
+          description: "Only the members of the group with this id or id prefix.",
+          examples: [exampleId.slice(0, 8)],
+        }),
+      ),
+      step,
+      members,
       label,
       search,
       reverseSort: Type.Optional(
@@ -159,6 +167,9 @@ export const ImportBody = Type.Object(
     nodes: Type.Record(Type.String(), Type.String(), {
       description: "Maps the id of each node that ran the task to its name.",
     }),
+    plan: Type.Optional(
+      Type.String({ description: "For a workflow run: its steps, exactly as exported." }),
+    ),
   },
   {
     additionalProperties: true,

@@ -1,3 +1,4 @@
+import type { Membership } from "../../core/group/progress.ts";
 import type { ExportedTask } from "../../core/task/exported-task.ts";
 import {
   comparePositions,
@@ -44,8 +45,17 @@ function matches(task: ExportedTask, filter: TaskFilter): boolean {
   if (filter.states?.includes(state) === false) return false;
   if (filter.nodes?.includes(node ?? "") === false) return false;
   if (filter.search !== undefined && !containsText(record, filter.search)) return false;
+  if (!membershipMatches(record.decided.spec.member, filter)) return false;
   const times = { createdAt: record.createdAt, finishedAt: finishedAt(record) };
   return summaryMatches({ type, tags, ...times, details: record.decided.spec }, filter);
+}
+
+/** The group has left the index too, so `parent` can only be its id or a prefix of that. */
+function membershipMatches(member: Membership | undefined, filter: TaskFilter): boolean {
+  const { parent, step, members = false } = filter;
+  if (step !== undefined && member?.step !== step) return false;
+  if (parent === undefined) return members || member === undefined;
+  return member?.group.startsWith(parent.toLowerCase()) === true;
 }
 
 /** Reads only as many files as it needs. */
@@ -93,7 +103,7 @@ async function newestCreated(
   return newest().map(([, { view }]) => view);
 }
 
-function viewOf({ record: _record, nodes: _nodes, ...task }: ExportedTask): TaskView {
+function viewOf({ record: _record, nodes: _nodes, plan: _plan, ...task }: ExportedTask): TaskView {
   // Version 0.1.0 archived tasks without `retriedBy`. All copies left with the task.
   return { ...task, retriedBy: (task as Partial<TaskView>).retriedBy ?? null, copies: null };
 }

@@ -1,9 +1,12 @@
+import { limits } from "../../core/limits.ts";
 import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
 import type { ExportFilter } from "../../core/task/filter.ts";
 import { withoutHoldings } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
-import type { EnginePorts } from "../base/ports.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { readWholeBlob } from "../files/blob-text.ts";
+import { fetchBlobs } from "../files/fetch-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/task-index.ts";
@@ -11,6 +14,7 @@ import type { TaskPresenter } from "./task-view.ts";
 
 interface ExportTasksDeps {
   readonly ports: EnginePorts;
+  readonly options: EngineOptions;
   readonly replica: Replica;
   readonly members: Members;
   readonly presenter: TaskPresenter;
@@ -40,19 +44,25 @@ export async function* exportTasks(
   for (let next = 0; next < rows.length; next += chunkTasks) {
     const ids = rows.slice(next, next + chunkTasks).map(({ id }) => id);
     for (const record of await ports.store.getMany("task", ids)) {
-      if (record !== undefined && !record.removed) yield exportedTask(deps, record);
+      if (record !== undefined && !record.removed) yield await exportedTask(deps, record);
     }
   }
   for (const { id } of unfinished) {
     const record = replica.live(id)?.published ?? (await replica.fetch(id));
-    if (record !== undefined && !record.removed) yield exportedUnfinished(deps, record);
+    if (record === undefined || record.removed) continue;
+    const task = await exportedUnfinished(deps, record);
+    // The line of the group stands for its unfinished members.
+    if (task.format === undefined || task.parent === null) yield task;
   }
 }
 
-function exportedUnfinished(deps: ExportTasksDeps, record: TaskRecord): ExportedTask {
+async function exportedUnfinished(
+  deps: ExportTasksDeps,
+  record: TaskRecord,
+): Promise<ExportedTask> {
   const { decided } = record;
   if (decided.value.phase === "CLOSED") return exportedTask(deps, record);
-  if (!record.forced) return { format: unfinishedFormat, ...exportedTask(deps, record) };
+  if (!record.forced) return { format: unfinishedFormat, ...(await exportedTask(deps, record)) };
   // An operator gave the task up, so it must come back as LOST and not as a task to resume.
   const { seq, n, rev, specHash, ops } = decided.value;
   const value = { phase: "CLOSED", why: "lost", seq: seq + 1, n, rev, specHash, ops } as const;
@@ -60,10 +70,12 @@ function exportedUnfinished(deps: ExportTasksDeps, record: TaskRecord): Exported
 }
 
 /** A task with everything that another cluster needs to import it, except its files. */
-export function exportedTask(
-  { members, presenter }: ExportTasksDeps,
+export async function exportedTask(
+  deps: ExportTasksDeps,
   record: TaskRecord,
-): ExportedTask {
+): Promise<ExportedTask> {
+  const { members, presenter } = deps;
+  const plan = await planOf(deps, record);
   const names = ownersOf(record).map((id) => {
     return [id, record.imported?.names[id] ?? members.nameOf(id)] as const;
   });
@@ -71,7 +83,20 @@ export function exportedTask(
     ...presenter.show(record),
     record: withoutHoldings(record),
     nodes: Object.fromEntries(names),
+    ...(plan === undefined ? {} : { plan }),
   };
+}
+
+/** Undefined also if no reachable node has the plan, or if it does not fit in a line. */
+async function planOf(deps: ExportTasksDeps, record: TaskRecord): Promise<string | undefined> {
+  const { workflow, files } = record.decided.spec;
+  const file = files.find(({ sha256 }) => sha256 === workflow?.plan);
+  if (file === undefined) return undefined;
+  await fetchBlobs(deps, [file], [record.origin]);
+  if (!(await deps.ports.files.hasBlob(file.sha256))) return undefined;
+  const plan = new TextDecoder().decode(await readWholeBlob(deps.ports, file.sha256));
+  const { length } = new TextEncoder().encode(JSON.stringify(plan));
+  return length <= limits.exportedPlanBytesMax ? plan : undefined;
 }
 
 function matchesFilter(

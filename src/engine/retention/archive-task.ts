@@ -31,7 +31,7 @@ export async function archiveTask(deps: ArchiveTaskDeps, record: TaskRecord): Pr
       { bytes, freeBytes },
     );
   }
-  await files.keep(exportedTask(deps, record));
+  await files.keep(await exportedTask(deps, record));
 }
 
 /**

@@ -5,6 +5,7 @@ import { holderOf, withoutHoldings } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { PackedAttempt } from "../../ports/control/export-import.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
+import { storeText } from "../files/blob-text.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
@@ -33,7 +34,7 @@ export interface ImportResult {
  */
 export function importTask(
   deps: ImportTaskDeps,
-  { record, nodes }: ImportedTaskBody,
+  { record, nodes, plan }: ImportedTaskBody,
   archives: AsyncIterable<PackedAttempt>,
 ): Promise<ImportResult> {
   const { ports, replica, options, keyedSubmitter } = deps;
@@ -42,6 +43,7 @@ export function importTask(
     const known =
       (await knownRecord(deps, record)) ?? (await unpackResults(deps, record, archives));
     if (known !== undefined) return { record: known, created: false };
+    if (plan !== undefined) await storePlan(ports, record, plan);
     const imported = { at: ports.clock.now(), node: options.nodeId, names: nodes };
     const stored = { ...withoutHoldings(record), imported };
     try {
@@ -53,6 +55,17 @@ export function importTask(
     }
     return { record: stored, created: true };
   });
+}
+
+async function storePlan(
+  ports: EnginePorts,
+  { id, decided }: TaskRecord,
+  plan: string,
+): Promise<void> {
+  const { sha256 } = await storeText(ports, plan);
+  if (sha256 === decided.spec.workflow?.plan) return;
+  const message = `the plan does not belong to ${id}; send an unmodified line of an export.`;
+  throw new BlanketError("UPLOAD_INVALID", message, { id });
 }
 
 /** @throws TASK_GONE */

@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskId, taskIdOf, type TaskId } from "../../core/ids.ts";
+import { importObstacle } from "../../core/task/exported-task.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { ImportedUpload } from "../../ports/control/export-import.ts";
@@ -35,6 +36,7 @@ export async function importUnfinished(
     (await knownRecord(deps, { ...record, id })) ??
     (await originalOf(deps, key));
   if (known !== undefined) return { record: requireSame(id, spec, known), created: false };
+  assertImportable(record);
   assertQueueNotFull(deps);
   assertClusterSupports(deps, spec);
   assertSpecSize(spec);
@@ -43,6 +45,16 @@ export async function importUnfinished(
   const checkpoint = record.checkpoint && { ...record.checkpoint, attempt: 0 };
   const result = await deps.keyedSubmitter.submitPaused(id, spec, checkpoint);
   return { record: requireSame(id, spec, result.record), created: result.created };
+}
+
+function assertImportable({ id, decided }: TaskRecord): void {
+  const obstacle = importObstacle(decided.spec);
+  if (obstacle === undefined) return;
+  throw new BlanketError(
+    "FEATURE_UNSUPPORTED",
+    `the task ${obstacle}, so it cannot be imported; export it again when it has ended, or submit it again here.`,
+    { id },
+  );
 }
 
 /** Finds the original when a copy is imported back into the cluster that it came from. */
