@@ -50,12 +50,12 @@ export interface TaskChange {
   readonly tell?: (task: TaskView, now: number) => string;
 }
 
-/** Applies a change to each task and prints the result. */
+/** Applies a change to each task and prints the result. Returns the ids of the resulting tasks. */
 export async function changeTasks(
   words: readonly string[],
   flags: GivenFlags<typeof changeFlags>,
   { verb, states, skipsRetried, risk, change, tell = taskSentence }: TaskChange,
-): Promise<void> {
+): Promise<readonly string[]> {
   const filter = readAllFilter(words, flags);
   const client = connect(flags);
   const yes = flags.yes === true;
@@ -65,9 +65,12 @@ export async function changeTasks(
     await confirm(`${risk} ${verb} ${taskCount(ids.length)} anyway?`);
   }
   outliveReaders();
+  const changed: string[] = [];
   await forEachId(ids, async (id) => {
     const task = await change(client, id);
+    changed.push(task.id);
     if (flags.json === true) return asJson(task);
     return flags.quiet === true ? `${task.id}\n` : `${tell(task, Date.now())}\n`;
   });
+  return changed;
 }

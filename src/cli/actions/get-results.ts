@@ -9,18 +9,13 @@ import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
+import { saveGroup } from "../groups/download.ts";
 import { shortId } from "../present/short-id.ts";
 import { harmless } from "../present/width.ts";
 import { say } from "../terminal/terminal.ts";
 import { withProgress } from "./archive-progress.ts";
 import { reportOmissions } from "./omissions.ts";
-import {
-  isArchiveName,
-  saveDirectory,
-  savedSentence,
-  untilStopped,
-  type Ask,
-} from "./save-archive.ts";
+import { isArchiveName, saveDirectory, savedSentence, untilStopped } from "./save-archive.ts";
 
 interface Merged extends Unpacked {
   /** The new names of the existing files that a result replaced. */
@@ -28,6 +23,9 @@ interface Merged extends Unpacked {
   /** Existing entries that are not among the results. */
   readonly others: number;
 }
+
+/** Downloads into an empty directory. */
+type Save = (directory: string) => Promise<Unpacked>;
 
 type Tally = { backups: string[]; others: number };
 
@@ -51,12 +49,15 @@ export function checkResultDirectory(directory: string): void {
 /** Downloads an ended task's directory for `--get`. Reports on stderr, because stdout is taken. */
 export async function getResults(
   client: Client,
-  { id }: TaskView,
+  task: TaskView,
   directory: string,
   isQuiet: boolean,
 ): Promise<void> {
+  const { id } = task;
   const ask = async () => withProgress(await client.archive(id), shortId(id));
-  const merged = await untilStopped(client, () => mergeResults(ask, directory));
+  const save: Save = (place) =>
+    task.group ? saveGroup(client, task, place) : saveDirectory(ask, place);
+  const merged = await untilStopped(client, () => mergeResults(save, directory));
   const { backups, others, omissions } = merged;
   if (!isQuiet) say(savedSentence(id, directory, merged));
   if (backups.length > 0) {
@@ -73,12 +74,12 @@ export async function getResults(
  * directory changes only after the download is complete.
  * @throws DOWNLOAD_FAILED
  */
-async function mergeResults(ask: Ask, directory: string): Promise<Merged> {
+async function mergeResults(save: Save, directory: string): Promise<Merged> {
   let staging: string | undefined;
   try {
     await makeDirectory(directory);
     staging = await mkdtemp(join(directory, ".blanket-download-"));
-    const unpacked = await saveDirectory(ask, staging);
+    const unpacked = await save(staging);
     // The staging directory is itself an entry that is not among the results.
     const tally: Tally = { backups: [], others: -1 };
     await merge(Buffer.from(staging), Buffer.from(directory), tally);

@@ -8,6 +8,7 @@ import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { countText } from "../present/count.ts";
+import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
 import { interruption } from "../terminal/terminal.ts";
 
@@ -47,13 +48,17 @@ export async function saveDirectory(ask: Ask, directory: string): Promise<Unpack
   try {
     return await unpackArchive(await ask(), directory);
   } catch (error) {
-    // The directory was empty, so everything in it came from this download.
-    for (const name of await readdir(directory, "buffer")) {
-      await rm(Buffer.concat([Buffer.from(`${directory}/`), name]), { recursive: true });
-    }
-    if (!isThere) await rm(directory, { recursive: true });
+    await removeDownload(directory, isThere);
     throw failed(directory, error);
   }
+}
+
+/** Undoes a download into a directory that was empty, or that was not there. */
+export async function removeDownload(directory: string, wasThere: boolean): Promise<void> {
+  for (const name of await readdir(directory, "buffer")) {
+    await rm(Buffer.concat([Buffer.from(`${directory}/`), name]), { recursive: true });
+  }
+  if (!wasThere) await rm(directory, { recursive: true });
 }
 
 /**
@@ -88,10 +93,15 @@ function failed(place: string, error: unknown): BlanketError {
   );
 }
 
-export function savedSentence(id: string, place: string, saved: Unpacked): string {
-  const { files, bytes, leftOut } = saved;
+export function savedSentence(
+  id: string,
+  place: string,
+  saved: Unpacked & { readonly members?: number },
+): string {
+  const { files, bytes, leftOut, members } = saved;
+  const folders = members === undefined ? "" : `${counted(members, "member")}, `;
   const rest = leftOut === 0 ? "" : `; ${countText(leftOut)} skipped`;
-  return `saved ${shortId(id)} to ${place}: ${countText(files)} ${files === 1 ? "file" : "files"}, ${bytesText(bytes)}${rest}`;
+  return `saved ${shortId(id)} to ${place}: ${folders}${countText(files)} ${files === 1 ? "file" : "files"}, ${bytesText(bytes)}${rest}`;
 }
 
 /** SIGINT and SIGTERM abort the download, so that its partial files are removed. */

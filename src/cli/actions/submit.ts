@@ -1,13 +1,17 @@
 import type { Client } from "../../client/client.ts";
+import type { UploadFile } from "../../client/multipart.ts";
 import type { NewTask, SubmittedTask } from "../../client/submit.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
+import { sayFailures } from "../groups/failures.ts";
+import type { GroupFlags } from "../groups/flags.ts";
 import { submittedSentence, taskSentence } from "../present/sentence.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { print, say } from "../terminal/terminal.ts";
+import { resolveId } from "./task-ids.ts";
 import { followTask, reportEnd, waitForTask } from "./wait-for-task.ts";
 import { type UploadFlags, withUploads } from "./with-uploads.ts";
 
@@ -15,22 +19,24 @@ import { type UploadFlags, withUploads } from "./with-uploads.ts";
 export const reportFlags = {
   wait: {
     kind: "switch",
-    summary: "Wait for the task to end. Exit with code 1 unless it succeeds.",
+    summary:
+      "Wait for the task to end. Exit with code 1 unless it succeeds; for a group, unless all of it does.",
   },
   follow: {
     kind: "switch",
-    summary: "Like --wait, and also stream the task's stdout and stderr.",
+    summary:
+      "Like --wait, and also stream the task's stdout and stderr, or those of a group's members in order.",
   },
   get: {
     kind: "text",
     value: "DIR",
     summary:
-      "Like --wait, and then download the task's directory to DIR, also if the task fails. A file that would be replaced is kept as NAME.~N~.",
+      "Like --wait, and then download the task's directory to DIR, also if the task fails. A group gets a folder for each member. A file that would be replaced is kept as NAME.~N~.",
   },
   "exit-code": {
     kind: "switch",
     summary:
-      "With --wait, --follow or --get, exit with the task's exit code, or 128 plus the signal number.",
+      "With --wait, --follow or --get, exit with the task's exit code, or 128 plus the signal number. A group exits with 0 or 1.",
   },
   quiet: { kind: "switch", char: "q", summary: "Print only the task id." },
 } as const satisfies FlagTable;
@@ -39,14 +45,41 @@ type Tell = GivenFlags<typeof reportFlags> & { readonly json?: boolean | undefin
 
 export async function submitAndReport(
   client: Client,
-  task: NewTask,
-  tell: Tell & UploadFlags,
+  given: NewTask,
+  tell: Tell & UploadFlags & GroupFlags,
 ): Promise<void> {
   await checkReportFlags(tell);
-  const submitted = await withUploads(client, tell, (fields, files) =>
-    client.submit({ ...task, ...fields }, files),
+  const task = await withLastResolved(client, given);
+  const submit = (whole: NewTask, extra: readonly UploadFile[]) =>
+    withUploads(
+      client,
+      tell,
+      (fields, files) => client.submit({ ...whole, ...fields }, files),
+      extra,
+    );
+  if (tell.each === undefined) return reportSubmitted(client, await submit(task, []), tell);
+  const { withEachFile } = await import("../groups/each-file.ts");
+  const submitted = await withEachFile(client, tell.each, tell, (items, file) =>
+    submit({ ...task, array: { ...task.array, ...items } }, [file]),
   );
   await reportSubmitted(client, submitted, tell);
+}
+
+/** The node resolves prefixes, names and keys in dependencies, but does not know `last`. */
+export async function withLastResolved<T extends Partial<NewTask>>(
+  client: Client,
+  task: T,
+): Promise<T> {
+  const fields = (["after", "afterAny", "afterFailure"] as const).filter((field) =>
+    task[field]?.includes("last"),
+  );
+  if (fields.length === 0) return task;
+  const id = await resolveId(client, "last");
+  const resolved = fields.map((field) => [
+    field,
+    task[field]?.map((word) => (word === "last" ? id : word)),
+  ]);
+  return { ...task, ...Object.fromEntries(resolved) };
 }
 
 /** Call this before the task is submitted. @throws COMMAND_INVALID */
@@ -77,9 +110,11 @@ function firstLine({ task, created }: SubmittedTask, { quiet }: Tell): string {
 async function follow(client: Client, submitted: SubmittedTask, tell: Tell): Promise<void> {
   // stdout is reserved for the task's output.
   if (tell.json !== true) say(firstLine(submitted, tell));
-  const ended = await followTask(client, submitted.task.id);
+  const ended = await followTask(client, submitted.task);
   if (ended === undefined) return;
   if (tell.json === true) await print(asJson(ended));
+  else if (ended.group && ended.state === "SUCCESS" && tell.quiet !== true)
+    say(taskSentence(ended, Date.now()));
   await finish(client, ended, tell);
 }
 
@@ -107,6 +142,7 @@ async function finish(client: Client, task: TaskView, tell: Tell): Promise<void>
     });
   }
   reportEnd(task, tell["exit-code"] === true);
+  if (task.state !== "SUCCESS") await sayFailures(client, task);
 }
 
 /** Skips the warnings if the task's status line already gives the reason. */

@@ -92,19 +92,28 @@ function waitTimeout(id: string): BlanketError {
 }
 
 /**
- * Prints a task's log until the task ends, then returns the task. Returns undefined after Ctrl-C,
- * which stops following but does not stop the task.
+ * Prints a task's log, or those of a group's members, until it ends, then returns the task. Returns
+ * undefined after Ctrl-C, which stops following but does not stop the task.
  */
 export async function followTask(
   client: Client,
-  id: string,
+  task: TaskView | string,
   options: Pick<LogOptions, "stream" | "attempt" | "tail" | "onTailOnly"> = { stream: "both" },
 ): Promise<TaskView | undefined> {
+  const id = typeof task === "string" ? task : task.id;
   const signal = interruption();
   const progress = createProgress();
   const ended = new AbortController();
-  void watchTaskProgress(client, id, progress, AbortSignal.any([signal, ended.signal]));
   try {
+    if (typeof task !== "string" && task.group) {
+      const { printGroupLogs } = await import("../groups/logs.ts");
+      await printGroupLogs(client, task, { ...options, following: signal });
+      // The group ends a moment after its last step.
+      while (!isFinal((await client.task(id)).state))
+        await sleep(firstPauseMs * 5, undefined, { signal });
+      return await client.task(id);
+    }
+    void watchTaskProgress(client, id, progress, AbortSignal.any([signal, ended.signal]));
     for await (const item of client.readOutput(id, { ...options, follow: true, signal })) {
       progress.end();
       await printOutput(item, options.stream);

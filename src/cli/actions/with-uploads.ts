@@ -15,11 +15,12 @@ export type UploadFlags = SendOptions & {
   readonly stdin?: boolean | undefined;
 };
 
-/** Uploads what `-f` and `--stdin` name, and calls `send` with the references. */
+/** Uploads what `-f` and `--stdin` name, and `extra`, and calls `send` with the references. */
 export async function withUploads<T>(
   client: Client,
   flags: UploadFlags,
   send: Send<T>,
+  extra: readonly UploadFile[] = [],
 ): Promise<T> {
   async function upload(given: readonly UploadFile[]): Promise<T> {
     if (given.length === 0) return send({}, []);
@@ -27,7 +28,7 @@ export async function withUploads<T>(
     return sendUploads(client, given, flags, send);
   }
 
-  const files = (flags.file ?? []).map(readUpload);
+  const files = [...(flags.file ?? []).map(readUpload), ...extra];
   if (flags.stdin !== true) return upload(files);
 
   // The input goes to a file first, because an upload needs its size and may be retried.

@@ -9,7 +9,7 @@ import { cancelledSentence } from "../present/sentence.ts";
 export class Cancel extends Command {
   static override summary = "Cancel waiting or running tasks.";
   static override description = [
-    "Stops all processes of a running task, and returns after they have exited. `all` selects every task that has not ended.",
+    "Stops all processes of a running task, and returns after they have exited. `all` selects every task that has not ended. Cancelling a group cancels all its members.",
     heldAdvice,
   ].join("\n\n");
   static override examples = ["blanket cancel 0e4f", "blanket cancel all -t render -y"];

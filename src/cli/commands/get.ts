@@ -1,5 +1,7 @@
 import { Command } from "@oclif/core/command";
 
+import type { Client } from "../../client/client.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { withProgress } from "../actions/archive-progress.ts";
 import { getFile } from "../actions/get-file.ts";
 import { reportOmissions, watchOmissions } from "../actions/omissions.ts";
@@ -12,10 +14,11 @@ import {
 } from "../actions/save-archive.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
-import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
+import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readAttempt, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { saveGroup } from "../groups/download.ts";
 import { shortId } from "../present/short-id.ts";
 import { resolveRun, runArgument } from "../schedule/find.ts";
 import { print } from "../terminal/terminal.ts";
@@ -41,7 +44,7 @@ const getFlags = {
 export class Get extends Command {
   static override summary = "Download a task's files.";
   static override description =
-    "Downloads the task's directory, including its logs, from the node that has it. If the download fails, the partial files are removed. Anything that is left out is named on stderr, and the exit code is 1 if that includes a file that the node cannot read.";
+    "Downloads the task's directory, including its logs, from the node that has it. If the download fails, the partial files are removed. Anything that is left out is named on stderr, and the exit code is 1 if that includes a file that the node cannot read. A group gets a folder for each member: DIR/INDEX, DIR/STEP or DIR/STEP/INDEX.";
   static override examples = [
     "blanket get 0e4f",
     "blanket get last results/frogs",
@@ -65,7 +68,9 @@ export class Get extends Command {
     if (file === undefined) refuseFlags(flags, ["output"], "requires --file");
     else if (args.dir !== undefined) throw invalidFlag("DIR", args.dir, "with --file, use -o");
     const client = connect(flags);
-    const { id } = await client.task(await resolveRun(client, args.id));
+    const task = await client.task(await resolveRun(client, args.id));
+    const { id } = task;
+    if (task.group) return getGroup(client, task, args.dir ?? shortId(id), flags);
     if (file !== undefined) {
       const place = await getFile(client, id, { file, output, attempt });
       if (place === undefined) return;
@@ -89,4 +94,23 @@ export class Get extends Command {
       reportOmissions(shortId(id), saved.omissions);
     }
   }
+}
+
+async function getGroup(
+  client: Client,
+  group: TaskView,
+  place: string,
+  flags: GivenFlags<typeof getFlags>,
+): Promise<void> {
+  const { id } = group;
+  const advice = `pass a member's id from \`blanket ps --group ${shortId(id)}\``;
+  refuseFlags(flags, ["file", "attempt"], `applies to one task, not to a group; ${advice}`);
+  if (place === "-" || isArchiveName(place)) {
+    throw invalidFlag("DIR", place, "a group is saved as folders, so name a directory");
+  }
+  const saved = await untilStopped(client, () => saveGroup(client, group, place));
+  const { omissions, ...counts } = saved;
+  const sentence = `${savedSentence(id, place, saved)}\n`;
+  await print(flags.json === true ? asJson({ id, place, ...counts }) : sentence);
+  reportOmissions(shortId(id), omissions);
 }

@@ -1,20 +1,21 @@
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
-import type { LogItem, LogOptions } from "../../client/log.ts";
+import type { LogOptions } from "../../client/log.ts";
 import type { LogChoice } from "../../contract/rest/log-position.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import type { LogStream } from "../../core/task/results.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { mergedLogs } from "../actions/merged-logs.ts";
-import { printOutput } from "../actions/print-output.ts";
+import { printJsonLines, printOutput, tailOnlyNotice } from "../actions/print-output.ts";
 import { followTask } from "../actions/wait-for-task.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { invalidFlag, readAttempt, readWholeNumber } from "../flags/read-flag.ts";
-import { shortId } from "../present/short-id.ts";
+import { invalidFlag, readAttempt, readWholeNumber, refuseFlags } from "../flags/read-flag.ts";
 import { resolveRun, runArgument } from "../schedule/find.ts";
-import { print, say } from "../terminal/terminal.ts";
+import { print } from "../terminal/terminal.ts";
 
 const logsFlags = {
   follow: {
@@ -38,6 +39,8 @@ const logsFlags = {
 
 export class Logs extends Command {
   static override summary = "Print a task's output.";
+  static override description =
+    "For a group, it prints each member's output in turn, in the order of the items or steps. A header for each member goes to stderr, so stdout has only the output. --tail applies to each member, and --json adds the member's `id`, `step`, `index` and `item`.";
   static override examples = [
     "blanket logs 0e4f",
     "blanket logs --tail 20 0e4f",
@@ -57,8 +60,18 @@ export class Logs extends Command {
     const client = connect(flags);
     const id = await resolveRun(client, args.id);
     const options = { stream, attempt, tail, onTailOnly: tailOnlyNotice(id) };
+    const group = await findGroup(client, id);
+    if (group !== undefined) {
+      refuseFlags(flags, ["attempt"], "applies to one task, not to a group; pass a member's id");
+      if (flags.follow && !flags.json) return void (await followTask(client, group, options));
+      const { printGroupLogs } = await import("../groups/logs.ts");
+      const following = flags.follow ? new AbortController().signal : undefined;
+      return printGroupLogs(client, group, { stream, tail, following, json: flags.json });
+    }
     if (flags.json)
-      await printJson(flags.follow ? client.followLog(id, options) : client.logLines(id, options));
+      await printJsonLines(
+        flags.follow ? client.followLog(id, options) : client.logLines(id, options),
+      );
     else if (flags.follow) await followTask(client, id, options);
     else if (tail === undefined) await printLog(client, id, options);
     else {
@@ -68,24 +81,15 @@ export class Logs extends Command {
   }
 }
 
-/** Prints once, although each stream is a request of its own. */
-function tailOnlyNotice(id: string): () => void {
-  let isSaid = false;
-  return () => {
-    if (isSaid) return;
-    isSaid = true;
-    say(
-      `blanket: this is only the end of the log (the last ${limits.logKeptTailBytes / 1_024} KiB of each stream), because no reachable node has all of it; \`blanket show ${shortId(id)}\` lists the copies.`,
-    );
-  };
-}
-
-async function printJson(items: AsyncIterable<LogItem>): Promise<void> {
-  for await (const item of items) {
-    if (item.kind === "end") return;
-    // Server-sent events deliver a CR as LF. A log line never contains LF, so convert it back.
-    const text = item.text.replaceAll("\n", "\r");
-    await print(`${JSON.stringify({ stream: item.stream, text })}\n`);
+/** Returns undefined if the task is not a group. */
+async function findGroup(client: Client, id: string): Promise<TaskView | undefined> {
+  try {
+    const task = await client.task(id);
+    return task.group ? task : undefined;
+  } catch (error) {
+    // A node with a full disk cannot show an ended task, but may still have its log.
+    if (error instanceof BlanketError && error.code === "STORE_UNAVAILABLE") return undefined;
+    throw error;
   }
 }
 

@@ -8,7 +8,7 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 export class Pause extends Command {
   static override summary = "Prevent waiting tasks from starting.";
   static override description =
-    "Running tasks cannot be paused. `all` selects every WAITING, SCHEDULED or BLOCKED task. Run `blanket resume` to let them start again.";
+    "Running tasks cannot be paused. A paused group starts no further members, and its running members finish. `all` selects every WAITING, SCHEDULED or BLOCKED task. Run `blanket resume` to let them start again.";
   static override examples = ["blanket pause 0e4f", "blanket pause all -t backup"];
   static override args = { id: idsArgument };
   static override flags = oclifFlags(changeFlags);

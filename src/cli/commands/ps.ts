@@ -1,11 +1,13 @@
 import { Command } from "@oclif/core/command";
 
+import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { connect } from "../connect/connect.ts";
 import { psFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
 import { readPastTime } from "../flags/read-time.ts";
-import { ps, readPsOptions } from "../ps/ps.ts";
+import { ps, readPsOptions, type PsOptions } from "../ps/ps.ts";
 import { watchPs } from "../ps/watch-ps.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print } from "../terminal/terminal.ts";
@@ -17,12 +19,14 @@ export class Ps extends Command {
   static override description = [
     "Lists tasks that have not ended or that ended in the last hour, oldest first, followed by a summary line. With --all, --states, --name, --label, --search, --node, --since or --until, older tasks are included.",
     "NAME is the task's name, or else its command. In a pipe it is the last column. The table shows the newest 500 tasks; --quiet, --json and --template print all of them.",
+    "An array or a workflow run is one row with its counts. --group lists the members that it has launched so far, however old, without those that a retry replaced. --limit then selects the first members.",
   ].join("\n\n");
   static override examples = [
     "blanket ps",
     "blanket ps -s failed --since yesterday",
     "blanket ps --search train.py --label team=data",
     "blanket ps -q -t render | xargs blanket cancel",
+    "blanket ps --group thumbs -s failed",
     "blanket ps -w -s RUNNING",
     "blanket ps --template '{{.id}} {{.state}}'",
   ];
@@ -31,6 +35,8 @@ export class Ps extends Command {
   async run(): Promise<void> {
     const { flags } = await this.parse(Ps);
     const options = readPsOptions(flags, readPastTime);
+    if (flags.group !== undefined)
+      return listMembers(connect(flags), flags.group, options, flags.watch);
     if (flags.watch) {
       refuseWithoutTerminal();
       return untilQuit((signal) => watchPs(connect(flags), options, ownTerminal(), signal));
@@ -38,6 +44,23 @@ export class Ps extends Command {
     const screen = { ...readScreen(process.env), now: Date.now() };
     for await (const part of ps(connect(flags), options, screen)) await print(Buffer.from(part));
   }
+}
+
+async function listMembers(
+  client: Client,
+  word: string,
+  options: PsOptions,
+  isWatched: boolean,
+): Promise<void> {
+  if (word === "") throw invalidFlag("--group", word, "pass the id of an array or a workflow run");
+  if (isWatched) refuseWithoutTerminal();
+  const { psGroup, watchGroup } = await import("../groups/member-table.ts");
+  const { resolveRun } = await import("../schedule/find.ts");
+  const id = await resolveRun(client, word);
+  if (isWatched)
+    return untilQuit((signal) => watchGroup(client, id, options, ownTerminal(), signal));
+  const screen = { ...readScreen(process.env), now: Date.now() };
+  for await (const part of psGroup(client, id, options, screen)) await print(Buffer.from(part));
 }
 
 function refuseWithoutTerminal(): void {

@@ -7,6 +7,7 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { shellLine, newTaskFlags, readNewTask } from "../flags/task-flags.ts";
+import { groupFlags, readGroupFields } from "../groups/flags.ts";
 
 const runFlags = {
   tags: {
@@ -16,6 +17,7 @@ const runFlags = {
     summary: "Comma-separated tags that a worker must have.",
   },
   ...newTaskFlags,
+  ...groupFlags,
   ...reportFlags,
   ...connectionFlags,
   ...jsonFlag,
@@ -26,6 +28,7 @@ export class Run extends Command {
   static override description = [
     "Submits the command as a task of the built-in type bash_task. Multiple arguments are quoted, so the command receives them unchanged. A single argument runs as a shell command line and can contain pipes, && and variables.",
     "The task starts in a new, empty directory on the node that runs it. Send files or directories there with -f, or use --cwd. The task's stdin is empty unless you pass --stdin. It is stopped after one hour unless you pass --timeout.",
+    "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. In the command, {} is the item as one safely quoted word. Members also see $BLANKET_ITEM and $BLANKET_INDEX. See docs/workflows.md.",
   ].join("\n\n");
   static override usage = "run -- COMMAND…";
   static override examples = [
@@ -34,6 +37,9 @@ export class Run extends Command {
     "blanket run -f . --follow --get out -- ./analyse.sh",
     "blanket run --name nightly --cwd /srv --timeout 3h --retries 2 -- make",
     "blanket run --wait -- 'cd /srv && make'",
+    "blanket run --array 1-100 --max-parallel 8 --wait -- ./render.sh {}",
+    "find . -name '*.jpg' | blanket run --each - --upload-items --get thumbs -- convert {} -resize 200 small.png",
+    "blanket run --after nightly -- ./deploy.sh",
   ];
   static override args = {
     command: string({
@@ -47,14 +53,19 @@ export class Run extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Run);
-    const fields = readNewTask(flags);
+    const fields = { ...readNewTask(flags), ...readGroupFields(flags) };
     if (Object.hasOwn(fields.environment ?? {}, "DEFAULT_COMMAND")) {
       throw new BlanketError(
         "COMMAND_INVALID",
         "-e cannot set DEFAULT_COMMAND, because `run` stores the command in it; use another name.",
       );
     }
-    const environment = { ...fields.environment, DEFAULT_COMMAND: shellLine(args.command) };
+    let line = shellLine(args.command);
+    if (fields.array !== undefined) {
+      const { shellLineWithItem } = await import("../groups/item-placeholder.ts");
+      line = shellLineWithItem(args.command, flags.array !== undefined);
+    }
+    const environment = { ...fields.environment, DEFAULT_COMMAND: line };
     await submitAndReport(connect(flags), { ...fields, type: "bash_task", environment }, flags);
   }
 }

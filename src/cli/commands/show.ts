@@ -2,24 +2,46 @@ import { Command } from "@oclif/core/command";
 
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
-import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
+import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
+import { refuseFlags } from "../flags/read-flag.ts";
+import { describeGroup, graphOf } from "../groups/explain.ts";
 import { renderTask } from "../present/show-task.ts";
 import { resolveRun, runArgument } from "../schedule/find.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print, printColoured } from "../terminal/terminal.ts";
 
+const showFlags = {
+  graph: {
+    kind: "switch",
+    summary:
+      "Print a Mermaid flowchart of a workflow run's steps with their states, or of a task's dependencies. ID may also name a workflow type.",
+  },
+  ...connectionFlags,
+  ...jsonFlag,
+} as const satisfies FlagTable;
+
 export class Show extends Command {
   static override summary = "Show the details of a task.";
-  static override examples = ["blanket show 0e4f", "blanket show last --json"];
+  static override description =
+    "For a group, it also shows the counts and the first failures. For a workflow run, it draws the steps as a tree.";
+  static override examples = [
+    "blanket show 0e4f",
+    "blanket show last --json",
+    "blanket show nightly --graph",
+  ];
   static override args = { id: runArgument };
-  static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });
+  static override flags = oclifFlags(showFlags);
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Show);
+    if (flags.graph) refuseFlags(flags, ["json"], "cannot be used with --graph");
     const client = connect(flags);
+    if (flags.graph) return print(await graphOf(client, args.id));
     const task = await client.task(await resolveRun(client, args.id));
-    if (flags.json) await print(asJson(task));
-    else await printColoured(renderTask(task, { ...readScreen(process.env), now: Date.now() }));
+    if (flags.json) return print(asJson(task));
+    const screen = { ...readScreen(process.env), now: Date.now() };
+    await printColoured(renderTask(task, screen));
+    if (task.group) await printColoured(await describeGroup(client, task, screen));
   }
 }

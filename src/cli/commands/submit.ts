@@ -2,13 +2,14 @@ import { Command } from "@oclif/core/command";
 
 import { BlanketError } from "../../core/errors.ts";
 import { submitLines } from "../actions/submit-lines.ts";
-import { submitAndReport, reportFlags } from "../actions/submit.ts";
+import { submitAndReport, reportFlags, withLastResolved } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
 import { newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { groupFlags, readGroupFields } from "../groups/flags.ts";
 
 const submitFlags = {
   type: {
@@ -23,6 +24,7 @@ const submitFlags = {
     summary: "Comma-separated tags that a worker must have, in addition to the type's tags.",
   },
   ...newTaskFlags,
+  ...groupFlags,
   from: {
     kind: "text",
     value: "FILE",
@@ -37,13 +39,17 @@ const submitFlags = {
 export class Submit extends Command {
   static override summary = "Submit a task of a given type.";
   static override description = [
-    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its line and does not stop the others. You cannot combine --from with --key, --file, --stdin, --wait, --follow or --get.",
+    "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. Members see $BLANKET_ITEM and $BLANKET_INDEX. See docs/workflows.md.",
+    "With --from, TYPE and the flags set defaults for every line. See docs/rest.md for the fields of a task. Lines are submitted in batches as they arrive. A rejected task is reported with its line and does not stop the others. You cannot combine --from with --key, --file, --stdin, --each, --wait, --follow or --get.",
     '    seq 1000 | sed \'s/.*/{"environment": {"FRAME": &}}/\' | blanket submit render --from - -q | blanket wait -',
   ].join("\n\n");
   static override examples = [
     "blanket submit bash_task -e DEFAULT_COMMAND='make test'",
     "blanket submit python_hello -f data.csv:input/data.csv --wait",
     "blanket submit backup --key backup-2026-11-24 --in 10m",
+    "blanket submit render --array 1-1000 --max-parallel 20",
+    "blanket submit train --matrix LR=0.1,0.01 --matrix SEED=1,2,3",
+    "blanket submit report --each customers.csv --after import",
     "blanket submit bash_task --from tasks.jsonl",
     `blanket submit -t python_hello -e '{"frogs": 5, "CATS": 2}'`,
   ];
@@ -57,12 +63,16 @@ export class Submit extends Command {
 
     const { from } = flags;
     const type = typeOf(args.type, flags.type);
-    const fields = readNewTask(flags);
+    const fields = { ...readNewTask(flags), ...readGroupFields(flags) };
     if (from !== undefined) {
       refuseForMany(flags);
-      const defaults = { ...fields, ...(type === undefined ? {} : { type }) };
+      const client = connect(flags);
+      const defaults = await withLastResolved(client, {
+        ...fields,
+        ...(type === undefined ? {} : { type }),
+      });
       const { quiet, json } = flags;
-      return submitLines(connect(flags), { from, defaults, quiet, json });
+      return submitLines(client, { from, defaults, quiet, json });
     }
     if (type === undefined) throw noType();
 
@@ -90,7 +100,7 @@ function noType(): BlanketError {
 function refuseForMany(flags: GivenFlags<typeof submitFlags>): void {
   refuseFlags(
     flags,
-    ["key", "file", "stdin"],
+    ["key", "file", "stdin", "each"],
     "applies to a single task and cannot be used with --from",
   );
   refuseFlags(

@@ -2,20 +2,13 @@ import { Command } from "@oclif/core/command";
 
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal, taskStates, type TaskState } from "../../core/task/state.ts";
-import type { TaskView } from "../../core/task/task-view.ts";
-import { forEachId } from "../actions/for-each-id.ts";
-import { asJson } from "../actions/submit.ts";
-import { idsArgument, readAllFilter, resolveIds, taskCount } from "../actions/task-ids.ts";
-import { waitForTask } from "../actions/wait-for-task.ts";
+import { idsArgument, readAllFilter, resolveIds } from "../actions/task-ids.ts";
+import { waitForAll } from "../actions/wait-for-all.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, filterFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { invalidFlag, readStates } from "../flags/read-flag.ts";
 import { readDurationFlag } from "../flags/read-time.ts";
-import { missingFilesHint } from "../present/missing-files.ts";
-import { taskSentence } from "../present/sentence.ts";
-import { createProgress } from "../terminal/progress.ts";
-import { say } from "../terminal/terminal.ts";
 
 const waitFlags = {
   for: { kind: "text", value: "STATE", summary: "Wait for this state instead of the task's end." },
@@ -29,15 +22,10 @@ const waitFlags = {
   ...jsonFlag,
 } as const satisfies FlagTable;
 
-/** Limits polling to 500 requests/s in total. A node allows 1,000 per client address. */
-const pauseMsEach = 2;
-/** Tasks that are polled at the same time. Each poll in flight takes a connection. */
-const atOnceMax = 500;
-
 export class Wait extends Command {
   static override summary = "Wait for tasks to end.";
   static override description =
-    "Exits with code 1 if the wait times out or any task does not succeed. With --for, a task must reach that state instead. `all` selects every task that has not ended; with --name or --label, it also selects those that have. For several tasks, a total is printed on stderr.";
+    "Exits with code 1 if the wait times out or any task does not succeed. With --for, a task must reach that state instead. `all` selects every task that has not ended; with --name or --label, it also selects those that have. For several tasks, a total is printed on stderr. For a group, it shows a progress bar, and then the counts and the first failures.";
   static override examples = [
     "blanket wait 0e4f 9ab0",
     "blanket wait last --for RUNNING --timeout 5m",
@@ -62,49 +50,8 @@ export class Wait extends Command {
     if (isBatch && ids.length === 0) {
       throw new BlanketError("TASK_UNKNOWN", "there is nothing to wait for; check the filter.");
     }
-    const deadline = Date.now() + (timeoutMs ?? Infinity);
-    const atOnce = Math.min(ids.length, atOnceMax);
-    const states: TaskState[] = [];
-    await forEachId(
-      ids,
-      async (id) => {
-        const task = await waitForTask(client, id, ({ state }) => state === wanted, {
-          timeoutMs: deadline - Date.now(),
-          pauseMsMin: atOnce * pauseMsEach,
-          // The progress line can show only one task.
-          progress: ids.length === 1 ? createProgress() : undefined,
-        });
-        states.push(task.state);
-        refuseOtherEnd(task, wanted ?? "SUCCESS");
-        return flags.json ? asJson(task) : `${taskSentence(task, Date.now())}\n`;
-      },
-      atOnce,
-    );
-    if (ids.length > 1) say(total(ids.length, states));
+    await waitForAll(client, ids, { wanted, timeoutMs, json: flags.json });
   }
-}
-
-const stateWords: Readonly<Partial<Record<TaskState, string>>> = {
-  SUCCESS: "succeeded",
-  ERROR: "failed",
-  TIMEDOUT: "timed out",
-};
-
-/** `states` lacks the tasks for which the wait timed out or failed. */
-function total(count: number, states: readonly TaskState[]): string {
-  const parts = taskStates.flatMap((state) => {
-    const { length } = states.filter((one) => one === state);
-    return length === 0 ? [] : [`${length} ${stateWords[state] ?? state.toLowerCase()}`];
-  });
-  if (states.length < count) parts.push(`${count - states.length} not seen to end`);
-  return `${taskCount(count)}: ${parts.join(", ")}`;
-}
-
-function refuseOtherEnd(task: TaskView, wanted: TaskState): void {
-  // The task may have started and ended between two polls.
-  if (task.state === wanted || (wanted === "RUNNING" && task.startedAt !== null)) return;
-  const sentences = [taskSentence(task, Date.now()), missingFilesHint(task) ?? []].flat();
-  throw new BlanketError("TASK_FAILED", `${sentences.join(". ")}.`, { id: task.id });
 }
 
 function readState(text: string | undefined): TaskState | undefined {

@@ -5,6 +5,7 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { explainWait } from "../groups/explain.ts";
 import { renderWhy } from "../present/why.ts";
 import { findTaskOrSchedule } from "../schedule/find.ts";
 import { readScreen } from "../terminal/screen.ts";
@@ -15,6 +16,7 @@ export class Why extends Command {
   static override description = [
     "Prints the overall reason, then the reason for each node:",
     "    9ab03c11 render is waiting: no live node has tag gpu\n      rabbit  alive  lacks gpu\n      otter   alive  lacks gpu\n    The task will start as soon as a node can run it.\n    To change its tags: blanket edit 9ab03c11 --tags linux",
+    "For a BLOCKED task, it lists the tasks that it waits for. For a group, it explains the first member that waits.",
   ].join("\n\n");
   static override examples = ["blanket why 9ab0", "blanket why last --json"];
   static override args = {
@@ -37,6 +39,8 @@ export class Why extends Command {
     }
     const why = await client.why(found);
     const screen = { ...readScreen(process.env), now: Date.now() };
-    await print(flags.json ? asJson(why) : renderWhy(why, screen));
+    if (flags.json) return print(asJson(why));
+    const needsOthers = why.task.group || why.task.state === "BLOCKED";
+    await print(needsOthers ? await explainWait(client, why, screen) : renderWhy(why, screen));
   }
 }

@@ -18,7 +18,7 @@ export interface Place {
 }
 
 /** Comma-separated values. Only the last item is completed. */
-const listLabels: ReadonlySet<string> = new Set(["STATES", "TYPES", "NODES", "EVENTS"]);
+const listLabels: ReadonlySet<string> = new Set(["STATES", "TYPES", "NODES", "EVENTS", "IDS"]);
 
 /** Parses a command line up to the cursor. The first word is the program name. */
 export function readLine(outlines: Outlines, line: string): Place {

@@ -69,6 +69,7 @@ export function valuesOf(command: string, label: string): Values {
   if (label === "ID" && ["show", "logs", "get", "why"].includes(command)) {
     return { asked: { kind: "tasks", states: undefined, hasSchedules: true } };
   }
+  if (label === "IDS") return { asked: { kind: "tasks", states: undefined } };
   if (label === "ID") return { asked: { kind: "tasks", states: statesOf[command] } };
   const kind = asked[label];
   if (kind !== undefined) return { asked: { kind } };

@@ -19,7 +19,7 @@ export async function fastPs(
   environment: Readonly<Record<string, string | undefined>>,
 ): Promise<string | undefined> {
   const given = parseFlags(psFlags, argv);
-  if (given === undefined || given.watch === true) return undefined;
+  if (given === undefined || given.watch === true || given.group !== undefined) return undefined;
   const isNamed = Boolean(given.url ?? given.port ?? environment["BLANKET_URL"]);
   if (!isNamed && mayBeConfigured(environment)) return undefined;
   try {

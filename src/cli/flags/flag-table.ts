@@ -141,6 +141,11 @@ export const psFlags = {
   ...filterFlags,
   quiet: { kind: "switch", char: "q", summary: "Print only task ids." },
   all: { kind: "switch", char: "a", summary: "Include tasks that ended more than an hour ago." },
+  group: {
+    kind: "text",
+    value: "ID",
+    summary: "List the members of this array or workflow run, in the order of its items or steps.",
+  },
   template: {
     kind: "text",
     value: "TEXT",

@@ -125,7 +125,9 @@ const plainWord = /^[\w@%+:,./-]+$/;
 export function shellLine(words: readonly string[]): string {
   const [only] = words;
   if (words.length === 1 && only !== undefined) return only;
-  return words
-    .map((word) => (plainWord.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`))
-    .join(" ");
+  return words.map(shellWord).join(" ");
+}
+
+export function shellWord(word: string): string {
+  return plainWord.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,10 +1,18 @@
 import type { TaskView } from "../../core/task/task-view.ts";
+import { countsText, taskDetail } from "./task-detail.ts";
 import { harmless } from "./width.ts";
 
 const barWidth = 20;
 
-/** Returns undefined if the task is not running or has not reported progress. */
-export function progressBar({ state, progress, progressNote }: TaskView): string | undefined {
+/** Returns undefined if the task is not a group, and is not running or has not reported progress. */
+export function progressBar(task: TaskView): string | undefined {
+  const { state, progress, progressNote, group } = task;
+  if (group && group.total > 0) {
+    const { total, running, waiting } = group;
+    const note =
+      state === "RUNNING" ? countsText(group) : `${state}: ${taskDetail(task, Date.now())}`;
+    return shareBar(total - running - waiting, total, harmless(note));
+  }
   if (state !== "RUNNING" || (progress === 0 && progressNote === null)) return undefined;
   return bar(progress, harmless(progressNote ?? ""));
 }

@@ -1,7 +1,11 @@
+import { formatDuration } from "../../core/duration.ts";
+import type { GroupView } from "../../core/group/view.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { countText } from "./count.ts";
+import { counted } from "./removal.ts";
 import { shortId } from "./short-id.ts";
-import { taskDetail } from "./task-detail.ts";
+import { countsText, taskDetail } from "./task-detail.ts";
 import { ranFor, shortDuration } from "./times.ts";
 import { harmless } from "./width.ts";
 
@@ -24,7 +28,47 @@ export function cancelledSentence(task: TaskView, now: number): string {
 
 /** Sanitized, because tasks and workers supply part of the text. */
 function stateSentence(task: TaskView, now: number): string {
-  return harmless(sentences[task.state](task, now));
+  const { group } = task;
+  return harmless(group ? groupSentence(task, group, now) : sentences[task.state](task, now));
+}
+
+/** For a group that a retry has just reopened. */
+export function retriedSentence(task: TaskView, now: number): string {
+  const { group } = task;
+  if (!group) return taskSentence(task, now);
+  const id = shortId(task.id);
+  return `${id} reruns ${countText(group.total - group.succeeded)} of ${sizeText(group)} (blanket wait ${id})`;
+}
+
+/** Such as `200 members` or `3 steps`. */
+function sizeText({ kind, total }: GroupView): string {
+  return counted(total, kind === "array" ? "member" : "step");
+}
+
+/** Such as `200 members: 190 succeeded, 10 failed`. */
+export function totalText(group: GroupView): string {
+  return group.total === 0 ? sizeText(group) : `${sizeText(group)}: ${countsText(group)}`;
+}
+
+/** In the other states, a group has not started or is stuck, and its reason says why. */
+const groupVerbs: Readonly<Partial<Record<TaskState, string>>> = {
+  WAITING: "is waiting",
+  RUNNING: "is running",
+  PAUSED: "is paused",
+  SUCCESS: "succeeded",
+  ERROR: "failed",
+  STOPPED: "was stopped",
+};
+
+function groupSentence(task: TaskView, group: GroupView, now: number): string {
+  const { state, startedAt, finishedAt } = task;
+  const verb = groupVerbs[state];
+  if (verb === undefined) return `(${sizeText(group)}) ${sentences[state](task, now)}`;
+  const hasRun = startedAt !== null && finishedAt !== null && group.total > 0;
+  const time = hasRun
+    ? ` in ${formatDuration(Date.parse(finishedAt) - Date.parse(startedAt))}`
+    : "";
+  return `${verb} (${totalText(group)}${time})`;
 }
 
 type Sentence = (task: TaskView, now: number) => string;
@@ -74,6 +118,12 @@ function after(task: TaskView, now: number): string {
 /** `before` is the task as it was before the removal. */
 export function removedSentence(before: TaskView, now: number): string {
   const id = shortId(before.id);
+  if (before.group) {
+    const { running } = before.group;
+    const stopped =
+      running === 0 ? "" : `, after stopping ${countText(running)} that had not ended`;
+    return `${id} removed with its ${sizeText(before.group)}${stopped}`;
+  }
   if (before.state !== "RUNNING" || before.startedAt === null) return `${id} removed`;
   const ran = shortDuration(now - Date.parse(before.startedAt));
   return `${id} stopped on ${before.node ?? "its node"} after ${ran} and removed`;

@@ -4,6 +4,7 @@ import { describeNotification, describeNotify } from "../notify/present.ts";
 import { colourOf, paint } from "./colour.ts";
 import { escapedLine } from "./escape.ts";
 import { missingFilesHint } from "./missing-files.ts";
+import { totalText } from "./sentence.ts";
 import { shortId } from "./short-id.ts";
 import type { Screen } from "./table.ts";
 import { endText, taskDetail } from "./task-detail.ts";
@@ -22,6 +23,9 @@ export function renderTask(
     ["type", task.type],
     ["state", stateText(task, now, colour)],
     ...reasonRows(task, now),
+    ...groupRows(task),
+    ...memberRows(task),
+    ...dependencyRows(task),
     ...placeRows(task),
     ...scheduleRows(task),
     ...timeRows(task, now),
@@ -33,6 +37,7 @@ export function renderTask(
       "variable",
       harmless(`${name}=${value}`),
     ]),
+    ...resultRows(task),
     ...(task.resultDir === "" ? [] : [["results", task.resultDir] as const]),
     ...copyRows(task),
     ["log", `blanket logs ${shortId(task.id)}`],
@@ -61,6 +66,42 @@ function reasonRows(task: TaskView, now: number): readonly Row[] {
   const { reason, finishedAt } = task;
   if (!reason || finishedAt === null || taskDetail(task, now).includes(reason)) return [];
   return [["note", harmless(reason)]];
+}
+
+function groupRows({ id, group }: TaskView): readonly Row[] {
+  if (!group) return [];
+  const { kind, maxParallel, maxFailures } = group;
+  return [
+    [kind, `${totalText(group)} (blanket ps --group ${shortId(id)})`],
+    ...(maxParallel === null ? [] : [["max parallel", String(maxParallel)] as const]),
+    ...(maxFailures === null ? [] : [["max failures", String(maxFailures)] as const]),
+  ];
+}
+
+function memberRows({ parent, step, index, item }: TaskView): readonly Row[] {
+  if (!parent) return [];
+  return [
+    ["group", parent],
+    ...(step === null ? [] : [["step", step] as const]),
+    ...(index === null ? [] : [["index", String(index)] as const]),
+    ...(item === null ? [] : [["item", harmless(item)] as const]),
+  ];
+}
+
+const dependencyLabels = { success: "after", always: "after any", failure: "after failure" };
+
+function dependencyRows({ after }: TaskView): readonly Row[] {
+  return after.map(({ id, on, name, ended }) => [
+    dependencyLabels[on],
+    `${shortId(id)} ${harmless(name)}${ended ? " (ended)" : ""}`,
+  ]);
+}
+
+function resultRows({ outputs, result }: Partial<TaskView>): readonly Row[] {
+  return [
+    ...(outputs?.length ? [["outputs", harmless(outputs.join(", "))] as const] : []),
+    ...Object.entries(result ?? {}).map((pair): Row => ["result", harmless(pair.join("="))]),
+  ];
 }
 
 function placeRows({ node, workerId, pid }: TaskView): readonly Row[] {
@@ -102,14 +143,13 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
 function optionRows(task: TaskView): readonly Row[] {
   const { tags, priority, key, timeout, onLost, retryOf } = task;
   // A 0.1.0 node sends none of these.
-  const { name, labels, retries, cwd, stdin, retriedBy, notify, outputs }: Partial<TaskView> = task;
+  const { name, labels, retries, cwd, stdin, retriedBy, notify }: Partial<TaskView> = task;
   const pairs = Object.entries(labels ?? {}).map(([label, value]) => `${label}=${value}`);
   return [
     ...(name ? [["name", harmless(name)] as const] : []),
     ...(pairs.length === 0 ? [] : [["labels", harmless(pairs.join(", "))] as const]),
     ...(cwd ? [["runs in", harmless(cwd)] as const] : []),
     ...(stdin ? [["stdin", harmless(stdin)] as const] : []),
-    ...(outputs?.length ? [["outputs", harmless(outputs.join(", "))] as const] : []),
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),
     ...(priority === 0 ? [] : [["priority", String(priority)] as const]),
     ...(key === null ? [] : [["key", harmless(key)] as const]),

@@ -1,12 +1,24 @@
+import type { GroupCounts } from "../../core/group/view.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { countText } from "./count.ts";
 import { shortDuration } from "./times.ts";
 
 /** A short detail to show next to the task's state, or "". */
 export function taskDetail(task: TaskView, now: number): string {
+  if (task.group && task.state !== "SCHEDULED") return task.reason ?? countsText(task.group);
   const words = (details[task.state] ?? reasonOf)(task, now);
   const attempt = task.attempt > 1 ? `attempt ${task.attempt}` : "";
   return [words, attempt].filter((part) => part !== "").join(", ");
+}
+
+const countNames = ["succeeded", "failed", "cancelled", "skipped", "running", "waiting"] as const;
+
+/** Such as `143 succeeded, 2 failed, 6 running`. */
+export function countsText(counts: GroupCounts): string {
+  return countNames
+    .flatMap((name) => (counts[name] === 0 ? [] : `${countText(counts[name])} ${name}`))
+    .join(", ");
 }
 
 type Detail = (task: TaskView, now: number) => string;

@@ -39,17 +39,22 @@ export function renderTaskRows(tasks: readonly TaskView[], screen: ListScreen): 
   const isFitted = columns !== undefined;
   const rows = tasks.map((task) => [
     isWide ? task.id : short(task.id),
-    isFitted ? taskName(task) : task.type,
+    isFitted ? rowName(task) : task.type,
     { text: task.state, colour: colourOf(task.state) },
     fit(task.node ?? "-", isFitted ? nodeColumnsMax : Infinity),
     age(task.createdAt, now),
     ranFor(task, now),
     taskDetail(task, now),
-    ...(isFitted ? [] : [taskName(task)]),
+    ...(isFitted ? [] : [rowName(task)]),
   ]);
   const middle = ["STATE", "NODE", "AGE", "RAN", ""];
   if (!isFitted) return renderRows([["ID", "TYPE", ...middle, "NAME"], ...rows], screen);
   return renderRows(fitNames([["ID", "NAME", ...middle], ...rows], columns), screen);
+}
+
+function rowName(task: TaskView): string {
+  const size = task.group?.kind === "array" ? ` (${countText(task.group.total)})` : "";
+  return taskName(task) + size;
 }
 
 export function cutOff(limit: number): string {

@@ -17,6 +17,7 @@ import {
   newestTasks,
   oldestFirst,
   selectedPages,
+  type Pages,
   type TaskList,
 } from "./task-pages.ts";
 
@@ -75,16 +76,45 @@ export async function* ps(
 ): AsyncGenerator<string> {
   const { form } = options;
   const { isTerminal = false } = screen;
-  const pages = selectedPages(listOf(source, options, screen.now), options.filter.limit);
+  if (form.kind !== "table") {
+    const pages = selectedPages(listOf(source, options, screen.now), options.filter.limit);
+    return yield* forScripts(pages, form, isTerminal);
+  }
+  const [found, nodes] = await Promise.all([
+    tableTasks(source, options, screen.now),
+    source.nodes(),
+  ]);
+  const tableScreen = screenFor(screen, form.output);
+  // Scripts split piped rows at spaces, which `3 nodes` would break.
+  const tasks = tableScreen.columns === undefined ? found : await withMemberNodes(source, found);
+  const table = renderPsTable(tasks, nodes, options, tableScreen);
+  yield isTerminal ? escapedKeepingColour(table) : table;
+}
+
+/** For display: sets the `node` of each running group to the nodes that run its members. */
+export async function withMemberNodes(
+  source: Pick<PsSource, "tasks">,
+  tasks: readonly TaskView[],
+): Promise<readonly TaskView[]> {
+  if (!tasks.some(({ group }) => group && group.running > 0)) return tasks;
+  const query = { members: true, states: ["RUNNING"], reverseSort: true } as const;
+  const running = await source.tasks({ ...query, limit: limits.listPage });
+  const members = Map.groupBy(running, ({ parent }) => parent);
+  const nodesOf = ({ id, group, node }: TaskView): readonly string[] =>
+    group ? (members.get(id) ?? []).flatMap(nodesOf) : node === null ? [] : [node];
+  return tasks.map((task) => {
+    const names = [...new Set(nodesOf(task))];
+    return { ...task, node: names.length > 1 ? `${names.length} nodes` : (names[0] ?? null) };
+  });
+}
+
+/** Yields ids, JSON or the lines of a template. */
+export async function* forScripts(
+  pages: Pages,
+  form: Exclude<PsOptions["form"], { kind: "table" }>,
+  isTerminal: boolean,
+): AsyncGenerator<string> {
   switch (form.kind) {
-    case "table": {
-      const [tasks, nodes] = await Promise.all([
-        tableTasks(source, options, screen.now),
-        source.nodes(),
-      ]);
-      const table = renderPsTable(tasks, nodes, options, screenFor(screen, form.output));
-      return yield isTerminal ? escapedKeepingColour(table) : table;
-    }
     case "ids":
       return yield* asIdLines(pages);
     case "json":

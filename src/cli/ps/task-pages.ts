@@ -7,7 +7,7 @@ export type TaskList = (
   page: Pick<TaskQuery, "cursor" | "reverseSort"> & { readonly limit: number },
 ) => Promise<readonly TaskView[]>;
 
-type Pages = AsyncGenerator<readonly TaskView[]>;
+export type Pages = AsyncGenerator<readonly TaskView[]>;
 
 /** Yields at least one page. Uses a cursor, because an offset skips tasks if others leave. */
 export async function* pagesOf(
@@ -23,9 +23,13 @@ export async function* pagesOf(
     yield page;
     const last = page.at(-1);
     if (last === undefined || page.length < limit) return;
-    // The same as `formatTaskCursor`, whose time parser would slow down the start of `ps`.
-    cursor = `${Date.parse(last.createdAt)}-${last.id}`;
+    cursor = cursorAfter(last);
   }
+}
+
+/** The same as `formatTaskCursor`, whose time parser would slow down the start of `ps`. */
+export function cursorAfter({ createdAt, id }: TaskView): string {
+  return `${Date.parse(createdAt)}-${id}`;
 }
 
 /** The newest `count` tasks, oldest first. */

@@ -5,7 +5,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import type { Terminal } from "../watch/terminal-page.ts";
 import { watch, type View } from "../watch/watch.ts";
 import { renderPsTable } from "./ps-table.ts";
-import { tableTasks, type PsOptions } from "./ps.ts";
+import { tableTasks, withMemberNodes, type PsOptions } from "./ps.ts";
 
 /** Keeps the `blanket ps` table updated until `signal` aborts. @throws as `watch` does */
 export async function watchPs(
@@ -14,14 +14,13 @@ export async function watchPs(
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<void> {
-  if (options.form.kind !== "table" || options.form.output !== undefined) {
-    throw new BlanketError(
-      "COMMAND_INVALID",
-      "--watch cannot be used with --json, --quiet, --output or --template.",
-    );
-  }
+  refuseOtherForms(options);
   const view: View<readonly [readonly TaskView[], readonly NodeView[]]> = {
-    look: (now) => Promise.all([tableTasks(client, options, now), client.nodes()]),
+    look: (now) =>
+      Promise.all([
+        tableTasks(client, options, now).then((tasks) => withMemberNodes(client, tasks)),
+        client.nodes(),
+      ]),
     lines([tasks, nodes], { rows, ...screen }) {
       const table = renderPsTable(tasks, nodes, options, screen);
       const [headings = "", ...lines] = table.trimEnd().split("\n");
@@ -30,4 +29,13 @@ export async function watchPs(
     },
   };
   await watch(client, view, terminal, signal);
+}
+
+/** @throws COMMAND_INVALID */
+export function refuseOtherForms({ form }: PsOptions): void {
+  if (form.kind === "table" && form.output === undefined) return;
+  throw new BlanketError(
+    "COMMAND_INVALID",
+    "--watch cannot be used with --json, --quiet, --output or --template.",
+  );
 }

@@ -41,6 +41,7 @@ export function readWhen(first: string, rest: readonly string[] = []): string {
 }
 
 const toRunNow = "to run it now, use `blanket schedule run NAME` with this flag";
+const asStep = "schedule a task type that has [steps], as docs/workflows.md describes";
 
 /** The flags of `run` and `submit` that a schedule cannot have, with their alternatives. */
 const alternatives: Readonly<Record<string, string>> = {
@@ -49,6 +50,10 @@ const alternatives: Readonly<Record<string, string>> = {
   "--in": "use --start DURATION to delay the first run, or --jitter to delay each",
   "--expires": "use --end TIME to end the schedule, or --catch-up-window to drop late ticks",
   "--from": "put [[schedule]] tables in a type file, and use `blanket apply`",
+  "--array": asStep,
+  "--matrix": asStep,
+  "--each": asStep,
+  "--after": asStep,
   "--wait": toRunNow,
   "--follow": toRunNow,
   "--get": toRunNow,

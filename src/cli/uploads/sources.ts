@@ -1,4 +1,4 @@
-import { existsSync, realpathSync, statSync, type Stats } from "node:fs";
+import { existsSync, readdirSync, realpathSync, statSync, type Stats } from "node:fs";
 import { basename, join } from "node:path";
 
 import type { ArchiveEntry } from "../../archive/entry.ts";
@@ -65,8 +65,18 @@ function statOf(path: string): Stats {
 
 /** Without a task's log, the directory holds only the user's own files, which may be inputs. */
 function earlierResults(get: string | undefined): string | undefined {
-  if (get === undefined || !existsSync(join(get, "blanket.stdout.log"))) return undefined;
-  return realpathSync(get);
+  return get !== undefined && holdsResults(get, 2) ? realpathSync(get) : undefined;
+}
+
+/** A group's results are nothing but folders, each with a member's results. */
+function holdsResults(directory: string, depthMax: number): boolean {
+  if (existsSync(join(directory, "blanket.stdout.log"))) return true;
+  if (depthMax === 0 || !statSync(directory, { throwIfNoEntry: false })?.isDirectory())
+    return false;
+  const names = readdirSync(directory);
+  return (
+    names.length > 0 && names.every((name) => holdsResults(join(directory, name), depthMax - 1))
+  );
 }
 
 /**

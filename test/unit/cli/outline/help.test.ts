@@ -48,7 +48,8 @@ test("a page shows what a command takes, what each flag does, and how to use it"
 Downloads the task's directory, including its logs, from the node that has it.
 If the download fails, the partial files are removed. Anything that is left out
 is named on stderr, and the exit code is 1 if that includes a file that the node
-cannot read.
+cannot read. A group gets a folder for each member: DIR/INDEX, DIR/STEP or
+DIR/STEP/INDEX.
 
 USAGE
   blanket get ID [DIR]

@@ -31,6 +31,7 @@ test("what runs, is held and waits is asked for", () => {
     ["RUNNING", "CLAIMED"],
     ["HELD"],
     ["WAITING"],
+    ["BLOCKED"],
   ]);
 });
 

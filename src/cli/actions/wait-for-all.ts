@@ -1,0 +1,81 @@
+import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { taskStates, type TaskState } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { sayFailures } from "../groups/failures.ts";
+import { missingFilesHint } from "../present/missing-files.ts";
+import { taskSentence } from "../present/sentence.ts";
+import { createProgress } from "../terminal/progress.ts";
+import { say } from "../terminal/terminal.ts";
+import { forEachId } from "./for-each-id.ts";
+import { asJson } from "./submit.ts";
+import { taskCount } from "./task-ids.ts";
+import { waitForTask } from "./wait-for-task.ts";
+
+/** Limits polling to 500 requests/s in total. A node allows 1,000 per client address. */
+const pauseMsEach = 2;
+/** Tasks that are polled at the same time. Each poll in flight takes a connection. */
+const atOnceMax = 500;
+
+interface WaitOptions {
+  /** The state to wait for, instead of a successful end. */
+  readonly wanted?: TaskState | undefined;
+  readonly timeoutMs?: number | undefined;
+  readonly json?: boolean | undefined;
+  /** Reports only failures. */
+  readonly quiet?: boolean | undefined;
+}
+
+/** Waits for tasks and prints how each ended. The first failure sets the exit code. */
+export async function waitForAll(
+  client: Client,
+  ids: readonly string[],
+  { wanted, timeoutMs, json, quiet }: WaitOptions,
+): Promise<void> {
+  const deadline = Date.now() + (timeoutMs ?? Infinity);
+  const atOnce = Math.min(ids.length, atOnceMax);
+  const states: TaskState[] = [];
+  const groups: TaskView[] = [];
+  await forEachId(
+    ids,
+    async (id) => {
+      const task = await waitForTask(client, id, ({ state }) => state === wanted, {
+        timeoutMs: deadline - Date.now(),
+        pauseMsMin: atOnce * pauseMsEach,
+        // The progress line can show only one task.
+        progress: ids.length === 1 ? createProgress() : undefined,
+      });
+      states.push(task.state);
+      if (task.group && task.state !== (wanted ?? "SUCCESS")) groups.push(task);
+      refuseOtherEnd(task, wanted ?? "SUCCESS");
+      if (quiet === true) return "";
+      return json === true ? asJson(task) : `${taskSentence(task, Date.now())}\n`;
+    },
+    atOnce,
+  );
+  for (const group of groups) await sayFailures(client, group);
+  if (ids.length > 1) say(total(ids.length, states));
+}
+
+const stateWords: Readonly<Partial<Record<TaskState, string>>> = {
+  SUCCESS: "succeeded",
+  ERROR: "failed",
+  TIMEDOUT: "timed out",
+};
+
+/** `states` lacks the tasks for which the wait timed out or failed. */
+function total(count: number, states: readonly TaskState[]): string {
+  const parts = taskStates.flatMap((state) => {
+    const { length } = states.filter((one) => one === state);
+    return length === 0 ? [] : [`${length} ${stateWords[state] ?? state.toLowerCase()}`];
+  });
+  if (states.length < count) parts.push(`${count - states.length} not seen to end`);
+  return `${taskCount(count)}: ${parts.join(", ")}`;
+}
+
+function refuseOtherEnd(task: TaskView, wanted: TaskState): void {
+  // The task may have started and ended between two polls.
+  if (task.state === wanted || (wanted === "RUNNING" && task.startedAt !== null)) return;
+  const sentences = [taskSentence(task, Date.now()), missingFilesHint(task) ?? []].flat();
+  throw new BlanketError("TASK_FAILED", `${sentences.join(". ")}.`, { id: task.id });
+}

@@ -1,0 +1,146 @@
+import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
+import type { Condition } from "../../core/group/dependency.ts";
+import type { DependencyView } from "../../core/group/view.ts";
+import type { Why } from "../../core/placement/explanation.ts";
+import { stepNamesOf } from "../../core/task-type/type-view.ts";
+import { isFinal } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { taskSentence } from "../present/sentence.ts";
+import { shortId } from "../present/short-id.ts";
+import type { ListScreen } from "../present/table.ts";
+import { taskName } from "../present/task-name.ts";
+import { renderWhy } from "../present/why.ts";
+import { fit, harmless } from "../present/width.ts";
+import { resolveRun } from "../schedule/find.ts";
+import { failureLines, memberLabel, retryAdvice } from "./failures.ts";
+import { renderMermaid, renderStepTree, stepNodes } from "./steps.ts";
+
+// The parts of `show` and `why` that need other tasks than the one that was asked for.
+
+const labelColumnsMax = 40;
+
+/** The text that follows a group's fields in `show`. */
+export async function describeGroup(
+  client: Client,
+  task: TaskView,
+  screen: ListScreen,
+): Promise<string> {
+  const isWorkflow = task.group?.kind === "workflow";
+  const tree = isWorkflow ? renderStepTree(await client.steps(task.id), screen) : "";
+  const parts = [tree, await failureText(client, task)];
+  return parts.map((part) => (part === "" ? "" : `\n${part}`)).join("");
+}
+
+async function failureText(client: Client, task: TaskView): Promise<string> {
+  const failures = (await failureLines(client, task)).map((line) => `  ${line}\n`).join("");
+  const advice = retryAdvice(task);
+  return (failures === "" ? "" : `Failures:\n${failures}`) + (advice ? `${advice}\n` : "");
+}
+
+/** Mermaid for a task, or for a workflow type if no task has that name. */
+export async function graphOf(client: Client, word: string): Promise<string> {
+  try {
+    return await graphOfTask(client, await client.task(await resolveRun(client, word)));
+  } catch (error) {
+    if (!(error instanceof BlanketError && error.code === "TASK_UNKNOWN")) throw error;
+    const type = await client.taskType(word).catch(() => undefined);
+    if (type?.valid !== true || stepNamesOf(type).length === 0) throw error;
+    const steps = Object.entries(type.steps as Readonly<Record<string, WrittenStep>>);
+    return renderMermaid(
+      stepNodes(
+        steps.map(([name, step]) => ({ name, needs: needsOf(step), if: step.if ?? "success" })),
+      ),
+    );
+  }
+}
+
+/** A step as its valid type file has it. */
+interface WrittenStep {
+  readonly needs?: string | readonly string[];
+  readonly if?: Condition;
+  readonly each?: { readonly step?: string };
+}
+
+function needsOf({ needs = [], each }: WrittenStep): readonly string[] {
+  return [...new Set([needs, each?.step ?? []].flat())];
+}
+
+/** The steps of a workflow run, or else a task and its dependencies. */
+async function graphOfTask(client: Client, task: TaskView): Promise<string> {
+  if (task.group?.kind === "workflow") return renderMermaid(stepNodes(await client.steps(task.id)));
+  const { after } = task;
+  if (after.length === 0) {
+    throw new BlanketError(
+      "COMMAND_INVALID",
+      `${shortId(task.id)} has no steps or dependencies to draw; use --graph with a workflow run.`,
+    );
+  }
+  const found = await dependenciesOf(client, [
+    ...new Map(after.map((one) => [one.id, one])).values(),
+  ]);
+  return renderMermaid([
+    ...found.map(({ id, name, view }) => ({
+      name: id,
+      label: label(id, name),
+      state: view?.state,
+      needs: [],
+    })),
+    {
+      name: task.id,
+      label: label(task.id, taskName(task)),
+      state: task.state,
+      needs: after.map(({ id, on }) => ({ name: id, on })),
+    },
+  ]);
+}
+
+function label(id: string, name: string): string {
+  return `${shortId(id)} ${fit(name, labelColumnsMax)}`;
+}
+
+/** `view` is undefined for a task that has been removed, or that the token may not read. */
+function dependenciesOf(client: Client, after: readonly DependencyView[]) {
+  return Promise.all(
+    after.map(async (one) => ({ ...one, view: await client.task(one.id).catch(() => undefined) })),
+  );
+}
+
+const conditionWords = { success: "succeed", always: "end", failure: "fail" } as const;
+
+/** The text of `why` for a BLOCKED task or a group. */
+export async function explainWait(client: Client, why: Why, screen: ListScreen): Promise<string> {
+  const { task } = why;
+  const sentence = `${taskSentence(task, screen.now)}\n`;
+  if (task.state === "BLOCKED") {
+    const found = await dependenciesOf(
+      client,
+      task.after.filter(({ ended }) => !ended),
+    );
+    const lines = found.map(({ id, name, on, view }) => {
+      const state = view ? taskSentence(view, screen.now) : `${shortId(id)} is not on this node`;
+      return `  ${harmless(name)} must ${conditionWords[on]}: ${state}\n`;
+    });
+    return sentence + lines.join("");
+  }
+  if (isFinal(task.state)) return sentence + (await failureText(client, task));
+  if (task.state === "HELD") return renderWhy(why, screen);
+  if (task.state === "PAUSED")
+    return `${sentence}To continue: blanket resume ${shortId(task.id)}\n`;
+  return sentence + (await explainMembers(client, task, screen));
+}
+
+/** Explains the first member that is stuck or waits, because the others are usually alike. */
+async function explainMembers(client: Client, task: TaskView, screen: ListScreen): Promise<string> {
+  for (const state of ["HELD", "WAITING", "SCHEDULED"] as const) {
+    const [member] = await client.tasks({ parent: task.id, states: [state], limit: 1 });
+    if (member === undefined) continue;
+    const why = await client.why(member.id);
+    const text = member.group ? await explainWait(client, why, screen) : renderWhy(why, screen);
+    return `${member.step === null ? "Member" : "Step"} ${memberLabel(member)}: ${text}`;
+  }
+  const { maxParallel = null, waiting = 0 } = task.group ?? {};
+  return maxParallel === null || waiting === 0
+    ? ""
+    : `The others wait for their turn, because --max-parallel is ${maxParallel}.\n`;
+}

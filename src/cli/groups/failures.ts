@@ -1,0 +1,54 @@
+import { hasFailed, isFinal, taskStates } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { countText } from "../present/count.ts";
+import { missingFilesHint } from "../present/missing-files.ts";
+import { taskSentence } from "../present/sentence.ts";
+import { shortId } from "../present/short-id.ts";
+import { fit, harmless } from "../present/width.ts";
+import { say } from "../terminal/terminal.ts";
+import { placeOf, type MemberSource } from "./members.ts";
+
+const shownMax = 5;
+const itemColumnsMax = 60;
+
+/** Such as `resize/3 (cat.jpg)`. The item of a range is its index, so it is not repeated. */
+export function memberLabel(task: TaskView, path = placeOf(task)): string {
+  const { item, index } = task;
+  const isTelling = item !== null && item !== String(index);
+  return harmless(path.join("/") + (isTelling ? ` (${fit(item, itemColumnsMax)})` : ""));
+}
+
+/** One line for each of a group's first failures, then one that counts the rest. */
+export async function failureLines(
+  source: MemberSource,
+  { id, group }: TaskView,
+): Promise<readonly string[]> {
+  if (!group) return [];
+  const query = { parent: id, retried: false, states: taskStates.filter(hasFailed) };
+  const first = await source.tasks({ ...query, limit: shownMax });
+  const lines = first
+    .toSorted((a, b) => (a.step === b.step ? (a.index ?? 0) - (b.index ?? 0) : 0))
+    .map((task) => `${memberLabel(task)}: ${taskSentence(task, Date.now())}`);
+  const more = first.length < shownMax ? 0 : (await source.countTasks(query)) - shownMax;
+  if (more > 0) {
+    lines.push(`and ${countText(more)} more: blanket ps --group ${shortId(id)} -s failed`);
+  }
+  const hint = first[0] && missingFilesHint(first[0]);
+  return hint === undefined ? lines : [...lines, `${hint}.`];
+}
+
+/** What to do about a group that ended with failed or cancelled members. */
+export function retryAdvice({ id, state, group }: TaskView): string | undefined {
+  if (!group || !isFinal(state) || group.failed + group.cancelled === 0) return undefined;
+  const what = group.kind === "array" ? "rerun the members" : "resume at the steps";
+  return `To ${what} that did not succeed: blanket retry ${shortId(id)}`;
+}
+
+/** Follows the error line of a group that did not succeed. Does nothing for another task. */
+export async function sayFailures(source: MemberSource, task: TaskView): Promise<void> {
+  // The group's failure has been reported, and decides the exit code.
+  const lines = await failureLines(source, task).catch(() => []);
+  for (const line of lines) say(`  ${line}`);
+  const advice = retryAdvice(task);
+  if (advice !== undefined) say(advice);
+}

@@ -1,0 +1,153 @@
+import type { NewArray, NewTask } from "../../client/submit.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
+import { invalidFlag, readList, readWholeNumber, refuseFlags } from "../flags/read-flag.ts";
+
+/** The flags of `run` and `submit` for dependencies and arrays. */
+export const groupFlags = {
+  after: {
+    kind: "texts",
+    value: "IDS",
+    summary:
+      "Start once these comma-separated tasks have all succeeded, and end as SKIPPED otherwise; repeatable.",
+  },
+  "after-any": {
+    kind: "texts",
+    value: "IDS",
+    summary: "Start once these tasks have all ended, in any state.",
+  },
+  "after-failure": {
+    kind: "texts",
+    value: "IDS",
+    summary: "Start once these tasks have all ended, if at least one of them failed.",
+  },
+  array: {
+    kind: "text",
+    value: "RANGE",
+    summary:
+      "Run one member for each number, such as 1-1000, 0-100:5 or 1,3,7-9. The suffix %20 means --max-parallel 20.",
+  },
+  matrix: {
+    kind: "texts",
+    value: "NAME=A,B",
+    summary: "Run one member for each combination of these variables' values; repeatable.",
+  },
+  each: {
+    kind: "text",
+    value: "FILE",
+    summary:
+      "Run one member for each line of this file; - reads stdin. In a .csv or .tsv file, the header names the variables of each row.",
+  },
+  "upload-items": {
+    kind: "switch",
+    summary:
+      "With --each, upload the local file that each line names to its member. An absolute or ../ path is shortened to the file's name.",
+  },
+  "on-every-node": { kind: "switch", summary: "Run one member on each node." },
+  "max-parallel": { kind: "text", value: "N", summary: "Run at most N members at once." },
+  "max-failures": {
+    kind: "text",
+    value: "N",
+    summary: "Start no further members once N have failed.",
+  },
+} as const satisfies FlagTable;
+
+export type GroupFlags = GivenFlags<typeof groupFlags> & { readonly stdin?: boolean | undefined };
+
+type GroupFields = Pick<NewTask, "after" | "afterAny" | "afterFailure" | "array">;
+
+const itemFlags = ["array", "matrix", "each", "on-every-node"] as const;
+
+/**
+ * Returns the request fields. With `--each`, `array` has only the limits, because its file has yet
+ * to be uploaded. @throws COMMAND_INVALID
+ */
+export function readGroupFields(flags: GroupFlags): GroupFields {
+  const { after, "after-any": any, "after-failure": failure } = flags;
+  const array = readArray(flags);
+  return {
+    ...(after && { after: readTasks("--after", after) }),
+    ...(any && { afterAny: readTasks("--after-any", any) }),
+    ...(failure && { afterFailure: readTasks("--after-failure", failure) }),
+    ...(array && { array }),
+  };
+}
+
+/** An empty value usually comes from a submission that failed, so the task must not run. */
+function readTasks(flag: string, given: readonly string[]): string[] {
+  // Newlines separate too, as in `--after "$(blanket ps -q)"`.
+  const lists = given.map((text) => text.replaceAll("\n", ","));
+  const broken = lists.find((text) => text.split(",").some((word) => word.trim() === ""));
+  if (broken === undefined) return [...new Set(readList(lists))];
+  throw invalidFlag(
+    flag,
+    broken,
+    "a task is missing; pass ids, names or keys, separated by commas",
+  );
+}
+
+function readArray(flags: GroupFlags): NewArray | undefined {
+  const [first, second] = itemFlags.filter((name) => (flags[name] ?? false) !== false);
+  if (second !== undefined) {
+    throw usage(
+      `--${first} and --${second} cannot be used together; an array has one list of items.`,
+    );
+  }
+  if (first !== "each") refuseFlags(flags, ["upload-items"], "requires --each");
+  if (first === undefined) {
+    const why = "requires --array, --matrix, --each or --on-every-node";
+    refuseFlags(flags, ["max-parallel", "max-failures"], why);
+    return undefined;
+  }
+  if (flags.each === "-") refuseFlags(flags, ["stdin"], "and --each - cannot both read stdin");
+  return { ...readItems(flags), ...readLimits(flags) };
+}
+
+function readItems(flags: GroupFlags): NewArray {
+  if (flags.array !== undefined) return readRange(flags.array, flags);
+  if (flags.matrix !== undefined) return { matrix: readMatrix(flags.matrix) };
+  return flags.each === undefined ? { everyNode: true } : {};
+}
+
+function readRange(text: string, flags: GroupFlags): NewArray {
+  const percent = text.indexOf("%");
+  if (percent < 0) return { range: text };
+  refuseFlags(flags, ["max-parallel"], "and the % suffix of --array set the same limit; use one");
+  const maxParallel = readLimit("the % suffix of --array", text.slice(percent + 1));
+  return { range: text.slice(0, percent), maxParallel };
+}
+
+function readMatrix(axes: readonly string[]): Record<string, string[]> {
+  const matrix = new Map<string, string[]>();
+  for (const axis of axes) {
+    const equals = axis.indexOf("=");
+    if (equals <= 0) throw invalidFlag("--matrix", axis, "use NAME=A,B");
+    const name = axis.slice(0, equals);
+    if (matrix.has(name)) {
+      throw invalidFlag("--matrix", axis, `${name} appears twice, so list all its values once`);
+    }
+    const values = axis
+      .slice(equals + 1)
+      .split(",")
+      .map((value) => value.trim());
+    if (values.includes("")) throw invalidFlag("--matrix", axis, "a value is empty; use NAME=A,B");
+    matrix.set(name, values);
+  }
+  return Object.fromEntries(matrix);
+}
+
+function readLimits({ "max-parallel": parallel, "max-failures": failures }: GroupFlags): NewArray {
+  return {
+    ...(parallel === undefined ? {} : { maxParallel: readLimit("--max-parallel", parallel) }),
+    ...(failures === undefined ? {} : { maxFailures: readLimit("--max-failures", failures) }),
+  };
+}
+
+function readLimit(flag: string, text: string): number {
+  return readWholeNumber(flag, text, 1, limits.arrayItemsMax);
+}
+
+function usage(message: string): BlanketError {
+  return new BlanketError("COMMAND_INVALID", message);
+}

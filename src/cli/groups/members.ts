@@ -1,0 +1,177 @@
+import { setTimeout as sleep } from "node:timers/promises";
+
+import type { Client } from "../../client/client.ts";
+import type { TaskQuery } from "../../client/task-query.ts";
+import type { StepView } from "../../core/group/view.ts";
+import { limits } from "../../core/limits.ts";
+import { isFinal } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { cursorAfter, pagesOf } from "../ps/task-pages.ts";
+import { patiently } from "./requests.ts";
+
+export type MemberSource = Pick<Client, "task" | "tasks" | "countTasks" | "steps">;
+
+export interface Walk {
+  readonly filter?: TaskQuery;
+  /** If set, waits for members that have yet to be launched, until the group ends or it aborts. */
+  readonly following?: AbortSignal | undefined;
+  readonly pageSize?: number;
+}
+
+/** A member that is not a group, and its place: step names and indexes, outermost first. */
+export interface Leaf {
+  readonly task: TaskView;
+  readonly path: readonly string[];
+}
+
+const pollMs = 200;
+
+/** Like {@link membersOf}, but each member that is a group is replaced by its own members. */
+export async function* leavesOf(
+  source: MemberSource,
+  group: TaskView,
+  walk: Walk = {},
+  above: readonly string[] = [],
+): AsyncGenerator<Leaf> {
+  for await (const task of membersOf(source, group, walk)) {
+    const path = [...above, ...placeOf(task)];
+    if (task.group) yield* leavesOf(source, task, walk, path);
+    else yield { task, path };
+  }
+}
+
+export function placeOf({ step, index }: TaskView): readonly string[] {
+  return [step ?? [], index ?? []].flat().map(String);
+}
+
+/** Yields a group's current members in the order of its steps and items, a few pages at a time. */
+export async function* membersOf(
+  source: MemberSource,
+  group: TaskView,
+  walk: Walk = {},
+): AsyncGenerator<TaskView> {
+  const { following, pageSize = limits.listPage } = walk;
+  const ask = <T>(request: () => Promise<T>) => patiently(request, following);
+  const query = { ...walk.filter, parent: group.id, retried: false };
+  const list = { source, pageSize, following, ask };
+  if (group.group?.kind !== "workflow") {
+    const hasEnded = async () => isFinal((await ask(() => source.task(group.id))).state);
+    return yield* inIndexOrder({ ...list, query, hasEnded });
+  }
+
+  let steps: readonly StepView[] = await ask(() => source.steps(group.id));
+  if (following === undefined) {
+    const page = await ask(() => source.tasks({ ...query, limit: pageSize }));
+    if (page.length < pageSize) return yield* inPlanOrder(page, steps);
+  }
+  for (const [number, { name }] of steps.entries()) {
+    const isOver = () => isFinal(steps[number]?.state ?? "SKIPPED");
+    async function hasEnded(): Promise<boolean> {
+      if (!isOver()) steps = await ask(() => source.steps(group.id));
+      return isOver();
+    }
+    yield* inIndexOrder({ ...list, query: { ...query, step: name }, hasEnded });
+  }
+}
+
+function inPlanOrder(members: readonly TaskView[], steps: readonly StepView[]) {
+  const numbers = new Map(steps.map(({ name }, number) => [name, number]));
+  const numberOf = ({ step }: TaskView) => numbers.get(step ?? "") ?? 0;
+  return members.toSorted((a, b) => numberOf(a) - numberOf(b) || indexOf(a) - indexOf(b));
+}
+
+function indexOf({ index }: TaskView): number {
+  return index ?? 0;
+}
+
+/** The members of one array or one step. */
+interface List {
+  readonly source: MemberSource;
+  readonly query: TaskQuery;
+  readonly pageSize: number;
+  readonly following: AbortSignal | undefined;
+  ask<T>(request: () => Promise<T>): Promise<T>;
+  /** Whether no further member will be launched. */
+  hasEnded(): Promise<boolean>;
+}
+
+/**
+ * A node lists members in launch order, in which indexes ascend until a retry of the group starts
+ * over. This merges the ascending runs.
+ */
+async function* inIndexOrder(list: List): AsyncGenerator<TaskView> {
+  const starts = await runStarts(list);
+  const runs = starts.map((cursor, number) => {
+    const next = starts[number + 1];
+    return next === undefined && list.following ? liveRun(list, cursor) : run(list, cursor, next);
+  });
+  const heads = await Promise.all(runs.map(async (one) => (await one.next()).value));
+  for (;;) {
+    const least = Math.min(...heads.map((head) => (head ? indexOf(head) : Infinity)));
+    const due = heads.flatMap((head, number) => (head && indexOf(head) === least ? number : []));
+    // Two runs have the same index if a member was replaced after its page was read.
+    const newest = heads[due.at(-1) ?? -1];
+    if (newest === undefined) return;
+    yield newest;
+    for (const number of due) heads[number] = (await runs[number]?.next())?.value;
+  }
+}
+
+type Cursor = string | undefined;
+type Run = AsyncGenerator<TaskView, undefined>;
+
+/** The cursor before each run. Reads the whole list only if the group has been retried. */
+async function runStarts(list: List): Promise<readonly Cursor[]> {
+  const { parent, step } = list.query;
+  const starts: Cursor[] = [undefined];
+  const replaced = await list.ask(() => list.source.countTasks({ parent, step, retried: true }));
+  if (replaced === 0) return starts;
+  let last: TaskView | undefined;
+  for await (const member of run(list, undefined, undefined)) {
+    if (last !== undefined && indexOf(member) <= indexOf(last)) starts.push(cursorAfter(last));
+    last = member;
+  }
+  return starts;
+}
+
+/** The members after the cursor `from`, up to the one at the cursor `to`. */
+async function* run({ source, query, pageSize, ask }: List, from: Cursor, to: Cursor): Run {
+  const pages = pagesOf(
+    (page) => ask(() => source.tasks({ ...query, ...page, cursor: page.cursor ?? from })),
+    false,
+    Infinity,
+    pageSize,
+  );
+  // Members of one group have distinct creation times, with which a cursor starts.
+  const endMs = to === undefined ? Infinity : Number.parseInt(to, 10);
+  for await (const page of pages) {
+    for (const member of page) {
+      if (Date.parse(member.createdAt) > endMs) return;
+      yield member;
+    }
+  }
+}
+
+/** The members after the cursor `from`, including those that are launched later. */
+async function* liveRun(list: List, from: Cursor): Run {
+  let cursor = from;
+  let last: TaskView | undefined;
+  let stride = 1;
+  let doubted: string | undefined;
+  for (;;) {
+    // Asked first, so that the listing has every member if the answer is yes.
+    const isComplete = await list.hasEnded();
+    for await (const member of run(list, cursor, undefined)) {
+      const step = last === undefined ? stride : indexOf(member) - indexOf(last);
+      // Records may reach this node out of order, so look again before passing a gap.
+      if (step !== stride && !isComplete && doubted !== member.id && member.retryOf === null) {
+        doubted = member.id;
+        break;
+      }
+      [cursor, last, stride] = [cursorAfter(member), member, step];
+      yield member;
+    }
+    if (isComplete) return;
+    await sleep(pollMs, undefined, { signal: list.following });
+  }
+}

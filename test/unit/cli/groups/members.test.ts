@@ -1,0 +1,127 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+
+import { leavesOf, membersOf, type MemberSource } from "../../../../src/cli/groups/members.ts";
+import { renderMermaid, renderStepTree, stepNodes } from "../../../../src/cli/groups/steps.ts";
+import type { TaskQuery } from "../../../../src/client/task-query.ts";
+import type { GroupView, StepView } from "../../../../src/core/group/view.ts";
+import type { TaskView } from "../../../../src/core/task/task-view.ts";
+import { shownTask } from "../../../support/shown.ts";
+
+function groupOf(kind: GroupView["kind"]): GroupView {
+  const counts = { total: 0, succeeded: 0, failed: 0, cancelled: 0, skipped: 0 };
+  return { kind, ...counts, running: 0, waiting: 0, maxParallel: null, maxFailures: null };
+}
+
+function stepOf(name: string, fields: Partial<StepView> = {}): StepView {
+  const unset = { reason: null, task: null, node: null, counts: null, startedAt: null };
+  return {
+    name,
+    type: "t",
+    needs: [],
+    if: "success",
+    state: "SUCCESS",
+    finishedAt: null,
+    ...unset,
+    ...fields,
+  };
+}
+
+/** Members in launch order. */
+function launched(members: readonly Partial<TaskView>[]): TaskView[] {
+  return members.map((fields, at) =>
+    shownTask({ id: `m${at}`, parent: "g", createdAt: new Date(at + 1).toISOString(), ...fields }),
+  );
+}
+
+function sourceOf(members: readonly TaskView[], steps: readonly StepView[] = []): MemberSource {
+  const matching = ({ parent, step, retried, cursor = "0" }: TaskQuery) =>
+    members.filter(
+      (one) =>
+        one.parent === parent &&
+        (step === undefined || one.step === step) &&
+        (one.retriedBy !== null) === retried &&
+        Date.parse(one.createdAt) > Number.parseInt(cursor, 10),
+    );
+  return {
+    task: async () => shownTask({ state: "SUCCESS" }),
+    tasks: async (query) => matching(query).slice(0, query.limit),
+    countTasks: async (query) => matching(query).length,
+    steps: async () => steps,
+  };
+}
+
+const array = shownTask({ id: "g", group: groupOf("array") });
+
+test("the current members come in item order after any retries", async () => {
+  const retries = fc.array(fc.nat(3), { maxLength: 20 });
+  await fc.assert(
+    fc.asyncProperty(retries, fc.boolean(), async (counts, follows) => {
+      const members = [0, 1, 2, 3].flatMap((round) =>
+        counts.flatMap((count, index) =>
+          round > count ? [] : { index, retriedBy: round < count ? "later" : null },
+        ),
+      );
+      const walk = { pageSize: 3, following: follows ? new AbortController().signal : undefined };
+      const found = await Array.fromAsync(membersOf(sourceOf(launched(members)), array, walk));
+      expect(found.map(({ index, retriedBy }) => retriedBy ?? index)).toEqual([...counts.keys()]);
+    }),
+    { seed: 1 },
+  );
+});
+
+test("a follower waits for a member whose record arrives late", async () => {
+  const all = launched([{ index: 1 }, { index: 2 }, { index: 3 }]);
+  let looks = 0;
+  const source: MemberSource = {
+    ...sourceOf(all),
+    task: async () => shownTask({ state: looks++ === 0 ? "RUNNING" : "SUCCESS" }),
+    tasks: (query) => sourceOf(looks > 1 ? all : all.toSpliced(1, 1)).tasks(query),
+  };
+  const following = new AbortController().signal;
+  expect(await Array.fromAsync(membersOf(source, array, { following }))).toEqual(all);
+});
+
+test.each([2, 100])(
+  "steps come in plan order, and nested groups in place (page of %i)",
+  async (pageSize) => {
+    const members = launched([
+      { step: "b", index: 1 },
+      { step: "c", group: groupOf("array"), id: "inner" },
+      { step: "a" },
+      { step: "b", index: 2 },
+      { parent: "inner", index: 7 },
+    ]);
+    const source = sourceOf(
+      members,
+      ["a", "b", "c"].map((name) => stepOf(name)),
+    );
+    const run = shownTask({ id: "g", group: groupOf("workflow") });
+    const leaves = await Array.fromAsync(leavesOf(source, run, { pageSize }));
+    expect(leaves.map(({ path }) => path.join("/"))).toEqual(["a", "b/1", "b/2", "c/7"]);
+  },
+);
+
+const diamond = [
+  stepOf("a"),
+  stepOf("b", { needs: ["a"] }),
+  stepOf("c", { needs: ["a"], state: "ERROR" }),
+  stepOf("d", { needs: ["b", "c"], if: "always" }),
+];
+
+test("the tree has each step once, and names the needs that it does not draw", () => {
+  const lines = renderStepTree(diamond, { columns: undefined, colour: false, now: 0 }).split("\n");
+  expect(lines.slice(1, -1).map((line) => line.slice(0, 7).trimEnd())).toEqual([
+    "a",
+    "├─ b",
+    "└─ c",
+    "   └─ d",
+  ]);
+  expect(lines[4]).toContain("also needs b; always runs");
+});
+
+test("no name is read as Mermaid syntax", () => {
+  const graph = renderMermaid(stepNodes([...diamond, stepOf('end"] --> <b>\n', { needs: ["d"] })]));
+  expect(graph).toContain('n4["end#34;#93; --#62; #60;b#62;#10;<br>SUCCESS"]');
+  expect(graph).toContain("n2 -. always .-> n3");
+});
