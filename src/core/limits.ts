@@ -72,7 +72,7 @@ export const limits = {
   exportedPlanBytesMax: 384 * 1024,
   /** Dependencies of one task. To wait for more, make them a group. */
   dependenciesMax: 100,
-  /** Entries of a file list that a node fetches at once. Each ends with a sync, on one of 4 threads. */
+  /** Entries of a file list that a node fetches at once. Each is synced, on one of 4 threads. */
   listedFetchesMax: 4,
   /** Patterns in a task's `outputs`. Each is tested against the files in its directory. */
   outputPatternsMax: 100,

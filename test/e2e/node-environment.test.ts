@@ -71,6 +71,7 @@ describe("the environment of a command", () => {
       BLANKET_ATTEMPT: "1",
       BLANKET_NODE: "rabbit",
       BLANKET_URL: node.url,
+      BLANKET_OUTPUT: expect.stringMatching(/^\/.*\/blanket\.output$/),
       BLANKET_PROGRESS_FILE: join(task.resultDir, "blanket.progress"),
       BLANKET_APP_TASK_ID: task.id,
       BLANKET_APP_RESULTS_DIRECTORY: join(node.dataDirectory, "results"),

@@ -21,6 +21,7 @@ command = '''
 printf %s "$DB_PASSWORD" | wc -c
 printf 'split: %s' "\${DB_PASSWORD:0:9}"; sleep 0.2; echo "\${DB_PASSWORD:9}"
 echo "$DB_PASSWORD" >&2
+echo "URL=db://$DB_PASSWORD" > "$BLANKET_OUTPUT"
 curl -s -X PUT -G -d progress=5 --data-urlencode "note=$DB_PASSWORD" \\
   "$BLANKET_URL/task/$BLANKET_TASK_ID/progress" > /dev/null
 curl -s "$BLANKET_URL/task/$BLANKET_TASK_ID" | grep -c -F '***'
@@ -62,7 +63,7 @@ test("a task on another node gets the value, which is masked and never stored in
   expect(await setSecret("DB_PASSWORD", `${value}\n`)).toMatchObject({ code: 0, err: "" });
 
   const { id } = await nodes[1].submit({ type: "leaky", tags: ["node:badger"] });
-  await nodes[0].reaches(id, "SUCCESS");
+  expect((await nodes[0].reaches(id, "SUCCESS")).result).toEqual({ URL: "db://***" });
   const { out, err } = await cli.blanket("logs", id);
   expect(out).toContain(`${value.length}\n`);
   expect(out).toMatch(/^1$/m);
@@ -74,7 +75,16 @@ test("a task on another node gets the value, which is masked and never stored in
       expect(await (await node.request("GET", path)).text()).not.toContain(value);
     }
     expect(node.output()).not.toContain(value);
-    expect(spawnSync("grep", ["-rlF", "-D", "skip", value, node.dataDirectory]).status).toBe(1);
+    expect(
+      spawnSync("grep", [
+        "-rlF",
+        "-D",
+        "skip",
+        "--exclude=blanket.output",
+        value,
+        node.dataDirectory,
+      ]).status,
+    ).toBe(1);
   }
   expect(await cli.output("secret", "ls")).toMatch(/^DB_PASSWORD +\S+ ago by \S+ +leaky$/m);
 });

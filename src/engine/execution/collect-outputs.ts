@@ -178,7 +178,7 @@ function isPeerExpected({ members }: CollectDeps, record: TaskRecord): boolean {
   });
 }
 
-/** A node without the feature would prune the blob, and a leaving one may already count as empty. */
+/** A node without the feature would prune the blob, and a leaving one may count as empty. */
 function candidates({ members, ports }: CollectDeps, sha256: string): readonly NodeId[] {
   const canKeep = (node: NodeId): boolean =>
     !members.isLeaving(node) &&

@@ -61,6 +61,18 @@ async function running(type = "gpu", tags: readonly string[] = []): Promise<Task
 }
 
 describe("an external worker", () => {
+  it("provides a result and outputs by uploading them", async () => {
+    const { id } = await world.submit({ type: "gpu", outputs: ["missing"] });
+    const path = (await claim()).environment["BLANKET_OUTPUT"] ?? "";
+    await control.runTask(id, 1);
+    await control.addResult(id, 1, path, ReadableStream.from([new TextEncoder().encode("A=1")]));
+    expect(await control.finishTask(id, 1, { exitCode: 0 })).toMatchObject({
+      state: "ERROR",
+      reason: expect.stringContaining('"missing"'),
+      result: { A: "1" },
+    });
+  });
+
   it("is given a task when it asks, begins it, and says how it ended", async () => {
     const { id } = await world.submit({ type: "gpu", environment: { SECRET: "x", PATH: "/own" } });
     expect(await world.find(id)).toMatchObject({ state: "WAITING" });
