@@ -66,6 +66,7 @@ const engineModules = [
   "copies",
   "submission",
   "tasks",
+  "groups",
   "named",
   "schedules",
   "notifications",

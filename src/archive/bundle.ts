@@ -4,7 +4,7 @@ import { stat } from "node:fs/promises";
 
 import { BlanketError } from "../core/errors.ts";
 import { limits } from "../core/limits.ts";
-import type { FileReference } from "../core/task/spec.ts";
+import type { FileReference } from "../core/task/file-reference.ts";
 import type { ArchiveEntry } from "./entry.ts";
 import { tarOf } from "./pack.ts";
 

@@ -5,6 +5,7 @@ import { declarePeerGauges, declareGauges } from "./api/gauges.ts";
 import type { EngineOptions, EnginePorts, ServedAt } from "./base/ports.ts";
 import { createClusterServices } from "./cluster-services.ts";
 import { createControl } from "./control.ts";
+import { createGroupServices } from "./group-services.ts";
 import { checkJoin } from "./membership/join-check.ts";
 import { createNamedServices } from "./named-services.ts";
 import { type NodeCallbacks, createNodeServices, type NodeServices } from "./node-services.ts";
@@ -103,7 +104,7 @@ function createServices(
   });
   node.replica.onPublished(({ record }) => void recoverUnrecorded(tasks, record.id));
   const services: ScheduleServices = createScheduleServices(
-    createNamedServices(createClusterServices(tasks)),
+    createNamedServices(createGroupServices(createClusterServices(tasks))),
   );
   return services;
 }

@@ -1,13 +1,13 @@
-import type { ClusterServices } from "./cluster-services.ts";
+import type { GroupServices } from "./group-services.ts";
 import { createIncludeFetcher } from "./named/fetch-includes.ts";
 import { createNamedRecords } from "./named/named-records.ts";
 import { createSecretKeys } from "./named/secret-keys.ts";
 import { createNamedTakeover } from "./named/takeover.ts";
 
-/** The cluster services, plus those of the module `named`. */
+/** The group services, plus those of the module `named`. */
 export type NamedServices = ReturnType<typeof createNamedServices>;
 
-export function createNamedServices(cluster: ClusterServices) {
+export function createNamedServices(cluster: GroupServices) {
   const { lifecycle, named, session, announce, picker } = cluster;
   const services = { ...cluster, namedRecords: createNamedRecords(cluster) };
   lifecycle.add(createNamedTakeover(cluster));

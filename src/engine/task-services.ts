@@ -9,6 +9,7 @@ import { createLogLimits } from "./execution/log-limits.ts";
 import { type Runs, createRuns } from "./execution/runs.ts";
 import { createUnrecordedAttempts } from "./execution/unrecorded-attempts.ts";
 import type { NodeServices } from "./node-services.ts";
+import { createMemberStates } from "./query/member-states.ts";
 import { createStartGate } from "./query/start-gate.ts";
 import { createTaskPresenter } from "./query/task-view.ts";
 import type { LiveTask } from "./replica/replica.ts";
@@ -52,7 +53,9 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
   const keyedSubmitter = lifecycle.add(
     createKeyedSubmitter({ ...replication, claimKey: createClaimKey(replication) }),
   );
-  const taskActions: TaskActions = createTaskActions({ ...running, keyedSubmitter });
+  const editor = createEditor(running);
+  const taskActions: TaskActions = createTaskActions({ ...running, keyedSubmitter, editor });
+  const lookup = createLookup(replication);
   const creator = createCreator(running);
 
   return {
@@ -62,9 +65,9 @@ export function createTaskServices(node: NodeServices, callbacks: TaskCallbacks)
     copies,
     keyedSubmitter,
     taskActions,
-    lookup: createLookup(replication),
-    submitter: createSubmitter({ ...running, keyedSubmitter, creator }),
-    editor: createEditor(running),
+    lookup,
+    submitter: createSubmitter({ ...running, keyedSubmitter, creator, lookup }),
+    editor,
     checkpoints: createCheckpoints(replication),
   };
 }
@@ -87,8 +90,9 @@ function createDispatchServices(
     incomplete: (id, attempt) => completer.incomplete(id, attempt),
     progressed,
   });
-  const startGate = createStartGate({ ...node, unrecorded });
-  const execution = { ...node, unrecorded, startGate, runs: lifecycle.add(runs) };
+  const memberStates = createMemberStates(node);
+  const startGate = createStartGate({ ...node, unrecorded, memberStates });
+  const execution = { ...node, unrecorded, memberStates, startGate, runs: lifecycle.add(runs) };
 
   const picker: Picker = createPicker(execution, {
     take: (task, worker) => claimer.take(task, worker),

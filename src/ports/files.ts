@@ -2,8 +2,8 @@ import type { TaskId } from "../core/ids.ts";
 import type { LogHole } from "../core/log/hole.ts";
 import type { LogTail } from "../core/log/tail.ts";
 import type { ExportedTask, UnpackQuota } from "../core/task/exported-task.ts";
+import type { FileReference } from "../core/task/file-reference.ts";
 import type { DirectoryEntry, LogStream } from "../core/task/results.ts";
-import type { FileReference } from "../core/task/spec.ts";
 
 /** Content that is stored under its hash and is not yet part of a task. */
 export interface StoredBlob {

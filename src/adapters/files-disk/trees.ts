@@ -7,7 +7,7 @@ import { isReservedPath } from "../../contract/rest/upload-path.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { limits } from "../../core/limits.ts";
-import type { FileReference } from "../../core/task/spec.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
 import type { TreeFile } from "../../ports/files.ts";
 import type { Blobs } from "./blobs.ts";
 

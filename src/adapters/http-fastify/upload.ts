@@ -4,7 +4,7 @@ import { parseJson } from "../../contract/rest/json-text.ts";
 import { createUploadPaths, type UploadPaths } from "../../contract/rest/upload-path.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import type { FileReference } from "../../core/task/spec.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";
 import { decodeBody } from "./body.ts";
 import {

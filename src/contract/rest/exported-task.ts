@@ -9,7 +9,8 @@ import {
   type ImportedTaskBody,
   type ExportedTask,
 } from "../../core/task/exported-task.ts";
-import type { FileReference, TaskSpec } from "../../core/task/spec.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import { taskRecord } from "../records/task-schemas.ts";
 import { ImportBody } from "../routes/export-import.ts";
 import { exceedsBytes } from "../schema/text-checks.ts";

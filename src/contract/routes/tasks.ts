@@ -34,7 +34,8 @@ export const sharedFilters = {
   ),
   step: Type.Optional(
     Type.String({
-      description: "Only the members for this step of a workflow, in any run unless `parent` is set.",
+      description:
+        "Only the members for this step of a workflow, in any run unless `parent` is set.",
       examples: ["resize"],
     }),
   ),

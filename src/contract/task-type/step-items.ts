@@ -3,7 +3,7 @@ import type { Axis, InlineItems } from "../../core/group/array.ts";
 import { inlineItems, parseRanges } from "../../core/group/inline-items.ts";
 import { limits } from "../../core/limits.ts";
 import { outputPatternProblem } from "../../core/output/patterns.ts";
-import type { Step } from "../../core/task-type/step.ts";
+import type { Step } from "../../core/task-type/task-type.ts";
 import { isVariableName, nameAdvice, scalarText } from "../../core/task-type/variable.ts";
 import { quoted } from "./messages.ts";
 import type { EachOutput, StepTable } from "./step-schema.ts";

@@ -2,6 +2,7 @@ import Type, { type Static } from "typebox";
 import { Compile } from "typebox/compile";
 
 import { durationAdvice } from "../../core/duration.ts";
+import { variablePrefix } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
 import { relax } from "../schema/relax.ts";
@@ -99,17 +100,12 @@ export function stepShapeProblems(steps: Table): readonly TypeProblem[] {
   });
 }
 
-/** The start of the variables that hold a step's results. */
-export function resultPrefixOf(step: string): string {
-  return `${step.toUpperCase().replaceAll("-", "_")}_`;
-}
-
 function nameFault(name: string, byPrefix: Map<string, string>): string | undefined {
   if (name.length > limits.stepNameBytesMax || !/^[A-Za-z][\w-]*$/.test(name)) {
     return `${quoted(name)} is not a valid step name: use at most ${limits.stepNameBytesMax} letters, digits, _ and -, and start with a letter.`;
   }
-  const prefix = resultPrefixOf(name);
-  if (prefix.startsWith("BLANKET_")) {
+  const prefix = variablePrefix(name);
+  if (prefix.startsWith("_BLANKET_")) {
     return `the results of the step ${name} would start with BLANKET_, which is reserved: rename it.`;
   }
   const other = byPrefix.get(prefix);

@@ -1,7 +1,13 @@
 // Reads one `[steps.NAME]` table. Problems have keys relative to the table.
 import { limits } from "../../core/limits.ts";
-import type { Step, StepOverrides, StepWork } from "../../core/task-type/step.ts";
-import type { TaskType, TypeProblem, Variable } from "../../core/task-type/task-type.ts";
+import type {
+  Step,
+  StepOverrides,
+  StepWork,
+  TaskType,
+  TypeProblem,
+  Variable,
+} from "../../core/task-type/task-type.ts";
 import { readActions } from "../../core/task-type/template-actions.ts";
 import type { Template } from "../../core/task-type/template.ts";
 import { isTypeName, typeNameAdvice } from "../../core/task-type/type-name.ts";

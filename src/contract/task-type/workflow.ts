@@ -1,13 +1,14 @@
-// Reads the `[steps]` of a type file as a whole. @see docs/task-types.md#steps
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
+// Reads the `[steps]` of a type file as a whole. @see docs/task-types.md#steps
+import { variablePrefix } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskType, TypeProblem, Variable } from "../../core/task-type/task-type.ts";
 import { quoted } from "./messages.ts";
 import { checkSecrets } from "./secrets.ts";
 import type { Settings } from "./settings.ts";
 import { eachOutputOf, isArrayStep } from "./step-items.ts";
-import { resultPrefixOf, type StepTable, type StepTables } from "./step-schema.ts";
+import type { StepTable, StepTables } from "./step-schema.ts";
 import { needsOf, noCommand, readStep, stepSource, type StepSource } from "./step.ts";
 
 type Sources = ReadonlyMap<string, StepSource>;
@@ -157,5 +158,5 @@ function runVariables(settings: Settings, all: readonly StepSource[]): readonly 
 function isSupplied(name: string, table: StepTable): boolean {
   if (Object.hasOwn(table.matrix ?? {}, name)) return true;
   if (formatOfPath(eachOutputOf(table)?.file ?? "") === "table") return true;
-  return needsOf(table).some((need) => name.startsWith(resultPrefixOf(need)));
+  return needsOf(table).some((need) => name.startsWith(variablePrefix(need)));
 }

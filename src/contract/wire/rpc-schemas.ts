@@ -39,6 +39,12 @@ const submission = Type.Object({
   files: listOf(fileReference),
 });
 
+const checkContext = Type.Object({
+  deferred: Type.Optional(texts),
+  step: Type.Optional(text),
+  within: Type.Optional(texts),
+});
+
 const workerKind = Type.Union([Type.Literal("added"), Type.Literal("attached")]);
 
 /** RPC requests. Kinds and field names are wire format: do not rename them. */
@@ -96,7 +102,12 @@ export const question = Type.Union([
   Type.Object({ kind: Type.Literal("keep-tail"), id: taskId, createdAt: milliseconds, tail }),
   Type.Object({ kind: Type.Literal("tail"), id: taskId }),
   // Validate a submission against a task type that the caller does not have.
-  Type.Object({ kind: Type.Literal("check"), submission, submittedBy: text }),
+  Type.Object({
+    kind: Type.Literal("check"),
+    submission,
+    submittedBy: text,
+    context: Type.Optional(checkContext),
+  }),
   Type.Object({ kind: Type.Literal("type"), name: text }),
   Type.Object({ kind: Type.Literal("workers"), skip: Type.Optional(count) }),
   Type.Object({ kind: Type.Literal("add-workers"), tags: texts, count, workerKind }),

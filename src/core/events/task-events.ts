@@ -46,7 +46,9 @@ function namesFor(
     if (state !== stateBefore) names.push("task:ended");
   } else if (before !== undefined) {
     const isOther = state !== stateBefore || before.decided.value.n !== record.decided.value.n;
-    if (isOther) names.push("task:changed");
+    const hasProgressed = before.decided.spec.progress !== record.decided.spec.progress;
+    if (isOther || (hasProgressed && before.decided.value.rev !== record.decided.value.rev))
+      names.push("task:changed");
   }
   if (record.removed && before?.removed !== true) names.push("task:removed");
   return names;

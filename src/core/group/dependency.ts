@@ -1,4 +1,4 @@
-import type { NodeId, TaskId } from "../ids.ts";
+import { type NodeId, shortIdDigits, type TaskId } from "../ids.ts";
 
 /**
  * When a task or step runs, once all that it waits for has ended: if all of it succeeded, if some
@@ -21,3 +21,47 @@ export type Dependency = {
   /** How it ended, as decided in the dependent's register. Absent until then. */
   readonly ended?: "success" | "failure" | "other";
 };
+
+/** The dependencies that a task still waits for. */
+export function unended({ after = [] }: { readonly after?: readonly Dependency[] }): Dependency[] {
+  return after.filter(({ ended }) => ended === undefined);
+}
+
+/** Such as "build (0e4f61d2)". */
+export function describeDependency({ name, id }: Dependency): string {
+  return `${name} (${id.slice(0, shortIdDigits)})`;
+}
+
+const namedMax = 5;
+
+export function describeDependencies(dependencies: readonly Dependency[]): string {
+  const more = dependencies.length - namedMax;
+  const named = dependencies.slice(0, namedMax).map(describeDependency).join(", ");
+  return more > 0 ? `${named} and ${more} more` : named;
+}
+
+/** Why the task can never run, if that is so. `endOf` says how a dependency ended, as a phrase. */
+export function whyUnmet(
+  after: readonly Dependency[],
+  endOf: (dependency: Dependency) => string,
+): string | undefined {
+  const broken = after.find(({ on, ended }) => on === "success" && (ended ?? on) !== "success");
+  if (broken !== undefined) return `its dependency ${describeDependency(broken)} ${endOf(broken)}`;
+  const watched = after.filter(({ on }) => on === "failure");
+  if (watched.length === 0 || watched.some(({ ended = "failure" }) => ended === "failure")) {
+    return undefined;
+  }
+  return `it runs only after a failure, and ${describeDependencies(watched)} did not fail`;
+}
+
+/** Distinct directory names for tasks with these names, in order. */
+export function inputNames(names: readonly string[]): readonly string[] {
+  const taken = new Set<string>();
+  return names.map((name) => {
+    const base = name.replaceAll(/[^\p{L}\p{N}_.-]+/gu, "_").replace(/^\./, "_");
+    let unique = base;
+    for (let number = 2; taken.has(unique.toLowerCase()); number += 1) unique = `${base}-${number}`;
+    taken.add(unique.toLowerCase());
+    return unique;
+  });
+}

@@ -1,5 +1,5 @@
 import type { NodeId, TaskId } from "../ids.ts";
-import type { FileReference } from "../task/spec.ts";
+import type { FileReference } from "../task/file-reference.ts";
 
 // The state of a group, which is stored in its spec. @see docs/protocol.md#groups
 

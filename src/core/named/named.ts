@@ -1,7 +1,8 @@
 import { taskIdOf, type Hash, type TaskId } from "../ids.ts";
+import type { FileReference } from "../task/file-reference.ts";
 import { noType } from "../task/kind.ts";
 import type { TaskRecord } from "../task/record.ts";
-import { type FileReference, noRetry, withRequirements, type TaskSpec } from "../task/spec.ts";
+import { noRetry, withRequirements, type TaskSpec } from "../task/spec.ts";
 import type { NamedKind, NamedValues } from "./values.ts";
 
 export function namedId(hash: Hash, kind: NamedKind, name: string): TaskId {

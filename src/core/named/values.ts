@@ -1,5 +1,5 @@
 import type { Schedule } from "../schedule/schedule.ts";
-import type { FileReference } from "../task/spec.ts";
+import type { FileReference } from "../task/file-reference.ts";
 
 /** A value that only members of the cluster can read. */
 export type Encrypted = {

@@ -94,9 +94,21 @@ function eventTimes(record: TaskRecord, rule: NotifyRule, facts: NoticeFacts): E
     const wasLost = rule.to.some((channel) => receiptOf(record, "lost", channel) !== undefined);
     return { overdue, success: at, recovery: facts.followsFailure || wasLost ? at : undefined };
   }
-  if (!isFailure(state)) return { overdue };
+  return isFailure(state) ? { overdue, ...failureTimes(record, state, rule, at) } : { overdue };
+}
+
+function failureTimes(
+  { decided: { value } }: TaskRecord,
+  state: TaskState,
+  rule: NotifyRule,
+  at: number,
+) {
+  if (state === "SKIPPED" && value.phase === "CLOSED" && value.n === 0) {
+    // Its dependencies kept it from running. That is a failure only if it needed them to succeed.
+    return value.outcome?.kind === "error" ? { failure: at } : {};
+  }
   const isLost = (state === "LOST" || state === "SKIPPED") && rule.on.includes("lost");
-  return isLost ? { overdue, lost: at } : { overdue, failure: at };
+  return isLost ? { lost: at } : { failure: at };
 }
 
 /** When the current wait or the current attempt becomes too long. */

@@ -1,6 +1,6 @@
 import type { Outcome } from "../register/value.ts";
+import type { FileReference } from "../task/file-reference.ts";
 import type { TaskRecord } from "../task/record.ts";
-import type { FileReference } from "../task/spec.ts";
 
 /** The packed outputs of a task that has ended, including those of a late outcome. */
 export function outputsOf({ decided: { value }, late }: TaskRecord): Outcome["outputs"] {

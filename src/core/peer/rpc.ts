@@ -9,10 +9,11 @@ import type { ChannelTest } from "../notify/view.ts";
 import type { Reply, Request } from "../register/messages.ts";
 import type { Ballot } from "../register/value.ts";
 import type { TypeEntry } from "../task-type/type-entry.ts";
+import type { FileReference } from "../task/file-reference.ts";
 import type { TaskRecord } from "../task/record.ts";
 import type { DirectoryEntry, LogStream } from "../task/results.ts";
-import type { FileReference, TaskSpec } from "../task/spec.ts";
-import type { PlainSubmission } from "../task/submission.ts";
+import type { TaskSpec } from "../task/spec.ts";
+import type { CheckContext, PlainSubmission } from "../task/submission.ts";
 import type { WorkerView } from "../worker.ts";
 
 /** A running attempt for which its owner requests a lease from a voter. */
@@ -102,7 +103,12 @@ export type NodeRequest =
   /** Reads a kept log tail. Needs the feature `copies`. Responds with `tail`. */
   | { readonly kind: "tail"; readonly id: TaskId }
   /** Validates a submission against a task type that the caller lacks. Responds with `spec`. */
-  | { readonly kind: "check"; readonly submission: PlainSubmission; readonly submittedBy: string }
+  | {
+      readonly kind: "check";
+      readonly submission: PlainSubmission;
+      readonly submittedBy: string;
+      readonly context?: CheckContext;
+    }
   /** Responds with `type`. */
   | { readonly kind: "type"; readonly name: string }
   /** Lists workers after the first `skip`. This and the next two respond with `workers`. */

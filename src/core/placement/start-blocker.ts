@@ -1,4 +1,7 @@
 import { supports } from "../features.ts";
+import { unended } from "../group/dependency.ts";
+import { isGroup } from "../group/plan.ts";
+import type { Restraint } from "../group/restraint.ts";
 import { type Clocks, claimableInMs } from "../task/claimable-at.ts";
 import { traitsOf } from "../task/kind.ts";
 import type { TaskRecord } from "../task/record.ts";
@@ -13,6 +16,12 @@ export type StartBlocker =
   /** This node may already have started an attempt that the record does not show. */
   | { readonly kind: "recovering" }
   | { readonly kind: "expired" }
+  /** A task that it depends on has not ended. */
+  | { readonly kind: "blocked" }
+  /** Its group does not let it start. */
+  | { readonly kind: "restrained"; readonly why: Restraint }
+  /** It is a group, so its voters start it and no worker does. */
+  | { readonly kind: "group" }
   /** Its start time or its retry delay has not passed. */
   | { readonly kind: "delayed"; readonly waitMs: number }
   /** It requires a feature that this node lacks. Another node may run it. */
@@ -22,6 +31,9 @@ export type StartBlocker =
 export interface StartFacts extends Clocks {
   readonly heldReason?: string | undefined;
   readonly isRecovering?: boolean;
+  readonly restraint?: Restraint | undefined;
+  /** It is a group, and none of its members has been claimed yet. */
+  readonly isIdle?: boolean;
   /** The features that this node supports. */
   readonly features?: readonly string[];
 }
@@ -37,12 +49,21 @@ export function startBlocker(record: StartRecord, facts: StartFacts): StartBlock
   if (value.phase !== "OPEN" || record.forced || !traitsOf(record).isDispatched) {
     return { kind: "not-open" };
   }
-  const isExpired = spec.expires !== undefined && spec.expires <= facts.now;
+  // A group that has started no longer expires.
+  const isExpired = spec.expires !== undefined && spec.expires <= facts.now && !spec.progress;
   if (value.paused && !isExpired) return { kind: "paused" };
   if (facts.heldReason !== undefined) return { kind: "held", reason: facts.heldReason };
   if (facts.isRecovering === true) return { kind: "recovering" };
   if (isExpired) return { kind: "expired" };
-  const waitMs = claimableInMs(record, facts);
+  return waitingFor(record, facts);
+}
+
+function waitingFor(record: StartRecord, facts: StartFacts): StartBlocker | undefined {
+  const { spec } = record.decided;
+  if (spec.after !== undefined && unended(spec).length > 0) return { kind: "blocked" };
+  const waitMs = spec.progress === undefined ? claimableInMs(record, facts) : 0;
   if (waitMs > 0) return { kind: "delayed", waitMs };
-  return supports(spec, facts.features) ? undefined : { kind: "unsupported" };
+  if (facts.restraint !== undefined) return { kind: "restrained", why: facts.restraint };
+  if (!supports(spec, facts.features)) return { kind: "unsupported" };
+  return isGroup(spec) ? { kind: "group" } : undefined;
 }

@@ -57,6 +57,14 @@ export type Command =
     }
   /** Names the revision, because an edit may have extended the expiry time. */
   | { readonly kind: "expire"; readonly rev: number; readonly at?: number }
+  /** Closes an open task that will have no attempt: a group, or a dependent that cannot run. */
+  | {
+      readonly kind: "settle";
+      readonly rev: number;
+      readonly specHash: string;
+      readonly why: "done" | "skipped";
+      readonly outcome: Outcome;
+    }
   /** Closes a task whose outcome cannot be determined. */
   | {
       readonly kind: "giveup";
@@ -101,13 +109,11 @@ function applyToOpen(value: OpenValue, command: Command): Value | undefined {
     case "claim":
       return isClaimable(value, command) ? claim(value, command.by) : undefined;
     case "edit":
-      return value.rev === command.rev ? edit(value, command) : undefined;
+    case "expire":
+    case "settle":
+      return value.rev === command.rev ? applyAtRevision(value, command) : undefined;
     case "cancel":
       return close(value, "cancelled", stopped(command.at, whenCancelled(value)));
-    case "expire":
-      return value.rev === command.rev
-        ? close(value, "expired", stopped(command.at, "no worker took it before it expired"))
-        : undefined;
     case "move":
       return move(value, command.to);
     case "create":
@@ -117,6 +123,24 @@ function applyToOpen(value: OpenValue, command: Command): Value | undefined {
     case "giveup":
     case "read":
       return undefined;
+  }
+}
+
+function applyAtRevision(
+  value: OpenValue,
+  command: Extract<Command, { kind: "edit" | "expire" | "settle" }>,
+): Value {
+  switch (command.kind) {
+    case "edit":
+      return edit(value, command);
+    case "expire":
+      return close(value, "expired", stopped(command.at, "no worker took it before it expired"));
+    case "settle":
+      return {
+        ...close(value, command.why, command.outcome),
+        rev: value.rev + 1,
+        specHash: command.specHash,
+      };
   }
 }
 
@@ -135,6 +159,7 @@ function applyToClaimed(value: ClaimedValue, command: Command): Value | undefine
     case "claim":
     case "edit":
     case "expire":
+    case "settle":
     case "read":
       return undefined;
   }

@@ -2,7 +2,7 @@ import { sameData } from "../compare.ts";
 import type { NodeId } from "../ids.ts";
 import type { Command } from "./commands.ts";
 import { acceptsRevision, type Revisions } from "./revision.ts";
-import { isClaimedBy, type Value } from "./value.ts";
+import { isClaimedBy, type Outcome, type Value } from "./value.ts";
 
 /**
  * Whether `value`, which this proposal found instead of producing, already reflects `command`. An
@@ -19,7 +19,8 @@ export function isInForce(command: Command, value: Value, before: Value): boolea
     case "retry":
       return isOpenAt(value, command.n);
     case "finish":
-      return value.phase === "CLOSED" && sameData(value.outcome, command.outcome);
+    case "settle":
+      return isClosedWith(value, command.outcome);
     case "cancel":
       return isCancelled(value, command.revisions);
     case "expire":
@@ -43,6 +44,10 @@ function isOpenAt(value: Value, n: number): boolean {
 function isCancelled(value: Value, revisions: Revisions): boolean {
   if (!acceptsRevision(revisions, value.rev)) return false;
   return value.phase === "CLAIMED" ? value.stop : isClosedAs(value, "cancelled");
+}
+
+function isClosedWith(value: Value, outcome: Outcome): boolean {
+  return value.phase === "CLOSED" && sameData(value.outcome, outcome);
 }
 
 function isClosedAs(value: Value, why: string): boolean {

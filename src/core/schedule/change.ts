@@ -1,6 +1,6 @@
 // The changes that users make to a schedule.
 
-import { canonicalBytes, type Canonical } from "../canonical.ts";
+import { canonicalBytes } from "../canonical.ts";
 import { sameData } from "../compare.ts";
 import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
@@ -109,7 +109,7 @@ function withoutQueue(schedule: Schedule): Schedule {
 }
 
 function assertSize({ task }: ScheduleDefinition): void {
-  const bytes = canonicalBytes(task as unknown as Canonical).length;
+  const bytes = canonicalBytes(task).length;
   const bytesMax = limits.scheduleTaskBytesMax;
   if (bytes <= bytesMax) return;
   throw new BlanketError(

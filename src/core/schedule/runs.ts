@@ -7,6 +7,10 @@ import type { Outbox, PlannedRun, TaskTemplate } from "./schedule.ts";
 /** Every node has this tag, followed by its name. */
 const nodeTagPrefix = "node:";
 
+export function nodeTag(name: string): string {
+  return nodeTagPrefix + name;
+}
+
 /** The name of the node that a task with these tags is pinned to, if any. */
 export function pinnedNode(tags: readonly string[]): string | undefined {
   return tags.find((tag) => tag.startsWith(nodeTagPrefix))?.slice(nodeTagPrefix.length);
@@ -18,7 +22,7 @@ export function runSpec(
   schedule: string,
   { scheduledAt, notBefore, node }: Omit<PlannedRun, "seq">,
 ): TaskSpec {
-  const tags = node === undefined ? base.tags : [...new Set([...base.tags, nodeTagPrefix + node])];
+  const tags = node === undefined ? base.tags : [...new Set([...base.tags, nodeTag(node)])];
   const spec = {
     name: schedule,
     ...base,

@@ -1,7 +1,7 @@
 import { type NotifyView, toNotifyView } from "../notify/rule.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { maskSecrets } from "../task-type/mask.ts";
-import type { FileReference } from "../task/spec.ts";
+import type { FileReference } from "../task/file-reference.ts";
 import type { TaskView } from "../task/task-view.ts";
 import type { Schedule, ScheduleDefinition, SkippedTicks, TaskTemplate } from "./schedule.ts";
 

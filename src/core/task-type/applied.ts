@@ -1,7 +1,7 @@
 // Task types that the cluster stores. @see docs/task-types.md#cluster-types
 
 import type { DefinitionView } from "../schedule/view.ts";
-import type { FileReference } from "../task/spec.ts";
+import type { FileReference } from "../task/file-reference.ts";
 
 export type ApplyResult = "created" | "changed" | "unchanged";
 

@@ -1,9 +1,10 @@
+import type { ArrayLimits, InlineItems } from "../group/array.ts";
+import type { Condition } from "../group/dependency.ts";
 import type { NotifyRule } from "../notify/rule.ts";
 import type { ScheduleDefinition } from "../schedule/schedule.ts";
 import type { RetentionRule } from "../task/retention.ts";
 import type { RetryPolicy } from "../task/spec.ts";
 import type { OnLost } from "../task/user-fields.ts";
-import type { Step } from "./step.ts";
 import type { Template } from "./template.ts";
 
 /** The declared `type` of a variable. */
@@ -55,6 +56,44 @@ export interface TaskType {
   readonly outputs?: readonly string[];
   /** Set in a workflow, whose own command is empty. Each step comes after those that it needs. */
   readonly steps?: readonly Step[];
+}
+
+/** The keys of a step that replace those of the type that it runs. */
+export interface StepOverrides {
+  readonly timeoutMs?: number;
+  readonly priority?: number;
+  readonly onLost?: OnLost;
+  readonly retry?: RetryPolicy;
+  /** Added to the type's. */
+  readonly tags: readonly string[];
+  readonly outputs: readonly string[];
+  /** The step's `environment.default`. The run's own variables take precedence. */
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+export type StepWork =
+  /** A command in the workflow's file. `type` has the workflow's name, keys and variables. */
+  | { readonly kind: "inline"; readonly type: TaskType }
+  | { readonly kind: "type"; readonly name: string; readonly overrides: StepOverrides };
+
+/** A `[steps.NAME]` table. @see docs/workflows.md#workflows */
+export interface Step extends ArrayLimits {
+  readonly name: string;
+  readonly work: StepWork;
+  /** Includes the step that `each` names. */
+  readonly needs: readonly string[];
+  readonly condition: Condition;
+  /** Makes the step an array. `output` is a file among the outputs of an earlier step. */
+  readonly items?:
+    | InlineItems
+    | { readonly kind: "output"; readonly step: string; readonly file: string };
+  /** An absolute path, in which `{{.NAME}}` stands for a variable. */
+  readonly creates?: string;
+  /**
+   * A sensor that must succeed first. A table with both `wait_for` and work of its own becomes two
+   * steps with the same `needs` and condition, and the sensor is named `NAME.wait`.
+   */
+  readonly sensor?: string;
 }
 
 /** A problem in a type file. Lines and columns count from 1. */

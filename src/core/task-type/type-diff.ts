@@ -1,4 +1,4 @@
-import type { FileReference } from "../task/spec.ts";
+import type { FileReference } from "../task/file-reference.ts";
 import { maskTypeDocument } from "./mask.ts";
 
 type Table = Readonly<Record<string, unknown>>;

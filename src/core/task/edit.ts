@@ -1,11 +1,12 @@
 import { BlanketError } from "../errors.ts";
 import { missingFeatures } from "../features.ts";
+import { isGroup } from "../group/plan.ts";
 import { limits } from "../limits.ts";
+import type { FileReference } from "./file-reference.ts";
 import {
   featuresOfFiles,
   pathBelow,
   withRequirements,
-  type FileReference,
   type TaskSpec,
   withOptionsApplied,
 } from "./spec.ts";
@@ -37,6 +38,7 @@ export interface TaskEdit extends UserFieldChanges {
  * @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE, FIELD_INVALID if the edit conflicts with the spec
  */
 export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
+  if (isGroup(spec)) assertKeepsMembers(edit);
   const changed = changeUserFields(spec, edit);
   if (canNeverStart(changed)) {
     throw new BlanketError(
@@ -55,6 +57,22 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
   const others = missingFeatures(spec, featuresOf(spec));
   const applied = withOptionsApplied(edited);
   return withRequirements(applied, [...others, ...featuresOf(applied)]);
+}
+
+const groupEditable = ["name", "labels", "notBefore", "expires", "notify"];
+
+/** Every node must build the same members from a group's spec, whenever it does so. */
+function assertKeepsMembers(edit: TaskEdit): void {
+  const [field] = Object.entries(edit).flatMap(([name, value]) => {
+    const isNoFile = /files$/i.test(name) && Array.isArray(value) && value.length === 0;
+    return groupEditable.includes(name) || isNoFile ? [] : name;
+  });
+  if (field === undefined) return;
+  throw new BlanketError(
+    "FIELD_INVALID",
+    `only the ${groupEditable.join(", ")} of a group can be edited; cancel it and submit it again, or edit a waiting member.`,
+    { field },
+  );
 }
 
 function featuresOf(spec: TaskSpec): readonly string[] {

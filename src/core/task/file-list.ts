@@ -1,4 +1,4 @@
-import type { FileReference } from "./spec.ts";
+import type { FileReference } from "./file-reference.ts";
 
 // A blob that lists uploads, for tasks that have more than a spec can hold: JSON Lines.
 

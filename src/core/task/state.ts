@@ -73,7 +73,9 @@ function valueState(value: Value, record: TaskRecord, facts: StartFacts): TaskSt
 function openState(value: OpenValue, record: TaskRecord, facts: StartFacts): TaskState {
   const blocker = startBlocker({ ...record, decided: { ...record.decided, value } }, facts);
   if (blocker?.kind === "held") return "HELD";
-  if (value.paused) return "PAUSED";
+  if (value.paused || facts.restraint === "paused") return "PAUSED";
+  if (blocker?.kind === "blocked") return "BLOCKED";
+  if (record.decided.spec.progress !== undefined && facts.isIdle !== true) return "RUNNING";
   return blocker?.kind === "delayed" ? "SCHEDULED" : "WAITING";
 }
 

@@ -1,7 +1,7 @@
 import type { Requirements } from "../features.ts";
 import type { ArrayRequest } from "../group/array.ts";
 import type { DependencyRequest } from "../group/dependency.ts";
-import type { FileReference } from "./spec.ts";
+import type { FileReference } from "./file-reference.ts";
 import type { UserFields } from "./user-fields.ts";
 
 /** A submission that has passed schema validation only. Times are in unix milliseconds. */
@@ -18,3 +18,13 @@ export interface Submission extends Partial<UserFields>, Requirements {
 
 /** The part of a submission that is checked against its task type. */
 export type PlainSubmission = Omit<Submission, "after" | "array">;
+
+/** How a submission that is part of a group, or waits for other tasks, is checked. */
+export interface CheckContext {
+  /** Variables with one of these prefixes need no value yet, because an item or result sets them. */
+  readonly deferred?: readonly string[];
+  /** Checks it against this inline step of its type. */
+  readonly step?: string;
+  /** The workflows that it is a step of, outermost first. */
+  readonly within?: readonly string[];
+}

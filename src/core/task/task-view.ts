@@ -1,6 +1,6 @@
 import type { GroupFieldsView } from "../group/view.ts";
 import type { NotificationView } from "../notify/view.ts";
-import type { FileReference } from "./spec.ts";
+import type { FileReference } from "./file-reference.ts";
 import type { TaskState } from "./state.ts";
 import type { UserFieldsView } from "./user-fields.ts";
 

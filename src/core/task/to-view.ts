@@ -1,4 +1,5 @@
 import { userTags } from "../features.ts";
+import { isGroupFile } from "../group/plan.ts";
 import type { GroupView } from "../group/view.ts";
 import type { NodeId } from "../ids.ts";
 import type { Outcome, Value } from "../register/value.ts";
@@ -64,7 +65,7 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     attempt: value.n,
     attempts: attemptsOf(record, outcome, context),
     ...endFields(outcome),
-    files: spec.files,
+    files: context.group ? spec.files.filter((file) => !isGroupFile(file)) : spec.files,
     voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
     submittedBy: spec.submittedBy,
     ...scheduleFields(record),
@@ -108,9 +109,13 @@ function groupFields({ decided: { spec } }: TaskRecord, { group }: ViewFacts) {
   };
 }
 
-function progressFields({ state, progress }: ViewFacts) {
+function percentOf({ total, running, waiting }: GroupView): number {
+  return Math.floor((100 * (total - running - waiting)) / Math.max(total, 1));
+}
+
+function progressFields({ state, progress, group }: ViewFacts) {
   return {
-    progress: state === "SUCCESS" ? 100 : (progress?.percent ?? 0),
+    progress: state === "SUCCESS" ? 100 : group ? percentOf(group) : (progress?.percent ?? 0),
     progressNote: progress?.note ?? null,
   };
 }
@@ -134,14 +139,15 @@ function timeFields(
   started: Started | undefined,
   outcome: Outcome | undefined,
 ) {
-  const { value } = record.decided;
+  const { value, spec } = record.decided;
+  const startedAt = started?.at ?? spec.progress?.startedAt;
   const finishedAt = value.phase === "CLOSED" ? (outcome?.at ?? record.createdAt) : undefined;
-  const updatedAt = Math.max(record.createdAt, started?.at ?? 0, finishedAt ?? 0);
+  const updatedAt = Math.max(record.createdAt, startedAt ?? 0, finishedAt ?? 0);
   return {
     createdTs: seconds(record.createdAt),
     createdAt: rfc3339(record.createdAt),
-    startedTs: seconds(started?.at ?? 0),
-    startedAt: timeText(started?.at),
+    startedTs: seconds(startedAt ?? 0),
+    startedAt: timeText(startedAt),
     finishedTs: seconds(finishedAt ?? 0),
     finishedAt: timeText(finishedAt),
     lastUpdatedTs: seconds(updatedAt),

@@ -7,7 +7,7 @@ import {
   type Checksum,
 } from "../../core/group/item-file.ts";
 import { limits } from "../../core/limits.ts";
-import type { FileReference } from "../../core/task/spec.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { readWholeBlob } from "../files/blob-text.ts";
 

@@ -2,6 +2,7 @@ import type { SubmitControl } from "../../ports/control/submit.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
 import { findUploads, type FindUploadsDeps } from "../files/find-uploads.ts";
+import type { GroupDriver } from "../groups/driver.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { arrayVariables } from "./array-input.ts";
@@ -13,6 +14,7 @@ interface SubmitApiDeps extends FindUploadsDeps {
   readonly session: Session;
   readonly presenter: TaskPresenter;
   readonly submitter: Submitter;
+  readonly groupDriver: GroupDriver;
 }
 
 export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
@@ -29,7 +31,12 @@ export function createSubmitApi(deps: SubmitApiDeps): SubmitControl {
         await assertDeclared(deps, { ...submission, environment });
       }
       const { record, created, warnings } = await submitter.submit(submission, submittedBy);
-      return { task: presenter.show(record), created, warnings };
+      if (record.decided.spec.after === undefined)
+        return { task: presenter.show(record), created, warnings };
+      // Dependencies that have already ended should show in the response.
+      await deps.groupDriver.settled(record.id);
+      const latest = (await deps.replica.fetch(record.id)) ?? record;
+      return { task: presenter.show(latest), created, warnings };
     },
     upload(chunks) {
       assertReady(deps);

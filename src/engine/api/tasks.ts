@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
+import type { TaskFilter } from "../../core/task/filter.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { NodeControl } from "../../ports/control/nodes.ts";
 import type { TaskControl } from "../../ports/control/tasks.ts";
@@ -11,6 +12,14 @@ import { isWithKeeper, type Runs } from "../execution/runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
 import { openUpload } from "../files/open-upload.ts";
+import type { Cascade } from "../groups/cascade.ts";
+import {
+  assertNotMember,
+  isResumable,
+  retryGroup,
+  type RetryGroupDeps,
+} from "../groups/group-actions.ts";
+import { stepViews, type StepViewsDeps } from "../groups/step-views.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Listing } from "../query/listing.ts";
@@ -28,7 +37,8 @@ import type { TaskActions } from "../tasks/task-actions.ts";
 import { explainTask } from "./explain.ts";
 import { assertDeclared, isStrict } from "./input-rules.ts";
 
-interface TaskApiDeps extends RemoveOnFullDiskDeps {
+interface TaskApiDeps extends RemoveOnFullDiskDeps, RetryGroupDeps, StepViewsDeps {
+  readonly cascade: Cascade;
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -59,15 +69,15 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
   return {
     async list(filter, page) {
       assertLoaded(deps);
-      return presenter.showAll(await listing.page(filter, page));
+      return presenter.showAll(await listing.page(await resolved(deps, filter), page));
     },
     async count(filter) {
       assertLoaded(deps);
-      return listing.count(filter);
+      return listing.count(await resolved(deps, filter));
     },
     find: async (idOrPrefix) => presenter.show(await deps.lookup.record(idOrPrefix)),
     why: async (idOrPrefix) => explainTask(deps, await deps.lookup.record(idOrPrefix)),
-    steps: async () => [],
+    steps: async (idOrPrefix) => stepViews(deps, await deps.lookup.record(idOrPrefix)),
     async wait(id, signal) {
       assertLoaded(deps);
       return presenter.show(await taskActions.closed(id, signal));
@@ -75,7 +85,8 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     cancel: async (idOrPrefix, isForced, revisions) =>
       change(idOrPrefix, (id) => taskActions.cancel(id, isForced, revisions)),
     async remove(idOrPrefix, isForced, revisions) {
-      const remove = () => change(idOrPrefix, (id) => taskActions.remove(id, isForced, revisions));
+      const remove = () =>
+        change(idOrPrefix, (id) => removeWithMembers(deps, id, isForced, revisions));
       // A precondition cannot be checked without the store, so no files may be deleted first.
       if (revisions !== undefined) return remove();
       return removeEvenOnFullDisk(deps, idOrPrefix, isForced === true, remove);
@@ -113,6 +124,22 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
   };
 }
 
+async function removeWithMembers(
+  deps: TaskApiDeps,
+  ...request: Parameters<TaskActions["remove"]>
+): Promise<TaskRecord> {
+  assertNotMember(deps, request[0], "rm");
+  const record = await deps.taskActions.remove(...request);
+  if (record.decided.spec.progress !== undefined) await deps.cascade.remove(record.id);
+  return record;
+}
+
+async function resolved({ lookup }: TaskApiDeps, filter: TaskFilter): Promise<TaskFilter> {
+  return filter.parent === undefined
+    ? filter
+    : { ...filter, parent: await lookup.id(filter.parent) };
+}
+
 async function retry(
   deps: TaskApiDeps,
   ...[idOrPrefix, submittedBy, isForced, revisions]: Parameters<TaskControl["retry"]>
@@ -120,6 +147,11 @@ async function retry(
   const { presenter, taskActions } = deps;
   assertReady(deps);
   const found = await deps.lookup.record(idOrPrefix);
+  assertNotMember(deps, found.id, "retry");
+  if (isResumable(found)) {
+    assertRevisionOf(found, revisions);
+    return presenter.show(await retryGroup(deps, found));
+  }
   if (isStrict(deps, found.decided.spec.type)) await assertDeclared(deps, found.decided.spec);
   const isFinished = found.decided.value.phase === "CLOSED" || found.forced;
   const resubmit = async (original: TaskRecord) =>

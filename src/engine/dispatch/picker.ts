@@ -130,6 +130,9 @@ function waitFor(state: State, task: LiveTask, blocker: StartBlocker): void {
     case "recovering":
       return;
     case "paused":
+    case "blocked":
+    case "restrained":
+    case "group":
     case "unsupported":
       return watchExpiry(state, task);
     case "held":

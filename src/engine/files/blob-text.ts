@@ -4,9 +4,13 @@ import type { EnginePorts } from "../base/ports.ts";
 type BlobPorts = Pick<EnginePorts, "files">;
 
 /** Reads a blob that is on this node into memory. @throws STORE_UNAVAILABLE */
-export async function readWholeBlob({ files }: BlobPorts, sha256: string): Promise<Uint8Array> {
+export function readWholeBlob({ files }: BlobPorts, sha256: string): Promise<Uint8Array> {
+  return readWhole(files.readBlob(sha256));
+}
+
+export async function readWhole(source: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of files.readBlob(sha256)) chunks.push(chunk);
+  for await (const chunk of source) chunks.push(chunk);
   return joinChunks(chunks);
 }
 

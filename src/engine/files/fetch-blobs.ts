@@ -1,7 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import type { BulkAnswer } from "../../core/peer/bulk.ts";
-import type { FileReference } from "../../core/task/spec.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { requestBulk } from "../membership/request-bulk.ts";

@@ -1,8 +1,9 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import { pathBelow, type FileReference } from "../../core/task/spec.ts";
+import { pathBelow } from "../../core/task/spec.ts";
 import type { ResultNode, TreeFile } from "../../ports/files.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";

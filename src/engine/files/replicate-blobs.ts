@@ -1,7 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
 import { votersOf } from "../../core/task/record.ts";
-import type { FileReference } from "../../core/task/spec.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { otherVoters } from "../consensus/other-voters.ts";

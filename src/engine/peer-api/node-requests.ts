@@ -13,7 +13,7 @@ import { fetchFiles } from "../files/file-lists.ts";
 import type { Members } from "../membership/members.ts";
 import { type SendDeps, sendTest } from "../notifications/send.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
-import { specOf } from "../submission/submission-spec.ts";
+import { localSpec } from "../submission/checked-spec.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
 import type { LocalStatus } from "./local-status.ts";
 
@@ -70,7 +70,7 @@ async function dispatch(
     case "check":
       return {
         kind: "spec",
-        spec: specOf(deps, request.submission, request.submittedBy),
+        spec: await localSpec(deps, request.submission, request.submittedBy, request.context),
       };
     case "type": {
       const found = types.lookup(request.name);

@@ -1,4 +1,4 @@
-import type { NodeId } from "../../core/ids.ts";
+import type { NodeId, TaskId } from "../../core/ids.ts";
 import {
   containsText,
   summaryMatches,
@@ -9,7 +9,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { Store } from "../../ports/store.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { Bucket, Row, TaskIndex } from "../replica/task-index.ts";
+import { type Bucket, firstSince, type Row, type TaskIndex } from "../replica/task-index.ts";
 import { mergeRows, type MergedRows } from "./merged-rows.ts";
 
 /** Lists and counts tasks, reading no more index rows than the query needs. */
@@ -64,8 +64,7 @@ function takePage(
   { offset, limit }: TaskPage,
   rows: MergedRows,
 ): readonly Row[] {
-  const buckets = bucketsFor(deps.replica.rows, filter.states);
-  if (buckets.every((bucket) => matchesWholeBucket(filter, bucket))) {
+  if (sourcesFor(deps.replica.rows, filter).every(({ isWhole }) => isWhole)) {
     rows.skip(offset);
     return take(rows, limit);
   }
@@ -113,34 +112,43 @@ function* matchingRows(deps: ListingDeps, filter: TaskFilter, rows: Iterable<Row
 }
 
 function countRows(deps: ListingDeps, filter: TaskFilter): number {
-  const { rows } = deps.replica;
   let count = 0;
-  for (const bucket of bucketsFor(deps.replica.rows, filter.states)) {
-    const list = rows.bucket(bucket);
-    if (matchesWholeBucket(filter, bucket)) count += list.length;
+  for (const { list, isWhole } of sourcesFor(deps.replica.rows, filter)) {
+    if (isWhole) count += list.length;
     else for (const row of list) if (rowMatches(deps, row, filter)) count += 1;
   }
   return count;
 }
 
-/** Whether every row in the bucket matches the filter. */
-function matchesWholeBucket(filter: TaskFilter, bucket: Bucket): boolean {
-  const { states, ...others } = filter;
-  if (Object.values(others).some((value) => value !== undefined)) return false;
-  return states === undefined || (bucket !== "open" && bucket !== "claimed");
+/** Sorted rows that may match a filter. `isWhole` is true if all of them do. */
+interface Source {
+  readonly list: readonly Row[];
+  readonly isWhole: boolean;
+}
+
+function sourcesFor(rows: TaskIndex, filter: TaskFilter): readonly Source[] {
+  const { states, parent, members, ...others } = filter;
+  const isPlain = Object.values(others).every((value) => value === undefined);
+  if (parent !== undefined) {
+    return [{ list: rows.membersOf(parent as TaskId), isWhole: isPlain && states === undefined }];
+  }
+  return bucketsFor(rows, states).map((bucket) => ({
+    list: members === true ? rows.bucket(bucket) : rows.topLevel(bucket),
+    isWhole: isPlain && (states === undefined || (bucket !== "open" && bucket !== "claimed")),
+  }));
 }
 
 /** The rows of all relevant buckets, merged by creation time, starting at the page's cursor. */
 function rowsFor(
   { rows }: Replica,
-  { createdAfter, states }: TaskFilter,
+  filter: TaskFilter,
   { newestFirst, after }: Pick<TaskPage, "newestFirst" | "after">,
 ): MergedRows {
-  const lists = bucketsFor(rows, states).map((bucket) => {
-    const list = rows.bucket(bucket);
-    const from = createdAfter === undefined ? 0 : rows.firstSince(bucket, createdAfter);
+  const { createdAfter } = filter;
+  const lists = sourcesFor(rows, filter).map(({ list }) => {
+    const from = createdAfter === undefined ? 0 : firstSince(list, createdAfter);
     if (after === undefined) return { rows: list, from, to: list.length };
-    const place = rows.firstSince(bucket, after.createdAt, after.id);
+    const place = firstSince(list, after.createdAt, after.id);
     if (newestFirst) return { rows: list, from, to: place };
     const hasCursorRow = list[place]?.id === after.id;
     return { rows: list, from: Math.max(from, hasCursorRow ? place + 1 : place), to: list.length };
@@ -155,7 +163,8 @@ function bucketsFor(rows: TaskIndex, states: TaskFilter["states"]): readonly Buc
     if (isFinal(state)) buckets.add(state);
     else if (state === "CLAIMED" || state === "RUNNING") buckets.add("claimed");
     else buckets.add("open");
-    if (state === "HELD") buckets.add("claimed");
+    // A group that has started can be in these states too.
+    if (state === "HELD" || state === "WAITING" || state === "PAUSED") buckets.add("claimed");
     // A task that was given up stays open or claimed until a quorum can close it.
     if (state === "LOST") buckets.add("open").add("claimed");
   }
@@ -164,6 +173,7 @@ function bucketsFor(rows: TaskIndex, states: TaskFilter["states"]): readonly Buc
 
 function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
   if (!summaryMatches(row, filter)) return false;
+  if (filter.step !== undefined && filter.step !== row.details?.member?.step) return false;
   if (filter.retried !== undefined) {
     const isRetried = deps.replica.rows.retriedBy(row.id) !== undefined;
     if (isRetried !== filter.retried) return false;
@@ -175,12 +185,13 @@ function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
     const named = deps.nameOf(owner);
     if (!filter.nodes.some((node) => node === named || node === owner)) return false;
   }
-  return row.finishedAt > 0 || stateMatches(deps, row, filter);
+  return stateMatches(deps, row, filter);
 }
 
 /** The state of an open or claimed task is computed, so its row holds the whole record. */
 function stateMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
   if (filter.states === undefined) return true;
+  if (row.finishedAt > 0) return filter.states.some((state) => state === row.bucket);
   return row.record !== undefined && filter.states.includes(deps.stateOf(row.record));
 }
 

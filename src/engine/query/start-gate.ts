@@ -1,3 +1,4 @@
+import { restraintOn } from "../../core/group/restraint.ts";
 import {
   type StartBlocker,
   type StartFacts,
@@ -16,6 +17,8 @@ import type { Votes } from "../consensus/votes.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { MemberStates } from "./member-states.ts";
 
 interface StartGateDeps {
   readonly ports: EnginePorts;
@@ -25,6 +28,8 @@ interface StartGateDeps {
   readonly members: Members;
   readonly votes: Votes;
   readonly unrecorded: UnrecordedAttempts;
+  readonly replica: Replica;
+  readonly memberStates: MemberStates;
 }
 
 /** Collects this node's facts about a task and passes them to the pure rules in `startBlocker`. */
@@ -48,6 +53,7 @@ export function createStartGate(deps: StartGateDeps): StartGate {
     ...common(),
     heldReason: record.decided.value.phase === "CLOSED" ? undefined : heldReason(deps, record),
     isRecovering: unrecorded.has(record.id),
+    restraint: restraintOn(record, (id) => deps.replica.live(id)?.published),
   });
   return {
     blocker: (record) => startBlocker(record, factsOf(record)),
@@ -56,7 +62,12 @@ export function createStartGate(deps: StartGateDeps): StartGate {
       return startBlocker({ decided, seq: 1, forced: false }, common());
     },
     heldReason: (record) => heldReason(deps, record),
-    stateOf: (record) => taskState(record, factsOf(record)),
+    stateOf(record) {
+      const { progress } = record.decided.spec;
+      const facts = factsOf(record);
+      if (progress === undefined) return taskState(record, facts);
+      return taskState(record, { ...facts, isIdle: deps.memberStates.isIdle(progress) });
+    },
   };
 }
 

@@ -1,4 +1,9 @@
 import { describeFeatures } from "../../core/features.ts";
+import { describeCounts, groupView } from "../../core/group/counts.ts";
+import { describeDependencies, unended } from "../../core/group/dependency.ts";
+import { isGroup } from "../../core/group/plan.ts";
+import type { Restraint } from "../../core/group/restraint.ts";
+import type { GroupView } from "../../core/group/view.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
 import { whyRetrying } from "../../core/retry.ts";
@@ -8,7 +13,7 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { holderOf } from "../../core/task/holder.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import type { TaskState } from "../../core/task/state.ts";
+import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { toTaskView } from "../../core/task/to-view.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -19,6 +24,7 @@ import type { Workers } from "../execution/workers.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { MemberStates } from "./member-states.ts";
 import { type NoticesDeps, showNotifications } from "./notifications.ts";
 import type { StartGate } from "./start-gate.ts";
 
@@ -31,6 +37,7 @@ interface PresenterDeps extends NoticesDeps {
   readonly workers: Workers;
   readonly runs: Runs;
   readonly startGate: StartGate;
+  readonly memberStates: MemberStates;
 }
 
 /** Builds the user's view of a task from its record and this node's view of the cluster. */
@@ -65,13 +72,17 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
   const entry = lookup(spec.type);
   const type = entry?.type && typeToRun(entry.type, spec);
   const { defaults, given } = runVariables(type, spec, deps.options.strictEnvironment);
+  const group = isGroup(spec)
+    ? groupView(spec, isFinal(state), deps.memberStates.snapshot(spec.progress))
+    : undefined;
   return toTaskView(record, {
     state,
-    reason: reasonFor(deps, record, state),
+    group,
+    reason: reasonFor(deps, record, state, group),
     progress: deps.runs.progress.get(record.id),
     retriedBy: deps.replica.rows.retriedBy(record.id),
     notifications: showNotifications(deps, record),
-    resultDirectory: directoryOf(deps, record),
+    resultDirectory: group ? "" : directoryOf(deps, record),
     type: {
       environment: defaults,
       digest: entry?.digest ?? digestElsewhere(deps, spec.type),
@@ -101,12 +112,57 @@ function directoryOf({ members, options }: PresenterDeps, record: TaskRecord): s
   return results === undefined ? "" : `${results}/${record.id}`;
 }
 
-function reasonFor(deps: PresenterDeps, record: TaskRecord, state: TaskState): string | null {
+function reasonFor(
+  deps: PresenterDeps,
+  record: TaskRecord,
+  state: TaskState,
+  group?: GroupView,
+): string | null {
   if (state === "HELD") return deps.startGate.heldReason(record) ?? null;
   const { spec, value } = record.decided;
   if (state === "LOST" && value.phase !== "CLOSED") return givenUpReason;
   if (state === "SCHEDULED") return value.n > 0 ? whyDelayed(deps, record) : null;
-  if (state !== "WAITING") return null;
+  if (state === "BLOCKED") return `waiting for ${describeDependencies(unended(spec))}`;
+  if (isFinal(state)) return null;
+  const blocker = spec.member && deps.startGate.blocker(record);
+  if (blocker?.kind === "restrained") return restraints[blocker.why];
+  if (group !== undefined) return groupReason(deps, record, state, group);
+  return state === "WAITING" ? whyUnclaimed(deps, record) : null;
+}
+
+const restraints: Readonly<Record<Restraint, string>> = {
+  paused: "its group is paused",
+  cancelled: "its group is being cancelled",
+  full: "waiting for a place, because its group limits how many members run at once",
+};
+
+/** The counts, and why the group does not move if none of its members is running. */
+function groupReason(
+  deps: PresenterDeps,
+  { decided: { spec, value } }: TaskRecord,
+  state: TaskState,
+  group: GroupView,
+): string {
+  const { progress, cancelledIn } = spec;
+  const counts = `${cancelledIn === value.n ? "cancelling: " : ""}${describeCounts(group)}`;
+  const active = state === "PAUSED" ? [] : (progress?.active ?? []);
+  const records = active.flatMap(
+    (member) =>
+      (progress && deps.replica.rows.get(deps.memberStates.idOf(progress, member))?.record) ?? [],
+  );
+  const unfinished = records.filter(({ decided }) => decided.value.phase !== "CLOSED");
+  const claimed = unfinished.filter(({ decided }) => decided.value.phase === "CLAIMED");
+  const held = claimed.find((member) => deps.startGate.heldReason(member) !== undefined);
+  const stuck = held ?? (group.running === 0 ? unfinished[0] : undefined);
+  const why = stuck && reasonFor(deps, stuck, deps.startGate.stateOf(stuck));
+  if (!stuck || !why) return counts;
+  const { step, index } = stuck.decided.spec.member ?? {};
+  const name = [step ?? "member", index].filter((part) => part !== undefined).join(" ");
+  return `${counts}; ${name}: ${why}`;
+}
+
+function whyUnclaimed(deps: PresenterDeps, { decided: { spec } }: TaskRecord): string | null {
+  if (isGroup(spec)) return null;
   const needs = needsOf(spec);
   const why = whyWaiting(needs, clusterTypeFault(deps, spec.type), workerGroups(deps, needs));
   if (why === "") return null;

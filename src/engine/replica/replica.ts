@@ -92,7 +92,7 @@ export interface Replica {
    * @throws TASK_UNKNOWN, ID_AMBIGUOUS
    */
   resolve(reference: TaskReference): TaskId;
-  /** Whether a closed or removed task is past its retention. */
+  /** Whether a closed or removed task is past its retention, and no other task needs it. */
   isOver(id: TaskId, now: number): boolean;
   /** Takes a removed task out of the index and adds it to `removed`. */
   hide(record: TaskRecord): void;
@@ -156,12 +156,7 @@ export function createReplica(store: Store): Replica {
     publish: (task, record) => publish(state, task, record),
     fetch: (id) => fetch(state, id),
     resolve: (reference) => resolveId(rows, damaged, reference),
-    isOver(id, now) {
-      const row = rows.get(id);
-      const removedAt = removed.get(id) ?? Infinity;
-      if (row === undefined) return removedAt + limits.retentionMs < now;
-      return row.finishedAt > 0 && row.leavesAt < now;
-    },
+    isOver: (id, now) => isOver(state, id, now),
     hide: (record) => hide(state, record),
     drop(id) {
       rows.remove(id);
@@ -177,6 +172,16 @@ export function createReplica(store: Store): Replica {
       state.recent.length = 0;
     },
   };
+}
+
+function isOver(state: State, id: TaskId, now: number): boolean {
+  const { rows, removed } = state;
+  const row = rows.get(id);
+  if (rows.dependentsOf(id).length > 0) return false;
+  if (row === undefined) return (removed.get(id) ?? Infinity) + limits.retentionMs < now;
+  if (row.finishedAt === 0 || row.leavesAt >= now) return false;
+  const group = row.details?.member?.group;
+  return group === undefined || rows.get(group) === undefined || isOver(state, group, now);
 }
 
 function begin({ tasks }: State, record: TaskRecord): LiveTask {

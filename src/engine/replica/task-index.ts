@@ -1,4 +1,6 @@
 import { userTags } from "../../core/features.ts";
+import { unended } from "../../core/group/dependency.ts";
+import type { Membership } from "../../core/group/progress.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
 import type { Value } from "../../core/register/value.ts";
@@ -9,10 +11,11 @@ import { finishedAt, leavesAt } from "../../core/task/leaves-at.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { ownState, type TaskState } from "../../core/task/state.ts";
+import { createGroupLists, type GroupLists } from "./group-lists.ts";
 import { createIdGroups, type IdGroups } from "./id-groups.ts";
 import { createPrefixIndex, type PrefixIndex } from "./prefix-index.ts";
 
-/** Open and claimed tasks are grouped by phase, and closed tasks by their final state. */
+/** Closed tasks are grouped by their final state. A group that has started counts as claimed. */
 export type Bucket = "open" | "claimed" | TaskState;
 
 /** The in-memory summary of a task. `record` is set only for live or recently closed tasks. */
@@ -41,6 +44,9 @@ interface RowDetails {
   readonly labels?: Readonly<Record<string, string>>;
   readonly retryOf?: TaskId;
   readonly schedule?: NonNullable<TaskSpec["schedule"]>;
+  readonly member?: Omit<Membership, "item" | "isLimited">;
+  /** The dependencies that an unfinished task still waits for. */
+  readonly awaits?: readonly TaskId[];
   readonly hasKey?: true;
   /** Its files have been copied, or its retention asks for that. */
   readonly hasCopies?: true;
@@ -64,8 +70,14 @@ export interface TaskIndex {
   /** The newest task that is a manual retry of this one. */
   retriedBy(id: TaskId): TaskId | undefined;
   bucket(bucket: Bucket): readonly Row[];
-  /** Position of the bucket's first row that sorts at or after (`createdAt`, `id`). */
-  firstSince(bucket: Bucket, createdAt: number, id?: string): number;
+  /** Like `bucket`, without the members of groups. */
+  topLevel(bucket: Bucket): readonly Row[];
+  /** The members of a group in the order of their launch, including those of earlier rounds. */
+  membersOf(group: TaskId): readonly Row[];
+  /** The groups that have members here. */
+  groups(): readonly TaskId[];
+  /** The unfinished tasks that wait for this one. */
+  dependentsOf(id: TaskId): readonly TaskId[];
   buckets(): readonly Bucket[];
   /** Hashes of all uploads that indexed tasks refer to. */
   blobs(): ReadonlySet<string>;
@@ -76,6 +88,8 @@ export interface TaskIndex {
 interface State {
   readonly rows: Map<TaskId, Row>;
   readonly lists: Map<Bucket, SortedList<Row>>;
+  readonly groups: GroupLists<Row>;
+  readonly dependents: IdGroups;
   readonly prefixes: PrefixIndex;
   readonly names: IdGroups;
   readonly schedules: IdGroups;
@@ -91,9 +105,12 @@ export function createTaskIndex(): TaskIndex {
   const lists = new Map<Bucket, SortedList<Row>>();
   const prefixes = createPrefixIndex();
   const [names, schedules, retries] = [createIdGroups(), createIdGroups(), createIdGroups()];
+  const [groups, dependents] = [createGroupLists<Row>(), createIdGroups()];
   const state: State = {
     rows,
     lists,
+    groups,
+    dependents,
     prefixes,
     names,
     schedules,
@@ -109,6 +126,7 @@ export function createTaskIndex(): TaskIndex {
       for (const [bucket, more] of Map.groupBy(state.unordered, (row) => row.bucket)) {
         listOf(state, bucket).insertAll(more);
       }
+      groups.load(state.unordered);
       state.unordered.length = 0;
     },
     remove(id) {
@@ -118,19 +136,23 @@ export function createTaskIndex(): TaskIndex {
       prefixes.remove(id);
       regroup(state, "remove", row);
       listOf(state, row.bucket).remove(row);
+      groups.remove(row);
     },
     byPrefix: (prefix, limit) => prefixes.find(prefix, limit),
     byName: names.get,
     bySchedule: (name) => schedules.get(name).flatMap((id) => rows.get(id) ?? []),
     retriedBy: (id) => retriedBy(state, id),
     bucket: (bucket) => lists.get(bucket)?.items ?? [],
-    firstSince: (bucket, createdAt, id = "") =>
-      firstSince(lists.get(bucket)?.items ?? [], createdAt, id),
+    topLevel: (bucket) => groups.topLevel(bucket) ?? lists.get(bucket)?.items ?? [],
+    membersOf: groups.membersOf,
+    groups: groups.ids,
+    dependentsOf: dependents.get,
     buckets: () => [...lists.keys()],
     blobs: () => new Set([...rows.values()].flatMap((row) => row.blobs)),
     size: () => rows.size,
     clear() {
-      for (const each of [rows, lists, prefixes, names, schedules, retries]) each.clear();
+      for (const each of [rows, lists, prefixes, names, schedules, retries, groups, dependents])
+        each.clear();
       state.unordered.length = 0;
     },
   };
@@ -142,6 +164,7 @@ function put(state: State, record: TaskRecord): Row {
   state.rows.set(record.id, row);
   if (old === undefined) state.prefixes.add(record.id);
   else listOf(state, old.bucket).remove(old);
+  state.groups.replace(old, row, listOf(state, row.bucket).items);
   listOf(state, row.bucket).insert(row);
   if (old !== undefined) regroup(state, "remove", old);
   regroup(state, "add", row);
@@ -149,13 +172,14 @@ function put(state: State, record: TaskRecord): Row {
 }
 
 function regroup(
-  { names, schedules, retries }: State,
+  { names, schedules, retries, dependents }: State,
   change: "add" | "remove",
   { id, details }: Row,
 ): void {
   if (details?.name !== undefined) names[change](details.name, id);
   if (details?.schedule !== undefined) schedules[change](details.schedule.name, id);
   if (details?.retryOf !== undefined) retries[change](details.retryOf, id);
+  for (const dependency of details?.awaits ?? []) dependents[change](dependency, id);
 }
 
 function retriedBy({ rows, retries }: State, id: TaskId): TaskId | undefined {
@@ -190,7 +214,8 @@ function listOf({ lists }: State, bucket: Bucket): SortedList<Row> {
   return list;
 }
 
-function firstSince(rows: readonly Row[], createdAt: number, id: string): number {
+/** Position of the first row that sorts at or after (`createdAt`, `id`). */
+export function firstSince(rows: readonly Row[], createdAt: number, id = ""): number {
   let low = 0;
   let high = rows.length;
   while (low < high) {
@@ -237,9 +262,19 @@ function detailsOf(record: TaskRecord): RowDetails | undefined {
   const { retryOf } = record;
   const { name, labels, schedule } = record.decided.spec;
   const flags = flagsOf(record);
-  if ((name ?? labels ?? retryOf ?? schedule) === undefined) return flags;
+  const { member, awaits } = linksOf(record);
+  if ((name ?? labels ?? retryOf ?? schedule ?? member ?? awaits) === undefined) return flags;
+  const details = { name, labels, retryOf, schedule, member, awaits, ...flags };
   // A deep copy, because a decoded string is a slice that keeps its whole record in memory.
-  return JSON.parse(JSON.stringify({ name, labels, retryOf, schedule, ...flags })) as RowDetails;
+  return JSON.parse(JSON.stringify(details)) as RowDetails;
+}
+
+function linksOf({ decided: { value, spec } }: TaskRecord) {
+  const { member, after } = spec;
+  return {
+    member: member && { ...member, item: undefined, isLimited: undefined },
+    awaits: after && value.phase !== "CLOSED" ? unended(spec).map(({ id }) => id) : undefined,
+  };
 }
 
 function ownerOf(state: State, value: Value): NodeId | undefined {
@@ -274,7 +309,7 @@ function intern({ interned }: State, values: readonly string[]): readonly string
 function bucketOf(value: Value, record: TaskRecord): Bucket {
   switch (value.phase) {
     case "OPEN":
-      return "open";
+      return record.decided.spec.progress === undefined ? "open" : "claimed";
     case "CLAIMED":
       return "claimed";
     case "MOVED":

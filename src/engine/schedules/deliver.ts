@@ -1,16 +1,13 @@
-import type { NodeId } from "../../core/ids.ts";
 import { valueIn } from "../../core/named/named.ts";
 import { runId, runRecords } from "../../core/schedule/runs.ts";
 import type { Outbox } from "../../core/schedule/schedule.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import { awaitQuorum } from "../base/await-quorum.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
-import { otherVoters } from "../consensus/other-voters.ts";
 import type { Members } from "../membership/members.ts";
-import { storeRecords } from "../membership/record-rpc.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Merger } from "../replication/merge-records.ts";
+import { storeOutbox } from "../replication/store-on-quorum.ts";
 
 interface DeliveryDeps {
   readonly ports: EnginePorts;
@@ -44,28 +41,9 @@ export function createOutboxDelivery(deps: DeliveryDeps): OutboxDelivery {
       const outbox = valueIn(schedule, "schedule")?.outbox;
       if (outbox === undefined || delivered.has(outbox)) return true;
       const records = runRecords(ports.hash, schedule.decided.spec.named?.name ?? "", outbox);
-      // If the runs have lost their quorum since, they are HELD like any task in that position.
-      // They only have to be safe from loss, so that the schedule can go on.
-      const isHeld = deps.members.whyUndecided(outbox.voters) !== undefined;
-      const isStored = await store(deps, records, isHeld ? votersOf(schedule) : outbox.voters);
+      const isStored = await storeOutbox(deps, schedule, records, outbox.voters);
       if (isStored) delivered.add(outbox);
       return isStored;
     },
   };
-}
-
-async function store(
-  { options, members, merger }: DeliveryDeps,
-  records: readonly TaskRecord[],
-  voters: readonly NodeId[],
-): Promise<boolean> {
-  const { others, needed } = otherVoters(options.nodeId, voters);
-  const [holders] = await Promise.all([
-    awaitQuorum(others.filter(members.isAlive), needed, async (voter) => {
-      const { ids, gone } = await storeRecords(members.rpc, voter, records);
-      return ids.length + gone.length === records.length;
-    }),
-    merger.merge(records, "quorum-read"),
-  ]);
-  return holders.length >= needed;
 }

@@ -9,6 +9,7 @@ import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { Workers } from "../execution/workers.ts";
+import { replicateBlobs } from "../files/replicate-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
@@ -74,6 +75,9 @@ async function plan(
   const nodes =
     failure === undefined ? pinned?.filter((node) => !without.includes(node)) : undefined;
   if (nodes?.length === 0) return undefined;
+  if (!(await replicateBlobs(deps, votersOf(record), spec.files))) {
+    throw new BlanketError("NODE_AWAY", "a workflow's plan could not be copied to a quorum.");
+  }
   const outbox: Outbox = {
     origin: options.nodeId,
     boot: session.boot,

@@ -1,10 +1,13 @@
+import { isPlanFile } from "../../core/group/plan.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { type TaskSpec, withOptionsApplied } from "../../core/task/spec.ts";
-import type { Submission } from "../../core/task/submission.ts";
+import type { CheckContext, PlainSubmission } from "../../core/task/submission.ts";
 import { pickUserFields } from "../../core/task/user-fields.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import { callNode } from "../membership/call-node.ts";
+import { fetchBlobs } from "../files/fetch-blobs.ts";
+import { callNode, nodeAway } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
+import { planWorkflow } from "./plan-workflow.ts";
 import { specOf } from "./submission-spec.ts";
 
 interface CheckedSpecDeps {
@@ -20,15 +23,33 @@ interface CheckedSpecDeps {
  */
 export async function checkedSpec(
   deps: CheckedSpecDeps,
-  submission: Submission,
+  submission: PlainSubmission,
   submittedBy: string,
+  context?: CheckContext,
 ): Promise<TaskSpec> {
   const validator = validatorFor(deps, submission.type);
-  if (validator === undefined) return specOf(deps, submission, submittedBy);
-  const request = { kind: "check", submission, submittedBy } as const;
+  if (validator === undefined) return localSpec(deps, submission, submittedBy, context);
+  const request = { kind: "check", submission, submittedBy, ...(context && { context }) } as const;
   const { spec } = await callNode(deps, validator, request, "spec");
+  const unreachable = await fetchBlobs(deps, spec.files.filter(isPlanFile), [validator]);
+  if (unreachable.length > 0) throw nodeAway(deps, validator, false);
   // An older node drops the fields that it does not know, so restore them.
   return withOptionsApplied({ ...spec, ...pickUserFields(submission) });
+}
+
+/** Like `checkedSpec`, with this node's version of the type. A workflow's plan is stored here. */
+export async function localSpec(
+  deps: CheckedSpecDeps,
+  submission: PlainSubmission,
+  submittedBy: string,
+  context: CheckContext = {},
+): Promise<TaskSpec> {
+  const spec = specOf(deps, submission, submittedBy, context);
+  const type = deps.ports.types.lookup(submission.type)?.type;
+  if (type?.steps === undefined || context.step !== undefined) return spec;
+  return planWorkflow(deps.ports, { type, submission, spec, context }, (step, stepContext) =>
+    checkedSpec(deps, step, submittedBy, stepContext),
+  );
 }
 
 /** A live node that has the task type, if this node does not. */

@@ -15,7 +15,7 @@ import {
   type TaskSpec,
   withOptionsApplied,
 } from "../../core/task/spec.ts";
-import type { Submission } from "../../core/task/submission.ts";
+import type { CheckContext, Submission } from "../../core/task/submission.ts";
 import { pickUserFields, withoutTimes, featuresOfFields } from "../../core/task/user-fields.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 
@@ -32,8 +32,9 @@ export function specOf(
   { ports, options }: SubmissionSpecDeps,
   submission: Submission,
   submittedBy: string,
+  context: CheckContext = {},
 ): TaskSpec {
-  const type = checkedType(ports, submission);
+  const type = checkedType(ports, submission, context);
   const retention = retentionOf(options.retention, type.retention);
   const applied = withOptionsApplied({
     ...specFrom(ports, submission, type, submittedBy),
@@ -64,7 +65,11 @@ function retentionOf(node: RetentionRule, type: RetentionRule): Pick<TaskSpec, "
   return Object.keys(retention).length === 0 ? {} : { retention };
 }
 
-function checkedType({ types }: EnginePorts, submission: Submission): TaskType {
+function checkedType(
+  { types }: EnginePorts,
+  submission: Submission,
+  { deferred = [], step }: CheckContext,
+): TaskType {
   const entry = types.lookup(submission.type);
   if (entry === undefined) {
     const { directories } = types;
@@ -79,9 +84,15 @@ function checkedType({ types }: EnginePorts, submission: Submission): TaskType {
     const message = `${describeMissingSecrets(type, secrets)}.`;
     throw new BlanketError("SECRET_MISSING", message, { type, secrets });
   }
-  const problems = checkSubmission(entry.type, submission.environment);
+  const work =
+    step === undefined ? undefined : entry.type.steps?.find(({ name }) => name === step)?.work;
+  const type = work?.kind === "inline" ? work.type : entry.type;
+  const problems = checkSubmission(type, submission.environment).filter(
+    ({ code, name }) =>
+      code !== "VARIABLE_MISSING" || !deferred.some((prefix) => name.startsWith(prefix)),
+  );
   if (problems.length > 0) throw environmentError(problems);
-  return entry.type;
+  return type;
 }
 
 export function typeInvalid({ name, configFile, problems }: TypeEntry): BlanketError {
@@ -149,7 +160,7 @@ export function isSameSubmission(
  * Hashes the fields that the user supplied, except times. All versions must compute the same hash,
  * and older ones hash files in the submitted order, so files are not sorted.
  */
-function givenHash(hash: EnginePorts["hash"], submission: Submission): string {
+export function givenHash(hash: EnginePorts["hash"], submission: Submission): string {
   const { files, ...chosen } = withoutTimes(submission);
   // The executable bit is left out, because older clients send the same file without it.
   const parts = files.map(({ path, sha256, unpack }) => [path, sha256, ...(unpack ? [true] : [])]);

@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import type { Dependency } from "../../core/group/dependency.ts";
 import { taskIdOf, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
@@ -17,12 +18,12 @@ import { channelNodes } from "../membership/channel-nodes.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
-import { checkedSpec } from "./checked-spec.ts";
 import type { Creator } from "./create.ts";
+import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
 import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
 
-interface SubmitterDeps {
+interface SubmitterDeps extends LinkedSpecDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -72,7 +73,7 @@ async function submit(
   assertQueueNotFull(deps);
   // Checked first, because the node that checks the type would drop what it does not know.
   assertClusterSupports(deps, { requires: requiredBy(submission) });
-  const spec = await checkedSpec(deps, submission, submittedBy);
+  const spec = await linkedSpec(deps, submission, submittedBy);
   assertClusterSupports(deps, spec);
   if (spec.key !== undefined) {
     const source = { kind: "key", namespace: "", key: spec.key } as const;
@@ -100,9 +101,20 @@ async function retry(
   assertQueueNotFull(deps);
   assertClusterSupports(deps, original.decided.spec);
   await fetchUploads(deps, original, original.decided.spec.files);
-  const { key: _key, givenHash: _givenHash, ...rest } = withoutTimes(original.decided.spec);
+  const { key: _key, givenHash: _givenHash, ...spec } = withoutTimes(original.decided.spec);
+  const { progress: _progress, cancelledIn: _cancelledIn, member: _member, ...rest } = spec;
+  const after = spec.after && (await Promise.all(spec.after.map((each) => latestOf(deps, each))));
   const times = timesToKeep(original, deps.ports.clock.now());
-  return accept(deps, { ...rest, ...times, submittedBy }, original.id);
+  return accept(deps, { ...rest, ...times, ...(after && { after }), submittedBy }, original.id);
+}
+
+/** A retry waits for the newest retry of each dependency that the original was still waiting for. */
+async function latestOf(deps: SubmitterDeps, dependency: Dependency): Promise<Dependency> {
+  const next = dependency.ended ? undefined : deps.replica.rows.retriedBy(dependency.id);
+  const record = next && (await deps.replica.fetch(next));
+  if (!record) return dependency;
+  const { id, origin, boot, seq } = record;
+  return latestOf(deps, { ...dependency, id, origin, boot, seq });
 }
 
 /** The retry of a task that was given up takes its place, so it keeps the times that lie ahead. */

@@ -9,7 +9,7 @@ import type { Picker } from "../dispatch/picker.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 
-interface ChangeTaskDeps {
+export interface ChangeTaskDeps {
   readonly replica: Replica;
   readonly pendingSubmissions: PendingSubmissions;
   readonly decisions: Decisions;

@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures } from "../../core/features.ts";
+import { variablePrefix } from "../../core/group/plan.ts";
 import { hexOf, type TaskId } from "../../core/ids.ts";
 import type { Revisions } from "../../core/register/revision.ts";
 import type { Content, OpenValue } from "../../core/register/value.ts";
@@ -18,6 +19,7 @@ import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
+import { itemVariables } from "../submission/plan-workflow.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import { assertRevisionOf, decide, illegal, liveTask, type Action } from "./change-task.ts";
 
@@ -44,6 +46,8 @@ export interface Editor {
   edit(id: TaskId, edit: TaskEdit, revisions?: readonly number[]): Promise<TaskRecord>;
   /** @throws TRANSITION_ILLEGAL, TASK_CHANGED */
   setPaused(id: TaskId, paused: boolean, revisions?: Revisions): Promise<TaskRecord>;
+  /** Decides that a group is cancelled. Its voters then cancel the members, and close it. */
+  cancelGroup(id: TaskId, revisions: Revisions): Promise<TaskRecord>;
 }
 
 /** The proposed content and pause flag, and the register value that they are based on. */
@@ -66,19 +70,23 @@ interface Change {
 
 /** Limits retries under concurrent edits. Each retry starts from the latest revision. */
 const triesMax = 8;
+/** A busy group edits itself all the time. */
+const groupTriesMax = 64;
 
 export function createEditor(deps: EditorDeps): Editor {
   return {
     edit: async (id, edit, revisions) => applyChange(deps, id, editChange(deps, edit, revisions)),
     setPaused: async (id, paused, revisions) =>
       applyChange(deps, id, pauseChange(paused, revisions)),
+    cancelGroup: async (id, revisions) => applyChange(deps, id, cancelChange(deps, revisions)),
   };
 }
 
 async function applyChange(deps: EditorDeps, id: TaskId, change: Change): Promise<TaskRecord> {
   const { picker } = deps;
   const task = await liveTask(deps, id, change.action, change.tooLate);
-  for (let tries = 0; tries < triesMax; tries += 1) {
+  const isBusy = task.working.decided.spec.progress !== undefined;
+  for (let tries = 0; tries < (isBusy ? groupTriesMax : triesMax); tries += 1) {
     const draft = await draftWithRefresh(deps, task, change);
     await change.prepare?.(draft, task.working);
     const { value, content, paused } = draft;
@@ -126,6 +134,20 @@ function pauseChange(paused: boolean, revisions: Revisions): Change {
   };
 }
 
+function cancelChange({ ports }: EditorDeps, revisions: Revisions): Change {
+  return {
+    action: "cancelled",
+    tooLate: (record) => illegal(record, "cancelled"),
+    draft(record) {
+      const { value } = record.decided;
+      if (value.phase !== "OPEN") throw illegal(record, "cancelled");
+      assertRevisionOf(record, revisions);
+      const spec = { ...record.decided.spec, cancelledIn: value.n };
+      return { value, content: { hash: specHash(ports.hash, spec), spec }, paused: false };
+    },
+  };
+}
+
 function editChange(
   deps: EditorDeps,
   edit: TaskEdit,
@@ -158,10 +180,16 @@ async function prepare(
   edit: TaskEdit,
 ): Promise<void> {
   if (edit.environment !== undefined) {
-    const { type, environment, tags, files, submittedBy } = spec;
-    await checkedSpec(deps, { type, environment, tags, files }, submittedBy);
+    const { type, environment, tags, files, submittedBy, step, member, after = [] } = spec;
+    const deferred = [
+      ...Object.keys(spec.inherited ?? {}),
+      ...after.map(({ name }) => variablePrefix(name)),
+      ...(member ? itemVariables : []),
+    ];
+    const context = { deferred, ...(step !== undefined && { step }) };
+    await checkedSpec(deps, { type, environment, tags, files }, submittedBy, context);
   }
-  assertSpecSize(spec);
+  if (spec.progress === undefined) assertSpecSize(spec);
   const { files = [] } = edit;
   if (await replicateBlobs(deps, votersOf(record), files)) return;
   const { id } = record;

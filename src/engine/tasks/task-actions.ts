@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { isGroup } from "../../core/group/plan.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { acceptsRevision, type Revisions } from "../../core/register/revision.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
@@ -12,6 +13,7 @@ import type { StartGate } from "../query/start-gate.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
+import { cancelGroup, cancelUnstarted, type CancelGroupDeps } from "./cancel-group.ts";
 import {
   decideChange,
   gone,
@@ -22,7 +24,7 @@ import {
   assertRevisionOf,
 } from "./change-task.ts";
 
-interface TaskActionsDeps {
+interface TaskActionsDeps extends CancelGroupDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
@@ -77,7 +79,7 @@ export function createTaskActions(deps: TaskActionsDeps): TaskActions {
     cancel: async (id, isForced, revisions) =>
       isForced === true && isHeld(deps, id)
         ? giveUp(deps, id, revisions)
-        : cancel(deps, id, revisions),
+        : cancel(deps, id, revisions, "cancelled", isForced),
     replace: (id, create, revisions) => replace(deps, id, create, revisions),
     remove: (id, isForced, revisions) => remove(deps, id, isForced ?? false, revisions),
     expire: (task) => expire(deps, task),
@@ -90,8 +92,15 @@ async function cancel(
   id: TaskId,
   revisions: Revisions,
   action: "cancelled" | "removed" = "cancelled",
+  isForced = false,
 ): Promise<TaskRecord> {
   const task = await liveTask(deps, id, action);
+  if (isGroup(task.working.decided.spec)) {
+    const giveUpHeld = isForced ? (member: TaskId) => giveUp(deps, member, undefined) : undefined;
+    if (!(await cancelUnstarted(deps, task, revisions, action)))
+      await cancelGroup(deps, id, revisions, giveUpHeld);
+    return recordOf(deps, id);
+  }
   const before = task.working.decided.value;
   // A repeated cancel needs no decision, but for a HELD task it should report the error again.
   const isHeldHere = isHeld(deps, id);
@@ -212,12 +221,10 @@ async function remove(
     replica.release(found);
     assertRevisionOf(found.working, revisions);
   }
-  if (value.phase === "CLAIMED" && !isForced) {
+  const refusal = isForced ? undefined : whyUnremovable(members, found.working);
+  if (refusal !== undefined) {
     replica.release(found);
-    const undecided = members.whyUndecided(votersOf(found.working));
-    throw undecided === undefined
-      ? ownerUnavailable(members, id, value.owner)
-      : outcomeUndecided(id, undecided);
+    throw refusal;
   }
   const isGivenUp = value.phase !== "CLOSED";
   const record = { ...found.working, removed: true, forced: found.working.forced || isGivenUp };
@@ -307,6 +314,19 @@ async function cancelUnlessClosed(
       throw error;
     }
   }
+}
+
+/** The error for a cancelled task whose processes may still be running. */
+function whyUnremovable(members: Members, record: TaskRecord): BlanketError | undefined {
+  const { value, spec } = record.decided;
+  if (value.phase === "OPEN" && spec.progress !== undefined && !record.forced) {
+    return outcomeUndecided(record.id, "some of its members have not stopped");
+  }
+  if (value.phase !== "CLAIMED") return undefined;
+  const undecided = members.whyUndecided(votersOf(record));
+  return undecided === undefined
+    ? ownerUnavailable(members, record.id, value.owner)
+    : outcomeUndecided(record.id, undecided);
 }
 
 function ownerUnavailable(members: Members, id: TaskId, owner: NodeId): BlanketError {

@@ -1,6 +1,6 @@
 import type { AppliedType, Definitions, RemovedType } from "../../core/task-type/applied.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
-import type { FileReference } from "../../core/task/spec.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
 import type { ResultFile } from "../files.ts";
 
 /** A task type as users see it. */

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 
-import type { FileReference } from "../../../src/core/task/spec.ts";
+import type { FileReference } from "../../../src/core/task/file-reference.ts";
 import type { Submission } from "../../../src/core/task/submission.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
 

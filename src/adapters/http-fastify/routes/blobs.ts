@@ -5,7 +5,7 @@ import { createUploadPaths } from "../../../contract/rest/upload-path.ts";
 import { BlobList, findMissingBlobs, putBlob, Uploads } from "../../../contract/routes/blobs.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
-import type { FileReference } from "../../../core/task/spec.ts";
+import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import { readJsonBody } from "../body.ts";
 import { controlFor } from "../incoming/restriction.ts";

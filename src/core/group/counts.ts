@@ -1,0 +1,95 @@
+import type { Outcome } from "../register/value.ts";
+import type { TaskSpec } from "../task/spec.ts";
+import { countEnds, hasTooManyFailures, isBad, isUnfinished } from "./advance.ts";
+import type { StateOf } from "./member-state.ts";
+import type { Plan } from "./plan.ts";
+import { type Progress, stepCodes } from "./progress.ts";
+import type { GroupCounts, GroupView } from "./view.ts";
+
+const none = { succeeded: 0, failed: 0, cancelled: 0, skipped: 0, running: 0, waiting: 0 };
+
+/** Includes the ends that this node has seen and the group has yet to count. */
+export function groupView(spec: TaskSpec, isOver: boolean, stateOf: StateOf): GroupView {
+  const { array, workflow } = spec;
+  const progress = spec.progress && countEnds(spec.progress, stateOf);
+  const total = array?.total ?? workflow?.steps ?? 0;
+  const unstarted = { total, ...none, [isOver ? "skipped" : "waiting"]: total };
+  const counts =
+    progress && (array ? arrayCounts(progress, 0, stateOf) : stepCounts(progress, stateOf));
+  return {
+    kind: array === undefined ? "workflow" : "array",
+    ...(counts ?? unstarted),
+    maxParallel: array?.maxParallel ?? null,
+    maxFailures: array?.maxFailures ?? null,
+  };
+}
+
+/** Undefined if the step is no array, or has not started. */
+export function arrayCounts(
+  { steps, tallies, active }: Progress,
+  step: number,
+  stateOf: StateOf,
+): GroupCounts | undefined {
+  const tally = tallies[step];
+  if (tally === undefined) return undefined;
+  const { total, succeeded, failed, cancelled } = tally;
+  const running = active.filter(
+    (each) => each[2] === step && stateOf(each).kind === "running",
+  ).length;
+  const left = total - succeeded - failed - cancelled - running;
+  const rest = isUnfinished(steps[step]) ? "waiting" : "skipped";
+  return { total, ...none, succeeded, failed, cancelled, running, [rest]: left };
+}
+
+const countedAs: Readonly<Record<string, keyof typeof none>> = {
+  [stepCodes.succeeded]: "succeeded",
+  [stepCodes.failed]: "failed",
+  [stepCodes.cancelled]: "cancelled",
+  [stepCodes.stranded]: "skipped",
+  [stepCodes.unneeded]: "skipped",
+};
+
+function stepCounts({ steps, active }: Progress, stateOf: StateOf): GroupCounts {
+  const running = active.filter((member) => stateOf(member).kind === "running");
+  const busy = new Set(running.map(([, , step]) => step));
+  const counts = { total: steps.length, ...none };
+  for (const [step, code] of steps.split("").entries()) {
+    counts[countedAs[code] ?? (busy.has(step) ? "running" : "waiting")] += 1;
+  }
+  return counts;
+}
+
+/** Such as "143 succeeded, 2 failed, 6 running". */
+export function describeCounts(counts: GroupCounts): string {
+  const names = Object.keys(none) as readonly (keyof typeof none)[];
+  const parts = names.filter((name) => counts[name] > 0).map((name) => `${counts[name]} ${name}`);
+  return parts.length === 0 ? "no items" : parts.join(", ");
+}
+
+const stepsNamedMax = 3;
+
+/** The outcome of a group whose steps have all ended. */
+export function groupOutcome(spec: TaskSpec, plan: Plan, at: number): Outcome {
+  const { progress, cancelledIn } = spec;
+  const codes = progress?.steps.split("") ?? [];
+  const summary = describeCounts(groupView(spec, true, () => ({ kind: "cancelled" })));
+  if (!codes.some(isBad)) return { kind: "success", at, reason: summary };
+  if (cancelledIn === progress?.round) return { kind: "stopped", at, reason: summary };
+  const cause = spec.array === undefined ? failedSteps(codes, plan) : whyStopped(plan, progress);
+  return { kind: "error", at, reason: cause === undefined ? summary : `${cause}: ${summary}` };
+}
+
+/** Why an array did not launch all of its members. */
+function whyStopped([step]: Plan, progress: Progress | undefined): string | undefined {
+  const tally = progress?.tallies[0];
+  const isEarly = step && tally && hasTooManyFailures(step, tally) && tally.next < tally.total;
+  return isEarly ? "stopped at its limit of failures" : progress?.problems?.[0];
+}
+
+function failedSteps(codes: readonly string[], plan: Plan): string {
+  const names = plan.flatMap(({ name }, step) =>
+    codes[step] === stepCodes.failed || codes[step] === stepCodes.cancelled ? name : [],
+  );
+  const more = names.length > stepsNamedMax ? ` and ${names.length - stepsNamedMax} more` : "";
+  return `${names.slice(0, stepsNamedMax).join(", ")}${more} did not succeed`;
+}

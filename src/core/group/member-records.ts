@@ -1,0 +1,122 @@
+import { assert } from "../errors.ts";
+import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
+import { initialValue } from "../register/value.ts";
+import { rfc3339 } from "../rfc3339.ts";
+import { nodeTag } from "../schedule/runs.ts";
+import type { Environment } from "../task-type/environment.ts";
+import type { TaskRecord } from "../task/record.ts";
+import { featuresOfFiles, specHash, type TaskSpec, withRequirements } from "../task/spec.ts";
+import type { Item, Items } from "./items.ts";
+import { isGroupFile, isPlanFile, type Plan, type PlanStep } from "./plan.ts";
+import type { Launch, Membership } from "./progress.ts";
+
+/**
+ * The first records of the members in a group's outbox. Every node computes the same ones, because
+ * they depend only on parts of the group that cannot be edited. `items` is by step number.
+ */
+export function memberRecords(
+  hash: Hash,
+  group: TaskRecord,
+  plan: Plan,
+  items: ReadonlyMap<number, Items>,
+): readonly TaskRecord[] {
+  const outbox = group.decided.spec.progress?.outbox;
+  if (outbox === undefined) return [];
+  const { origin, boot, voters } = outbox;
+  const records: TaskRecord[] = [];
+  for (const launch of outbox.launches) {
+    const step = plan[launch.step];
+    assert(step !== undefined, `${group.id} has no step ${launch.step}`);
+    for (const [offset, position] of launch.positions.entries()) {
+      const spec = memberSpec(group, step, launch, placeIn(items.get(launch.step), position));
+      const init = initialValue(specHash(hash, spec));
+      const seq = launch.seq + offset;
+      const retryOf = launch.replaces?.[offset];
+      records.push({
+        id: taskIdOf(hash, { kind: "origin", origin, boot, seq }),
+        origin,
+        boot,
+        seq,
+        createdAt: outbox.createdAt + records.length,
+        ...(offset === 0 && launch.fast !== undefined && { fast: launch.fast }),
+        chain: [{ voters, init }],
+        decided: { epoch: 0, value: init, spec },
+        started: {},
+        ended: {},
+        late: {},
+        removed: false,
+        forced: false,
+        ...(retryOf && { retryOf: retryOf as TaskId }),
+      });
+    }
+  }
+  return records;
+}
+
+interface Place {
+  readonly index: number;
+  readonly item: Item;
+}
+
+function placeIn(items: Items | undefined, position: number): Place | undefined {
+  return items && { index: items.indexAt(position), item: items.at(position) };
+}
+
+function memberSpec(
+  group: TaskRecord,
+  step: PlanStep,
+  { inputs = [], variables }: Launch,
+  place: Place | undefined,
+): TaskSpec {
+  const { spec } = group.decided;
+  const { file, node, variables: own } = place?.item ?? {};
+  const isNested = step.spec.workflow !== undefined;
+  const shared = spec.files.filter((each) => !isGroupFile(each) || (isNested && isPlanFile(each)));
+  const files = [...shared, ...inputs, ...(file ? [file] : [])];
+  const inherited = { ...spec.inherited, ...contextOf(spec), ...variables };
+  const tags = [...step.spec.tags, ...spec.tags, ...(node === undefined ? [] : [nodeTag(node)])];
+  const member = {
+    ...step.spec,
+    environment: { ...step.spec.environment, ...accepted(step, spec.environment), ...own },
+    tags: [...new Set(tags)],
+    files,
+    ...(Object.keys(inherited).length > 0 && { inherited }),
+    member: membership(group, step, place),
+  };
+  const requires = step.spec.requires ?? [];
+  return withRequirements(member, [...requires, "groups", ...featuresOfFiles(files)]);
+}
+
+/** The variables that the group would get itself if it had a command. */
+function contextOf({ schedule, member }: TaskSpec): Environment {
+  return {
+    ...(schedule && {
+      BLANKET_SCHEDULE: schedule.name,
+      BLANKET_SCHEDULED_AT: rfc3339(schedule.at).replace(".000Z", "Z"),
+    }),
+    ...(member?.item !== undefined && {
+      BLANKET_ITEM: member.item,
+      BLANKET_INDEX: String(member.index),
+    }),
+  };
+}
+
+export function accepted(
+  { declared }: Pick<PlanStep, "declared">,
+  environment: Environment,
+): Environment {
+  if (declared === undefined) return environment;
+  return Object.fromEntries(
+    Object.entries(environment).filter(([name]) => declared.includes(name)),
+  );
+}
+
+function membership({ id, decided }: TaskRecord, step: PlanStep, place?: Place): Membership {
+  return {
+    group: id,
+    round: decided.spec.progress?.round ?? 0,
+    ...(step.name !== "" && { step: step.name }),
+    ...(place && { index: place.index, item: place.item.text }),
+    ...(step.maxParallel !== undefined && { isLimited: true }),
+  };
+}

@@ -1,0 +1,20 @@
+import { assert } from "../errors.ts";
+import type { OpenValue } from "../register/value.ts";
+import { type TaskRecord, votersOf } from "../task/record.ts";
+
+/**
+ * Opens an ended group again, for a retry. CLOSED is final, so the group continues in a new epoch.
+ * That needs no vote: the epoch follows from the closed value alone, so all nodes that retry the
+ * group add the same one. `n` counts the retries.
+ */
+export function reopened(record: TaskRecord): TaskRecord {
+  const { phase, seq, n, rev, specHash, ops } = record.decided.value;
+  assert(phase === "CLOSED", `${record.id} was reopened before it had ended`);
+  const next = { seq: seq + 1, n: n + 1, rev, specHash, ops };
+  const init: OpenValue = { phase: "OPEN", paused: false, ...next };
+  return {
+    ...record,
+    chain: [...record.chain, { voters: votersOf(record), init }],
+    decided: { epoch: record.chain.length, value: init, spec: record.decided.spec },
+  };
+}

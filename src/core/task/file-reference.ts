@@ -1,0 +1,16 @@
+/** An uploaded file: its path in the task's directory and a reference to its content. */
+export type FileReference = {
+  /** Relative, separated by `/`, and never contains `..`. Only a tree can have the path `.`. */
+  readonly path: string;
+  /** SHA-256 of the content in lower-case hexadecimal; also the blob's name. */
+  readonly sha256: string;
+  readonly sizeBytes: number;
+  /**
+   * The content is an uncompressed tar file to unpack at `path`. A tree consists of all such parts
+   * with the same path. If two uploads provide the same file, the later one wins.
+   */
+  readonly unpack?: true;
+  readonly executable?: true;
+  /** The content is a list of further references (`file-list.ts`), which take this one's place. */
+  readonly isList?: true;
+};

@@ -1,0 +1,18 @@
+import type { ClusterServices } from "./cluster-services.ts";
+import { createGroupAdvancer } from "./groups/advancer.ts";
+import { createCascade } from "./groups/cascade.ts";
+import { createGroupDriver } from "./groups/driver.ts";
+import { createPlans } from "./groups/plans.ts";
+
+/** The cluster services, plus those of the module `groups`. */
+export type GroupServices = ReturnType<typeof createGroupServices>;
+
+export function createGroupServices(cluster: ClusterServices) {
+  const { lifecycle } = cluster;
+  const services = { ...cluster, plans: createPlans(cluster), cascade: createCascade(cluster) };
+  const groupAdvancer = lifecycle.add(createGroupAdvancer(services));
+  return {
+    ...services,
+    groupDriver: lifecycle.add(createGroupDriver({ ...services, groupAdvancer })),
+  };
+}

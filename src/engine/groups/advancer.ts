@@ -1,0 +1,157 @@
+import { sameData } from "../../core/compare.ts";
+import {
+  concludeSteps,
+  countEnds,
+  hasEnded,
+  initialProgress,
+  nextRound,
+} from "../../core/group/advance.ts";
+import { groupOutcome } from "../../core/group/counts.ts";
+import type { Items } from "../../core/group/items.ts";
+import { grantPlaces, unwanted, withLaunches } from "../../core/group/launch.ts";
+import { memberRecords } from "../../core/group/member-records.ts";
+import type { Plan } from "../../core/group/plan.ts";
+import type { GroupOutbox } from "../../core/group/progress.ts";
+import type { TaskId } from "../../core/ids.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import type { MemberStates } from "../query/member-states.ts";
+import type { StartGate } from "../query/start-gate.ts";
+import { type StoreOnQuorumDeps, storeOutbox } from "../replication/store-on-quorum.ts";
+import { problemOf } from "./availability.ts";
+import type { Cascade } from "./cascade.ts";
+import { type LauncherDeps, planLaunches, type PreparedSteps } from "./launcher.ts";
+import { readItems } from "./plans.ts";
+import { type Proposal, propose, type ProposeDeps } from "./propose.ts";
+
+interface AdvancerDeps extends LauncherDeps, ProposeDeps, StoreOnQuorumDeps {
+  readonly memberStates: MemberStates;
+  readonly startGate: StartGate;
+  readonly cascade: Cascade;
+}
+
+/** Moves groups on, one change at a time. @see docs/protocol.md#groups */
+export interface GroupAdvancer {
+  /** `group` is open, and on this node's disk. Returns false if the change must be tried again. */
+  advance(group: TaskRecord): Promise<boolean>;
+  /** Frees the items of a group that has ended. */
+  forget(id: TaskId): void;
+  reset(): void;
+}
+
+/** What this node remembers about a group between two changes. */
+interface Memory {
+  readonly round: number;
+  readonly prepared: PreparedSteps;
+  /** The latest outbox that this node has stored on a quorum. */
+  delivered?: string;
+}
+
+export function createGroupAdvancer(deps: AdvancerDeps): GroupAdvancer {
+  const memories = new Map<TaskId, Memory>();
+  return {
+    async advance(group) {
+      const round = group.decided.value.n;
+      const known = memories.get(group.id);
+      const memory = known?.round === round ? known : { round, prepared: new Map() };
+      memories.set(group.id, memory);
+      try {
+        return await advance(deps, group, memory);
+      } catch (error) {
+        const outcome = {
+          kind: "error",
+          at: deps.ports.clock.now(),
+          reason: problemOf(error),
+        } as const;
+        const ending = { spec: group.decided.spec, end: { why: "done", outcome } } as const;
+        return (await propose(deps, group, ending)) !== undefined;
+      } finally {
+        if (deps.replica.live(group.id) === undefined) memories.delete(group.id);
+      }
+    },
+    forget: (id) => void memories.delete(id),
+    reset: () => memories.clear(),
+  };
+}
+
+async function advance(deps: AdvancerDeps, group: TaskRecord, memory: Memory): Promise<boolean> {
+  const { memberStates, cascade, plans } = deps;
+  const { spec, value } = group.decided;
+  const { progress } = spec;
+  const plan = await plans.of(spec);
+  const hasArrived =
+    progress?.active.every((member) => memberStates.hasArrived(progress, member)) ?? true;
+  if (!hasArrived && !(await deliver(deps, group, plan, memory))) return false;
+  if (progress !== undefined) {
+    // Members that are still active when a new round begins belong to one that was cut short.
+    const isCancelled = spec.cancelledIn === value.n || progress.round < value.n;
+    const stopped = unwanted(progress, plan, memberStates.snapshot(progress), isCancelled);
+    cascade.cancel(stopped.map((member) => memberStates.idOf(progress, member)));
+  }
+  const proposal = await nextChange(deps, group, plan, memory);
+  if (proposal === undefined) return true;
+  // The change replaces the outbox, so a quorum must have its members first.
+  if (!(await deliver(deps, group, plan, memory))) return false;
+  const next = await propose(deps, group, proposal);
+  return next !== undefined && deliver(deps, next, plan, memory);
+}
+
+async function nextChange(
+  deps: AdvancerDeps,
+  group: TaskRecord,
+  plan: Plan,
+  { prepared }: Memory,
+): Promise<Proposal | undefined> {
+  const { ports, options, session, memberStates, startGate } = deps;
+  const { spec, value } = group.decided;
+  const isCancelled = spec.cancelledIn === value.n;
+  const now = ports.clock.now();
+  const before = spec.progress ?? initialProgress(plan, value.n, now);
+  const stateOf = memberStates.snapshot(before);
+  let counted = countEnds(before, stateOf);
+  if (counted.round < value.n) {
+    if (counted.active.length > 0) return undefined;
+    counted = nextRound(counted, plan, value.n);
+  }
+  counted = concludeSteps(counted, plan, isCancelled);
+  const mayLaunch = !isCancelled && startGate.blocker(group)?.kind === "group";
+  const planned = mayLaunch
+    ? await planLaunches(deps, group, grantPlaces(counted, plan, stateOf), {
+        plan,
+        stateOf,
+        prepared,
+      })
+    : { progress: counted, launches: [] };
+  if (sameData(planned.progress, spec.progress) && !hasEnded(counted)) return undefined;
+  const launcher = { origin: options.nodeId, boot: session.boot, voters: votersOf(group), now };
+  const launched = withLaunches(planned.progress, planned.launches, launcher);
+  const next = { ...spec, progress: concludeSteps(launched, plan, isCancelled) };
+  if (!hasEnded(next.progress)) return { spec: next };
+  return { spec: next, end: { why: "done", outcome: groupOutcome(next, plan, now) } };
+}
+
+function keyOf({ origin, boot, launches }: GroupOutbox): string {
+  return `${origin}/${boot}/${launches[0]?.seq}`;
+}
+
+/** Creates the members in the group's outbox. Any node may do so, any number of times. */
+async function deliver(
+  deps: AdvancerDeps,
+  group: TaskRecord,
+  plan: Plan,
+  memory: Memory,
+): Promise<boolean> {
+  const outbox = group.decided.spec.progress?.outbox;
+  if (outbox === undefined || memory.delivered === keyOf(outbox)) return true;
+  const items = new Map<number, Items>();
+  for (const { step: number } of outbox.launches) {
+    const step = plan[number];
+    const found =
+      memory.prepared.get(number)?.items ??
+      (step && (await readItems(deps, { group, number, step }, plan)));
+    if (found !== undefined) items.set(number, found);
+  }
+  const records = memberRecords(deps.ports.hash, group, plan, items);
+  if (!(await storeOutbox(deps, group, records, outbox.voters))) return false;
+  memory.delivered = keyOf(outbox);
+  return true;
+}

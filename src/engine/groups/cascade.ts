@@ -1,0 +1,72 @@
+import type { TaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { mapConcurrent } from "../../core/map-concurrent.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { createKeyedQueue } from "../base/keyed-queue.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import { errorMessage } from "../base/session.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { TaskActions } from "../tasks/task-actions.ts";
+
+interface CascadeDeps {
+  readonly ports: EnginePorts;
+  readonly replica: Replica;
+  readonly taskActions: TaskActions;
+}
+
+/** Passes a cancellation or removal on from a group to its members. */
+export interface Cascade {
+  /** Cancels in the background. The caller repeats it for the members that are still there. */
+  cancel(members: readonly TaskId[]): void;
+  /** The unfinished members of a group that was closed or given up without waiting for them. */
+  orphansOf(group: TaskRecord): readonly TaskId[];
+  /**
+   * Removes the members of a removed group from this node. Every node does so itself, so no crash
+   * can leave some behind, and none of it is broadcast.
+   */
+  remove(group: TaskId): Promise<void>;
+}
+
+export function createCascade({ ports, replica, taskActions }: CascadeDeps): Cascade {
+  const cancelling = new Set<TaskId>();
+  const removals = createKeyedQueue<TaskId>();
+
+  async function removeMember(id: TaskId): Promise<void> {
+    const task = await replica.load(id);
+    if (task === undefined) return;
+    const forced = task.working.forced || task.working.decided.value.phase !== "CLOSED";
+    await replica.commit(task, { ...task.working, removed: true, forced }, { source: "peer" });
+  }
+
+  return {
+    cancel(members) {
+      for (const id of members) {
+        if (cancelling.has(id) || replica.live(id) === undefined) continue;
+        cancelling.add(id);
+        taskActions
+          .cancel(id)
+          .catch((error: unknown) =>
+            ports.log.debug("could not cancel a member", { task: id, reason: errorMessage(error) }),
+          )
+          .finally(() => cancelling.delete(id));
+      }
+    },
+    orphansOf: ({ id, decided }) =>
+      replica.rows
+        .membersOf(id)
+        .filter(
+          ({ finishedAt, details }) =>
+            finishedAt === 0 && (details?.member?.round ?? 0) <= decided.value.n,
+        )
+        .map((row) => row.id),
+    remove: (group) =>
+      removals.run(group, async () => {
+        // Newest first, because removing from the end of a list moves nothing.
+        const ids = replica.rows
+          .membersOf(group)
+          .map(({ id }) => id)
+          .toReversed();
+        await mapConcurrent(ids, limits.bulkAtOnceMax, removeMember);
+      }),
+  };
+}

@@ -1,0 +1,59 @@
+import type { Earlier } from "../../core/group/launch.ts";
+import type { PlanStep } from "../../core/group/plan.ts";
+import { stepCodes } from "../../core/group/progress.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Row } from "../replica/task-index.ts";
+import { lagging } from "./availability.ts";
+
+/** A step of a group. */
+export interface StepOf {
+  readonly group: TaskRecord;
+  readonly number: number;
+  readonly step: PlanStep;
+}
+
+function indexOf(row: Row): number {
+  return row.details?.member?.index ?? 0;
+}
+
+/** The step's members of all rounds, oldest first. */
+function rowsOf({ rows }: Replica, { group, step }: StepOf): readonly Row[] {
+  return rows.membersOf(group.id).filter((row) => (row.details?.member?.step ?? "") === step.name);
+}
+
+/** Members of a step that runs anew, because its inputs have changed, no longer count. */
+function counts({ group, number }: StepOf, row: Row): boolean {
+  return (row.details?.member?.round ?? 0) >= (group.decided.spec.progress?.since?.[number] ?? 0);
+}
+
+/** The step's newest member for each index. */
+export function currentRows(replica: Replica, of: StepOf): readonly Row[] {
+  const rows = rowsOf(replica, of).filter((row) => counts(of, row));
+  return [...new Map(rows.map((row) => [indexOf(row), row])).values()];
+}
+
+/**
+ * The step's successful members. The group knows how many there are, so a node that lacks some
+ * never acts on the rest. @throws NODE_SYNCING
+ */
+export function successfulRows(replica: Replica, of: StepOf): readonly Row[] {
+  const { progress } = of.group.decided.spec;
+  const rows = rowsOf(replica, of).filter((row) => row.bucket === "SUCCESS" && counts(of, row));
+  const found = [...new Map(rows.map((row) => [indexOf(row), row])).values()];
+  const isDone = progress?.steps[of.number] === stepCodes.succeeded;
+  const expected = progress?.tallies[of.number]?.succeeded ?? Number(isDone);
+  if (found.length < expected) throw lagging(`all members of ${of.group.id}`);
+  return found;
+}
+
+/** What a retry needs to know about the members that the step already had. @throws NODE_SYNCING */
+export function earlierMembers(replica: Replica, of: StepOf): Earlier {
+  const round = of.group.decided.spec.progress?.round ?? 0;
+  if (round === 0) return new Map();
+  const kept = of.step.items === undefined ? [] : successfulRows(replica, of);
+  return new Map<number, { id: string; isKept: boolean }>([
+    ...rowsOf(replica, of).map((row) => [indexOf(row), { id: row.id, isKept: false }] as const),
+    ...kept.map((row) => [indexOf(row), { id: row.id, isKept: true }] as const),
+  ]);
+}

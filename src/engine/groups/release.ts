@@ -1,0 +1,148 @@
+import { BlanketError } from "../../core/errors.ts";
+import {
+  type Dependency,
+  describeDependency,
+  unended,
+  whyUnmet,
+} from "../../core/group/dependency.ts";
+import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import { hasFailed, isFinal, ownState, type TaskState } from "../../core/task/state.ts";
+import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import { assertSpecSize } from "../submission/submission-spec.ts";
+import { problemOf } from "./availability.ts";
+import {
+  assertInheritable,
+  type Inputs,
+  type InputsDeps,
+  inputsFrom,
+  joinInputs,
+  named,
+  placeInputs,
+} from "./inputs.ts";
+import type { Proposal } from "./propose.ts";
+
+export interface ReleaseDeps extends InputsDeps {
+  readonly gone: GoneNumbers;
+}
+
+/** The end of a dependency. `record` is undefined if the task was deleted. */
+interface End {
+  readonly dependency: Dependency;
+  readonly record?: TaskRecord;
+}
+
+/** Whether a dependency that the task still waits for may have ended. It reads no record. */
+export function mayBeReleased({ replica }: ReleaseDeps, spec: TaskSpec): boolean {
+  return unended(spec).some(({ id }) => {
+    const row = replica.rows.get(id);
+    return row === undefined || row.finishedAt > 0 || row.record?.forced === true;
+  });
+}
+
+/**
+ * Records in a task how its dependencies have ended, and copies their data into it. From then on,
+ * neither a late outcome nor a removal of a dependency affects the task. Undefined if nothing is new.
+ * @see docs/protocol.md#dependencies
+ */
+export async function release(deps: ReleaseDeps, task: TaskRecord): Promise<Proposal | undefined> {
+  const { spec } = task.decided;
+  const found = await Promise.all(unended(spec).map((each) => endOf(deps, each)));
+  const ends = new Map(found.flatMap((end) => (end ? [[end.dependency.id, end] as const] : [])));
+  if (ends.size === 0) return undefined;
+  const after = (spec.after ?? []).map((each) => {
+    const end = ends.get(each.id);
+    return end ? { ...each, ended: kindOf(end) } : each;
+  });
+  const at = deps.ports.clock.now();
+  const reason = whyUnmet(after, ({ id }) => describeEnd(ends.get(id)?.record));
+  if (reason !== undefined) {
+    const isBroken = after.some(({ on, ended = on }) => on === "success" && ended !== "success");
+    return {
+      spec,
+      end: { why: "skipped", outcome: { kind: isBroken ? "error" : "stopped", at, reason } },
+    };
+  }
+  try {
+    return { spec: await withInputs(deps, task, { ...spec, after }, [...ends.values()]) };
+  } catch (error) {
+    return {
+      spec,
+      end: { why: "skipped", outcome: { kind: "error", at, reason: problemOf(error) } },
+    };
+  }
+}
+
+async function endOf(
+  { replica, gone }: ReleaseDeps,
+  dependency: Dependency,
+): Promise<End | undefined> {
+  if (gone.has(dependency)) return { dependency };
+  const record = await replica.fetch(dependency.id);
+  const isSame =
+    record?.origin === dependency.origin &&
+    record.boot === dependency.boot &&
+    record.seq === dependency.seq;
+  return isSame && (record.removed || isFinal(ownState(record)))
+    ? { dependency, record }
+    : undefined;
+}
+
+function kindOf({ record }: End): NonNullable<Dependency["ended"]> {
+  const state = record && ownState(record);
+  if (state === "SUCCESS") return "success";
+  return state !== undefined && hasFailed(state) ? "failure" : "other";
+}
+
+const endings: Readonly<Partial<Record<TaskState, string>>> = {
+  ERROR: "failed",
+  TIMEDOUT: "timed out",
+  STOPPED: "was cancelled",
+  EXPIRED: "expired",
+  SKIPPED: "was skipped",
+  LOST: "was lost",
+};
+
+function describeEnd(record: TaskRecord | undefined): string {
+  return (record && endings[ownState(record)]) ?? "was deleted";
+}
+
+async function withInputs(
+  deps: ReleaseDeps,
+  task: TaskRecord,
+  spec: TaskSpec,
+  ends: readonly End[],
+): Promise<TaskSpec> {
+  const all: Inputs[] = [];
+  for (const { dependency, record } of ends) {
+    if (record !== undefined)
+      all.push(named(dependency.name, await dataOf(deps, dependency, record)));
+  }
+  const { files, variables } = await placeInputs(deps, joinInputs(all), votersOf(task));
+  const inherited = { ...spec.inherited, ...variables };
+  assertInheritable(inherited);
+  const next = {
+    ...spec,
+    files: [...spec.files, ...files],
+    ...(Object.keys(inherited).length > 0 && { inherited }),
+  };
+  assertSpecSize(next);
+  return next;
+}
+
+/** The members of a removed group are gone, so waiting for their records would never end. */
+async function dataOf(
+  deps: ReleaseDeps,
+  dependency: Dependency,
+  record: TaskRecord,
+): Promise<Inputs> {
+  try {
+    return await inputsFrom(deps, record);
+  } catch (error) {
+    if (!record.removed) throw error;
+    throw new BlanketError(
+      "FILES_GONE",
+      `its dependency ${describeDependency(dependency)} was removed with its outputs.`,
+    );
+  }
+}

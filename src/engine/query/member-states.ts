@@ -1,0 +1,98 @@
+import { assert } from "../../core/errors.ts";
+import type { MemberState, StateOf } from "../../core/group/member-state.ts";
+import type { Active, Progress } from "../../core/group/progress.ts";
+import { type TaskId, taskIdOf } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { claimableInMs } from "../../core/task/claimable-at.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Members } from "../membership/members.ts";
+import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import type { Replica } from "../replica/replica.ts";
+
+interface MemberStatesDeps {
+  readonly ports: EnginePorts;
+  readonly replica: Replica;
+  readonly gone: GoneNumbers;
+  readonly members: Members;
+}
+
+/** Looks up the active members of groups in this node's replica. */
+export interface MemberStates {
+  idOf(progress: Progress, member: Active): TaskId;
+  /** Whether this node has, or has had, the member's record. */
+  hasArrived(progress: Progress, member: Active): boolean;
+  /** Each member is looked up once, so the states do not change between calls of the result. */
+  snapshot(progress: Progress | undefined): StateOf;
+  /** Whether no member of the group has been claimed or has ended. */
+  isIdle(progress: Progress): boolean;
+}
+
+/** An id is a hash, and a group needs those of all its active members for each change. */
+const idsCachedMax = 20 * limits.activeMembersMax;
+
+const unseen: MemberState = { kind: "waiting", tries: 0 };
+
+export function createMemberStates(deps: MemberStatesDeps): MemberStates {
+  const { ports, replica, gone } = deps;
+  const ids = new Map<number, { origin: string; boot: number; id: TaskId }>();
+
+  function idOf(progress: Progress, member: Active): TaskId {
+    const { origin, boot, seq } = numberOf(progress, member);
+    const cached = ids.get(seq);
+    if (cached?.origin === origin && cached.boot === boot) return cached.id;
+    if (ids.size >= idsCachedMax) ids.clear();
+    const id = taskIdOf(ports.hash, { kind: "origin", origin, boot, seq });
+    ids.set(seq, { origin, boot, id });
+    return id;
+  }
+
+  function stateOf(progress: Progress, member: Active): MemberState {
+    const id = idOf(progress, member);
+    const row = replica.rows.get(id);
+    if (row === undefined) {
+      const isDeleted = replica.removed.has(id) || gone.has(numberOf(progress, member));
+      return isDeleted ? { kind: "cancelled" } : unseen;
+    }
+    if (row.finishedAt === 0) return row.record ? unfinishedState(deps, row.record) : unseen;
+    if (row.bucket === "SUCCESS") return { kind: "succeeded" };
+    return { kind: row.bucket === "STOPPED" ? "cancelled" : "failed" };
+  }
+
+  return {
+    idOf,
+    hasArrived: (progress, member) => stateOf(progress, member) !== unseen,
+    snapshot(progress) {
+      const states = new Map<TaskId, MemberState>();
+      return (member) => {
+        if (progress === undefined) return unseen;
+        const id = idOf(progress, member);
+        const state = states.get(id) ?? stateOf(progress, member);
+        states.set(id, state);
+        return state;
+      };
+    },
+    isIdle: (progress) =>
+      /^[.r]*$/.test(progress.steps) &&
+      Object.values(progress.tallies).every((tally) => tally.succeeded + tally.failed === 0) &&
+      progress.active.every((member) => {
+        const state = stateOf(progress, member);
+        return state.kind === "waiting" && state.tries === 0;
+      }),
+  };
+}
+
+function numberOf({ sources }: Progress, [source, seq]: Active) {
+  const pair = sources[source];
+  assert(pair !== undefined, `a group has no source ${source}`);
+  return { origin: pair[0], boot: pair[1], seq };
+}
+
+function unfinishedState({ ports, members }: MemberStatesDeps, record: TaskRecord): MemberState {
+  if (record.forced) return { kind: "failed" };
+  const { value, spec } = record.decided;
+  const tries = value.ended ?? 0;
+  if (value.phase !== "OPEN" || spec.progress !== undefined) return { kind: "running", tries };
+  const isDelayed = claimableInMs(record, { now: ports.clock.now(), time: members.time }) > 0;
+  return { kind: isDelayed ? "delayed" : "waiting", tries };
+}

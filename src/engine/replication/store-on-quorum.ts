@@ -1,0 +1,46 @@
+import type { NodeId } from "../../core/ids.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { awaitQuorum } from "../base/await-quorum.ts";
+import type { EngineOptions } from "../base/ports.ts";
+import { otherVoters } from "../consensus/other-voters.ts";
+import type { Members } from "../membership/members.ts";
+import { storeRecords } from "../membership/record-rpc.ts";
+import type { Merger } from "./merge-records.ts";
+
+export interface StoreOnQuorumDeps {
+  readonly options: EngineOptions;
+  readonly members: Members;
+  readonly merger: Merger;
+}
+
+/** Stores records here and on other voters, and returns whether a quorum has them all. */
+export async function storeOnQuorum(
+  { options, members, merger }: StoreOnQuorumDeps,
+  records: readonly TaskRecord[],
+  voters: readonly NodeId[],
+): Promise<boolean> {
+  const { others, needed } = otherVoters(options.nodeId, voters);
+  const [holders] = await Promise.all([
+    awaitQuorum(others.filter(members.isAlive), needed, async (voter) => {
+      const { ids, gone } = await storeRecords(members.rpc, voter, records);
+      return ids.length + gone.length === records.length;
+    }),
+    merger.merge(records, "quorum-read"),
+  ]);
+  return holders.length >= needed;
+}
+
+/**
+ * Creates the tasks in the outbox of `owner`, a schedule or group. If they have lost their quorum
+ * since, they are HELD like any task in that position. They then only have to be safe from loss, so
+ * that their owner can go on.
+ */
+export function storeOutbox(
+  deps: StoreOnQuorumDeps,
+  owner: TaskRecord,
+  records: readonly TaskRecord[],
+  voters: readonly NodeId[],
+): Promise<boolean> {
+  const isHeld = deps.members.whyUndecided(voters) !== undefined;
+  return storeOnQuorum(deps, records, isHeld ? votersOf(owner) : voters);
+}

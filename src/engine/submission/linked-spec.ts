@@ -1,0 +1,247 @@
+import { BlanketError } from "../../core/errors.ts";
+import type { ArrayRequest, ArraySpec } from "../../core/group/array.ts";
+import {
+  type Dependency,
+  type DependencyRequest,
+  inputNames,
+} from "../../core/group/dependency.ts";
+import { inlineItems } from "../../core/group/inline-items.ts";
+import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
+import type { Items } from "../../core/group/items.ts";
+import { isGroup, isGroupFile, itemsPath, variablePrefix } from "../../core/group/plan.ts";
+import { limits } from "../../core/limits.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
+import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
+import { formatFileList } from "../../core/task/file-list.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
+import { specSizeBytes, type TaskSpec, withRequirements } from "../../core/task/spec.ts";
+import type { PlainSubmission, Submission } from "../../core/task/submission.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { readWholeBlob, storeText } from "../files/blob-text.ts";
+import { findUploads } from "../files/find-uploads.ts";
+import type { Members } from "../membership/members.ts";
+import type { PendingSubmissions } from "../replica/pending-submissions.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Lookup } from "../replication/lookup.ts";
+import { checkedSpec } from "./checked-spec.ts";
+import { itemVariables } from "./plan-workflow.ts";
+import { assertSpecSize, givenHash } from "./submission-spec.ts";
+
+export interface LinkedSpecDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly replica: Replica;
+  readonly pendingSubmissions: PendingSubmissions;
+  readonly members: Members;
+  readonly lookup: Lookup;
+}
+
+/** The items of an array. `file` holds them, and replaces the upload that the request names. */
+interface Source {
+  readonly stored: ArraySpec["items"];
+  readonly total: number;
+  /** Set if the items have variables. */
+  readonly items?: Items;
+  readonly file?: FileReference;
+}
+
+/** Items whose variables are checked at submission. A later one that is wrong fails its member. */
+const itemsCheckedMax = 10_000;
+
+/**
+ * Like `checkedSpec`, for a submission that may be an array or have dependencies.
+ * @throws TASK_UNKNOWN, ID_AMBIGUOUS, FIELD_INVALID, and the errors of `checkedSpec`
+ */
+export async function linkedSpec(
+  deps: LinkedSpecDeps,
+  submission: Submission,
+  submittedBy: string,
+): Promise<TaskSpec> {
+  const { after: wanted = [], array, key, environment } = submission;
+  if (wanted.length === 0 && array === undefined) {
+    return checkedGroup(submission, await checkedSpec(deps, submission, submittedBy));
+  }
+  const after = await findDependencies(deps, wanted);
+  const source = array && (await readSource(deps, array, submission.files));
+  const deferred = [...after.map(({ name }) => variablePrefix(name)), ...deferredIn(source)];
+  const checked = await checkedSpec(deps, firstMember(submission, source), submittedBy, {
+    deferred,
+  });
+  checkItems(deps, submission, source?.items);
+  const spec: TaskSpec = {
+    ...checked,
+    environment,
+    ...(key !== undefined && { givenHash: givenHash(deps.ports.hash, submission) }),
+    ...(after.length > 0 && { after }),
+    ...(array && source && arrayFields(deps, array, source, checked)),
+  };
+  assertSpecSize(spec);
+  return checkedGroup(submission, withRequirements(spec, featuresOf(spec)));
+}
+
+function featuresOf({ requires = [], after, array }: TaskSpec): readonly string[] {
+  return [...requires, ...(after ? ["after"] : []), ...(array ? ["groups"] : [])];
+}
+
+/** An empty array starts nothing, so it misses no variable. */
+function deferredIn(source: Source | undefined): readonly string[] {
+  if (source === undefined) return [];
+  return source.total === 0 ? [""] : itemVariables;
+}
+
+function firstMember(
+  { after: _after, array, ...plain }: Submission,
+  source: Source | undefined,
+): PlainSubmission {
+  const variables = source?.total ? source.items?.at(0).variables : undefined;
+  return {
+    ...plain,
+    environment: { ...plain.environment, ...variables },
+    files: plain.files.filter(({ path }) => path !== itemsUploadOf(array)),
+  };
+}
+
+function itemsUploadOf(array: ArrayRequest | undefined): string | undefined {
+  return array && "path" in array.items ? array.items.path : undefined;
+}
+
+function checkedGroup({ files, array }: Submission, spec: TaskSpec): TaskSpec {
+  if (!isGroup(spec)) return spec;
+  const reserved = files.find(
+    (file) => isGroupFile(file) && file.path !== itemsUploadOf(array),
+  )?.path;
+  if (reserved !== undefined) {
+    throw invalid(`a group uses the path ${reserved} itself; upload the file under another name.`);
+  }
+  const [bytes, bytesMax] = [specSizeBytes(spec), limits.groupSpecBytesMax];
+  if (bytes <= bytesMax) return spec;
+  throw new BlanketError(
+    "SPEC_TOO_LARGE",
+    `the group is ${Math.ceil(bytes / 1_024)} KiB, but the limit is ${bytesMax / 1_024} KiB; upload large values as a file, and many items with --each.`,
+    { bytes, bytesMax },
+  );
+}
+
+async function findDependencies(
+  { lookup, pendingSubmissions }: LinkedSpecDeps,
+  wanted: readonly DependencyRequest[],
+): Promise<readonly Dependency[]> {
+  const found: Dependency[] = [];
+  for (const { task, on } of wanted) {
+    const { id, origin, boot, seq, decided } = await lookup.record(task).catch((error: unknown) => {
+      if (!(error instanceof BlanketError)) throw error;
+      throw new BlanketError(
+        error.code,
+        `cannot wait for ${task}: ${error.message}`,
+        error.details,
+      );
+    });
+    if (pendingSubmissions.has(id)) {
+      const message = `cannot wait for ${task}, because its key has not been decided; try again when it is no longer HELD.`;
+      throw new BlanketError("TASK_UNDECIDED", message, { id });
+    }
+    if (found.some((other) => other.id === id)) {
+      const message = `the dependency ${id} is listed twice; list it once.`;
+      throw new BlanketError("FIELD_INVALID", message, { field: "after" });
+    }
+    const { name, member, type } = decided.spec;
+    found.push({ id, origin, boot, seq, on, name: name ?? member?.step ?? type });
+  }
+  const names = inputNames(found.map(({ name }) => name));
+  return found.map((dependency, place) => ({
+    ...dependency,
+    name: names[place] ?? dependency.name,
+  }));
+}
+
+async function readSource(
+  deps: LinkedSpecDeps,
+  { items: request }: ArrayRequest,
+  uploads: readonly FileReference[],
+): Promise<Source> {
+  if (request.kind === "nodes") return { stored: { kind: "nodes", names: [] }, total: 1 };
+  if (!("path" in request)) {
+    const items = inlineItems(request);
+    return { stored: request, total: items.count, ...(request.kind === "matrix" && { items }) };
+  }
+  const { path } = request;
+  const upload = uploads.find((file) => file.path === path && !file.unpack);
+  if (upload === undefined)
+    throw invalid(`the items are in ${path}, but no such file was uploaded.`);
+  if (upload.sizeBytes > limits.itemsBytesMax) {
+    throw invalid(`${path} is larger than ${limits.itemsBytesMax / 2 ** 20} MiB; split it.`);
+  }
+  const bytes = await readWholeBlob(deps.ports, upload.sha256);
+  if (request.kind === "uploads") return listUploads(deps, bytes, path);
+  const format = formatOfPath(path);
+  const items = readItemFile(bytes, format, path.slice(path.lastIndexOf("/") + 1));
+  const file = { path: itemsPath, sha256: upload.sha256, sizeBytes: upload.sizeBytes };
+  return {
+    stored: { kind: "file", format },
+    total: items.count,
+    file,
+    ...(format === "table" && { items }),
+  };
+}
+
+async function listUploads(deps: LinkedSpecDeps, bytes: Uint8Array, name: string): Promise<Source> {
+  const checksums = readChecksums(bytes, name);
+  const sizes = await findUploads(
+    deps,
+    checksums.map(({ sha256 }) => sha256),
+  );
+  const files = checksums.map(({ sha256, path: given }) => {
+    const path = given.replace(/^(\.\/)+/, "");
+    if (path.split("/").some((part) => ["", ".", ".."].includes(part))) {
+      throw invalid(
+        `${name} lists ${JSON.stringify(given)}, which is not a path inside a task's directory.`,
+      );
+    }
+    const sizeBytes = sizes.get(sha256);
+    if (sizeBytes === undefined)
+      throw invalid(
+        `the content of ${JSON.stringify(given)} has not been uploaded; upload it first.`,
+      );
+    return { path, sha256, sizeBytes };
+  });
+  const list = await storeText(deps.ports, formatFileList(files));
+  const file = {
+    path: itemsPath,
+    sha256: list.sha256,
+    sizeBytes: list.sizeBytes,
+    isList: true,
+  } as const;
+  return { stored: { kind: "uploads" }, total: files.length, file };
+}
+
+/** The first item was checked in full. The others can differ from it only in their values. */
+function checkItems({ ports }: LinkedSpecDeps, submission: Submission, items?: Items): void {
+  const type = ports.types.lookup(submission.type)?.type;
+  if (!items || !type || type.variables.every(({ kind }) => kind === "string")) return;
+  for (let position = 1; position < Math.min(items.count, itemsCheckedMax); position += 1) {
+    const environment = { ...submission.environment, ...items.at(position).variables };
+    const problem = checkSubmission(type, environment).find(
+      ({ code }) => code !== "VARIABLE_MISSING",
+    );
+    if (problem === undefined) continue;
+    throw environmentError([{ ...problem, message: `item ${position + 1}: ${problem.message}` }]);
+  }
+}
+
+function arrayFields(
+  { members }: LinkedSpecDeps,
+  { items: _request, ...bounds }: ArrayRequest,
+  { stored, total, file }: Source,
+  spec: TaskSpec,
+): Pick<TaskSpec, "array" | "files"> {
+  const files = file ? [...spec.files, file] : spec.files;
+  if (stored.kind !== "nodes") return { files, array: { ...bounds, items: stored, total } };
+  const names = [...new Set(members.eligible(needsOf(spec)).map(members.nameOf))].toSorted();
+  if (names.length === 0)
+    throw invalid(`no live node can run ${spec.type} with these tags; see \`blanket ls nodes\`.`);
+  return { files, array: { ...bounds, items: { kind: "nodes", names }, total: names.length } };
+}
+
+function invalid(message: string): BlanketError {
+  return new BlanketError("FIELD_INVALID", message, { field: "array" });
+}
