@@ -117,7 +117,7 @@ describe("a bad task type file", () => {
       "python_hello",
       "sleep_task",
       "sweep_example",
-      "word_count",
+      "workflow_example",
     ]);
     const list = await cli.output("ls", "types");
     for (const name of bad) expect(list).toMatch(new RegExp(`^${name} +no `, "m"));

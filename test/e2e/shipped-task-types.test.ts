@@ -89,7 +89,7 @@ describe("the shipped task types", () => {
         "python_hello",
         "sleep_task",
         "sweep_example",
-        "word_count",
+        "workflow_example",
       ]),
     );
     expect(entries.flatMap(({ problems }) => problems)).toEqual([]);
@@ -211,17 +211,17 @@ describe("the commands of the workflows", () => {
     expect(await runStep("sweep_example/best", cwd)).toMatch(/^LOSS=.*\nRATE=0.3\nSTART=0\n$/);
   });
 
-  it("word_count adds up the parts", async () => {
+  it("workflow_example adds up the parts", async () => {
     const cwd = directory();
     const split = join(cwd, "inputs/split");
-    expect(await runStep("word_count/split", split)).toBe("PARTS=3\n");
+    expect(await runStep("workflow_example/split", split)).toBe("PARTS=3\n");
     for (const part of readFileSync(join(split, "parts.txt"), "utf8").trim().split("\n")) {
       const member = join(cwd, "inputs/count", part);
       mkdirSync(join(member, "inputs"), { recursive: true });
       symlinkSync(split, join(member, "inputs/split"));
-      await runStep("word_count/count", member, { BLANKET_ITEM: part });
+      await runStep("workflow_example/count", member, { BLANKET_ITEM: part });
     }
-    expect(await runStep("word_count/total", cwd, { SPLIT_PARTS: "3" })).toBe("WORDS=29\n");
+    expect(await runStep("workflow_example/total", cwd, { SPLIT_PARTS: "3" })).toBe("WORDS=29\n");
   });
 });
 

@@ -51,7 +51,7 @@ describe("docs/task-types.md", () => {
       [...keys].toSorted(),
     );
     const known = [...rows.keys()].filter((key) => /^[a-z]/.test(key) && !key.endsWith("_task"));
-    const shipped = ["python_hello", "sweep_example", "word_count"];
+    const shipped = ["python_hello", "sweep_example", "workflow_example"];
     expect(known.filter((key) => !keys.has(key))).toEqual(shipped);
   });
 
