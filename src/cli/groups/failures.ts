@@ -29,6 +29,7 @@ export async function failureLines(
   const lines = first
     .toSorted((a, b) => (a.step === b.step ? (a.index ?? 0) - (b.index ?? 0) : 0))
     .map((task) => `${memberLabel(task)}: ${taskSentence(task, Date.now())}`);
+  if (group.kind === "workflow") lines.unshift(...(await unlaunchedFailures(source, id)));
   const more = first.length < shownMax ? 0 : (await source.countTasks(query)) - shownMax;
   if (more > 0) {
     lines.push(`and ${countText(more)} more: blanket ps --group ${shortId(id)} -s failed`);
@@ -37,7 +38,15 @@ export async function failureLines(
   return hint === undefined ? lines : [...lines, `${hint}.`];
 }
 
-/** What to do about a group that ended with failed or cancelled members. */
+/** A step can fail without a task, for example if its file of items is invalid. */
+async function unlaunchedFailures(source: MemberSource, id: string): Promise<readonly string[]> {
+  return (await source.steps(id))
+    .filter(({ state, task, counts }) => hasFailed(state) && task === null && !counts?.failed)
+    .slice(0, shownMax)
+    .map(({ name, reason }) => harmless(`${name}: ${reason ?? "failed before it started"}`));
+}
+
+/** Returns undefined unless the group ended with failed or cancelled members. */
 export function retryAdvice({ id, state, group }: TaskView): string | undefined {
   if (!group || !isFinal(state) || group.failed + group.cancelled === 0) return undefined;
   const what = group.kind === "array" ? "rerun the members" : "resume at the steps";

@@ -68,7 +68,9 @@ function groupSentence(task: TaskView, group: GroupView, now: number): string {
   const time = hasRun
     ? ` in ${formatDuration(Date.parse(finishedAt) - Date.parse(startedAt))}`
     : "";
-  return `${verb} (${totalText(group)}${time})`;
+  // A failed group's reason is its counts, after the cause if there is one.
+  const cause = state === "ERROR" ? /^(.+): [^:]+$/.exec(task.reason ?? "")?.[1] : undefined;
+  return `${verb} (${totalText(group)}${time})${cause === undefined ? "" : `: ${cause}`}`;
 }
 
 type Sentence = (task: TaskView, now: number) => string;
