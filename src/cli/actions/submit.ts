@@ -147,7 +147,7 @@ async function finish(client: Client, task: TaskView, tell: Tell): Promise<void>
 
 /** Skips the warnings if the task's status line already gives the reason. */
 function tellWarnings({ task, warnings }: SubmittedTask): void {
-  if (task.state === "WAITING" && task.reason !== null) return;
+  if (task.state === "WAITING" && task.reason !== null && !task.group) return;
   for (const warning of warnings) say(`blanket: warning: ${warning}`);
 }
 

@@ -5,13 +5,10 @@ import type { Unpacked } from "../../archive/unpack.ts";
 import type { Client } from "../../client/client.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { makeEmptyDirectory, removeDownload, saveDirectory } from "../actions/save-archive.ts";
-import { countText } from "../present/count.ts";
 import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress } from "../terminal/progress.ts";
-import { say } from "../terminal/terminal.ts";
-import { memberLabel } from "./failures.ts";
-import { isAboutMember } from "./logs.ts";
+import { createUnstarted, isAboutMember } from "./absences.ts";
 import { leavesOf, type Leaf } from "./members.ts";
 import { eachAtOnce } from "./requests.ts";
 
@@ -19,8 +16,6 @@ export interface SavedGroup extends Unpacked {
   /** The number of folders, one for each member that has files. */
   readonly members: number;
 }
-
-const namedMax = 5;
 
 /**
  * Downloads each member's directory into a folder of its own, inside a new or empty `directory`. A
@@ -36,13 +31,10 @@ export async function saveGroup(
   const progress = createProgress();
   const omitted = createOmissionList();
   const sum = { members: 0, files: 0, bytes: 0 };
-  const unstarted = { count: 0, named: [] as string[] };
+  const unstarted = createUnstarted();
 
   async function save({ task, path }: Leaf): Promise<void> {
-    if (task.startedAt === null) {
-      if (++unstarted.count <= namedMax) unstarted.named.push(memberLabel(task, path));
-      return;
-    }
+    if (task.startedAt === null) return unstarted.add({ task, path });
     const folder = path.join("/");
     try {
       const ask = async () => (await client.archive(task.id)).bytes;
@@ -69,20 +61,7 @@ export async function saveGroup(
   } finally {
     progress.end();
   }
-  sayUnstarted(group, unstarted.count, unstarted.named);
+  unstarted.report("files", group);
   const omissions = omitted.result();
   return { ...sum, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
-}
-
-/** `count` members have a record but never started. The group's counts include the unlaunched. */
-function sayUnstarted({ group }: TaskView, count: number, named: readonly string[]): void {
-  if (count > 0) {
-    const more = count > named.length ? ` and ${countText(count - named.length)} more` : "";
-    say(`no files from ${counted(count, "member")} that did not start: ${named.join(", ")}${more}`);
-  }
-  if (group && group.skipped + group.waiting > 0) {
-    say(
-      `${counted(group.skipped + group.waiting, group.kind === "array" ? "member" : "step")} of ${countText(group.total)} did not run${group.waiting > 0 ? " yet" : ""}`,
-    );
-  }
 }

@@ -135,7 +135,8 @@ async function explainMembers(client: Client, task: TaskView, screen: ListScreen
   for (const state of ["HELD", "WAITING", "SCHEDULED"] as const) {
     const [member] = await client.tasks({ parent: task.id, states: [state], limit: 1 });
     if (member === undefined) continue;
-    const why = await client.why(member.id);
+    // A member cannot be edited, so the advice to change its tags does not apply.
+    const why = { ...(await client.why(member.id)), tagsToRun: null };
     const text = member.group ? await explainWait(client, why, screen) : renderWhy(why, screen);
     return `${member.step === null ? "Member" : "Step"} ${memberLabel(member)}: ${text}`;
   }

@@ -1,15 +1,14 @@
 import type { Client } from "../../client/client.ts";
 import type { LogOptions } from "../../client/log.ts";
-import { BlanketError } from "../../core/errors.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { printJsonLines, printOutput, tailOnlyNotice } from "../actions/print-output.ts";
-import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
 import { taskDetail } from "../present/task-detail.ts";
 import { harmless } from "../present/width.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { say } from "../terminal/terminal.ts";
+import { createUnstarted, isAboutMember } from "./absences.ts";
 import { memberLabel } from "./failures.ts";
 import { leavesOf, type Leaf } from "./members.ts";
 
@@ -31,11 +30,11 @@ export async function printGroupLogs(
   options: GroupLogOptions,
 ): Promise<void> {
   const { following, json = false } = options;
-  let unstarted = 0;
+  const unstarted = createUnstarted();
   for await (const leaf of leavesOf(client, group, { following })) {
     const { startedAt, state } = leaf.task;
     if (startedAt === null && (following === undefined || isFinal(state))) {
-      unstarted += 1;
+      unstarted.add(leaf);
       continue;
     }
     try {
@@ -45,13 +44,7 @@ export async function printGroupLogs(
       process.exitCode = reportFailure(error);
     }
   }
-  if (unstarted > 0) say(`no output from ${counted(unstarted, "member")} that did not start`);
-}
-
-/** Whether the error concerns one member's files, so that the others may still be read. */
-export function isAboutMember(error: unknown): error is BlanketError {
-  const codes = ["NODE_AWAY", "FILES_GONE", "FILE_UNKNOWN", "TASK_UNKNOWN", "PEER_UNREACHABLE"];
-  return error instanceof BlanketError && codes.includes(error.code);
+  unstarted.report("output", following === undefined ? group : await client.task(group.id));
 }
 
 async function printMember(client: Client, leaf: Leaf, options: GroupLogOptions): Promise<void> {

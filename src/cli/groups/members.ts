@@ -70,14 +70,27 @@ export async function* membersOf(
       if (!isOver()) steps = await ask(() => source.steps(group.id));
       return isOver();
     }
+    if (following !== undefined) {
+      while (!(await hasEnded()) && !isLaunched(steps[number])) {
+        await sleep(pollMs, undefined, { signal: following });
+      }
+    }
+    if (!isLaunched(steps[number])) continue;
     yield* inIndexOrder({ ...list, query: { ...query, step: name }, hasEnded });
   }
+}
+
+/** A step that has not been launched since a retry may still have members from before it. */
+function isLaunched(step: StepView | undefined): boolean {
+  return step !== undefined && (step.task !== null || step.counts !== null);
 }
 
 function inPlanOrder(members: readonly TaskView[], steps: readonly StepView[]) {
   const numbers = new Map(steps.map(({ name }, number) => [name, number]));
   const numberOf = ({ step }: TaskView) => numbers.get(step ?? "") ?? 0;
-  return members.toSorted((a, b) => numberOf(a) - numberOf(b) || indexOf(a) - indexOf(b));
+  return members
+    .filter((member) => isLaunched(steps[numberOf(member)]))
+    .toSorted((a, b) => numberOf(a) - numberOf(b) || indexOf(a) - indexOf(b));
 }
 
 function indexOf({ index }: TaskView): number {

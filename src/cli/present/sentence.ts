@@ -37,17 +37,20 @@ export function retriedSentence(task: TaskView, now: number): string {
   const { group } = task;
   if (!group) return taskSentence(task, now);
   const id = shortId(task.id);
-  return `${id} reruns ${countText(group.total - group.succeeded)} of ${sizeText(group)} (blanket wait ${id})`;
+  const more = group.kind === "workflow" ? ", and the steps that need them" : "";
+  return `${id} reruns ${countText(group.total - group.succeeded)} of ${sizeText(group)}${more} (blanket wait ${id})`;
 }
 
 /** Such as `200 members` or `3 steps`. */
-function sizeText({ kind, total }: GroupView): string {
+export function sizeText({ kind, total }: GroupView): string {
   return counted(total, kind === "array" ? "member" : "step");
 }
 
 /** Such as `200 members: 190 succeeded, 10 failed`. */
-export function totalText(group: GroupView): string {
-  return group.total === 0 ? sizeText(group) : `${sizeText(group)}: ${countsText(group)}`;
+function totalText(group: GroupView): string {
+  return group.waiting === group.total
+    ? sizeText(group)
+    : `${sizeText(group)}: ${countsText(group)}`;
 }
 
 /** In the other states, a group has not started or is stuck, and its reason says why. */
@@ -77,7 +80,10 @@ type Sentence = (task: TaskView, now: number) => string;
 
 const sentences: Readonly<Record<TaskState, Sentence>> = {
   SCHEDULED: (task, now) => taskDetail(task, now) || "is scheduled",
-  BLOCKED: (task, now) => `is waiting for other tasks${because(task, now)}`,
+  BLOCKED: (task, now) =>
+    task.reason?.startsWith("waiting for ")
+      ? `is ${task.reason}`
+      : `is waiting for other tasks${because(task, now)}`,
   WAITING(task, now) {
     const why = because(task, now);
     return why === "" ? "is waiting" : `is waiting${why} (blanket why ${shortId(task.id)})`;

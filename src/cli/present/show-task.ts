@@ -4,7 +4,7 @@ import { describeNotification, describeNotify } from "../notify/present.ts";
 import { colourOf, paint } from "./colour.ts";
 import { escapedLine } from "./escape.ts";
 import { missingFilesHint } from "./missing-files.ts";
-import { totalText } from "./sentence.ts";
+import { sizeText } from "./sentence.ts";
 import { shortId } from "./short-id.ts";
 import type { Screen } from "./table.ts";
 import { endText, taskDetail } from "./task-detail.ts";
@@ -72,7 +72,7 @@ function groupRows({ id, group }: TaskView): readonly Row[] {
   if (!group) return [];
   const { kind, maxParallel, maxFailures } = group;
   return [
-    [kind, `${totalText(group)} (blanket ps --group ${shortId(id)})`],
+    [kind, `${sizeText(group)} (blanket ps --group ${shortId(id)})`],
     ...(maxParallel === null ? [] : [["max parallel", String(maxParallel)] as const]),
     ...(maxFailures === null ? [] : [["max failures", String(maxFailures)] as const]),
   ];

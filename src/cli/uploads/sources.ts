@@ -65,7 +65,9 @@ function statOf(path: string): Stats {
 
 /** Without a task's log, the directory holds only the user's own files, which may be inputs. */
 function earlierResults(get: string | undefined): string | undefined {
-  return get !== undefined && holdsResults(get, 2) ? realpathSync(get) : undefined;
+  return get !== undefined && holdsResults(get, 2 * (limits.workflowDepthMax + 1))
+    ? realpathSync(get)
+    : undefined;
 }
 
 /** A group's results are nothing but folders, each with a member's results. */

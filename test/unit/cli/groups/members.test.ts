@@ -14,7 +14,7 @@ function groupOf(kind: GroupView["kind"]): GroupView {
 }
 
 function stepOf(name: string, fields: Partial<StepView> = {}): StepView {
-  const unset = { reason: null, task: null, node: null, counts: null, startedAt: null };
+  const unset = { reason: null, task: "t", node: null, counts: null, startedAt: null };
   return {
     name,
     type: "t",
@@ -91,11 +91,12 @@ test.each([2, 100])(
       { step: "a" },
       { step: "b", index: 2 },
       { parent: "inner", index: 7 },
+      { step: "skipped-since-a-retry" },
     ]);
-    const source = sourceOf(
-      members,
-      ["a", "b", "c"].map((name) => stepOf(name)),
-    );
+    const source = sourceOf(members, [
+      ...["a", "b", "c"].map((name) => stepOf(name)),
+      stepOf("skipped-since-a-retry", { task: null, state: "SKIPPED" }),
+    ]);
     const run = shownTask({ id: "g", group: groupOf("workflow") });
     const leaves = await Array.fromAsync(leavesOf(source, run, { pageSize }));
     expect(leaves.map(({ path }) => path.join("/"))).toEqual(["a", "b/1", "b/2", "c/7"]);

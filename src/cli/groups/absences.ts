@@ -1,0 +1,42 @@
+import { BlanketError } from "../../core/errors.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { countText } from "../present/count.ts";
+import { sizeText } from "../present/sentence.ts";
+import { say } from "../terminal/terminal.ts";
+import { memberLabel } from "./failures.ts";
+import type { Leaf } from "./members.ts";
+
+// Members that have no logs or files to read.
+
+const namedMax = 5;
+
+interface Unstarted {
+  add(leaf: Leaf): void;
+  /** Says which members had nothing to give. The group's counts include those with no record. */
+  report(what: "output" | "files", group: TaskView): void;
+}
+
+export function createUnstarted(): Unstarted {
+  const named: string[] = [];
+  let count = 0;
+  return {
+    add({ task, path }) {
+      count += 1;
+      if (count <= namedMax) named.push(memberLabel(task, path));
+    },
+    report(what, { group }) {
+      const more = count > namedMax ? ` and ${countText(count - namedMax)} more` : "";
+      if (count > 0)
+        say(`no ${what} from members that have not started: ${named.join(", ")}${more}`);
+      if (!group || group.skipped + group.waiting === 0) return;
+      const verb = group.waiting > 0 ? "not run yet" : "skipped";
+      say(`${verb}: ${countText(group.skipped + group.waiting)} of ${sizeText(group)}`);
+    },
+  };
+}
+
+/** Whether the error concerns one member's files, so that the others may still be read. */
+export function isAboutMember(error: unknown): error is BlanketError {
+  const codes = ["NODE_AWAY", "FILES_GONE", "FILE_UNKNOWN", "TASK_UNKNOWN", "PEER_UNREACHABLE"];
+  return error instanceof BlanketError && codes.includes(error.code);
+}
