@@ -108,9 +108,6 @@ export async function followTask(
     if (typeof task !== "string" && task.group) {
       const { printGroupLogs } = await import("../groups/logs.ts");
       await printGroupLogs(client, task, { ...options, following: signal });
-      // The group ends a moment after its last step.
-      while (!isFinal((await client.task(id)).state))
-        await sleep(firstPauseMs * 5, undefined, { signal });
       return await client.task(id);
     }
     void watchTaskProgress(client, id, progress, AbortSignal.any([signal, ended.signal]));

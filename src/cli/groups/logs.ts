@@ -10,7 +10,7 @@ import { reportFailure } from "../terminal/report-failure.ts";
 import { say } from "../terminal/terminal.ts";
 import { createUnstarted, isAboutMember } from "./absences.ts";
 import { memberLabel } from "./failures.ts";
-import { leavesOf, type Leaf } from "./members.ts";
+import { leavesOf, untilEnded, type Leaf } from "./members.ts";
 
 export interface GroupLogOptions extends Pick<LogOptions, "stream" | "tail"> {
   /** If set, follows until the group ends or the signal aborts. */
@@ -38,18 +38,27 @@ export async function printGroupLogs(
       continue;
     }
     try {
-      await (json ? printAsJson : printMember)(client, leaf, options);
+      if (!json) say(header(leaf));
+      const read = () => (json ? printAsJson : printMember)(client, leaf, options);
+      await read().catch(async (error: unknown) => {
+        const isAway = isAboutMember(error) && error.code === "NODE_AWAY";
+        if (!isAway || following === undefined || isFinal(state)) throw error;
+        // Its node is unreachable. It ends when that node returns, or after a rerun elsewhere.
+        say(`waiting for ${shortId(leaf.task.id)}, whose node is unreachable`);
+        await untilEnded(client, leaf.task.id, following);
+        await read();
+      });
     } catch (error) {
       if (following?.aborted === true || !isAboutMember(error)) throw error;
       process.exitCode = reportFailure(error);
     }
   }
-  unstarted.report("output", following === undefined ? group : await client.task(group.id));
+  // A group ends a moment after its last member.
+  unstarted.report("output", following ? await untilEnded(client, group.id, following) : group);
 }
 
 async function printMember(client: Client, leaf: Leaf, options: GroupLogOptions): Promise<void> {
   const { task } = leaf;
-  say(header(leaf));
   const follow = options.following !== undefined;
   let isLineOpen = false;
   for await (const item of client.readOutput(task.id, { ...logOptions(task, options), follow })) {

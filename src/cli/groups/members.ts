@@ -40,6 +40,19 @@ export async function* leavesOf(
   }
 }
 
+/** Polls a task until it has ended. */
+export async function untilEnded(
+  source: MemberSource,
+  id: string,
+  signal: AbortSignal,
+): Promise<TaskView> {
+  for (;;) {
+    const task = await patiently(() => source.task(id), signal);
+    if (isFinal(task.state)) return task;
+    await sleep(pollMs, undefined, { signal });
+  }
+}
+
 export function placeOf({ step, index }: TaskView): readonly string[] {
   return [step ?? [], index ?? []].flat().map(String);
 }

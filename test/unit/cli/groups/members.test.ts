@@ -1,9 +1,13 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
+import { printGroupLogs } from "../../../../src/cli/groups/logs.ts";
 import { leavesOf, membersOf, type MemberSource } from "../../../../src/cli/groups/members.ts";
 import { renderMermaid, renderStepTree, stepNodes } from "../../../../src/cli/groups/steps.ts";
+import type { Client } from "../../../../src/client/client.ts";
+import type { LogItem } from "../../../../src/client/log.ts";
 import type { TaskQuery } from "../../../../src/client/task-query.ts";
+import { BlanketError } from "../../../../src/core/errors.ts";
 import type { GroupView, StepView } from "../../../../src/core/group/view.ts";
 import type { TaskView } from "../../../../src/core/task/task-view.ts";
 import { shownTask } from "../../../support/shown.ts";
@@ -125,4 +129,17 @@ test("no name is read as Mermaid syntax", () => {
   const graph = renderMermaid(stepNodes([...diamond, stepOf('end"] --> <b>\n', { needs: ["d"] })]));
   expect(graph).toContain('n4["end#34;#93; --#62; #60;b#62;#10;<br>SUCCESS"]');
   expect(graph).toContain("n2 -. always .-> n3");
+});
+
+test("a follower reads a member whose node is away once it has run elsewhere", async () => {
+  const members = launched([{ index: 1, state: "HELD", startedAt: new Date(1).toISOString() }]);
+  let reads = 0;
+  async function* followLog(): AsyncGenerator<LogItem> {
+    if (++reads === 1) throw new BlanketError("NODE_AWAY", "the node is unreachable.");
+    yield { kind: "end", state: "SUCCESS" };
+  }
+  const client = { ...sourceOf(members), followLog } as unknown as Client;
+  const following = new AbortController().signal;
+  await printGroupLogs(client, array, { stream: "both", json: true, following });
+  expect(reads).toBe(2);
 });
