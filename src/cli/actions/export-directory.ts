@@ -77,7 +77,7 @@ export async function exportDirectory(
 async function countTasks(client: Client, options: ExportOptions): Promise<number> {
   const { since, types, all = false } = options;
   const states = taskStates.filter(isFinal);
-  const ended = await client.countTasks({ states, types, finishedAfter: since });
+  const ended = await client.countTasks({ states, types, finishedAfter: since, members: true });
   return all ? ended + (await countUnfinished(client, options)) : ended;
 }
 

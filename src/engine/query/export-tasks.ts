@@ -33,13 +33,14 @@ export async function* exportTasks(
   filter: ExportFilter,
 ): AsyncGenerator<ExportedTask> {
   const { replica, ports } = deps;
+  const isSelected = (row: Row) => matchesFilter(outermost(replica, row), filter);
   const rows = taskStates
     .filter(isFinal)
-    .flatMap((state) => replica.rows.bucket(state).filter((row) => matchesFilter(row, filter)))
+    .flatMap((state) => replica.rows.bucket(state).filter(isSelected))
     .toSorted((a, b) => a.createdAt - b.createdAt);
   const unfinished = (filter.isAll === true ? (["open", "claimed"] as const) : [])
     .flatMap((bucket) => replica.rows.bucket(bucket))
-    .filter(({ type }) => filter.types?.includes(type) ?? true)
+    .filter(isSelected)
     .toSorted((a, b) => a.createdAt - b.createdAt);
   for (let next = 0; next < rows.length; next += chunkTasks) {
     const ids = rows.slice(next, next + chunkTasks).map(({ id }) => id);
@@ -99,11 +100,25 @@ async function planOf(deps: ExportTasksDeps, record: TaskRecord): Promise<string
   return length <= limits.exportedPlanBytesMax ? plan : undefined;
 }
 
+/** The filter selects a group as a whole, so that its counts match its members after an import. */
+function outermost({ rows }: Replica, row: Row): Row {
+  let found = row;
+  // Bounded, because imported records could form a cycle. Each workflow level can add an array.
+  for (let depth = 0; depth <= 2 * limits.workflowDepthMax; depth += 1) {
+    const id = found.details?.member?.group;
+    const group = id === undefined ? undefined : rows.get(id);
+    if (group === undefined) break;
+    found = group;
+  }
+  return found;
+}
+
 function matchesFilter(
   { type, finishedAt }: Row,
-  { finishedAfter = 0, types }: ExportFilter,
+  { finishedAfter = 0, types, isAll = false }: ExportFilter,
 ): boolean {
-  return finishedAt >= finishedAfter && (types === undefined || types.includes(type));
+  if (types?.includes(type) === false) return false;
+  return finishedAt === 0 ? isAll : finishedAt >= finishedAfter;
 }
 
 function ownersOf({ started, decided: { value } }: TaskRecord) {
