@@ -1,6 +1,6 @@
 import { Command } from "@oclif/core/command";
 
-import { actionStates } from "../../core/task/bulk-action.ts";
+import { actionStates, isSkippedError } from "../../core/task/bulk-action.ts";
 import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
 import { idsArgument } from "../actions/task-ids.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -24,7 +24,12 @@ export class Cancel extends Command {
       risk: flags.force
         ? "A HELD task may still be running on its node, and cannot be stopped from here."
         : undefined,
-      change: (client, id) => client.cancelTask(id, flags.force),
+      change: (client, id) =>
+        client.cancelTask(id, flags.force).catch(async (error: unknown) => {
+          const task = isSkippedError(error) ? await client.task(id) : undefined;
+          if (task === undefined || task.after.length === 0) throw error;
+          return task;
+        }),
       tell: cancelledSentence,
     });
   }

@@ -1,3 +1,4 @@
+import { BlanketError } from "../errors.ts";
 import { isFinal, taskStates, type TaskState } from "./state.ts";
 
 export const bulkActions = ["cancel", "remove", "retry", "pause", "resume"] as const;
@@ -11,3 +12,12 @@ export const actionStates: Readonly<Record<BulkAction, readonly TaskState[]>> = 
   pause: ["SCHEDULED", "BLOCKED", "WAITING"],
   resume: ["PAUSED"],
 };
+
+/**
+ * Whether a cancel failed only because the task is SKIPPED. Cancelling several tasks can skip a
+ * dependent among them before its own turn, and that is the result that the user asked for.
+ */
+export function isSkippedError(error: unknown): boolean {
+  const isIllegal = error instanceof BlanketError && error.code === "TRANSITION_ILLEGAL";
+  return isIllegal && error.details["state"] === "SKIPPED";
+}

@@ -73,6 +73,39 @@ describe("submit --from", () => {
     });
   });
 
+  test("resolves references across requests, and reports in the order of the file", async () => {
+    const file = join(await tempDirectory(), "tasks.jsonl");
+    const fillers = Array.from({ length: 1_000 }, () => ({}));
+    const lines = [
+      { name: "far-join", after: ["far-end"], afterAny: "key:far-start" },
+      { after: "far-broken" },
+      ...fillers,
+      { name: "far-end" },
+      { name: "far-broken", type: "nope" },
+      { key: "far-start" },
+      { after: "far-end" },
+      { after: "far-broken" },
+    ];
+    writeFileSync(file, lines.map((line) => JSON.stringify(line)).join("\n"));
+    const { code, out, err } = await cli.blanket("submit", "echo_task", "--from", file, "-q");
+    const ids = out.trim().split("\n");
+    expect([code === 0, ids.length]).toEqual([false, 1_004]);
+    expect(err.match(/(?<=^blanket: .*jsonl:)\d+(?=: )/gm)).toEqual(["2", "1004", "1007"]);
+    const dependencies = async (id = "") => (await node.task(id)).after.map((one) => one.id);
+    expect(await dependencies(ids[0])).toEqual([ids[1_001], ids[1_002]]);
+    expect(await dependencies(ids[1_003])).toEqual([ids[1_001]]);
+  });
+
+  test("submits nothing from a file with a cycle", async () => {
+    const file = join(await tempDirectory(), "tasks.jsonl");
+    writeFileSync(file, '{}\n{"name": "hen", "after": "egg"}\n{"name": "egg", "after": "hen"}');
+    expect(await cli.blanket("submit", "echo_task", "--from", file)).toMatchObject({
+      code: 2,
+      out: "",
+      err: expect.stringMatching(/cycle: .*jsonl:2 .*jsonl:3 /),
+    });
+  });
+
   test("takes more than a node takes at once", async () => {
     const { out } = await shell(
       `seq 2500 | sed 's/.*/{"priority": &}/' | blanket submit echo_task --from - -q | sort -u | wc -l`,
@@ -85,7 +118,7 @@ describe("submit --from", () => {
 
   test("and all of them are cancelled with a word", async () => {
     const count = async () =>
-      (await node.request("GET", "/task/?types=echo_task&states=WAITING&count=1")).json();
+      (await node.request("GET", "/task/?types=echo_task&states=WAITING,BLOCKED&count=1")).json();
     const before = await count();
     const ids = await cli.output("cancel", "all", "-t", "echo_task", "-y", "-q");
     expect([new Set(ids.trim().split("\n")).size, await count()]).toEqual([before, 0]);

@@ -7,7 +7,7 @@ import { BulkBody, changeTasks } from "../../../contract/routes/bulk.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
-import { actionStates, type BulkAction } from "../../../core/task/bulk-action.ts";
+import { actionStates, isSkippedError, type BulkAction } from "../../../core/task/bulk-action.ts";
 import type { TaskFilter, TaskPage } from "../../../core/task/filter.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
@@ -39,6 +39,12 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
       try {
         await changes[action](control, id, submitterOf(request));
       } catch (error) {
+        if (
+          action === "cancel" &&
+          asked.states?.includes("SKIPPED") !== true &&
+          isSkippedError(error)
+        )
+          return;
         failures.push({ id, ...refuse(deps, error, request).body });
       }
     });
