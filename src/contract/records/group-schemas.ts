@@ -108,6 +108,7 @@ const progress = Type.Object({
 export const groupFields = {
   after: Type.Optional(listOf(dependency)),
   inherited: Type.Optional(namedTexts),
+  inherits: Type.Optional(texts),
   step: Type.Optional(text),
   creates: Type.Optional(text),
   member: Type.Optional(member),

@@ -86,6 +86,8 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly after?: readonly Dependency[];
   /** Variables from the results of dependencies. The task's own variables take precedence. */
   readonly inherited?: Readonly<Record<string, string>>;
+  /** Set by a restricted token: the only variables that the task takes from its dependencies. */
+  readonly inherits?: readonly string[];
   /** The task runs this step of its type, which is a workflow. */
   readonly step?: string;
   /** The task succeeds without running if this path exists. `{{.NAME}}` stands for a variable. */

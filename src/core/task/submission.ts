@@ -14,10 +14,12 @@ export interface Submission extends Partial<UserFields>, Requirements {
   readonly files: readonly FileReference[];
   readonly after?: readonly DependencyRequest[];
   readonly array?: ArrayRequest;
+  /** See `TaskSpec.inherits`. */
+  readonly inherits?: readonly string[];
 }
 
 /** The part of a submission that is checked against its task type. */
-export type PlainSubmission = Omit<Submission, "after" | "array">;
+export type PlainSubmission = Omit<Submission, "after" | "array" | "inherits">;
 
 /** How a submission that is part of a group, or waits for other tasks, is checked. */
 export interface CheckContext {

@@ -1,15 +1,19 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { ArrayRequest } from "../../core/group/array.ts";
+import type { ArrayRequest, Axis } from "../../core/group/array.ts";
 import {
   formatOfPath,
   readChecksums,
   readItemFile,
   type Checksum,
 } from "../../core/group/item-file.ts";
+import { itemsPath } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { readWholeBlob } from "../files/blob-text.ts";
+import { fetchBlobs, type FetchBlobsDeps } from "../files/fetch-blobs.ts";
+import { expandLists } from "../files/file-lists.ts";
 
 // The input that an array gives its members in addition to the task's own.
 
@@ -18,17 +22,15 @@ interface ArrayTask {
   readonly files: readonly FileReference[];
 }
 
-/** The variables of a matrix or table, with empty values. @throws FIELD_INVALID */
+/** The variables of a matrix or table. Only their names are meaningful. @throws FIELD_INVALID */
 export async function arrayVariables(
   ports: EnginePorts,
   { array, files }: ArrayTask,
 ): Promise<Readonly<Record<string, string>>> {
   const items = array?.items;
-  if (items?.kind === "matrix") return Object.fromEntries(items.axes.map(({ name }) => [name, ""]));
+  if (items?.kind === "matrix") return matrixVariables(items.axes);
   if (items?.kind !== "file" || formatOfPath(items.path) !== "table") return {};
-  const table = readItemFile(await readUpload(ports, files, items.path), "table", items.path);
-  // Every row sets all variables of the header.
-  return table.count === 0 ? {} : table.at(0).variables;
+  return tableVariables(await readUpload(ports, files, items.path), items.path);
 }
 
 /** The files that the array hands out. @throws FIELD_INVALID */
@@ -38,7 +40,42 @@ export async function arrayUploads(
 ): Promise<readonly Checksum[]> {
   if (array?.items.kind !== "uploads") return [];
   const { path } = array.items;
-  return readChecksums(await readUpload(ports, files, path), path);
+  const listed = readChecksums(await readUpload(ports, files, path), path);
+  return listed.map((file) => ({ ...file, path: file.path.replace(/^(\.\/)+/, "") }));
+}
+
+/** The same variables and files for an array that exists. @throws NODE_AWAY */
+export async function storedArrayInput(
+  deps: FetchBlobsDeps,
+  { array, files }: TaskSpec,
+): Promise<{ readonly environment: object; readonly files: readonly FileReference[] }> {
+  const items = array?.items;
+  if (items?.kind === "matrix") return { environment: matrixVariables(items.axes), files: [] };
+  const isTable = items?.kind === "file" && items.format === "table";
+  const file = files.find(({ path }) => path === itemsPath);
+  if (!file || (!isTable && items?.kind !== "uploads")) return { environment: {}, files: [] };
+  await fetchBlobs(deps, [file], []);
+  if (!(await deps.ports.files.hasBlob(file.sha256))) {
+    throw new BlanketError(
+      "NODE_AWAY",
+      "no reachable node has the array's items; try again later.",
+    );
+  }
+  if (!isTable) return { environment: {}, files: await expandLists(deps.ports, [file]) };
+  return {
+    environment: tableVariables(await readWholeBlob(deps.ports, file.sha256), itemsPath),
+    files: [],
+  };
+}
+
+function matrixVariables(axes: readonly Axis[]): Readonly<Record<string, string>> {
+  return Object.fromEntries(axes.map(({ name }) => [name, ""]));
+}
+
+/** Every row sets all variables of the header. */
+function tableVariables(bytes: Uint8Array, path: string): Readonly<Record<string, string>> {
+  const table = readItemFile(bytes, "table", path);
+  return table.count === 0 ? {} : table.at(0).variables;
 }
 
 function readUpload(

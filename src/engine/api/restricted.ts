@@ -10,6 +10,7 @@ import {
 import { BlanketError } from "../../core/errors.ts";
 import type { EventView } from "../../core/events/event.ts";
 import type { DependencyRequest } from "../../core/group/dependency.ts";
+import { isGroup, isGroupFile } from "../../core/group/plan.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskFilter } from "../../core/task/filter.ts";
@@ -19,7 +20,7 @@ import type { RestrictedControl, RestrictionControl } from "../../ports/control/
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
-import { arrayUploads, arrayVariables } from "./array-input.ts";
+import { arrayUploads, arrayVariables, storedArrayInput } from "./array-input.ts";
 import { fetchInputRules, type InputRulesDeps } from "./input-rules.ts";
 
 interface RestrictedApiDeps extends InputRulesDeps {
@@ -121,11 +122,13 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
     async submit(submission, submittedBy) {
       assertTypeAllowed(types, submission.type);
       const rules = await fetchInputRules(deps, submission.type);
-      assertInputAllowed(rules, submission);
+      assertInputAllowed(rules, { ...submission, files: placedFiles(submission) });
       await assertArrayAllowed(restriction, rules, submission);
       if (submission.after === undefined) return api.submit(submission, submittedBy);
       const after = await visibleDependencies(restriction, rules, submission.after);
-      return api.submit({ ...submission, after }, submittedBy);
+      // The token names the dependency, and so chooses the prefix of its variables.
+      const inherits = rules.variables.map(({ name }) => name);
+      return api.submit({ ...submission, after, inherits }, submittedBy);
     },
     async edit(idOrPrefix, edit, revisions) {
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
@@ -137,10 +140,20 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
     async retry(idOrPrefix, ...rest) {
       // The copy is this token's submission, even if another caller submitted the original.
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
-      assertInputAllowed(await fetchInputRules(deps, decided.spec.type), decided.spec);
+      const { spec } = decided;
+      const rules = await fetchInputRules(deps, spec.type);
+      const files = spec.files.filter((file) => !isGroup(spec) || !isGroupFile(file));
+      assertInputAllowed(rules, { ...spec, files });
+      assertInputAllowed(rules, await storedArrayInput(deps, spec));
       return api.retry(id, ...rest);
     },
   };
+}
+
+/** The node reads the file of an array's items, and no member gets it. */
+function placedFiles({ array, files }: Submission): Submission["files"] {
+  const itemsUpload = array && "path" in array.items ? array.items.path : undefined;
+  return files.filter(({ path }) => path !== itemsUpload);
 }
 
 async function assertArrayAllowed(

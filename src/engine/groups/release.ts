@@ -5,6 +5,7 @@ import {
   unended,
   whyUnmet,
 } from "../../core/group/dependency.ts";
+import { accepted } from "../../core/group/member-records.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { hasFailed, isFinal, ownState, type TaskState } from "../../core/task/state.ts";
@@ -119,7 +120,10 @@ async function withInputs(
       all.push(named(dependency.name, await dataOf(deps, dependency, record)));
   }
   const { files, variables } = await placeInputs(deps, joinInputs(all), votersOf(task));
-  const inherited = { ...spec.inherited, ...variables };
+  const inherited = {
+    ...spec.inherited,
+    ...(spec.inherits ? accepted({ declared: spec.inherits }, variables) : variables),
+  };
   assertInheritable(inherited);
   const next = {
     ...spec,

@@ -57,7 +57,7 @@ export async function linkedSpec(
   submission: Submission,
   submittedBy: string,
 ): Promise<TaskSpec> {
-  const { after: wanted = [], array, key, environment } = submission;
+  const { after: wanted = [], array, key, environment, inherits } = submission;
   if (wanted.length === 0 && array === undefined) {
     return checkedGroup(submission, await checkedSpec(deps, submission, submittedBy));
   }
@@ -72,7 +72,7 @@ export async function linkedSpec(
     ...checked,
     environment,
     ...(key !== undefined && { givenHash: givenHash(deps.ports.hash, submission) }),
-    ...(after.length > 0 && { after }),
+    ...(after.length > 0 && { after, ...(inherits && { inherits }) }),
     ...(array && source && arrayFields(deps, array, source, checked)),
   };
   assertSpecSize(spec);
@@ -90,7 +90,7 @@ function deferredIn(source: Source | undefined): readonly string[] {
 }
 
 function firstMember(
-  { after: _after, array, ...plain }: Submission,
+  { after: _after, inherits: _inherits, array, ...plain }: Submission,
   source: Source | undefined,
 ): PlainSubmission {
   const variables = source?.total ? source.items?.at(0).variables : undefined;

@@ -161,7 +161,7 @@ export function isSameSubmission(
  * and older ones hash files in the submitted order, so files are not sorted.
  */
 export function givenHash(hash: EnginePorts["hash"], submission: Submission): string {
-  const { files, ...chosen } = withoutTimes(submission);
+  const { files, inherits: _inherits, ...chosen } = withoutTimes(submission);
   // The executable bit is left out, because older clients send the same file without it.
   const parts = files.map(({ path, sha256, unpack }) => [path, sha256, ...(unpack ? [true] : [])]);
   return hexOf(hash(canonicalBytes({ ...chosen, tags: chosen.tags.toSorted(), files: parts })));

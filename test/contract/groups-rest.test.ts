@@ -1,0 +1,289 @@
+/** Dependencies, arrays and workflows through REST, with a whole engine behind it. */
+import { createHash } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import { parseSubmission } from "../../src/contract/rest/submission.ts";
+import { createEngineWorld } from "../support/engine-world.ts";
+import { eventually } from "../support/eventually.ts";
+import { serveRest } from "../support/rest.ts";
+
+const typeFiles = {
+  far: `command = "true"\ntags = ["far"]`,
+  render: `command = "true"\ntags = ["far"]\nallow_uploads = ["in"]
+[[environment.optional]]\nname = "SCENE"`,
+  pack: `command = "true"\ntags = ["far"]\noutputs = ["out"]`,
+  probe: `command = "true"\n[[environment.optional]]\nname = "BASH_SIZE"`,
+  film: `[steps.own]\ncommand = "true"\ntags = ["far"]\n[steps.other]\ntype = "far"`,
+};
+
+async function startNode(options = {}) {
+  const world = await createEngineWorld(options);
+  for (const [name, text] of Object.entries(typeFiles)) {
+    writeFileSync(join(world.types, `${name}.toml`), text);
+  }
+  const served = await serveRest({ ...world, control: world.engine.control });
+  const caller = (token?: string) => async (method: string, path: string, given?: unknown) => {
+    const asked = served.ask(method, path, {
+      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
+      body: typeof given === "object" ? JSON.stringify(given) : given,
+    });
+    // Some requests poll on the engine's clock, which stands still otherwise.
+    const answer = await eventually("an answer", () =>
+      Promise.race([asked, sleep(20).then(() => world.clock.run(100))]),
+    );
+    await world.clock.run(0);
+    return { status: answer.status, body: answer.json() };
+  };
+  return { world, caller, stop: () => served.stop().then(() => world.dispose()) };
+}
+
+let node, admin, studio;
+const submit = async (body, as = admin) => (await as("POST", "/task/", body)).body;
+const count = async (query = "", as = admin) => (await as("GET", `/task/?count=1&${query}`)).body;
+
+const launched = (id: string, members: number) =>
+  eventually("the members exist", async () => (await count(`parent=${id}`)) === members);
+
+async function upload(path: string, text: string, as = admin) {
+  const sha256 = createHash("sha256").update(text).digest("hex");
+  await as("PUT", `/blob/${sha256}`, text);
+  return { path, sha256 };
+}
+
+beforeAll(async () => {
+  node = await startNode();
+  admin = node.caller();
+  const fields = { scope: "submit", types: ["render", "pack", "probe", "film"] };
+  studio = node.caller((await admin("POST", "/token/", fields)).body.token);
+});
+afterAll(() => node.stop());
+
+describe("the fields of a submission", () => {
+  it("keep the order of a matrix, and take one dependency as a string", () => {
+    const array = { matrix: { Z: [0.1, true], A: ["x"] }, maxParallel: 2, range: null };
+    expect(parseSubmission({ type: "t", array, after: "a", afterAny: ["b"] })).toMatchObject({
+      after: [
+        { task: "a", on: "success" },
+        { task: "b", on: "always" },
+      ],
+      array: { maxParallel: 2, items: { axes: [{ values: ["0.1", "true"] }, { name: "A" }] } },
+    });
+  });
+
+  it.each([
+    { after: ["a"], afterFailure: "a" },
+    { after: "" },
+    { after: Array.from({ length: 101 }, (_, index) => `t${index}`) },
+    { array: {} },
+    { array: { range: "1-3", items: [] } },
+    { array: { range: "1-1000001" } },
+    { array: { range: "1-3", maxParallel: 0 } },
+    { array: { range: "1-3", max_parallel: 1 } },
+    { array: { matrix: { "A B": [1] } } },
+    { array: { matrix: { BLANKET_ITEM: [1] } } },
+    { array: { matrix: { A: [1] } }, environment: { A: 2 } },
+    { array: { items: ["a\0"] } },
+  ])("refuse case %#", async (fields) => {
+    expect((await submit({ type: "far", ...fields })).code).toBe("FIELD_INVALID");
+  });
+
+  it.each([{ after: ["a"] }, { array: { range: "1" } }])(
+    "%j is not for edits and schedules",
+    async (fields) => {
+      const { id } = await submit({ type: "far" });
+      expect((await admin("PATCH", `/task/${id}`, fields)).body.error).toContain(
+        "cannot be changed",
+      );
+      const schedule = { when: "@daily", task: { type: "far", ...fields } };
+      expect((await admin("PUT", "/schedule/s", schedule)).body.error).toContain("workflow");
+    },
+  );
+});
+
+describe("a list", () => {
+  it("links its items in any order, in preference to existing tasks", async () => {
+    await submit({ type: "far", name: "build" });
+    const old = await submit({ type: "far", name: "nightly" });
+    const list = await submit([
+      { type: "far", after: ["build", "k1"] },
+      { type: "far", name: "build", afterAny: "key:k1" },
+      { type: "far", key: "k1", name: "nightly", after: "nightly" },
+    ]);
+    const [, build, first] = list.map(({ task }) => task.id);
+    expect(list.map(({ task }) => task.after.map(({ id }) => id))).toEqual([
+      [build, first],
+      [first],
+      [old.id],
+    ]);
+  });
+
+  it.each([
+    [
+      "FIELD_INVALID",
+      [
+        { name: "a", after: "b" },
+        { name: "b", after: "a" },
+      ],
+      ["item 2", "item 3"],
+    ],
+    ["ID_AMBIGUOUS", [{ name: "a" }, { key: "a" }, { after: "a" }], ["item 2", "item 3"]],
+    ["TASK_UNKNOWN", [{ after: "nothing" }], ["item 2"]],
+  ])("is refused as a whole with %s", async (code, tasks, items) => {
+    const before = await count();
+    const list = [{}, ...tasks].map((task) => ({ type: "far", ...task }));
+    expect(await submit(list)).toMatchObject({ code, details: { items } });
+    expect(await count()).toBe(before);
+  });
+
+  it("refuses the dependents of a refused item, and takes the rest", async () => {
+    const list = await submit([
+      { type: "far", after: "second" },
+      { type: "far", name: "second", after: "build" },
+      { name: "build", priority: "high" },
+      { type: "far" },
+      null,
+    ]);
+    expect(list.map(({ status }) => status)).toEqual([400, 400, 400, 201, 400]);
+    expect(list[1].details.items).toEqual(["item 3"]);
+  });
+});
+
+it("a bulk cancel counts the dependents that it causes to be skipped as done", async () => {
+  const chain = Array.from({ length: 100 }, (_, link) => ({
+    type: "far",
+    name: `link${link}`,
+    labels: { chain: 1 },
+    after: link === 0 ? [] : ["link0"],
+  }));
+  await submit(chain);
+  const { body } = await admin("POST", "/task/bulk", {
+    action: "cancel",
+    filter: { label: "chain" },
+  });
+  expect(body).toMatchObject({ done: 100, failures: [] });
+});
+
+describe("a group", () => {
+  it("has no logs or files", async () => {
+    const { id } = await submit({ type: "far", array: { range: "1-2" } });
+    const routes = ["log?follow=1", "log/bytes?follow=1", "log/raw", "log/tail", "archive.tar.gz"];
+    for (const path of [...routes.map((route) => `/task/${id}/${route}`), `/results/${id}/`]) {
+      expect((await admin("GET", path)).body, path).toMatchObject({
+        code: "FILE_UNKNOWN",
+        error: expect.stringContaining(`?parent=${id}`),
+      });
+    }
+  });
+
+  it("counts as one task in a bulk action, and keeps its id in a retry", async () => {
+    const { id } = await submit({ type: "far", name: "bulky", array: { range: "1-3" } });
+    await launched(id, 3);
+    const bulk = async (action, filter) =>
+      (await admin("POST", "/task/bulk", { action, filter })).body;
+    expect(await bulk("pause", { parent: id, limit: 1 })).toMatchObject({ matched: 3, done: 1 });
+    expect(await bulk("cancel", { name: "bulky" })).toMatchObject({ matched: 1, done: 1 });
+    await node.world.reaches(id, "STOPPED");
+    expect(await bulk("retry", { name: "bulky" })).toMatchObject({ matched: 1, done: 1 });
+    expect((await admin("GET", "/task/?name=bulky")).body).toMatchObject([{ id }]);
+  });
+});
+
+describe("a restricted token", () => {
+  const codeOf = async (fields) => (await submit({ type: "render", ...fields }, studio)).code;
+
+  it("depends only on tasks that it can see", async () => {
+    const hidden = await submit({ type: "far", name: "twin" });
+    const own = await submit({ type: "render", name: "twin" });
+    expect(await codeOf({ after: hidden.id })).toBe("TASK_UNKNOWN");
+    expect((await submit([{ type: "render", after: hidden.id }], studio)).code).toBe(
+      "TASK_UNKNOWN",
+    );
+    expect((await submit({ type: "render", after: "twin" }, studio)).after).toMatchObject([
+      { id: own.id },
+    ]);
+  });
+
+  it("moves no files that the types do not allow", async () => {
+    expect(await codeOf({ outputs: ["in"] })).toBe("SCOPE_EXCEEDED");
+    expect(await codeOf({ after: (await submit({ type: "pack" }, studio)).id })).toBe(
+      "SCOPE_EXCEEDED",
+    );
+  });
+
+  it("sets only declared variables through a matrix or table", async () => {
+    const table = async (text) => ({
+      array: { each: "in/t.csv" },
+      uploads: [await upload("in/t.csv", text, studio)],
+    });
+    expect(await codeOf({ array: { matrix: { BASH_ENV: ["x"] } } })).toBe("SCOPE_EXCEEDED");
+    expect(await codeOf(await table("SCENE,BASH ENV\n1\n"))).toBe("SCOPE_EXCEEDED");
+    expect(await codeOf({ array: { matrix: { SCENE: [1] } } })).toBeUndefined();
+    expect(await codeOf(await table("SCENE\n1\n"))).toBeUndefined();
+  });
+
+  it.each([
+    ["SCENE\n1\n", 201],
+    ["BASH_ENV\n1\n", 403],
+  ])("retries the table %j only if it could have submitted it", async (text, status) => {
+    const uploads = [await upload("t.csv", text)];
+    const { id } = await submit({ type: "render", array: { each: "t.csv" }, uploads });
+    await admin("PUT", `/task/${id}/cancel`);
+    expect((await studio("PUT", `/task/${id}/retry`)).status).toBe(status);
+  });
+
+  it("inherits only declared variables", async () => {
+    const { id } = await submit({ type: "probe", name: "bash" }, studio);
+    const dependents = [];
+    for (const as of [studio, admin])
+      dependents.push(await submit({ type: "probe", after: id }, as));
+    await node.world.reaches(id, "RUNNING");
+    node.world.files.write(id, "blanket.output", "ENV=x\nSIZE=3");
+    node.world.runner.end(id);
+    const [own, theirs] = [
+      await node.world.reaches(dependents[0].id, "RUNNING"),
+      await node.world.reaches(dependents[1].id, "RUNNING"),
+    ];
+    expect(own.defaultEnv).toEqual({ BASH_SIZE: "3" });
+    expect(theirs.defaultEnv).toEqual({ BASH_SIZE: "3", BASH_ENV: "x" });
+  });
+
+  it("hands out only its own uploads, to allowed paths", async () => {
+    const handing = async ({ sha256, path }) => ({
+      array: { uploads: "in/list" },
+      uploads: [await upload("in/list", `${sha256}  ${path}\n`, studio)],
+    });
+    expect(await codeOf(await handing(await upload("in/a", "theirs")))).toBe("UPLOAD_INVALID");
+    expect(await codeOf(await handing(await upload(".bashrc", "own", studio)))).toBe(
+      "SCOPE_EXCEEDED",
+    );
+    expect(await codeOf(await handing(await upload("in/a", "own", studio)))).toBeUndefined();
+  });
+
+  it("sees no groups or members of other types", async () => {
+    const hidden = await submit({ type: "far", array: { range: "1-2" } });
+    expect((await count(`parent=${hidden.id}`, studio)).code).toBe("TASK_UNKNOWN");
+    const { id } = await submit({ type: "film" }, studio);
+    await launched(id, 2);
+    expect(await count(`parent=${id}`, studio)).toBe(1);
+    expect((await studio("GET", `/task/${id}/steps`)).body).toMatchObject([
+      { name: "own", task: expect.any(String) },
+      { name: "other", task: null },
+    ]);
+  });
+});
+
+it("strict_environment covers the variables of a matrix or table", async () => {
+  const strict = await startNode({ strictEnvironment: true });
+  const as = strict.caller();
+  const table = { array: { each: "t.csv" }, uploads: [await upload("t.csv", "PATH\n/x\n", as)] };
+  const answers = await submit(
+    [table, { array: { matrix: { PATH: ["/x"] } } }].map((one) => ({ type: "render", ...one })),
+    as,
+  );
+  await strict.stop();
+  expect(answers.map(({ code }) => code)).toEqual(["ENVIRONMENT_INVALID", "ENVIRONMENT_INVALID"]);
+});
