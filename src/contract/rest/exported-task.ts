@@ -24,13 +24,12 @@ const recordShape = Compile(taskRecord);
  */
 export function parseImportedTaskBody(body: unknown, isAll = false): ImportedTaskBody {
   if (shape.Check(body) && recordShape.Check(body.record)) {
-    const { record, nodes, plan, format = 1 } = body;
+    const { record, nodes, format = 1 } = body;
     const { value, spec } = record.decided;
     const isValid = !record.removed && isTaskId(record.id) && spec.type !== "";
     checkLengths(spec);
-    if (isValid && value.phase === "CLOSED" && format === 1) {
-      return { record, nodes, ...(plan === undefined ? {} : { plan }) };
-    }
+    if (isValid && value.phase === "CLOSED" && format === 1)
+      return { record, nodes, ...planOf(body) };
     if (
       isValid &&
       value.phase !== "CLOSED" &&
@@ -46,6 +45,10 @@ export function parseImportedTaskBody(body: unknown, isAll = false): ImportedTas
   throw invalid(
     "the body is not an exported task that this version can read; send one unmodified line of `GET /task/export`.",
   );
+}
+
+function planOf({ plan }: { readonly plan?: string }): Pick<ImportedTaskBody, "plan"> {
+  return plan === undefined ? {} : { plan };
 }
 
 /** The index keeps these in memory, and the type is also a file name. */

@@ -39,12 +39,8 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
       try {
         await changes[action](control, id, submitterOf(request));
       } catch (error) {
-        if (
-          action === "cancel" &&
-          asked.states?.includes("SKIPPED") !== true &&
-          isSkippedError(error)
-        )
-          return;
+        const wasOpen = action === "cancel" && !filter.states.includes("SKIPPED");
+        if (wasOpen && isSkippedError(error)) return;
         failures.push({ id, ...refuse(deps, error, request).body });
       }
     });
