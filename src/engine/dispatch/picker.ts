@@ -146,8 +146,9 @@ function waitFor(state: State, task: LiveTask, blocker: StartBlocker): void {
 }
 
 function watchExpiry({ timers }: State, { id, working }: LiveTask): void {
-  const { expires } = working.decided.spec;
-  if (expires !== undefined) timers.at(expires, id);
+  const { expires, progress } = working.decided.spec;
+  // A group that has started no longer expires, so its timer would fire again and again.
+  if (expires !== undefined && progress === undefined) timers.at(expires, id);
 }
 
 function withdraw({ waiting, held, queues, timers, claimOrder }: State, id: TaskId): void {
