@@ -13,6 +13,7 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { holderOf } from "../../core/task/holder.ts";
 import { givenUpReason } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { toTaskView } from "../../core/task/to-view.ts";
@@ -72,9 +73,7 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
   const entry = lookup(spec.type);
   const type = entry?.type && typeToRun(entry.type, spec);
   const { defaults, given } = runVariables(type, spec, deps.options.strictEnvironment);
-  const group = isGroup(spec)
-    ? groupView(spec, isFinal(state), deps.memberStates.snapshot(spec.progress))
-    : undefined;
+  const group = groupOf(deps, record, state);
   return toTaskView(record, {
     state,
     group,
@@ -93,6 +92,15 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
     holderName: (id) => (deps.members.isRetired(id) ? undefined : deps.members.nameOf(id)),
     mask: maskSecrets,
   });
+}
+
+function groupOf(
+  { memberStates }: PresenterDeps,
+  { decided: { spec } }: TaskRecord,
+  state: TaskState,
+): GroupView | undefined {
+  if (!isGroup(spec)) return undefined;
+  return groupView(spec, isFinal(state), memberStates.snapshot(spec.progress));
 }
 
 /** The digest of a type that this node lacks, taken from a live node that has it. */
@@ -125,7 +133,8 @@ function reasonFor(
   if (state === "BLOCKED") return `waiting for ${describeDependencies(unended(spec))}`;
   if (isFinal(state)) return null;
   const blocker = spec.member && deps.startGate.blocker(record);
-  if (blocker?.kind === "restrained") return restraints[blocker.why];
+  if (blocker?.kind === "restrained" && !isOrHasHeldAttempt(deps, record))
+    return restraints[blocker.why];
   if (group !== undefined) return groupReason(deps, record, state, group);
   return state === "WAITING" ? whyUnclaimed(deps, record) : null;
 }
@@ -143,22 +152,30 @@ function groupReason(
   state: TaskState,
   group: GroupView,
 ): string {
-  const { progress, cancelledIn } = spec;
-  const counts = `${cancelledIn === value.n ? "cancelling: " : ""}${describeCounts(group)}`;
-  const active = state === "PAUSED" ? [] : (progress?.active ?? []);
-  const records = active.flatMap(
-    (member) =>
-      (progress && deps.replica.rows.get(deps.memberStates.idOf(progress, member))?.record) ?? [],
-  );
-  const unfinished = records.filter(({ decided }) => decided.value.phase !== "CLOSED");
-  const claimed = unfinished.filter(({ decided }) => decided.value.phase === "CLAIMED");
-  const held = claimed.find((member) => deps.startGate.heldReason(member) !== undefined);
+  const counts = `${spec.cancelledIn === value.n ? "cancelling: " : ""}${describeCounts(group)}`;
+  const unfinished = state === "PAUSED" ? [] : unfinishedMembers(deps, spec);
+  const held = unfinished.find((member) => isOrHasHeldAttempt(deps, member));
   const stuck = held ?? (group.running === 0 ? unfinished[0] : undefined);
-  const why = stuck && reasonFor(deps, stuck, deps.startGate.stateOf(stuck));
-  if (!stuck || !why) return counts;
+  if (stuck === undefined) return counts;
+  const stuckState = deps.startGate.stateOf(stuck);
+  const why = reasonFor(deps, stuck, stuckState, groupOf(deps, stuck, stuckState));
+  if (!why) return counts;
   const { step, index } = stuck.decided.spec.member ?? {};
   const name = [step ?? "member", index].filter((part) => part !== undefined).join(" ");
   return `${counts}; ${name}: ${why}`;
+}
+
+function unfinishedMembers(deps: PresenterDeps, { progress }: TaskSpec): readonly TaskRecord[] {
+  if (progress === undefined) return [];
+  return progress.active
+    .flatMap((each) => deps.replica.rows.get(deps.memberStates.idOf(progress, each))?.record ?? [])
+    .filter(({ decided }) => decided.value.phase !== "CLOSED");
+}
+
+function isOrHasHeldAttempt(deps: PresenterDeps, record: TaskRecord): boolean {
+  const { spec, value } = record.decided;
+  if (value.phase === "CLAIMED") return deps.startGate.heldReason(record) !== undefined;
+  return unfinishedMembers(deps, spec).some((member) => isOrHasHeldAttempt(deps, member));
 }
 
 function whyUnclaimed(deps: PresenterDeps, { decided: { spec } }: TaskRecord): string | null {
