@@ -263,7 +263,11 @@ async function workOn(state: State, id: TaskId): Promise<number | undefined> {
   return (await groupAdvancer.advance(record)) ? pace(state, id) : backoffMs;
 }
 
-async function cleanUp({ cascade }: DriverDeps, group: TaskRecord): Promise<number | undefined> {
+async function cleanUp(deps: DriverDeps, group: TaskRecord): Promise<number | undefined> {
+  const { cascade, replica, members } = deps;
+  // Its key may have created another group with this id, whose members have arrived first.
+  if (group.decided.spec.key !== undefined && replica.isOver(group.id, members.time(), true))
+    return undefined;
   if (group.removed) await cascade.remove(group.id);
   const orphans = cascade.orphansOf(group);
   cascade.cancel(orphans);

@@ -92,8 +92,11 @@ export interface Replica {
    * @throws TASK_UNKNOWN, ID_AMBIGUOUS
    */
   resolve(reference: TaskReference): TaskId;
-  /** Whether a closed or removed task is past its retention, and no other task needs it. */
-  isOver(id: TaskId, now: number): boolean;
+  /**
+   * Whether a closed or removed task is past its retention, and no other task needs it. Once its
+   * key has created another task (`isReplaced`), the dependents of its id wait for that one.
+   */
+  isOver(id: TaskId, now: number, isReplaced?: boolean): boolean;
   /** Takes a removed task out of the index and adds it to `removed`. */
   hide(record: TaskRecord): void;
   /** Drops a deleted task from the index and from `removed`. */
@@ -156,7 +159,7 @@ export function createReplica(store: Store): Replica {
     publish: (task, record) => publish(state, task, record),
     fetch: (id) => fetch(state, id),
     resolve: (reference) => resolveId(rows, damaged, reference),
-    isOver: (id, now) => isOver(state, id, now),
+    isOver: (id, now, isReplaced) => isOver(state, id, now, isReplaced),
     hide: (record) => hide(state, record),
     drop(id) {
       rows.remove(id);
@@ -174,10 +177,10 @@ export function createReplica(store: Store): Replica {
   };
 }
 
-function isOver(state: State, id: TaskId, now: number): boolean {
+function isOver(state: State, id: TaskId, now: number, isReplaced = false): boolean {
   const { rows, removed } = state;
   const row = rows.get(id);
-  if (rows.dependentsOf(id).length > 0) return false;
+  if (!isReplaced && rows.dependentsOf(id).length > 0) return false;
   if (row === undefined) return (removed.get(id) ?? Infinity) + limits.retentionMs < now;
   if (row.finishedAt === 0 || row.leavesAt >= now) return false;
   const group = row.details?.member?.group;

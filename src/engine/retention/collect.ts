@@ -27,6 +27,7 @@ interface CollectorDeps {
 }
 
 const archiveRetryMs = 10 * 60_000;
+const batchMembers = 200;
 
 /**
  * Checks that a task should still be deleted. Minutes may have passed since it was chosen, and its
@@ -37,7 +38,7 @@ export type IsStillSelected = (id: TaskId, record: TaskRecord | undefined) => bo
 
 /** Deletes ended tasks from this node, after archiving those whose type asks for that. */
 export interface Collector {
-  /** A task that cannot be archived is kept, unless `isBlocking` returns true for it. */
+  /** Includes the members of groups. A task that cannot be archived is kept, unless `isBlocking` returns true for it. */
   collect(
     ids: readonly TaskId[],
     shouldDelete: IsStillSelected,
@@ -78,6 +79,7 @@ async function collect(
   const { ports } = deps;
   const toArchive = new Set<TaskId>();
   for (const record of await ports.store.getMany("task", ids)) {
+    if (record?.decided.spec.progress) await collectMembers(state, record, shouldDelete);
     if (record === undefined || !isArchivedHere(deps, record)) continue;
     const { id } = record;
     toArchive.add(id);
@@ -90,6 +92,32 @@ async function collect(
   const others = ids.filter((id) => !toArchive.has(id));
   if (others.length > 0)
     await deletionLocks.runAll(others, () => removeAll(state, others, shouldDelete));
+}
+
+/** Members go first, or a group that gets the same id from its key would take them for its own. */
+async function collectMembers(
+  state: State,
+  group: TaskRecord,
+  shouldDelete: IsStillSelected,
+): Promise<void> {
+  const { rows } = state.deps.replica;
+  const isSelected = (): boolean => shouldDelete(group.id, group);
+  const isUnused = (id: TaskId): boolean =>
+    rows.get(id)?.finishedAt !== 0 && rows.dependentsOf(id).length === 0;
+  // Later ones belong to the key's next group, whose record has yet to arrive.
+  const launchedAt = group.decided.spec.progress?.launchedAt ?? 0;
+  // Newest first, because removing from the end of a list moves nothing.
+  const ids = rows
+    .membersOf(group.id)
+    .flatMap(({ id, createdAt }) => (createdAt <= launchedAt ? id : []))
+    .toReversed();
+  for (let start = 0; start < ids.length && isSelected(); start += batchMembers) {
+    await collect(
+      state,
+      ids.slice(start, start + batchMembers),
+      (id) => isSelected() && isUnused(id),
+    );
+  }
 }
 
 /** Returns false if archiving failed. */

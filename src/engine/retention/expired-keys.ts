@@ -7,7 +7,7 @@ import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 import { isArchivedHere } from "./archive-task.ts";
-import type { Collector } from "./collect.ts";
+import type { Collector, IsStillSelected } from "./collect.ts";
 
 interface ExpiredKeysDeps {
   readonly ports: EnginePorts;
@@ -46,19 +46,22 @@ export function createExpiredKeys(deps: ExpiredKeysDeps): ExpiredKeys {
 }
 
 function dropPredecessor(deps: ExpiredKeysDeps, next: TaskRecord): Promise<void> {
-  return dropIfExpired(deps, next.id, (stored) => numberOf(stored) !== numberOf(next));
+  const isReplaced = (stored: TaskRecord): boolean => numberOf(stored) !== numberOf(next);
+  return dropIfExpired(deps, next.id, isReplaced, isReplaced);
 }
 
 async function dropIfExpired(
   deps: ExpiredKeysDeps,
   id: TaskId,
   isBlocking: (stored: TaskRecord) => boolean,
+  isReplaced?: (stored: TaskRecord) => boolean,
 ): Promise<void> {
   const { replica, members, collector } = deps;
   const now = members.time();
-  const isExpired = (): boolean => replica.isOver(id, now);
+  const isExpired: IsStillSelected = (_, stored) =>
+    replica.isOver(id, now, stored && isReplaced?.(stored));
   // Wait for a deletion in progress, or it would also delete a vote on the key's next task.
-  if (!isExpired() && !collector.isDeleting(id)) return;
+  if (!replica.isOver(id, now, isReplaced !== undefined) && !collector.isDeleting(id)) return;
   await collector.collect([id], isExpired, isBlocking);
 }
 

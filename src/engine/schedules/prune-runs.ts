@@ -45,7 +45,7 @@ export function createRunPruner(deps: RunPrunerDeps): Loop {
       for (const id of excess) if (canDelete(deps, id)) ids.push(id);
     }
     for (let start = 0; start < ids.length && session.phase === "ready"; start += batchRuns) {
-      await collector.collect(ids.slice(start, start + batchRuns), () => true);
+      await collector.collect(ids.slice(start, start + batchRuns), (id) => isUnused(deps, id));
     }
   }
 
@@ -64,12 +64,16 @@ function excessRuns(
   return ended.slice(keepRuns).map(({ id }) => id);
 }
 
-function canDelete(
-  { ports, replica, runs, collector, noticeIndex }: RunPrunerDeps,
-  id: TaskId,
-): boolean {
+function canDelete(deps: RunPrunerDeps, id: TaskId): boolean {
+  const { ports, replica, collector, noticeIndex } = deps;
   if (noticeIndex.isNeeded(id)) return false;
   const isOld = (replica.rows.get(id)?.finishedAt ?? 0) + keepMsMin < ports.clock.now();
+  return isOld && isUnused(deps, id) && !collector.isArchiveRetryPending(id);
+}
+
+/** A group may have been retried since it was chosen. */
+function isUnused({ replica: { rows }, runs }: RunPrunerDeps, id: TaskId): boolean {
+  if (rows.get(id)?.finishedAt === 0 || rows.dependentsOf(id).length > 0) return false;
   // An attempt that was given up may still be running here, and needs its files.
-  return isOld && runs.ofTask(id).length === 0 && !collector.isArchiveRetryPending(id);
+  return runs.ofTask(id).length === 0;
 }
