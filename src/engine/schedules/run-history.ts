@@ -4,6 +4,7 @@ import { comparePositions } from "../../core/task/filter.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { Members } from "../membership/members.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
+import { claimedMembers } from "../replica/claimed-members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/task-index.ts";
@@ -42,7 +43,7 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
       rows
         .bySchedule(schedule)
         .flatMap(({ finishedAt, record }) => (finishedAt === 0 && record ? [record] : []))
-        .filter((record) => !record.forced && !isOnLostNode(deps, schedule, record))
+        .filter((record) => !record.forced && !isStuckOnLostNode(deps, schedule, record))
         .filter((record) => !cannotStart(deps, record)),
     lastSuccessAt: (schedule) =>
       rows
@@ -66,6 +67,12 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
 function cannotStart({ members }: RunHistoryDeps, record: TaskRecord): boolean {
   const isWaiting = record.decided.value.phase === "OPEN";
   return isWaiting && members.whyUndecided(votersOf(record)) !== undefined;
+}
+
+/** A workflow is stuck once all of its running steps are. */
+function isStuckOnLostNode(deps: RunHistoryDeps, schedule: string, run: TaskRecord): boolean {
+  const claimed = claimedMembers(deps.replica.rows, run);
+  return (claimed.length > 0 ? claimed : [run]).every((task) => isOnLostNode(deps, schedule, task));
 }
 
 /**
