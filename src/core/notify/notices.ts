@@ -2,6 +2,7 @@
 // @see docs/protocol.md#notifications
 
 import { canonicalBytes } from "../canonical.ts";
+import { isGroup } from "../group/plan.ts";
 import { type Hash, hexOf, type NodeId } from "../ids.ts";
 import { valueIn } from "../named/named.ts";
 import type { Value } from "../register/value.ts";
@@ -10,7 +11,7 @@ import { finishedAt } from "../task/leaves-at.ts";
 import { ownerAwayMs } from "../task/lost-owner.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { isFinal, ownState, type TaskState } from "../task/state.ts";
-import { deliveryState, type Receipt, receiptOf } from "./receipt.ts";
+import { deliveryState, type Receipt, receiptOf, recoveredBy } from "./receipt.ts";
 import { type NotifyEvent, notifyEvents, type NotifyRule } from "./rule.ts";
 
 /** One message about one record, for one channel. */
@@ -30,6 +31,8 @@ export interface NoticeFacts {
   readonly now: number;
   /** Whether the previous task of its series failed. */
   readonly followsFailure: boolean;
+  /** If it is a group, its claimed members. */
+  readonly claimedMembers?: readonly TaskRecord[];
   /** Undefined for a live node. */
   awayMs(node: NodeId): number | undefined;
 }
@@ -86,15 +89,23 @@ function eventTimes(record: TaskRecord, rule: NotifyRule, facts: NoticeFacts): E
   const dueAt = overdueAt(record) ?? Infinity;
   const overdue = dueAt <= (endedAt || facts.now) ? dueAt : undefined;
   if (!isFinal(state)) {
-    const inMs = lostInMs(record, facts.awayMs) ?? Infinity;
+    const inMs = lostInMs(record, facts) ?? Infinity;
     return { overdue, lost: inMs <= 0 ? Math.round(facts.now + inMs) : undefined };
   }
   const at = endedAt || record.createdAt;
   if (state === "SUCCESS") {
-    const wasLost = rule.to.some((channel) => receiptOf(record, "lost", channel) !== undefined);
-    return { overdue, success: at, recovery: facts.followsFailure || wasLost ? at : undefined };
+    const isRecovery = facts.followsFailure || wasReportedBroken(record, rule);
+    return { overdue, success: at, recovery: isRecovery ? at : undefined };
   }
   return isFailure(state) ? { overdue, ...failureTimes(record, state, rule, at) } : { overdue };
+}
+
+/** A group is retried under its own id, so the failure that it recovers from is its own. */
+function wasReportedBroken(record: TaskRecord, { to }: NotifyRule): boolean {
+  const has = (event: NotifyEvent): boolean =>
+    to.some((channel) => receiptOf(record, event, channel) !== undefined);
+  if (has("lost")) return true;
+  return isGroup(record.decided.spec) && has("failure") && recoveredBy(record) === undefined;
 }
 
 function failureTimes(
@@ -134,8 +145,19 @@ function waitingSince(record: TaskRecord, value: Value): number {
   return Math.max(...times) + delayMs;
 }
 
-/** How long until a task on an unreachable node counts as lost. Undefined if its node is alive. */
+/**
+ * How long until a task on an unreachable node counts as lost, and with it its group. Undefined if
+ * its node is alive.
+ */
 export function lostInMs(
+  record: TaskRecord,
+  { awayMs, claimedMembers = [] }: Pick<NoticeFacts, "awayMs" | "claimedMembers">,
+): number | undefined {
+  const times = [record, ...claimedMembers].flatMap((task) => attemptLostInMs(task, awayMs) ?? []);
+  return times.length === 0 ? undefined : Math.min(...times);
+}
+
+function attemptLostInMs(
   { decided: { value: decided, spec }, removed }: TaskRecord,
   awayMs: NoticeFacts["awayMs"],
 ): number | undefined {

@@ -8,6 +8,7 @@ import { createTimer, type Timer } from "../base/timer.ts";
 import { channelsOn } from "../membership/channel-nodes.ts";
 import { fetchRecords } from "../membership/record-rpc.ts";
 import { currentNotices } from "../query/notifications.ts";
+import { claimedMembers } from "../replica/claimed-members.ts";
 import { readRecords } from "../replica/read-records.ts";
 import type { Merger } from "../replication/merge-records.ts";
 import { type ChannelQueue, type ChannelQueueDeps, createChannelQueue } from "./channel-queue.ts";
@@ -192,9 +193,11 @@ function isWatched({ decided: { spec, value }, removed }: TaskRecord): boolean {
 }
 
 /** Checks the task again when time alone would make it overdue or lost. */
-function watch({ deps: { members, ports }, deadlines }: State, record: TaskRecord): void {
+function watch({ deps, deadlines }: State, record: TaskRecord): void {
+  const { members, ports, replica } = deps;
+  const facts = { awayMs: members.awayMs, claimedMembers: claimedMembers(replica.rows, record) };
   const overdueInMs = (overdueAt(record) ?? -Infinity) - members.time();
-  for (const inMs of [overdueInMs, lostInMs(record, members.awayMs) ?? -Infinity]) {
+  for (const inMs of [overdueInMs, lostInMs(record, facts) ?? -Infinity]) {
     // A time that has only just passed may have been ahead when the notices were computed.
     if (inMs > -soonMs) deadlines.at(ports.clock.now() + Math.max(inMs, soonMs), record.id);
   }

@@ -3,8 +3,11 @@ import { type Notice, noticesOf } from "../../core/notify/notices.ts";
 import { type NotificationView, toNotificationView } from "../../core/notify/view.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { channelNodes, type ChannelNodesDeps } from "../membership/channel-nodes.ts";
+import { claimedMembers } from "../replica/claimed-members.ts";
+import type { Replica } from "../replica/replica.ts";
 
 export interface NoticesDeps extends ChannelNodesDeps {
+  readonly replica: Pick<Replica, "rows">;
   readonly noticeIndex: { failureBefore(id: TaskId): TaskId | undefined };
 }
 
@@ -15,6 +18,7 @@ export function currentNotices(deps: NoticesDeps, record: TaskRecord): readonly 
   return noticesOf(record, {
     now: deps.members.time(),
     followsFailure: deps.noticeIndex.failureBefore(record.id) !== undefined,
+    claimedMembers: claimedMembers(deps.replica.rows, record),
     awayMs: deps.members.awayMs,
   });
 }
