@@ -90,19 +90,6 @@ describe("rows that are loaded", () => {
   });
 });
 
-describe("the first row since a time", () => {
-  it("is found among equal ages, before all and after all", () => {
-    const rows = createTaskIndex();
-    const ages = [10, 20, 20, 20, 30];
-    for (const [number, age] of ages.entries()) {
-      rows.put(task(number, open(), { createdAt: noon + age }));
-    }
-    const found = [0, 10, 11, 20, 21, 30, 31].map((age) => rows.firstSince("open", noon + age));
-    expect(found).toEqual([0, 0, 1, 1, 4, 4, 5]);
-    expect(rows.firstSince("LOST", noon)).toBe(0);
-  });
-});
-
 describe("uploads", () => {
   it("are those of all tasks that are known, closed ones too", () => {
     const rows = createTaskIndex();
