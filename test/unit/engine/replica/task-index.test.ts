@@ -7,7 +7,11 @@ import { describe, expect, it } from "vitest";
 
 import type { Value } from "../../../../src/core/register/value.ts";
 import type { TaskRecord } from "../../../../src/core/task/record.ts";
-import { createTaskIndex, type TaskIndex } from "../../../../src/engine/replica/task-index.ts";
+import {
+  createTaskIndex,
+  firstSince,
+  type TaskIndex,
+} from "../../../../src/engine/replica/task-index.ts";
 import { storedTask, taskIdAt } from "../../../support/stored.ts";
 import { ada, claimed, closed, noon, open, spec } from "../../../support/values.ts";
 
@@ -87,6 +91,21 @@ describe("rows that are loaded", () => {
     rows.load(taskIdAt(2), task(2, open()));
     rows.loaded();
     expect(numbersIn(rows, "open")).toEqual([2]);
+  });
+});
+
+describe("the first row since a time", () => {
+  it("is found among equal ages, before all and after all", () => {
+    const rows = createTaskIndex();
+    const ages = [10, 20, 20, 20, 30];
+    for (const [number, age] of ages.entries()) {
+      rows.put(task(number, open(), { createdAt: noon + age }));
+    }
+    const found = [0, 10, 11, 20, 21, 30, 31].map((age) =>
+      firstSince(rows.bucket("open"), noon + age),
+    );
+    expect(found).toEqual([0, 0, 1, 1, 4, 4, 5]);
+    expect(firstSince(rows.bucket("LOST"), noon)).toBe(0);
   });
 });
 
