@@ -144,7 +144,11 @@ export function createMemoryFiles(
       if (blob !== undefined) blobs.set(sha256, { ...blob, modifiedAt: clock.now() });
       return blob?.bytes.length;
     },
-    openInTree: () => Promise.reject(new Error("trees are tested on real disks")),
+    async openInTree(sha256, path) {
+      const blob = blobs.get(sha256);
+      const node = blob && nodeAt(await untarred(blob.bytes, blob.modifiedAt), path);
+      return node?.kind === "file" ? node : undefined;
+    },
     async *readBlob(sha256) {
       yield blobs.get(sha256)?.bytes ?? new Uint8Array();
     },

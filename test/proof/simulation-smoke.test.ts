@@ -13,6 +13,7 @@ it.each([
   { mode: "safety", seeds: "200" },
   { mode: "liveness", seeds: "60" },
   { mode: "schedules", seeds: "20" },
+  { mode: "groups", seeds: "12" },
 ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds }) => {
   const { code, output } = await runSimulator("--mode", mode, "--seed", "101", "--seeds", seeds);
   expect(code, output).toBe(0);

@@ -26,6 +26,12 @@ describe("the simulator", () => {
     expect(output).toMatch(/\d{3,} {2}schedule: backfill/);
   });
 
+  it("finds nothing in the first 200 seeds of mode groups", async () => {
+    const { code, output } = await runSimulator("--mode", "groups", "--seeds", "200");
+    expect(code, output).toBe(0);
+    expect(output).toMatch(/\d{3,} {2}group reopened/);
+  });
+
   it.concurrent.for(bugNames)("finds the bug %s", async (bug, { expect: expectOfBug }) => {
     const { code, output } = await runSimulator("--seeds", "500", "--workers", "1", "--bug", bug);
     // Not 12: a text that is no longer there to be rewritten is a crash, too.

@@ -66,7 +66,7 @@ function tellFinding(
   seed: number,
   { kind, text }: NonNullable<LifeReport["finding"]>,
 ): void {
-  const mode = order.mode === "safety" ? " --mode safety" : "";
+  const mode = order.mode === "liveness" ? "" : ` --mode ${order.mode}`;
   const bug = order.bug === undefined ? "" : ` --bug ${order.bug}`;
   // A bug names its own.
   const story = order.story === undefined || bug !== "" ? "" : ` --story ${order.story}`;

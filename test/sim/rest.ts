@@ -58,7 +58,7 @@ export async function listed(
   isOver: () => boolean,
   which: "open" | "all",
 ): Promise<Lists> {
-  const filter = which === "open" ? { states: openStates } : {};
+  const filter = which === "open" ? { states: openStates, members: true } : { members: true };
   const lists = new Map<Machine, readonly TaskView[]>();
   const page = { limit: 10_000, offset: 0, newestFirst: false };
   for (const machine of machines) {

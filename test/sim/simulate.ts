@@ -3,17 +3,20 @@ import { createFaults } from "./faults/faults.ts";
 import { Finding } from "./judge/finding.ts";
 import { comeToRest, listed } from "./rest.ts";
 import { passTime } from "./turns.ts";
+import { tendGroups } from "./users/groups.ts";
 import { rotate } from "./users/rotation.ts";
 import { createScheduleUsers, type ScheduleUsers } from "./users/schedules.ts";
 import { createUsers, type Users } from "./users/users.ts";
+import { workflowNames } from "./workflows.ts";
 import { createWorld, type World } from "./world.ts";
 
 /**
  * - `safety`: faults until the end, which comes sooner
  * - `liveness`: then all of them end, and so must everything that was asked for
  * - `schedules`: as `liveness`, with schedules beside fewer tasks
+ * - `groups`: as `liveness`, with arrays, workflows and dependencies
  */
-export type Mode = "safety" | "liveness" | "schedules";
+export type Mode = "safety" | "liveness" | "schedules" | "groups";
 
 /** What came of one seed. */
 export interface Life {
@@ -31,17 +34,23 @@ const faultsMsOf = {
   safety: (chance: Chance) => 10_000 * 4 ** chance.float(),
   liveness: () => 60_000,
   schedules: () => 45_000,
+  groups: () => 45_000,
 } as const;
+
+/** The shortest mean pause between two actions of users. */
+const userPausesMs = { safety: 120, liveness: 120, schedules: 1_000, groups: 600 } as const;
 
 /** Lives through one seed. */
 export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Life> {
-  const world = createWorld(seed, isTraced);
-  const users = createUsers(world);
+  const hasGroups = mode === "groups";
+  const world = createWorld(seed, isTraced, undefined, hasGroups ? workflowNames : []);
+  const users = createUsers(world, hasGroups);
   const isOver = (): boolean => world.judge.finding() !== undefined;
   return witness(world, async () => {
     const untilMs = faultsMsOf[mode](world.chance);
     const schedules = mode === "schedules" ? beginSchedules(world, users) : undefined;
-    begin(world, users, untilMs, schedules === undefined ? 120 : 1_000);
+    if (hasGroups) repeat(world, 1_500, () => tendGroups(world, users.client));
+    begin(world, users, untilMs, userPausesMs[mode]);
     // Only in some seeds, because a machine that misses a rotation is out until the faults end.
     if (seed % 4 === 3) {
       repeat(world, untilMs / 4, () =>

@@ -2,6 +2,7 @@ import { loadType } from "../../src/config/task-type/load-type.ts";
 import { parseTaskType } from "../../src/contract/task-type/file.ts";
 import type { TypeEntry } from "../../src/core/task-type/type-entry.ts";
 import type { Types } from "../../src/ports/types.ts";
+import { type Workflow, workflowNames, workflows } from "./workflows.ts";
 
 /** Type files of the simulation, as their TOML reads. What a command does its task says. */
 const documents = {
@@ -17,14 +18,17 @@ const documents = {
 } as const;
 
 /** The name of a type that some node has. */
-export type SimType = keyof typeof documents;
+export type SimType = keyof typeof documents | Workflow;
 
+/** The types that are not workflows. */
 export const simTypes = Object.keys(documents) as readonly SimType[];
 
-const entries: ReadonlyMap<string, TypeEntry> = new Map(simTypes.map((name) => [name, read(name)]));
+const entries: ReadonlyMap<string, TypeEntry> = new Map(
+  [...simTypes, ...workflowNames].map((name) => [name, read(name)]),
+);
 
 function read(name: SimType): TypeEntry {
-  const document = documents[name];
+  const document = { ...documents, ...workflows }[name];
   const reading = parseTaskType(name, document);
   if (reading.kind === "problems") throw new Error(JSON.stringify(reading.problems));
   const configFile = `/types/${name}.toml`;

@@ -12,7 +12,8 @@ import { createSimNetwork, type SimNetwork } from "./network/sim-network.ts";
 import { createVoices, plainVoices } from "./network/voice.ts";
 import { createWeather, type Weather } from "./network/weather.ts";
 import { createTrace, type Trace } from "./trace.ts";
-import { simTypes } from "./types.ts";
+import { type SimType, simTypes } from "./types.ts";
+import { output } from "./workflows.ts";
 
 /** One seed's machines, what lies between them, who uses them, and who watches. */
 export interface World extends Cluster {
@@ -37,7 +38,12 @@ export interface Plan {
 const anHourMs = 3_600_000;
 
 /** Without a plan chance decides about the machines, too. */
-export function createWorld(seed: number, isTraced: boolean, plan?: Plan): World {
+export function createWorld(
+  seed: number,
+  isTraced: boolean,
+  plan?: Plan,
+  moreTypes: readonly SimType[] = [],
+): World {
   const chance = createChance(seed);
   const timeline = createTimeline();
   const trace = createTrace(timeline, isTraced);
@@ -73,7 +79,7 @@ export function createWorld(seed: number, isTraced: boolean, plan?: Plan): World
       { ...ground, watch: watchOf(judge, trace, () => machine) },
       {
         name,
-        types: simTypes.filter(() => plan !== undefined || chance.holds(0.9)),
+        types: [...simTypes, ...moreTypes].filter(() => plan !== undefined || chance.holds(0.9)),
         tags: plan === undefined ? rareTags(chance) : [name],
         slots: 1 + chance.below(3),
         aheadMs: (chance.float() * 2 - 1) * (areClocksWild ? anHourMs : 100),
@@ -125,6 +131,8 @@ function watchOf(judge: Judge, trace: Trace, machine: () => Machine): MachineWat
   return {
     started(request) {
       count("command starts", () => `${request.id}/${request.attempt}`);
+      if ("OUTPUT" in request.environment)
+        machine().files().write(request.id, output.path, output.content);
       judge.started(machine(), request);
     },
     ended(request, end) {

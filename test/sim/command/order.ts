@@ -31,6 +31,7 @@ export const usage = `Simulate clusters in virtual time and check Blanket's guar
   --mode MODE   liveness (default): faults stop after a minute, then all tasks must finish
                 safety: faults continue until the run ends, after 10 to 40 seconds
                 schedules: as liveness, and users also create and change schedules
+                groups: as liveness, with arrays, workflows and dependencies
   --trace       print every event
   --bug NAME    plant a flaw before the run (names below)
   --story NAME  run a scripted scenario from test/sim/stories instead of random faults
@@ -49,7 +50,7 @@ export async function readOrder(argv: readonly string[]): Promise<Order> {
     options: {
       seeds: { type: "string" },
       seed: { type: "string", default: "1" },
-      mode: { type: "string", default: "liveness" },
+      mode: { type: "string" },
       trace: { type: "boolean", default: false },
       bug: { type: "string" },
       story: { type: "string" },
@@ -58,10 +59,11 @@ export async function readOrder(argv: readonly string[]): Promise<Order> {
       "go-on": { type: "boolean", default: false },
     },
   });
-  const { mode, trace, bug } = values;
+  const { trace, bug } = values;
+  const mode = values.mode ?? bugs[bug ?? ""]?.mode ?? "liveness";
   const story = values.story ?? bugs[bug ?? ""]?.story;
-  if (mode !== "safety" && mode !== "liveness" && mode !== "schedules")
-    throw new RangeError(`unknown mode ${mode}; choose safety, liveness or schedules.`);
+  if (mode !== "safety" && mode !== "liveness" && mode !== "schedules" && mode !== "groups")
+    throw new RangeError(`unknown mode ${mode}; choose safety, liveness, schedules or groups.`);
   if (bug !== undefined && !bugNames.includes(bug))
     throw new RangeError(`unknown bug ${bug}; choose one of the planted flaws.`);
   if (values.story !== undefined) await expectStory(values.story);

@@ -1,3 +1,5 @@
+import { hash } from "node:crypto";
+
 import type { RunRequest } from "../../../src/ports/runner.ts";
 
 /** What a simulated command does, unless it is stopped before. */
@@ -17,8 +19,25 @@ export function environmentOf(
   return { RUNS_MS: String(runMs), EXITS: exitCodes.join(" "), DEAF: isDeaf ? "yes" : "no" };
 }
 
+/** For the members of a group, which share their environment: each attempt draws its own program. */
+export function varyingEnvironment(
+  runMsMax: number,
+  failureRate: number,
+): Readonly<Record<string, string>> {
+  return { RUNS_MS: String(runMsMax), FAILURE_RATE: String(failureRate) };
+}
+
 /** Attempts exit one after the other with the codes that the task names, then on with the last. */
-export function programOf({ attempt, environment }: RunRequest): Program {
+export function programOf({ id, attempt, environment }: RunRequest): Program {
+  if ("FAILURE_RATE" in environment) {
+    const [length = 0, luck = 0] = hash("sha256", `${id}/${attempt}`, "buffer");
+    const runMs = (Number(environment["RUNS_MS"]) * length) / 256;
+    return {
+      runMs,
+      exitCode: Number(luck / 256 < Number(environment["FAILURE_RATE"])),
+      isDeaf: false,
+    };
+  }
   const exitCodes = (environment["EXITS"] ?? "0").split(" ").map(Number);
   return {
     runMs: Number(environment["RUNS_MS"] ?? 0),

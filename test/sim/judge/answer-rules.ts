@@ -4,6 +4,7 @@ import { isFinal, type TaskState } from "../../../src/core/task/state.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { hasCome, type Cluster } from "../cluster.ts";
 import type { Machine } from "../host/machine.ts";
+import type { GroupJudge } from "./group-judge.ts";
 import { isGivenUp, runsNow } from "./start-rules.ts";
 import type { TaskFacts } from "./task-facts.ts";
 
@@ -21,6 +22,7 @@ export interface Answer {
   readonly isClosed: boolean;
   /** All that a node may have taken for decided so far. */
   readonly decided: readonly Value[];
+  readonly groups: GroupJudge;
 }
 
 /** What is wrong with an answer, as the end of a sentence; undefined where it may be true. */
@@ -36,7 +38,8 @@ type Rule = (answer: Answer) => string | undefined;
 
 const rules: readonly Rule[] = [
   /** But an answer may be older than one that was faster. */
-  function staysEnded({ facts, task: { id, state }, machine, askedAt, cluster }) {
+  function staysEnded({ facts, task: { id, state }, machine, askedAt, cluster, groups }) {
+    if (groups.wasReopened(facts.id)) return undefined;
     // A damaged record is filled in by another node, which may be behind.
     if (!isFinal(state) && cluster.history.damaged.has(id)) return undefined;
     const before = facts.ends.get(machine.nodeId());
@@ -44,8 +47,8 @@ const rules: readonly Rule[] = [
     return before.state === state ? undefined : `this node said that it was ${before.state}`;
   },
 
-  function endsAlike({ facts, task: { state } }) {
-    if (!isFinal(state) || isGivenUp(state)) return undefined;
+  function endsAlike({ facts, task: { state }, groups }) {
+    if (!isFinal(state) || isGivenUp(state) || groups.wasReopened(facts.id)) return undefined;
     const others = [...facts.ends.values()].filter((end) => !isGivenUp(end.state));
     const other = others.find((end) => end.state !== state);
     return other && `another node said that it was ${other.state}`;
@@ -63,6 +66,7 @@ const rules: readonly Rule[] = [
   },
 
   function isTrue(answer) {
+    if (answer.groups.explains(answer.facts.id, answer.task.state)) return undefined;
     const hasReason = reasons[answer.task.state];
     return hasReason === undefined || hasReason(answer) ? undefined : "that is not what happened";
   },

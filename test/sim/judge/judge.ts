@@ -12,6 +12,7 @@ import { answerFault, saysNever } from "./answer-rules.ts";
 import { denialFault } from "./denial.ts";
 import { editFault, saysUnchanged } from "./edit-rule.ts";
 import { Finding } from "./finding.ts";
+import { createGroupJudge } from "./group-judge.ts";
 import { createScheduleBook } from "./schedule-rules.ts";
 import { runsNow, startFault } from "./start-rules.ts";
 import { createTaskBook, type TaskBook, type TaskFacts } from "./task-facts.ts";
@@ -60,6 +61,7 @@ export function createJudge(cluster: Cluster): Judge {
   const tasks = createTaskBook();
   const votes = createVotes();
   const schedules = createScheduleBook(cluster, votes.isForgotten);
+  const groups = createGroupJudge(tasks, votes);
   /** Ids of started tasks by submission, and how many there may be. */
   const startedFor = new Map<string, Set<string>>();
   const grantedFor = new Map<string, number>();
@@ -78,6 +80,7 @@ export function createJudge(cluster: Cluster): Judge {
   }
 
   function twinsOf(machine: Machine, { id, environment }: RunRequest): number {
+    if (groups.isMember(id)) return 0;
     const { retryOf } = machine.disk().get("task", id) ?? {};
     if (retryOf !== undefined && tasks.of(retryOf).isForceAsked) return 0;
     const order = environment["ORDER"] ?? id;
@@ -100,7 +103,8 @@ export function createJudge(cluster: Cluster): Judge {
       hold(`${machine.name} starts attempt ${attempt} of ${id}`, () => {
         if (votes.isForgotten(facts.id)) return undefined;
         votes.started(claimantOf(machine, id), id, attempt);
-        return startFault({ facts, request, machine, cluster, twins: twinsOf(machine, request) });
+        const twins = twinsOf(machine, request);
+        return startFault({ facts, request, machine, cluster, twins }) ?? groups.started(id);
       });
       const mark = request.environment["EDIT"];
       facts.runs.push({ machine, attempt, mark, end: undefined });
@@ -118,7 +122,7 @@ export function createJudge(cluster: Cluster): Judge {
         return operations
           .map((each) =>
             each.table === "task" && each.kind !== "delete"
-              ? schedules.stored(each.value)
+              ? (schedules.stored(each.value) ?? groups.stored(each.value))
               : undefined,
           )
           .find((fault) => fault !== undefined);
@@ -169,6 +173,7 @@ export function createJudge(cluster: Cluster): Judge {
     refused(machine, id, error) {
       if (!(error instanceof BlanketError) || error.code !== "TASK_UNKNOWN") return;
       const facts = tasks.of(id);
+      groups.inherit(facts);
       hold(`${machine.name} does not know ${id}`, () => denialFault(cluster, machine, facts));
     },
   };
@@ -191,9 +196,10 @@ export function createJudge(cluster: Cluster): Judge {
     if (votes.isForgotten(id) || (task.state === "ERROR" && schedules.isFailed(id))) return;
     const record = machine.disk().get("task", id);
     if (record?.decided.spec.schedule) facts.isStopAsked ||= schedules.mayBeReplaced(id);
+    groups.inherit(facts);
     const isClosed = votes.isClosed(id);
     const decided = votes.believable(id);
-    const answer = { facts, task, machine, askedAt, record, cluster, isClosed, decided };
+    const answer = { facts, task, machine, askedAt, record, cluster, isClosed, decided, groups };
     hold(`${machine.name} says that ${id} is ${task.state}`, () => answerFault(answer));
     if (isFinal(task.state)) {
       facts.ends.set(machine.nodeId(), { state: task.state, at: cluster.timeline.now() });

@@ -1,3 +1,4 @@
+import { describeCounts } from "../../../src/core/group/counts.ts";
 import { hasTags } from "../../../src/core/placement/eligible.ts";
 import { quorum } from "../../../src/core/register/value.ts";
 import { isFinal } from "../../../src/core/task/state.ts";
@@ -72,9 +73,9 @@ function unequalLists({ lists, cluster }: Rest): string | undefined {
 /** What every node must say alike of a task, by its id. */
 function factsOf(tasks: readonly TaskView[]): ReadonlyMap<string, string> {
   return new Map(
-    tasks.map(({ id, state, attempt, exitCode, signal }) => [
+    tasks.map(({ id, state, attempt, exitCode, signal, group }) => [
       id,
-      `${state}, attempt ${attempt}, ${exitCode ?? signal ?? "no code"}`,
+      `${state}, attempt ${attempt}, ${group ? describeCounts(group) : (exitCode ?? signal ?? "no code")}`,
     ]),
   );
 }
@@ -94,7 +95,7 @@ export function unfinishedTask({ cluster, lists }: Rest): string | undefined {
 
 /** Whether a task waits for something that will not come, or not now. */
 function mayStay(
-  { id, state, type, tags, notBefore }: TaskView,
+  { id, state, type, tags, notBefore, group, after, parent }: TaskView,
   machine: Machine,
   cluster: Cluster,
   lists: Rest["lists"],
@@ -102,6 +103,14 @@ function mayStay(
   if (state === "PAUSED" || cluster.history.damaged.has(id)) return true;
   // A user may have wished for any time; the pause between two attempts ends soon.
   if (state === "SCHEDULED") return notBefore !== null;
+  const open = (lists.get(machine) ?? []).filter((task) => !isFinal(task.state));
+  // Each open task is judged itself, so it excuses those that wait for it (I25).
+  const isAwaited = (task: TaskView): boolean =>
+    task.parent === id || after.some((each) => each.id === task.id && !each.ended);
+  if (state !== "HELD" && (group !== null || state === "BLOCKED")) return open.some(isAwaited);
+  // The attempts of a member may wait for places that others hold.
+  if (state === "WAITING" && open.some((task) => task.id === parent && task.state === "HELD"))
+    return true;
   const isRunnable = [...lists.keys()].some(
     (node) => node.types.some((name) => name === type) && hasTags(tags, new Set(node.tags)),
   );

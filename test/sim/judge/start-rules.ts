@@ -45,9 +45,12 @@ const rules: readonly Rule[] = [
   },
 
   /** One that is not to be run again is, where its end is known and its policy grants it. */
-  function runsAgainByRight({ facts: { runs }, request: { environment } }) {
-    const { onLost, retry } = typeOf(environment["TYPE"] ?? "");
-    if (onLost === "rerun" || runs.length === 0) return undefined;
+  function runsAgainByRight({ facts: { runs }, request: { id, environment }, machine }) {
+    if (runs.length === 0) return undefined;
+    // The members of a workflow share their environment, but not their type.
+    const type = environment["TYPE"] ?? machine.disk().get("task", id)?.decided.spec.type;
+    const { onLost, retry } = typeOf(type ?? "");
+    if (onLost === "rerun") return undefined;
     const isGranted = runs.length < retry.attempts && runs.every(hasFailed);
     return isGranted ? undefined : "it must not run again (I3)";
   },

@@ -1,5 +1,6 @@
 import type { Bugs } from "./bug.ts";
 import { changeBugs } from "./change-bugs.ts";
+import { groupBugs } from "./group-bugs.ts";
 import { leaseBugs } from "./lease-bugs.ts";
 import { plant } from "./plant.ts";
 import { recordBugs } from "./record-bugs.ts";
@@ -19,6 +20,7 @@ export const bugs: Bugs = {
   ...rotationBugs,
   ...changeBugs,
   ...scheduleBugs,
+  ...groupBugs,
 };
 
 export const bugNames = Object.keys(bugs);

@@ -4,29 +4,38 @@ import { beginning } from "../host/host-clock.ts";
 import { environmentOf } from "../host/program.ts";
 import { simTypes, typeOf, type SimType } from "../types.ts";
 import type { World } from "../world.ts";
+import { linked } from "./groups.ts";
 import { fileOf } from "./uploads.ts";
 
 /** Makes what users submit; `order` is in the environment and tells them apart. */
 export interface Submissions {
-  next(): Submission;
+  /** `known` has the tasks that it may depend on. */
+  next(known: readonly { readonly id: string }[]): Submission;
 }
 
 /** Of these, clients that are not sure of their answer submit some again. */
 const keyedMax = 20;
 
-export function createSubmissions(world: World): Submissions {
+export function createSubmissions(world: World, hasGroups: boolean): Submissions {
   const { chance } = world;
   const keyed: (readonly [scope: string, submission: Submission])[] = [];
   let orders = 0;
 
   return {
-    next() {
+    next(known) {
       // What a lost disk knew of a key nobody can keep.
       const scope = `${world.history.disksLost} lost`;
       const before = keyed.filter(([its]) => its === scope);
       if (before.length > 0 && chance.holds(0.1)) return chance.pick(before)[1];
       orders += 1;
-      const submission = submissionOf(world, scope, `order-${orders}`);
+      const plain = submissionOf(world, scope, `order-${orders}`);
+      const submission = hasGroups
+        ? linked(
+            chance,
+            plain,
+            known.map(({ id }) => id),
+          )
+        : plain;
       if (submission.key !== undefined) keyed.push([scope, submission]);
       if (keyed.length > keyedMax) keyed.shift();
       return submission;

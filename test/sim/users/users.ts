@@ -52,14 +52,14 @@ const actions: readonly (readonly [weight: number, act: (state: State) => void])
 
 const weights = actions.reduce((sum, [weight]) => sum + weight, 0);
 
-export function createUsers(world: World): Users {
+export function createUsers(world: World, hasGroups = false): Users {
   const client = createClient(world);
   const operator = createOperator(world, client);
   const state: State = {
     world,
     client,
     operator,
-    submissions: createSubmissions(world),
+    submissions: createSubmissions(world, hasGroups),
     known: [],
     edits: 0,
   };
@@ -80,7 +80,7 @@ export function createUsers(world: World): Users {
 function submit({ world, client, submissions, known }: State): void {
   const { chance, judge, machines, trace } = world;
   const machine = chance.pick(machines);
-  const submission = submissions.next();
+  const submission = submissions.next(known);
   const order = submission.environment["ORDER"] ?? "";
   const others = submission.key === undefined ? [] : machines;
   for (const node of [machine, ...others.filter(() => chance.holds(0.4))]) {

@@ -1,0 +1,67 @@
+import { isGroup } from "../../../src/core/group/plan.ts";
+import type { TaskRecord } from "../../../src/core/task/record.ts";
+import { isFinal, ownState, type TaskState } from "../../../src/core/task/state.ts";
+
+/** All that has reached any disk about one task. */
+export interface Stored {
+  /** The newest version. */
+  record: TaskRecord;
+  /** Every final state that it has had. A late outcome or a retry of a group adds another. */
+  readonly ends: Set<TaskState>;
+  /** Of all rounds, in the order in which they first reached a disk. */
+  readonly members: Stored[];
+  readonly group: Stored | undefined;
+}
+
+/** Follows tasks to the disks, and links members to their groups. */
+export interface GroupBook {
+  get(id: string): Stored | undefined;
+  /** Returns the task's entry, and what this record is the first to show. */
+  store(record: TaskRecord): { task: Stored; isNew: boolean; isNewer: boolean };
+}
+
+export function createGroupBook(): GroupBook {
+  const tasks = new Map<string, Stored>();
+  return {
+    get: (id) => tasks.get(id),
+    store(record) {
+      const known = tasks.get(record.id);
+      const group = tasks.get(record.decided.spec.member?.group ?? "");
+      const task = known ?? { record, ends: new Set(), members: [], group };
+      if (known === undefined) group?.members.push(task);
+      tasks.set(record.id, task);
+      const isNewer = record.decided.value.seq > task.record.decided.value.seq;
+      if (isNewer) task.record = record;
+      const state = ownState(record);
+      if (isFinal(state)) task.ends.add(state);
+      return { task, isNew: known === undefined, isNewer };
+    },
+  };
+}
+
+/** The task, its group, that group's group, and so on. */
+export function lineOf(task: Stored | undefined): readonly Stored[] {
+  return task === undefined ? [] : [task, ...lineOf(task.group)];
+}
+
+export function specOf({ record }: Stored) {
+  return record.decided.spec;
+}
+
+/** A member's place in its group. A plain array has the step "", and a single task the index 0. */
+export function placeOf(member: Stored): { step: string; index: number; round: number } {
+  const { step = "", index = 0, round = 0 } = specOf(member).member ?? {};
+  return { step, index, round };
+}
+
+/** The members of a step, up to and including `round`. */
+export function membersOf(group: Stored, step: string, round = Infinity): readonly Stored[] {
+  return group.members.filter(
+    (each) => placeOf(each).step === step && placeOf(each).round <= round,
+  );
+}
+
+/** Whether a retry has opened the group again, so that it may have several ends. */
+export function wasReopened(task: Stored | undefined): boolean {
+  return task !== undefined && isGroup(specOf(task)) && task.record.decided.value.n > 0;
+}

@@ -1,0 +1,189 @@
+import { isGroup } from "../../../src/core/group/plan.ts";
+import { stepCodes } from "../../../src/core/group/progress.ts";
+import { hasFailed, type TaskState } from "../../../src/core/task/state.ts";
+import { stepsOf, type SimStep } from "../workflows.ts";
+import { type GroupBook, lineOf, membersOf, placeOf, specOf, type Stored } from "./group-book.ts";
+import { isGivenUp } from "./start-rules.ts";
+
+/** The steps of a group as its submitter meant them, not as the engine planned them. */
+function stepsIn(group: Stored): readonly SimStep[] {
+  const { array, type } = specOf(group);
+  if (array === undefined) return stepsOf(type);
+  const { total, maxParallel = Infinity, maxFailures = Infinity } = array;
+  return [{ name: "", needs: [], condition: "success", total, maxParallel, maxFailures }];
+}
+
+function stepIn(group: Stored, name: string): SimStep {
+  const step = stepsIn(group).find((each) => each.name === name);
+  if (step === undefined) throw new Error(`${group.record.id} has no step ${name}`);
+  return step;
+}
+
+function mayHaveSucceeded({ ends }: Stored): boolean {
+  return ends.has("SUCCESS");
+}
+
+/** It was never shown as lost, so its group can only have counted it as a success. */
+function hasOnlySucceeded({ ends }: Stored): boolean {
+  return ends.has("SUCCESS") && ends.size === 1;
+}
+
+function countIndexes(members: readonly Stored[]): number {
+  return new Set(members.map((member) => placeOf(member).index)).size;
+}
+
+function isComplete(group: Stored, step: string, round: number, isDone: (of: Stored) => boolean) {
+  return countIndexes(membersOf(group, step, round).filter(isDone)) >= stepIn(group, step).total;
+}
+
+/** Why a command of this task must not start yet (I22). */
+export function earlyStartFault(book: GroupBook, task: Stored): string | undefined {
+  for (const each of lineOf(task)) {
+    const fault = dependencyFault(book, each) ?? (each.group && needFault(each.group, each));
+    if (fault !== undefined) return `${fault} (I22)`;
+  }
+  return undefined;
+}
+
+function dependencyFault(book: GroupBook, task: Stored): string | undefined {
+  const after = (specOf(task).after ?? []).map(({ id, on }) => {
+    return { id, on, ends: [...(book.get(id)?.ends ?? [])] };
+  });
+  const unmet = after.find(({ on, ends }) =>
+    on === "success" ? !ends.includes("SUCCESS") : ends.length === 0,
+  );
+  if (unmet !== undefined) return `its dependency ${unmet.id} is ${unmet.ends[0] ?? "unfinished"}`;
+  const watched = after.filter(({ on }) => on === "failure");
+  const isMet = watched.length === 0 || watched.some(({ ends }) => ends.some(hasFailed));
+  return isMet ? undefined : "none of its dependencies has failed";
+}
+
+function needFault(group: Stored, member: Stored): string | undefined {
+  const { step, round } = placeOf(member);
+  const { needs, condition } = stepIn(group, step);
+  for (const need of needs) {
+    const open = membersOf(group, need, round).find(({ ends }) => ends.size === 0);
+    if (open !== undefined) return `${step} needs ${need}, and ${open.record.id} has not ended`;
+    if (condition === "success" && !isComplete(group, need, round, mayHaveSucceeded))
+      return `${step} needs ${need}, which has not succeeded`;
+  }
+  const isUnneeded =
+    condition === "failure" &&
+    needs.every((need) => isComplete(group, need, round, hasOnlySucceeded));
+  return isUnneeded ? `${step} runs only after a failure, and there was none` : undefined;
+}
+
+/** Why a member that has just reached its first disk must not exist (I22, I23). */
+export function newMemberFault(group: Stored, member: Stored): string | undefined {
+  const { step, index, round } = placeOf(member);
+  if (round > group.record.decided.value.n) return `its group has no round ${round}`;
+  for (const other of group.members) {
+    const place = placeOf(other);
+    const { id } = other.record;
+    if (place.round === round && stepIn(group, place.step).needs.includes(step))
+      return `${id} needs its step ${step}, and was created first (I22)`;
+    if (other === member || place.step !== step || place.index !== index) continue;
+    if (place.round === round) return `${id} has the same step, index and round (I23)`;
+    if (hasOnlySucceeded(other) && hadFinalInputs(group, step, place.round))
+      return `it repeats ${id}, which succeeded (I23)`;
+  }
+  return undefined;
+}
+
+/** Whether all steps before this one had succeeded by `round`, so that no retry runs them again. */
+function hadFinalInputs(group: Stored, step: string, round: number): boolean {
+  return stepIn(group, step).needs.every(
+    (need) =>
+      isComplete(group, need, round, hasOnlySucceeded) && hadFinalInputs(group, need, round),
+  );
+}
+
+/** Why the task must not start beside those that are `running` (I24). */
+export function parallelFault(task: Stored, running: readonly Stored[]): string | undefined {
+  const counted = (of: Stored): readonly Stored[] =>
+    lineOf(of).some(({ ends }) => [...ends].some(isGivenUp)) ? [] : lineOf(of);
+  const busy = new Set([task, ...running].flatMap(counted));
+  for (const member of counted(task)) {
+    if (member.group === undefined) continue;
+    const { step } = placeOf(member);
+    const { maxParallel } = stepIn(member.group, step);
+    const count = membersOf(member.group, step).filter((each) => busy.has(each)).length;
+    if (count > maxParallel)
+      return `${count} members of ${member.group.record.id} run, but the limit is ${maxParallel} (I24)`;
+  }
+  return undefined;
+}
+
+/** What is wrong with the counts and the outcome of a group that has just ended (I25). */
+export function countsFault(group: Stored): string | undefined {
+  const { value, spec } = group.record.decided;
+  const { progress } = spec;
+  if (value.phase !== "CLOSED" || value.why !== "done" || progress === undefined) return undefined;
+  // A group that cannot read its plan fails at once, and its members are cancelled afterwards.
+  if (value.outcome?.reason?.startsWith("no node has") === true) return undefined;
+  const open = group.members.find(({ ends }) => ends.size === 0);
+  if (open !== undefined) return `it ends before its member ${open.record.id} (I25)`;
+  for (const [number, { name, total, condition }] of stepsIn(group).entries()) {
+    const code = progress.steps[number];
+    const counts = progress.tallies[number] ?? {
+      succeeded: Number(code === stepCodes.succeeded),
+      failed: Number(code === stepCodes.failed && progress.problems?.[number] === undefined),
+      cancelled: Number(code === stepCodes.cancelled),
+    };
+    const since = progress.since?.[number] ?? 0;
+    const members = membersOf(group, name).filter((each) => placeOf(each).round >= since);
+    const latest = members.filter((each) => placeOf(each).round === progress.round);
+    const fault =
+      countFault("succeeded", counts.succeeded, members, (state) => state === "SUCCESS") ??
+      countFault("cancelled", counts.cancelled, latest, (state) => state === "STOPPED") ??
+      countFault("failed", counts.failed, latest, (end) => end !== "SUCCESS" && end !== "STOPPED");
+    if (fault !== undefined) return `in the step "${name}", ${fault} (I25)`;
+    if (value.outcome?.kind === "success" && condition !== "failure" && counts.succeeded < total)
+      return `it succeeds, but its step "${name}" did not (I25)`;
+  }
+  return undefined;
+}
+
+/** A member with a late outcome may have been counted with either of its ends. */
+function countFault(
+  what: string,
+  count: number,
+  members: readonly Stored[],
+  matches: (end: TaskState) => boolean,
+): string | undefined {
+  const min = countIndexes(members.filter(({ ends }) => [...ends].every(matches)));
+  const max = countIndexes(members.filter(({ ends }) => [...ends].some(matches)));
+  return min <= count && count <= max ? undefined : `it counts ${count} as ${what}, not ${min}`;
+}
+
+/** Whether one of the task's groups may cancel it without being asked to. */
+export function mayBeCutShort(task: Stored): boolean {
+  return lineOf(task).some((member) => {
+    const { group } = member;
+    if (group === undefined) return false;
+    const { step } = placeOf(member);
+    const failures = membersOf(group, step).filter(({ ends }) =>
+      [...ends].some((end) => end !== "SUCCESS" && end !== "STOPPED"),
+    );
+    return group.ends.size > 0 || failures.length >= stepIn(group, step).maxFailures;
+  });
+}
+
+/** Whether the state is explained by the task's members, group or dependencies, and not by a run. */
+export function isExplained(book: GroupBook, task: Stored, state: TaskState): boolean {
+  const spec = specOf(task);
+  if (state === "SKIPPED" && spec.after !== undefined) return maySkip(book, task);
+  if (!isGroup(spec)) return false;
+  if (state === "RUNNING") return spec.progress !== undefined;
+  return (state === "SUCCESS" || state === "ERROR") && task.ends.has(state);
+}
+
+function maySkip(book: GroupBook, task: Stored): boolean {
+  const { after = [] } = specOf(task);
+  const endsOf = (id: string): readonly TaskState[] => [...(book.get(id)?.ends ?? [])];
+  const watched = after.filter(({ on }) => on === "failure");
+  return (
+    after.some(({ id, on }) => on === "success" && endsOf(id).some((end) => end !== "SUCCESS")) ||
+    (watched.length > 0 && watched.every(({ id }) => !endsOf(id).every(hasFailed)))
+  );
+}

@@ -1,0 +1,61 @@
+import type { Bugs } from "./bug.ts";
+
+/** Flaws in running arrays, workflows and dependents. */
+export const groupBugs: Bugs = {
+  "any-need": {
+    what: "a step starts when one of the steps that it needs has ended (F44)",
+    mode: "groups",
+    changes: [
+      {
+        file: "src/core/group/advance.ts",
+        text: "if (codes.some(isUnfinished)) return pending;",
+        fault: "if (codes.length > 0 && codes.every(isUnfinished)) return pending;",
+      },
+    ],
+  },
+  "any-dependency": {
+    what: "a dependent is released when one of its dependencies has ended (F44)",
+    mode: "groups",
+    changes: [
+      {
+        file: "src/core/group/dependency.ts",
+        text: "return after.filter(({ ended }) => ended === undefined);",
+        fault: "return after.some(({ ended }) => ended !== undefined) ? [] : [...after];",
+      },
+    ],
+  },
+  "members-undelivered": {
+    what: "only the node that decided an outbox creates its members (F45)",
+    mode: "groups",
+    changes: [
+      {
+        file: "src/engine/groups/advancer.ts",
+        text: "if (outbox === undefined || memory.delivered === keyOf(outbox)) return true;",
+        fault: `if (outbox === undefined || memory.delivered === keyOf(outbox)) return true;
+          if (outbox.origin !== deps.options.nodeId || outbox.boot !== deps.session.boot) return true;`,
+      },
+    ],
+  },
+  "retry-without-place": {
+    what: "a member's next attempt starts without a place in its array (F46)",
+    mode: "groups",
+    changes: [
+      {
+        file: "src/core/group/restraint.ts",
+        text: "const tries = spec.member.isLimited ? (value.ended ?? 0) : 0;",
+        fault: "const tries = 0;",
+      },
+    ],
+  },
+  "members-incomplete": {
+    what: "a retry acts on the successful members that its node happens to have (F47)",
+    mode: "groups",
+    changes: [
+      {
+        file: "src/engine/groups/member-rows.ts",
+        text: "if (found.length < expected) throw",
+        fault: "if (false) throw",
+      },
+    ],
+  },
+};

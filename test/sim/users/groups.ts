@@ -1,0 +1,96 @@
+import type { ArrayRequest } from "../../../src/core/group/array.ts";
+import type { DependencyRequest } from "../../../src/core/group/dependency.ts";
+import type { TaskFilter } from "../../../src/core/task/filter.ts";
+import type { Submission } from "../../../src/core/task/submission.ts";
+import type { TaskView } from "../../../src/core/task/task-view.ts";
+import type { Chance } from "../../support/chance.ts";
+import { varyingEnvironment } from "../host/program.ts";
+import { output, workflowNames } from "../workflows.ts";
+import type { World } from "../world.ts";
+import type { Client } from "./client.ts";
+
+/** Turns an ordinary submission into an array, a workflow run or a dependent, or several of these. */
+export function linked(chance: Chance, plain: Submission, known: readonly string[]): Submission {
+  const draw = chance.float();
+  const task = {
+    ...plain,
+    ...(known.length > 0 && chance.holds(0.35) && { after: anyDependencies(chance, known) }),
+  };
+  if (draw < 0.3) return task;
+  const environment = {
+    ORDER: plain.environment["ORDER"] ?? "",
+    OUTPUT: "yes",
+    ...varyingEnvironment(chance.pick([50, 500, 4_000]), chance.pick([0, 0.1, 0.4])),
+  };
+  if (draw < 0.65) {
+    const array = anyArray(chance, chance.holds(0.02) ? 70 : chance.pick([0, 1, 3, 5, 8]));
+    return { ...task, environment, array, ...(chance.holds(0.3) && { outputs: [output.path] }) };
+  }
+  const type = chance.pick(workflowNames);
+  return { ...task, environment, type, ...(chance.holds(0.15) && { array: anyArray(chance, 2) }) };
+}
+
+function anyArray(chance: Chance, total: number): ArrayRequest {
+  return {
+    items: { kind: "list", items: Array.from({ length: total }, (_, index) => `item-${index}`) },
+    ...(chance.holds(0.5) && { maxParallel: 1 + chance.below(3) }),
+    ...(chance.holds(0.25) && { maxFailures: 1 + chance.below(2) }),
+  };
+}
+
+function anyDependencies(chance: Chance, known: readonly string[]): readonly DependencyRequest[] {
+  const ids = Array.from({ length: 1 + chance.below(3) }, () => chance.pick(known.slice(-6)));
+  return [...new Set(ids)].map((task) => ({
+    task,
+    on: chance.pick(["success", "success", "always", "failure"] as const),
+  }));
+}
+
+/** A user looks at a list, and retries a group that did not succeed or cancels a single member. */
+export function tendGroups(world: World, client: Client): void {
+  const { chance, judge, machines, trace } = world;
+  if (chance.holds(0.8)) {
+    pickFrom(world, client, { states: ["ERROR", "STOPPED"] }, ({ id, group, defaultEnv }) => {
+      if (group === null) return;
+      // A group that never started is copied instead.
+      judge.retried(defaultEnv["ORDER"] ?? "");
+      client.ask(
+        chance.pick(machines),
+        ["retry", id],
+        (control) => control.retry(id, "user"),
+        (task, question) => {
+          if (task.id === id) trace.count(question.machine.name, "group reopened", () => id);
+          judge.told(question, task);
+        },
+      );
+    });
+    return;
+  }
+  pickFrom(world, client, { members: true }, ({ id, parent }) => {
+    if (parent === null) return;
+    judge.tasks.of(id).isStopAsked = true;
+    client.ask(
+      chance.pick(machines),
+      ["cancel", id],
+      (control) => control.cancel(id),
+      (task, question) => judge.told(question, task),
+    );
+  });
+}
+
+function pickFrom(
+  { chance, judge, machines }: World,
+  client: Client,
+  filter: TaskFilter,
+  picked: (task: TaskView) => void,
+): void {
+  client.ask(
+    chance.pick(machines),
+    ["list", "some"],
+    (control) => control.list(filter, { limit: 10, offset: 0, newestFirst: true }),
+    (tasks, question) => {
+      for (const task of tasks) judge.told(question, task);
+      if (tasks.length > 0) picked(chance.pick(tasks));
+    },
+  );
+}
