@@ -60,10 +60,9 @@ export async function readOrder(argv: readonly string[]): Promise<Order> {
     },
   });
   const { trace, bug } = values;
-  const mode = values.mode ?? bugs[bug ?? ""]?.mode ?? "liveness";
-  const story = values.story ?? bugs[bug ?? ""]?.story;
-  if (mode !== "safety" && mode !== "liveness" && mode !== "schedules" && mode !== "groups")
-    throw new RangeError(`unknown mode ${mode}; choose safety, liveness, schedules or groups.`);
+  const planted = bugs[bug ?? ""];
+  const mode = modeOf(values.mode ?? planted?.mode);
+  const story = values.story ?? planted?.story;
   if (bug !== undefined && !bugNames.includes(bug))
     throw new RangeError(`unknown bug ${bug}; choose one of the planted flaws.`);
   if (values.story !== undefined) await expectStory(values.story);
@@ -81,6 +80,12 @@ export async function readOrder(argv: readonly string[]): Promise<Order> {
       ? 1
       : Math.min(seeds, Math.max(1, Math.floor(numberOf("workers", values.workers)))),
   };
+}
+
+function modeOf(mode = "liveness"): Mode {
+  if (mode === "safety" || mode === "liveness" || mode === "schedules" || mode === "groups")
+    return mode;
+  throw new RangeError(`unknown mode ${mode}; choose safety, liveness, schedules or groups.`);
 }
 
 /** Looks only where one is asked for: all that is simulated is loaded with them. */

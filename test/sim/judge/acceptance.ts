@@ -47,5 +47,8 @@ function hasCompany(cluster: Cluster, machine: Machine): boolean {
   const steady = cluster.machines.filter(
     ({ name, servingMs }) => Math.min(disturbances.quietMs(name), servingMs()) > steadyMs,
   );
-  return steady.includes(machine) && steady.some((one) => hasMet(machine, one));
+  // A machine that has missed a rotation is locked out.
+  const secretOf = ({ disk }: Machine): string => disk().keyring.active.secret;
+  const peers = steady.filter((one) => secretOf(one) === secretOf(machine));
+  return steady.includes(machine) && peers.some((one) => hasMet(machine, one));
 }

@@ -1,5 +1,5 @@
 import { isGroup } from "../../../src/core/group/plan.ts";
-import { stepCodes } from "../../../src/core/group/progress.ts";
+import { type Progress, stepCodes } from "../../../src/core/group/progress.ts";
 import { hasFailed, type TaskState } from "../../../src/core/task/state.ts";
 import { stepsOf, type SimStep } from "../workflows.ts";
 import { type GroupBook, lineOf, membersOf, placeOf, specOf, type Stored } from "./group-book.ts";
@@ -123,25 +123,36 @@ export function countsFault(group: Stored): string | undefined {
   if (value.outcome?.reason?.startsWith("no node has") === true) return undefined;
   const open = group.members.find(({ ends }) => ends.size === 0);
   if (open !== undefined) return `it ends before its member ${open.record.id} (I25)`;
+  const isSuccess = value.outcome?.kind === "success";
   for (const [number, { name, total, condition }] of stepsIn(group).entries()) {
-    const code = progress.steps[number];
-    const counts = progress.tallies[number] ?? {
-      succeeded: Number(code === stepCodes.succeeded),
-      failed: Number(code === stepCodes.failed && progress.problems?.[number] === undefined),
-      cancelled: Number(code === stepCodes.cancelled),
-    };
-    const since = progress.since?.[number] ?? 0;
-    const members = membersOf(group, name).filter((each) => placeOf(each).round >= since);
-    const latest = members.filter((each) => placeOf(each).round === progress.round);
-    const fault =
-      countFault("succeeded", counts.succeeded, members, (state) => state === "SUCCESS") ??
-      countFault("cancelled", counts.cancelled, latest, (state) => state === "STOPPED") ??
-      countFault("failed", counts.failed, latest, (end) => end !== "SUCCESS" && end !== "STOPPED");
+    const fault = stepCountsFault(group, progress, number, name);
     if (fault !== undefined) return `in the step "${name}", ${fault} (I25)`;
-    if (value.outcome?.kind === "success" && condition !== "failure" && counts.succeeded < total)
+    if (isSuccess && condition !== "failure" && countsOf(progress, number).succeeded < total)
       return `it succeeds, but its step "${name}" did not (I25)`;
   }
   return undefined;
+}
+
+function countsOf({ steps, tallies, problems }: Progress, step: number) {
+  return (
+    tallies[step] ?? {
+      succeeded: Number(steps[step] === stepCodes.succeeded),
+      failed: Number(steps[step] === stepCodes.failed && problems?.[step] === undefined),
+      cancelled: Number(steps[step] === stepCodes.cancelled),
+    }
+  );
+}
+
+function stepCountsFault(group: Stored, progress: Progress, number: number, name: string) {
+  const { succeeded, cancelled, failed } = countsOf(progress, number);
+  const since = progress.since?.[number] ?? 0;
+  const members = membersOf(group, name).filter((each) => placeOf(each).round >= since);
+  const latest = members.filter((each) => placeOf(each).round === progress.round);
+  return (
+    countFault("succeeded", succeeded, members, (end) => end === "SUCCESS") ??
+    countFault("cancelled", cancelled, latest, (end) => end === "STOPPED") ??
+    countFault("failed", failed, latest, (end) => end !== "SUCCESS" && end !== "STOPPED")
+  );
 }
 
 /** A member with a late outcome may have been counted with either of its ends. */

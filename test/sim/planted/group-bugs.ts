@@ -26,7 +26,7 @@ export const groupBugs: Bugs = {
   },
   "members-undelivered": {
     what: "only the node that decided an outbox creates its members (F45)",
-    mode: "groups",
+    story: "lost-after-launch",
     changes: [
       {
         file: "src/engine/groups/advancer.ts",
@@ -38,7 +38,7 @@ export const groupBugs: Bugs = {
   },
   "retry-without-place": {
     what: "a member's next attempt starts without a place in its array (F46)",
-    mode: "groups",
+    story: "crowded-retries",
     changes: [
       {
         file: "src/core/group/restraint.ts",
@@ -49,7 +49,7 @@ export const groupBugs: Bugs = {
   },
   "members-incomplete": {
     what: "a retry acts on the successful members that its node happens to have (F47)",
-    mode: "groups",
+    story: "retried-with-gap",
     changes: [
       {
         file: "src/engine/groups/member-rows.ts",

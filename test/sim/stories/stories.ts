@@ -3,6 +3,7 @@ import { witness, type Life } from "../simulate.ts";
 import { changeStories } from "./change-stories.ts";
 import { clockStories } from "./clock-stories.ts";
 import { diskStories } from "./disk-stories.ts";
+import { groupStories } from "./group-stories.ts";
 import { memberStories } from "./member-stories.ts";
 import { moveStories } from "./move-stories.ts";
 import { ownerStories } from "./owner-stories.ts";
@@ -23,6 +24,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...versionStories,
   ...rotationStories,
   ...scheduleStories,
+  ...groupStories,
 };
 
 /** Leads the cluster of a seed through a story; chance decides how long everything takes. */

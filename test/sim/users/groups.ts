@@ -23,7 +23,7 @@ export function linked(chance: Chance, plain: Submission, known: readonly string
     ...varyingEnvironment(chance.pick([50, 500, 4_000]), chance.pick([0, 0.1, 0.4])),
   };
   if (draw < 0.65) {
-    const array = anyArray(chance, chance.holds(0.02) ? 70 : chance.pick([0, 1, 3, 5, 8]));
+    const array = anyArray(chance, chance.holds(0.01) ? 70 : chance.pick([0, 1, 3, 5, 8]));
     return { ...task, environment, array, ...(chance.holds(0.3) && { outputs: [output.path] }) };
   }
   const type = chance.pick(workflowNames);

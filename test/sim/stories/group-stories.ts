@@ -1,0 +1,83 @@
+import type { ArrayLimits } from "../../../src/core/group/array.ts";
+import type { Submission } from "../../../src/core/task/submission.ts";
+import type { Machine } from "../host/machine.ts";
+import { environmentOf, varyingEnvironment } from "../host/program.ts";
+import type { Scene } from "../scene.ts";
+import type { SimType } from "../types.ts";
+import { begin, type Story } from "./story.ts";
+
+function arrayOf(
+  type: SimType,
+  total: number,
+  program: Submission["environment"],
+  bounds: ArrayLimits = {},
+): Submission {
+  const items = { kind: "range", ranges: [[1, total, 1]] } as const;
+  return { type, tags: [], files: [], environment: program, array: { items, ...bounds } };
+}
+
+async function submit({ ask }: Scene, machine: Machine, submission: Submission): Promise<string> {
+  const { task } = await ask(machine, (control) => control.submit(submission, "user"));
+  return task.id;
+}
+
+/** The proposer loses its disk right after a launch is decided, before it has created the members. */
+const lostAfterLaunch: Story = {
+  machines: 3,
+  async tell(scene) {
+    const { history, judge } = scene.world;
+    const machines = await begin(scene);
+    const notBefore = Math.floor((machines[0] as Machine).clock.now()) + 2_000;
+    const array = { ...arrayOf("plain", 3, environmentOf(50, [0], false)), notBefore };
+    const id = await submit(scene, machines[0] as Machine, array);
+    const hasDecided = ({ disk }: Machine): boolean =>
+      disk().get("task", id)?.decided.spec.progress !== undefined;
+    await scene.pass(5_000, () => machines.some(hasDecided));
+    const proposer = machines.find(hasDecided) as Machine;
+    proposer.cutPower();
+    history.hasLostRuns = true;
+    history.disksLost += 1;
+    judge.voterLost(proposer.nodeId());
+    proposer.loseDisk();
+    await scene.rest();
+  },
+};
+
+/** Each member fails once, and its next attempt is due while another member has the only place. */
+const crowdedRetries: Story = {
+  machines: 3,
+  async tell(scene) {
+    const [first] = (await begin(scene)) as [Machine];
+    const program = environmentOf(3_000, [1, 0], false);
+    await submit(scene, first, arrayOf("stubborn", 4, program, { maxParallel: 1 }));
+    await scene.pass(20_000);
+    await scene.rest();
+  },
+};
+
+/** The record of a member that succeeded becomes unreadable, and then its array is retried. */
+const retriedWithGap: Story = {
+  machines: 1,
+  async tell(scene) {
+    const [machine] = (await begin(scene)) as [Machine];
+    const id = await submit(scene, machine, arrayOf("plain", 8, varyingEnvironment(50, 0.4)));
+    await scene.pass(5_000);
+    const page = { limit: 1, offset: 0, newestFirst: false };
+    const filter = { parent: id, states: ["SUCCESS"] } as const;
+    for (const member of await scene.ask(machine, (control) => control.list(filter, page))) {
+      machine.disk().damage("task", member.id);
+      scene.world.history.damaged.add(member.id);
+    }
+    machine.killDaemon();
+    machine.startDaemon();
+    await scene.pass(5_000);
+    machine.ask((control) => control.retry(id, "user")).catch(() => undefined);
+    await scene.rest();
+  },
+};
+
+export const groupStories = {
+  "lost-after-launch": lostAfterLaunch,
+  "crowded-retries": crowdedRetries,
+  "retried-with-gap": retriedWithGap,
+};
