@@ -122,8 +122,8 @@ export const registerBugs: Bugs = {
       },
       {
         file: "src/core/register/commands.ts",
-        text: "return value.rev === command.rev ? edit(value, command) : undefined;",
-        fault: "return edit(value, command);",
+        text: "value.rev === command.rev ? applyAtRevision",
+        fault: 'command.kind === "edit" || value.rev === command.rev ? applyAtRevision',
       },
     ],
   },

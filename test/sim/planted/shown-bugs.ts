@@ -37,8 +37,8 @@ export const shownBugs: Bugs = {
     changes: [
       {
         file: "src/core/task/state.ts",
-        text: "if (value.paused) return",
-        fault: "if (value.rev > 0) return",
+        text: "if (value.paused ||",
+        fault: "if (value.rev > 0 ||",
       },
     ],
   },

@@ -278,8 +278,8 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/core/placement/start-blocker.ts",
-        text: 'supports(spec, facts.features) ? undefined : { kind: "unsupported" }',
-        fault: "undefined",
+        text: 'if (!supports(spec, facts.features)) return { kind: "unsupported" };',
+        fault: "",
       },
     ],
   },
