@@ -5,12 +5,13 @@ import type { Machine } from "../host/machine.ts";
 
 /**
  * What a 201 promises (I8): the task is on disk on a majority of its voters, and on two nodes where
- * two are alive.
+ * two are alive. `hadMet` is false for a node that the machine met only after the submission.
  */
 export function acceptanceFault(
   cluster: Cluster,
   machine: Machine,
   id: TaskId,
+  hadMet: (other: Machine) => boolean,
 ): string | undefined {
   const record = machine.disk().get("task", id);
   if (record === undefined) return "it is not on its own disk (I8)";
@@ -20,7 +21,7 @@ export function acceptanceFault(
   const had = voters.filter((voter) => voter === undefined || counts(voter, id));
   if (had.length < quorum(voters.length)) return "no majority knows that it counts (I8, F24)";
   const holders = cluster.machines.filter((one) => counts(one, id));
-  const isAlone = holders.length < 2 && hasCompany(cluster, machine);
+  const isAlone = holders.length < 2 && hasCompany(cluster, machine, hadMet);
   return isAlone ? "no second node has it (I8)" : undefined;
 }
 
@@ -42,7 +43,11 @@ const steadyMs = 10_000;
  * Whether the node and another one that it has met have been well for a while: that one is asked to
  * help.
  */
-function hasCompany(cluster: Cluster, machine: Machine): boolean {
+function hasCompany(
+  cluster: Cluster,
+  machine: Machine,
+  hadMet: (other: Machine) => boolean,
+): boolean {
   const { disturbances } = cluster.history;
   const steady = cluster.machines.filter(
     ({ name, servingMs }) => Math.min(disturbances.quietMs(name), servingMs()) > steadyMs,
@@ -50,5 +55,5 @@ function hasCompany(cluster: Cluster, machine: Machine): boolean {
   // A machine that has missed a rotation is locked out.
   const secretOf = ({ disk }: Machine): string => disk().keyring.active.secret;
   const peers = steady.filter((one) => secretOf(one) === secretOf(machine));
-  return steady.includes(machine) && peers.some((one) => hasMet(machine, one));
+  return steady.includes(machine) && peers.some((one) => hasMet(machine, one) && hadMet(one));
 }

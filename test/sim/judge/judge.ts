@@ -65,6 +65,8 @@ export function createJudge(cluster: Cluster): Judge {
   /** Ids of started tasks by submission, and how many there may be. */
   const startedFor = new Map<string, Set<string>>();
   const grantedFor = new Map<string, number>();
+  /** When each node first stored each other one as a member. */
+  const metAt = new Map<string, number>();
   let found: Finding | undefined;
 
   /** Keeps what a check throws or says is wrong. */
@@ -117,6 +119,10 @@ export function createJudge(cluster: Cluster): Judge {
       if (run !== undefined) run.end = end ?? "cut";
     },
     synced(machine, operations) {
+      for (const { table, key } of operations) {
+        const pair = table === "member" && `${machine.nodeId()} ${key}`;
+        if (pair && !metAt.has(pair)) metAt.set(pair, cluster.timeline.now());
+      }
       hold(`${machine.name} writes`, () => {
         votes.synced(machine.nodeId(), machine.disk(), operations);
         return operations
@@ -143,9 +149,11 @@ export function createJudge(cluster: Cluster): Judge {
       const { machine } = asked;
       const facts = tasks.of(task.id);
       facts.voters ??= machine.disk().get("task", facts.id)?.chain.at(-1)?.voters;
+      const hadMet = (other: Machine): boolean =>
+        (metAt.get(`${machine.nodeId()} ${other.nodeId()}`) ?? 0) <= asked.askedAt;
       hold(`${machine.name} accepts ${task.id}`, () =>
         task.defaultEnv["ORDER"] === order
-          ? acceptanceFault(cluster, machine, facts.id)
+          ? acceptanceFault(cluster, machine, facts.id, hadMet)
           : "it is not what was submitted",
       );
       told(asked, task);

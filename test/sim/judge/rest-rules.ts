@@ -95,7 +95,7 @@ export function unfinishedTask({ cluster, lists }: Rest): string | undefined {
 
 /** Whether a task waits for something that will not come, or not now. */
 function mayStay(
-  { id, state, type, tags, notBefore, group, after, parent }: TaskView,
+  { id, state, type, tags, notBefore, group, after, parent, attempt }: TaskView,
   machine: Machine,
   cluster: Cluster,
   lists: Rest["lists"],
@@ -108,9 +108,12 @@ function mayStay(
   const isAwaited = (task: TaskView): boolean =>
     task.parent === id || after.some((each) => each.id === task.id && !each.ended);
   if (state !== "HELD" && (group !== null || state === "BLOCKED")) return open.some(isAwaited);
-  // The attempts of a member may wait for places that others hold.
-  if (state === "WAITING" && open.some((task) => task.id === parent && task.state === "HELD"))
-    return true;
+  // A further attempt needs a place, which a stuck group cannot grant and a stuck member keeps.
+  const keepsPlace = (task: TaskView): boolean =>
+    task.id === parent
+      ? task.state === "HELD" || cluster.history.damaged.has(task.id)
+      : task.parent === parent && task.state !== "WAITING";
+  if (state === "WAITING" && parent !== null && attempt > 0 && open.some(keepsPlace)) return true;
   const isRunnable = [...lists.keys()].some(
     (node) => node.types.some((name) => name === type) && hasTags(tags, new Set(node.tags)),
   );
