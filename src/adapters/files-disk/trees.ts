@@ -3,9 +3,9 @@ import { join, posix } from "node:path";
 
 import { readTar, type TarEntry, type TarFile } from "../../archive/read-tar.ts";
 import { innerPath, unpackEntries } from "../../archive/unpack.ts";
-import { isReservedPath } from "../../contract/rest/upload-path.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
+import { isReservedPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import type { TreeFile } from "../../ports/files.ts";

@@ -1,5 +1,5 @@
-import { exceedsBytes } from "../../contract/schema/text-checks.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { exceedsBytes } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 
 /** Checks the note of a progress or finish report. @throws FIELD_INVALID if it is too long */

@@ -1,8 +1,8 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { parseJson } from "../../contract/rest/json-text.ts";
-import { createUploadPaths, type UploadPaths } from "../../contract/rest/upload-path.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { createUploadPaths, type UploadPaths } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import type { SubmitControl } from "../../ports/control/submit.ts";

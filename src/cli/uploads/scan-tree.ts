@@ -16,9 +16,9 @@ import createIgnore, { type Ignore } from "ignore";
 import type { ArchiveEntry } from "../../archive/entry.ts";
 import { innerLinkTarget } from "../../archive/inner-link.ts";
 import { bytesOf, nameOf } from "../../archive/name-bytes.ts";
-import { isReservedPath } from "../../contract/rest/upload-path.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
+import { isReservedPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { isExecutable, readUnchanged, whyUnreadable } from "./local-file.ts";
 

@@ -1,10 +1,10 @@
 import { readdirSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
-import { checkUploadPath } from "../../contract/rest/upload-path.ts";
 import { locateKeys, placeProblem } from "../../contract/text/locate-keys.ts";
 import { decodeText } from "../../core/decode-text.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { checkUploadPath } from "../../core/input/upload-path.ts";
 import { timingOf } from "../../core/schedule/ticks.ts";
 import type { Timetable, Timing } from "../../core/schedule/timetable.ts";
 import type { TaskType, TypeProblem } from "../../core/task-type/task-type.ts";

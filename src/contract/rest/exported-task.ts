@@ -3,6 +3,8 @@ import { Compile } from "typebox/compile";
 import { BlanketError } from "../../core/errors.ts";
 import { hasNul } from "../../core/file-name.ts";
 import { isTaskId } from "../../core/ids.ts";
+import { exceedsBytes } from "../../core/input/text.ts";
+import { partBytesMax } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import {
   unfinishedFormat,
@@ -13,8 +15,6 @@ import type { FileReference } from "../../core/task/file-reference.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { taskRecord } from "../records/task-schemas.ts";
 import { ImportBody } from "../routes/export-import.ts";
-import { exceedsBytes } from "../schema/text-checks.ts";
-import { partBytesMax } from "./upload-path.ts";
 
 const shape = Compile(ImportBody);
 const recordShape = Compile(taskRecord);

@@ -5,11 +5,12 @@ import type { ArrayLimits, ArrayRequest, Axis, InlineItems } from "../../core/gr
 import type { Condition, DependencyRequest } from "../../core/group/dependency.ts";
 import { inlineItems, parseRanges } from "../../core/group/inline-items.ts";
 import { dependencyFields } from "../../core/input/task-list.ts";
+import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { isVariableName, nameAdvice, scalarText } from "../../core/task-type/variable.ts";
 import { isTable } from "../schema/relax.ts";
-import { exceedsBytes, hasControlCharacter, invalid } from "../schema/text-checks.ts";
+import { invalid } from "../schema/text-checks.ts";
 
 type AfterField = (typeof dependencyFields)[number];
 

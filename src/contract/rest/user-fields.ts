@@ -1,6 +1,7 @@
 import { Type, type Static, type TOptional, type TSchema } from "typebox";
 
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
+import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import { outputPatternProblem } from "../../core/output/patterns.ts";
 import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
@@ -13,7 +14,7 @@ import {
 } from "../../core/task/user-fields.ts";
 import { Rfc3339 } from "../routes/shared.ts";
 import { notifySchema, readNotify } from "../schema/notify.ts";
-import { invalid, exceedsBytes, hasControlCharacter } from "../schema/text-checks.ts";
+import { invalid } from "../schema/text-checks.ts";
 
 /**
  * One of a task's options in the REST API. Request schemas, parsers and client types derive from

@@ -1,21 +1,8 @@
 import { BlanketError } from "../../core/errors.ts";
+import { exceedsBytes } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 
-const controlCharacter = /\p{Cc}/u;
 const notInTag = /[\s,\p{Cc}]/u;
-
-export function utf8Bytes(text: string): number {
-  return new TextEncoder().encode(text).length;
-}
-
-/** Whether the UTF-8 encoding is longer than `bytesMax`. Skips encoding for short strings. */
-export function exceedsBytes(text: string, bytesMax: number): boolean {
-  return text.length * 3 > bytesMax && utf8Bytes(text) > bytesMax;
-}
-
-export function hasControlCharacter(text: string): boolean {
-  return controlCharacter.test(text);
-}
 
 /** Splits at commas, trims each item and drops the empty ones. */
 export function splitCommas(text: string): readonly string[] {

@@ -9,6 +9,7 @@ import { inlineItems } from "../../core/group/inline-items.ts";
 import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
 import type { Items } from "../../core/group/items.ts";
 import { isGroup, isGroupFile, itemsPath, variablePrefix } from "../../core/group/plan.ts";
+import { checkUploadPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { checkSubmission, environmentError } from "../../core/task-type/environment.ts";
@@ -191,12 +192,7 @@ async function listUploads(deps: LinkedSpecDeps, bytes: Uint8Array, name: string
     checksums.map(({ sha256 }) => sha256),
   );
   const files = checksums.map(({ sha256, path: given }) => {
-    const path = given.replace(/^(\.\/)+/, "");
-    if (path.split("/").some((part) => ["", ".", ".."].includes(part))) {
-      throw invalid(
-        `${name} lists ${JSON.stringify(given)}, which is not a path inside a task's directory.`,
-      );
-    }
+    const path = checkUploadPath(given.replace(/^(\.\/)+/, ""));
     const sizeBytes = sizes.get(sha256);
     if (sizeBytes === undefined)
       throw invalid(

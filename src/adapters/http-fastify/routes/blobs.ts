@@ -1,9 +1,9 @@
 import type { FastifyInstance } from "fastify";
 import { Type } from "typebox";
 
-import { createUploadPaths } from "../../../contract/rest/upload-path.ts";
 import { BlobList, findMissingBlobs, putBlob, Uploads } from "../../../contract/routes/blobs.ts";
 import { BlanketError } from "../../../core/errors.ts";
+import { createUploadPaths } from "../../../core/input/upload-path.ts";
 import { limits } from "../../../core/limits.ts";
 import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";

@@ -2,7 +2,6 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { parseEdit } from "../../../contract/rest/edit.ts";
 import { emptyBody } from "../../../contract/rest/json-text.ts";
-import { checkUploadPath } from "../../../contract/rest/upload-path.ts";
 import {
   editTask,
   putTaskFile,
@@ -12,6 +11,7 @@ import {
   scheduleTask,
 } from "../../../contract/routes/edit.ts";
 import { BlanketError } from "../../../core/errors.ts";
+import { checkUploadPath } from "../../../core/input/upload-path.ts";
 import type { TaskEdit } from "../../../core/task/edit.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";

@@ -1,6 +1,5 @@
 import type { FastifyInstance } from "fastify";
 
-import { checkUploadPath } from "../../../contract/rest/upload-path.ts";
 import {
   addResult,
   addToLog,
@@ -11,6 +10,7 @@ import {
   runTask,
 } from "../../../contract/routes/external.ts";
 import { BlanketError } from "../../../core/errors.ts";
+import { checkUploadPath } from "../../../core/input/upload-path.ts";
 import type { ReportedOutcome, ExternalControl } from "../../../ports/control/external-workers.ts";
 import { readJsonBody } from "../body.ts";
 import { checkNote } from "../note.ts";

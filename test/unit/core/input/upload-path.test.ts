@@ -8,8 +8,8 @@ import { posix, win32 } from "node:path";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { checkUploadPath, createUploadPaths } from "../../../../src/contract/rest/upload-path.ts";
 import { BlanketError } from "../../../../src/core/errors.ts";
+import { checkUploadPath, createUploadPaths } from "../../../../src/core/input/upload-path.ts";
 
 const pieces = ["..", ".", "/", "\\", "a", "b.txt", "C:", "\0", "~", "blanket.", "%2e", " ", "ü"];
 

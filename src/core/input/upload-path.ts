@@ -1,7 +1,7 @@
-import { BlanketError } from "../../core/errors.ts";
-import { limits } from "../../core/limits.ts";
-import { logOrderName } from "../../core/log/order.ts";
-import { exceedsBytes, hasControlCharacter } from "../schema/text-checks.ts";
+import { BlanketError } from "../errors.ts";
+import { limits } from "../limits.ts";
+import { logOrderName } from "../log/order.ts";
+import { exceedsBytes, hasControlCharacter } from "./text.ts";
 
 /** Files that Blanket writes at the root of a task's directory. */
 const ownedNames: ReadonlySet<string> = new Set([
