@@ -32,6 +32,8 @@ export interface TaskFilter {
   readonly step?: string;
   /** Includes the members of all groups, which are otherwise left out unless `parent` is set. */
   readonly members?: boolean;
+  /** Set by the engine: for each step of `parent`, the first round whose members still count. */
+  readonly sinceRound?: ReadonlyMap<string, number>;
   /** The task has all of these labels. */
   readonly labels?: readonly LabelFilter[];
   /** Whether another task is a manual retry of this one. */

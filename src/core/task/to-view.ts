@@ -187,6 +187,7 @@ function attemptsOf(
   return Object.entries(record.started).map(([number, started]) => {
     const attempt = Number(number);
     const isNewest = attempt === record.decided.value.n;
+    const isSuperseded = !isNewest || record.decided.value.phase === "OPEN";
     const outcome =
       record.ended[attempt] ?? (isNewest && isFinal(context.state) ? last : undefined);
     return {
@@ -197,7 +198,9 @@ function attemptsOf(
       startedAt: rfc3339(started.at),
       finishedAt: timeText(outcome?.at),
       ...endFields(outcome),
-      reason: outcome?.reason ?? null,
+      // Only its owner reports an attempt's end, so an attempt that was rerun elsewhere has none.
+      reason:
+        outcome?.reason ?? (outcome === undefined && isSuperseded ? "lost with its node" : null),
     };
   });
 }

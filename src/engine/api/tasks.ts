@@ -134,10 +134,14 @@ async function removeWithMembers(
   return record;
 }
 
-async function resolved({ lookup }: TaskApiDeps, filter: TaskFilter): Promise<TaskFilter> {
-  return filter.parent === undefined
-    ? filter
-    : { ...filter, parent: await lookup.id(filter.parent) };
+async function resolved({ lookup, plans }: TaskApiDeps, filter: TaskFilter): Promise<TaskFilter> {
+  if (filter.parent === undefined) return filter;
+  const { id, decided } = await lookup.record(filter.parent);
+  const since = decided.spec.progress?.since;
+  if (since === undefined || filter.retried === undefined) return { ...filter, parent: id };
+  const plan = await plans.of(decided.spec);
+  const sinceRound = new Map(plan.map(({ name }, step) => [name, since[step] ?? 0]));
+  return { ...filter, parent: id, sinceRound };
 }
 
 async function retry(

@@ -174,10 +174,7 @@ function bucketsFor(rows: TaskIndex, states: TaskFilter["states"]): readonly Buc
 function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
   if (!summaryMatches(row, filter)) return false;
   if (filter.step !== undefined && filter.step !== row.details?.member?.step) return false;
-  if (filter.retried !== undefined) {
-    const isRetried = deps.replica.rows.retriedBy(row.id) !== undefined;
-    if (isRetried !== filter.retried) return false;
-  }
+  if (filter.retried !== undefined && isRetried(deps, row, filter) !== filter.retried) return false;
   if (filter.nodes !== undefined) {
     const { owner } = row;
     if (owner === undefined) return false;
@@ -186,6 +183,12 @@ function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
     if (!filter.nodes.some((node) => node === named || node === owner)) return false;
   }
   return stateMatches(deps, row, filter);
+}
+
+/** A retry also replaces the members of a step that then runs with fewer items, or not at all. */
+function isRetried({ replica }: ListingDeps, row: Row, { sinceRound }: TaskFilter): boolean {
+  const { round = 0, step = "" } = row.details?.member ?? {};
+  return round < (sinceRound?.get(step) ?? 0) || replica.rows.retriedBy(row.id) !== undefined;
 }
 
 /** The state of an open or claimed task is computed, so its row holds the whole record. */

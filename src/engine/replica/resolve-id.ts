@@ -69,7 +69,8 @@ export function resolveId(
   for (const id of damaged) {
     if (id === keyId || (prefix !== undefined && id.startsWith(prefix))) return id;
   }
-  throw unknown(text, listingHint(index.size()));
+  const listed = index.buckets().reduce((sum, bucket) => sum + index.topLevel(bucket).length, 0);
+  throw unknown(text, listingHint(listed));
 }
 
 type Rows = Pick<TaskIndex, "get" | "byPrefix" | "byName">;
