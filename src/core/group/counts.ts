@@ -82,7 +82,11 @@ export function groupOutcome(spec: TaskSpec, plan: Plan, at: number): Outcome {
 /** Why an array did not launch all of its members. */
 function whyStopped([step]: Plan, progress: Progress | undefined): string | undefined {
   const tally = progress?.tallies[0];
-  const isEarly = step && tally && hasTooManyFailures(step, tally) && tally.next < tally.total;
+  const isEarly =
+    step &&
+    tally &&
+    hasTooManyFailures(step, tally) &&
+    tally.succeeded + tally.failed < tally.total;
   return isEarly ? "stopped at its limit of failures" : progress?.problems?.[0];
 }
 

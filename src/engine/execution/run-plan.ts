@@ -64,7 +64,10 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
     return { kind: "impossible", reason };
   }
   const merged = { ...variables.defaults, ...variables.given };
-  const creates = spec.creates === undefined ? undefined : createdPath(spec.creates, merged);
+  // After a failure, the path may be what is left of the attempt that failed.
+  const isRepeat = record.retryOf !== undefined || record.decided.value.ended !== undefined;
+  const creates =
+    spec.creates === undefined || isRepeat ? undefined : createdPath(spec.creates, merged);
   if (creates?.kind === "problem") return { kind: "impossible", reason: creates.reason };
   const directory = ports.files.directoryOf(record.id);
   return {

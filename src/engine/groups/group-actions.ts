@@ -58,7 +58,10 @@ export function assertNotMember(
 ): void {
   const group = replica.rows.get(id)?.details?.member?.group;
   if (group === undefined || replica.rows.get(group) === undefined) return;
-  const effect = command === "rm" ? "removes it with the others" : "reruns the members that failed";
+  const effect =
+    command === "rm"
+      ? "removes it with the others"
+      : "reruns the members that failed once the group has ended, and `cancel --force` ends one that is HELD";
   throw new BlanketError(
     "TRANSITION_ILLEGAL",
     `${id} is a member of a group; \`blanket ${command} ${group.slice(0, shortIdDigits)}\` ${effect}.`,

@@ -81,7 +81,8 @@ export async function inputsFromStep(deps: InputsDeps, of: StepOf): Promise<Inpu
   // A step that failed has no outputs, but its results may say why.
   const rows =
     items === undefined && successful.length === 0 ? currentRows(replica, of) : successful;
-  const all: Inputs[] = [];
+  const all: Inputs[] =
+    items !== undefined && rows.length === 0 ? [await emptyDirectory(deps, of)] : [];
   for (const row of rows) {
     const record = await replica.fetch(row.id);
     if (record === undefined) throw lagging(`the member ${row.id}`);
@@ -90,6 +91,18 @@ export async function inputsFromStep(deps: InputsDeps, of: StepOf): Promise<Inpu
     all.push(index === undefined ? own : { files: below(String(index), own.files), variables: {} });
   }
   return name === "" ? joinInputs(all) : named(name, joinInputs(all));
+}
+
+/** A tar file ends with two blocks of zeros. */
+const emptyTar = "\0".repeat(1_024);
+
+/** A join finds the directory of an array even if no member has succeeded. @throws NODE_AWAY */
+async function emptyDirectory(deps: InputsDeps, { group }: StepOf): Promise<Inputs> {
+  const { sha256, sizeBytes } = await storeText(deps.ports, emptyTar);
+  const files = [{ path: ".", sha256, sizeBytes, unpack: true }] as const;
+  const voters = deps.members.votersFor(group.id, {}, new Set());
+  if (await replicateBlobs(deps, voters, files)) return { files, variables: {} };
+  throw new BlanketError("NODE_AWAY", "an input could not be copied to a quorum.");
 }
 
 /**

@@ -90,9 +90,13 @@ async function endOf(
 }
 
 function kindOf({ record }: End): NonNullable<Dependency["ended"]> {
-  const state = record && ownState(record);
+  if (record === undefined) return "other";
+  const { value } = record.decided;
+  const state = ownState(record);
   if (state === "SUCCESS") return "success";
-  return state !== undefined && hasFailed(state) ? "failure" : "other";
+  // A failure travels down a chain, through the tasks that were skipped because of it.
+  const isStranded = value.phase === "CLOSED" && value.outcome?.kind === "error";
+  return hasFailed(state) || isStranded ? "failure" : "other";
 }
 
 const endings: Readonly<Partial<Record<TaskState, string>>> = {

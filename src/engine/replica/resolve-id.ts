@@ -89,7 +89,10 @@ function candidates(
   { text, name, keyId }: TaskReference,
   byPrefix: readonly TaskId[],
 ): readonly TaskId[] {
-  const byName = name === undefined ? [] : rows.byName(name);
+  const named = name === undefined ? [] : rows.byName(name);
+  // A retry has its original's name, and takes its place.
+  const retried = new Set(named.map((id) => rows.get(id)?.details?.retryOf));
+  const byName = named.filter((id) => !retried.has(id));
   if (byPrefix.length === 1) {
     // A few digits may start an id by chance, so they must not silently override a name such as 42.
     return text.length < shortIdDigits ? [...byPrefix, ...byName] : byPrefix;

@@ -8,7 +8,13 @@ import { limits } from "../../core/limits.ts";
 import { type Environment, mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
-import { type TaskSpec, withOptionsApplied, withRequirements } from "../../core/task/spec.ts";
+import {
+  isSensor,
+  type RetryPolicy,
+  type TaskSpec,
+  withOptionsApplied,
+  withRequirements,
+} from "../../core/task/spec.ts";
 import type { CheckContext, PlainSubmission } from "../../core/task/submission.ts";
 import {
   changeUserFields,
@@ -112,7 +118,8 @@ async function planStep(
       ...context,
       step: step.name,
     });
-    return { spec: { ...checked, ...own, environment: {}, step: step.name } };
+    const spec = isSensor(work.type.retry) ? asSensor(checked, work.type.retry) : checked;
+    return { spec: { ...spec, ...own, environment: {}, step: step.name } };
   }
   const target = types.lookup(work.name)?.type;
   const strict = target?.isStrict ? { declared: target.variables.map(({ name }) => name) } : {};
@@ -134,6 +141,13 @@ async function planStep(
     ...strict,
     spec: withRequirements(spec, [...(spec.requires ?? []), ...featuresOfFields(spec)]),
   };
+}
+
+/** A sensor's retries are its tries, so the run's `retries` does not apply, and its timeout ends them. */
+function asSensor({ retries: _retries, ...spec }: TaskSpec, policy: RetryPolicy): TaskSpec {
+  const { withinMs: own, ...retry } = policy;
+  const withinMs = spec.timeoutMs ?? own;
+  return { ...spec, retry: { ...retry, ...(withinMs ? { withinMs } : {}) } };
 }
 
 /** The step's first member. Options that were given for the run apply to each of its steps. */

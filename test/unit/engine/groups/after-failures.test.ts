@@ -1,0 +1,85 @@
+/**
+ * Goal: a failure is never mistaken for a success, and what follows it finds what it expects.
+ * Method: whole engines in virtual time. A step's command is only its label.
+ */
+import { expect, test } from "vitest";
+
+import { after, range, startGroupCluster } from "../../../support/group-cluster.ts";
+
+const alone = ["rabbit"];
+
+test("creates ignores what a failed attempt has left, in both kinds of retry", async () => {
+  const { machines, restartAll, script, workflow, ended, runs, retry } =
+    await startGroupCluster(alone);
+  machines.rabbit.files().pathExists = async () => runs.length > 0;
+  await restartAll();
+  script.make = { exits: [1] };
+  const run = await workflow('[steps]\nmake = { command = "make", creates = "/x" }', {
+    retries: 1,
+  });
+  expect([(await ended(run)).state, runs.length]).toEqual(["ERROR", 2]);
+  expect([(await ended(await retry(run))).state, runs.length]).toEqual(["ERROR", 4]);
+});
+
+test("a sensor ends at the run's timeout, whatever the run's retries", async () => {
+  const { script, workflow, ended, runs } = await startGroupCluster(alone);
+  script.probe = { exits: [1] };
+  const toml = '[steps]\nready = { wait_for = "probe", poll = "2s" }';
+  expect((await ended(await workflow(toml, { timeoutMs: 9_000, retries: 1 }))).state).toBe("ERROR");
+  expect(runs.length).toSatisfy((tries) => tries >= 5 && tries <= 6);
+});
+
+test("a join finds the directory of an array in which nothing succeeded", async () => {
+  const { script, workflow, ended, members } = await startGroupCluster();
+  script.work = { exits: [1] };
+  const run = await workflow(`[steps]
+work = { command = "work", array = "1-2", outputs = ["out"] }
+join = { command = "join", needs = ["work"], if = "always" }`);
+  await ended(run);
+  expect(await members(run, { step: "join" })).toMatchObject([
+    { state: "SUCCESS", files: [{ path: "inputs/work", unpack: true }] },
+  ]);
+});
+
+test("a failure reaches the handler at the end of a chain", async () => {
+  const { script, job, ended, labels } = await startGroupCluster(alone);
+  script.a = { exits: [1] };
+  const b = await job("b", after("success", await job("a")));
+  await ended(await job("alert", after("failure", b)));
+  expect(labels()).toEqual(["a", "alert"]);
+});
+
+test("a name means the retry of the task that had it", async () => {
+  const { job, ended, retry, find } = await startGroupCluster(alone);
+  const again = await retry(await ended(await job("build")));
+  expect((await find({ id: "build" })).id).toBe(again.id);
+});
+
+test("a step that a retry skips has no current member", async () => {
+  const { script, workflow, ended, retry, members } = await startGroupCluster(alone);
+  script.work = { exits: [1] };
+  const run = await workflow(`[steps]
+work = { command = "work" }
+alert = { command = "alert", needs = ["work"], if = "failure" }`);
+  await ended(run);
+  script.work = {};
+  await ended(await retry(run));
+  expect(await members(run, { retried: false })).toMatchObject([{ step: "work" }]);
+});
+
+test("an array says that its limit of failures cancelled a member", async () => {
+  const { script, job, ended } = await startGroupCluster(alone);
+  script.sweep = { exits: [1] };
+  const array = await job("sweep", { ...range(2, { maxFailures: 1, maxParallel: 1 }), retries: 1 });
+  expect((await ended(array)).reason).toContain("limit of failures");
+});
+
+test("a handed-out file cannot take the name of a log", async () => {
+  const { at, job } = await startGroupCluster(alone);
+  const store = (text) => at((control) => control.upload(ReadableStream.from([Buffer.from(text)])));
+  const list = await store(`${(await store("x")).sha256}  blanket.stdout.log\n`);
+  const array = { items: { kind: "uploads", path: "list" } };
+  await expect(job("sweep", { array, files: [{ path: "list", ...list }] })).rejects.toMatchObject({
+    code: "UPLOAD_INVALID",
+  });
+});
