@@ -15,6 +15,7 @@ interface ParseError {
   readonly parse?: {
     readonly input?: {
       readonly flags: Readonly<Record<string, { readonly char?: string }>>;
+      readonly argv?: readonly string[];
       readonly context?: { readonly id?: string };
     };
   };
@@ -38,14 +39,38 @@ function unknownFlag(
 ): string | undefined {
   const [flag] = flags ?? [];
   if (flag === undefined) return undefined;
-  const known = Object.keys(parse?.input?.flags ?? {}).map((name) => `--${name}`);
-  const close = flag.startsWith("--") ? didYouMean(flag.replace(/=.*/, ""), known) : undefined;
+  const { flags: declared = {}, argv = [] } = parse?.input ?? {};
+  const known = Object.keys(declared).map((name) => `--${name}`);
+  // Without `--`, the flag probably belongs to the user's command, as in `blanket run make -j4`.
+  const needsDashes = !argv.includes("--") && mayBelongToCommand(flag, command);
+  const close = (needsDashes ? undefined : ownNameOf(flag, known)) ?? closeFlag(flag, known);
   if (close !== undefined) return `\`${command}\` has no flag ${flag}; did you mean ${close}?`;
-  const advice =
-    command === "blanket run" || (command === "blanket schedule add" && !flag.startsWith("--"))
-      ? "put -- before the command that you want to run"
-      : `see \`${command} --help\``;
+  const advice = needsDashes
+    ? "put -- before the command that you want to run"
+    : `see \`${command} --help\``;
   return `\`${command}\` has no flag ${flag}; ${advice}.`;
+}
+
+function mayBelongToCommand(flag: string, command: string): boolean {
+  return (
+    command === "blanket run" || (command === "blanket schedule add" && !flag.startsWith("--"))
+  );
+}
+
+function closeFlag(flag: string, known: readonly string[]): string | undefined {
+  return flag.startsWith("--") ? didYouMean(flag.replace(/=.*/, ""), known) : undefined;
+}
+
+/** The flags that GNU parallel, xargs and Slurm have for the same things. */
+const otherNames: readonly (readonly [theirs: RegExp, ours: string])[] = [
+  [/^(?:-[jP]\d*|--(?:jobs|max-procs)(?:=.*)?)$/, "--max-parallel"],
+  [/^--dependency=afterany/, "--after-any"],
+  [/^--dependency=afternotok/, "--after-failure"],
+  [/^--dependency(?:=|$)/, "--after"],
+];
+
+function ownNameOf(flag: string, known: readonly string[]): string | undefined {
+  return otherNames.find(([theirs, ours]) => theirs.test(flag) && known.includes(ours))?.[1];
 }
 
 function wrongArguments(args: ParseError["args"], command: string): string | undefined {

@@ -72,6 +72,29 @@ test("bash reads {} as the item in one word", () => {
   ).toEqual(cases);
 });
 
+test.each(["bash", "sh"])("%s reads the forms of GNU parallel as parallel does", (shell) => {
+  const part = fc.oneof(text, fc.constantFrom(".", "/", "-r", ".gz", "[a]"));
+  const paths = fc.array(part, { maxLength: 5 }).map((parts) => parts.join(""));
+  const items = ["a.d/b", "a/b.tar.gz", ...fc.sample(paths, { seed: 1, numRuns: 12 })];
+  const all = "{.}|{/}|{/.}|{#}";
+  const line = `${print} {.} {/} {/.} {#} "${all}" '${all}' "$(printf %s {.} {/} {/.})" "$(:)${all}"`;
+  const run = (command: string, item: string) =>
+    execFileSync(shell, ["-c", shellLineWithItem([command], false)], {
+      env: { ...process.env, BLANKET_ITEM: item, BLANKET_INDEX: "7" },
+      encoding: "utf8",
+    })
+      .split("\0")
+      .slice(0, -1);
+  for (const item of items) {
+    const name = item.replace(/.*\//, "");
+    const values = [item.replace(/\.[^/.]*$/, ""), name, name.replace(/\.[^.]*$/, "")];
+    const joined = [...values, "7"].join("|");
+    expect(run(line, item)).toEqual([...values, "7", joined, joined, values.join(""), joined]);
+  }
+  expect(run(`${print} {//} "{//}" '{{.}}'`, "-a *b/c.d")).toEqual(["-a *b", "-a *b", "{{.}}"]);
+  expect(run(`${print} {//}`, "c.d")).toEqual(["."]);
+});
+
 test.each(["echo `cat {}`", "cat <<'E'\n{}\nE", "echo $(( {} + 1 ))", "echo ${X:-{}}"])(
   "%j is refused, because the item could be split, lost or evaluated",
   (line) => {

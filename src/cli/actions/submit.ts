@@ -59,7 +59,7 @@ export async function submitAndReport(
     );
   if (tell.each === undefined) return reportSubmitted(client, await submit(task, []), tell);
   const { withEachFile } = await import("../groups/each-file.ts");
-  const submitted = await withEachFile(client, tell.each, tell, (items, file) =>
+  const submitted = await withEachFile(client, task, tell.each, tell, (items, file) =>
     submit({ ...task, array: { ...task.array, ...items } }, [file]),
   );
   await reportSubmitted(client, submitted, tell);

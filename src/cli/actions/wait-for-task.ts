@@ -7,6 +7,7 @@ import type { LogOptions } from "../../client/log.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import type { GroupLogOptions } from "../groups/logs.ts";
 import { missingFilesHint } from "../present/missing-files.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
@@ -98,7 +99,8 @@ function waitTimeout(id: string): BlanketError {
 export async function followTask(
   client: Client,
   task: TaskView | string,
-  options: Pick<LogOptions, "stream" | "attempt" | "tail" | "onTailOnly"> = { stream: "both" },
+  options: Pick<LogOptions, "stream" | "attempt" | "tail" | "onTailOnly"> &
+    Pick<GroupLogOptions, "step" | "failed"> = { stream: "both" },
 ): Promise<TaskView | undefined> {
   const id = typeof task === "string" ? task : task.id;
   const signal = interruption();

@@ -10,6 +10,7 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { stepWarnings } from "../groups/step-warnings.ts";
 import { outliveReaders, print } from "../terminal/terminal.ts";
 
 const applyFlags = {
@@ -77,10 +78,15 @@ async function stepsFor(
 ): Promise<readonly Step[]> {
   const stored = prunes ? (await client.exportDefinitions()).types : [];
   const others = stored.filter(({ name }) => types.every((type) => type.name !== name));
-  const applies = types.map(({ name, toml, parts }): Step => async (dryRun) => {
+  const existing = types.some(({ type }) => type?.steps) ? await client.taskTypes() : [];
+  const kept = existing.filter(({ source }) => !prunes || source !== "cluster");
+  const known = [...types, ...kept].map(({ name }) => name);
+  const applies = types.map(({ name, toml, parts, document }): Step => async (dryRun) => {
     await sendMissing(client, parts);
     const uploads = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
-    return client.applyTaskType(name, { toml, uploads }, { dryRun });
+    const applied = await client.applyTaskType(name, { toml, uploads }, { dryRun });
+    const warnings = [...applied.warnings, ...stepWarnings(name, document?.["steps"], known)];
+    return { ...applied, warnings };
   });
   const removals = others.map(
     ({ name }): Step =>

@@ -33,6 +33,8 @@ const logsFlags = {
   },
   tail: { kind: "text", char: "n", value: "N", summary: "Start at the last N lines." },
   attempt: { kind: "text", value: "N", summary: "Attempt number.", fallback: "the latest" },
+  step: { kind: "text", value: "NAME", summary: "For a workflow run, print only this step." },
+  failed: { kind: "switch", summary: "For a group, print only the members that failed." },
   ...connectionFlags,
   json: { kind: "switch", summary: "Print each line as a JSON object with `stream` and `text`." },
 } as const satisfies FlagTable;
@@ -63,11 +65,13 @@ export class Logs extends Command {
     const group = await findGroup(client, id);
     if (group !== undefined) {
       refuseFlags(flags, ["attempt"], "applies to one task, not to a group; pass a member's id");
-      if (flags.follow && !flags.json) return void (await followTask(client, group, options));
+      const chosen = { stream, tail, step: flags.step, failed: flags.failed };
+      if (flags.follow && !flags.json) return void (await followTask(client, group, chosen));
       const { printGroupLogs } = await import("../groups/logs.ts");
       const following = flags.follow ? new AbortController().signal : undefined;
-      return printGroupLogs(client, group, { stream, tail, following, json: flags.json });
+      return printGroupLogs(client, group, { ...chosen, following, json: flags.json });
     }
+    refuseFlags(flags, ["step", "failed"], "applies to a group, not to one task");
     if (flags.json)
       await printJsonLines(
         flags.follow ? client.followLog(id, options) : client.logLines(id, options),

@@ -64,6 +64,8 @@ export class Submit extends Command {
     const { from } = flags;
     const type = typeOf(args.type, flags.type);
     const fields = { ...readNewTask(flags), ...readGroupFields(flags) };
+    if (fields.array !== undefined)
+      (await import("../groups/habits.ts")).checkHabits(fields, flags);
     if (from !== undefined) {
       refuseForMany(flags);
       const client = connect(flags);

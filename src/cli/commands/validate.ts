@@ -9,6 +9,7 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { stepWarnings } from "../groups/step-warnings.ts";
 import { differingNodes, typeDifference } from "../present/type-difference.ts";
 import { harmless } from "../present/width.ts";
 import { print } from "../terminal/terminal.ts";
@@ -16,7 +17,7 @@ import { print } from "../terminal/terminal.ts";
 export class Validate extends Command {
   static override summary = "Check task types for errors.";
   static override description =
-    "Prints each problem as FILE:LINE:COLUMN: MESSAGE. Exits with code 1 if any type is invalid. Also names the nodes on which a type's file differs, which is not an error. Checking a path needs no node. `blanket task-validate` is an alias.";
+    "Prints each problem as FILE:LINE:COLUMN: MESSAGE. Exits with code 1 if any type is invalid. Also names the nodes on which a type's file differs, which is not an error. Checking a path needs no node, so it does not check that the types which steps run exist. `blanket task-validate` is an alias.";
   static override examples = ["blanket validate", "blanket validate bash_task"];
   static override args = {
     type: wordArgument({
@@ -38,9 +39,17 @@ export class Validate extends Command {
         types.push(...validateFiles(word));
       } else types.push(await connect(flags).taskType(word));
     }
+    const known = types.some(isNodeWorkflow)
+      ? (await connect(flags).taskTypes()).map(({ name }) => name)
+      : undefined;
+    const warningsOn = (type: TypeReport) =>
+      type.valid
+        ? stepWarnings(type.name, type.steps, isNodeWorkflow(type) ? known : undefined)
+        : [];
     const answers = types.map((type) => {
       const { name, configFile, valid, problems } = type;
       const notes = notesOn(type);
+      const warnings = warningsOn(type);
       const differsOn = differingNodes(type);
       const steps = valid ? stepNamesOf(type) : [];
       return {
@@ -51,11 +60,17 @@ export class Validate extends Command {
         ...(steps.length > 0 && { steps }),
         ...(differsOn.length > 0 && { differsOn }),
         ...(notes.length > 0 && { notes }),
+        ...(warnings.length > 0 && { warnings }),
       };
     });
-    await print(flags.json ? asJson(answers) : types.map(reportType).join("") || "no task types\n");
+    const reports = types.map((type) => reportType(type, warningsOn(type)));
+    await print(flags.json ? asJson(answers) : reports.join("") || "no task types\n");
     if (types.some(({ valid }) => !valid)) process.exitCode = 1;
   }
+}
+
+function isNodeWorkflow(type: TypeReport): boolean {
+  return type.nodes !== undefined && stepNamesOf(type).length > 0;
 }
 
 function isPath(word: string): boolean {
@@ -67,12 +82,12 @@ function notesOn({ source, schedule, configFile }: TypeReport): readonly string[
   return isUnapplied ? [unappliedSchedules(configFile)] : [];
 }
 
-function reportType(type: TypeReport): string {
+function reportType(type: TypeReport, warnings: readonly string[]): string {
   const { name, configFile, valid, problems } = type;
   const lines = problems.map((problem) => placedProblem(configFile, problem));
   const steps = stepNamesOf(type).join(", ");
   if (valid) lines.unshift(`${name} is valid${steps && ` (steps: ${steps})`}`);
-  lines.push(...notesOn(type));
+  lines.push(...notesOn(type), ...warnings.map((warning) => `warning: ${warning}`));
   const difference = typeDifference(type);
   if (difference !== undefined) lines.push(`the file of ${name} ${difference}`);
   return lines.map((line) => `${harmless(line)}\n`).join("");

@@ -1,7 +1,9 @@
 import { BlanketError } from "../../core/errors.ts";
+import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../present/count.ts";
 import { sizeText } from "../present/sentence.ts";
+import { harmless } from "../present/width.ts";
 import { say } from "../terminal/terminal.ts";
 import { memberLabel } from "./failures.ts";
 import type { Leaf } from "./members.ts";
@@ -13,21 +15,25 @@ const namedMax = 5;
 interface Unstarted {
   add(leaf: Leaf): void;
   /** Says which members had nothing to give. The group's counts include those with no record. */
-  report(what: "output" | "files", group: TaskView): void;
+  report(what: "output" | "files", group?: TaskView): void;
 }
 
 export function createUnstarted(): Unstarted {
-  const named: string[] = [];
-  let count = 0;
+  const open = { which: "have not started", named: [] as string[], count: 0 };
+  const ended = { which: "ended without running", named: [] as string[], count: 0 };
   return {
     add({ task, path }) {
-      count += 1;
-      if (count <= namedMax) named.push(memberLabel(task, path));
+      const list = isFinal(task.state) ? ended : open;
+      const why = list === ended ? ` [${harmless(task.reason ?? task.state)}]` : "";
+      list.count += 1;
+      if (list.count <= namedMax) list.named.push(memberLabel(task, path) + why);
     },
-    report(what, { group }) {
-      const more = count > namedMax ? ` and ${countText(count - namedMax)} more` : "";
-      if (count > 0)
-        say(`no ${what} from members that have not started: ${named.join(", ")}${more}`);
+    report(what, task) {
+      for (const { which, named, count } of [ended, open]) {
+        const more = count > namedMax ? ` and ${countText(count - namedMax)} more` : "";
+        if (count > 0) say(`no ${what} from members that ${which}: ${named.join(", ")}${more}`);
+      }
+      const group = task?.group;
       if (!group || group.skipped + group.waiting === 0) return;
       const verb = group.waiting > 0 ? "not run yet" : "skipped";
       say(`${verb}: ${countText(group.skipped + group.waiting)} of ${sizeText(group)}`);

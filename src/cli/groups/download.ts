@@ -1,10 +1,14 @@
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
+import { whyUnusable } from "../../archive/make-directory.ts";
 import { createOmissionList } from "../../archive/omissions.ts";
 import type { Unpacked } from "../../archive/unpack.ts";
 import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { makeEmptyDirectory, removeDownload, saveDirectory } from "../actions/save-archive.ts";
+import { escaped } from "../present/escape.ts";
 import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress } from "../terminal/progress.ts";
@@ -32,8 +36,10 @@ export async function saveGroup(
   const omitted = createOmissionList();
   const sum = { members: 0, files: 0, bytes: 0 };
   const unstarted = createUnstarted();
+  const rows: string[] = [];
 
   async function save({ task, path }: Leaf): Promise<void> {
+    if (group.group?.kind === "array" || task.index !== null) rows.push(itemRow({ task, path }));
     if (task.startedAt === null) return unstarted.add({ task, path });
     const folder = path.join("/");
     try {
@@ -55,6 +61,7 @@ export async function saveGroup(
 
   try {
     await eachAtOnce(leavesOf(client, group), save);
+    if (rows.length > 0) await saveItems(join(directory, "items.tsv"), rows);
   } catch (error) {
     await removeDownload(directory, isThere);
     throw error;
@@ -64,4 +71,26 @@ export async function saveGroup(
   unstarted.report("files", group);
   const omissions = omitted.result();
   return { ...sum, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
+}
+
+const escapes: Readonly<Record<string, string>> = {
+  "\\": "\\\\",
+  "\t": "\\t",
+  "\n": "\\n",
+  "\r": "\\r",
+};
+
+/** A line of `items.tsv`. The item stays in its cell, and is safe to print in a terminal. */
+export function itemRow({ task, path }: Leaf): string {
+  const item = (task.item ?? "").replaceAll(/[\\\t\n\r]/g, (one) => escapes[one] ?? one);
+  return `${path.join("/")}\t${task.state}\t${escaped(item)}\n`;
+}
+
+async function saveItems(place: string, rows: readonly string[]): Promise<void> {
+  try {
+    await writeFile(place, `folder\tstate\titem\n${rows.join("")}`, { flag: "wx" });
+  } catch (error) {
+    const message = `cannot write ${place} (${whyUnusable(error)}); choose another directory.`;
+    throw new BlanketError("DOWNLOAD_FAILED", message, { place }, error);
+  }
 }

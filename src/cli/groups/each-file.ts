@@ -5,18 +5,23 @@ import { extname, join } from "node:path";
 
 import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
-import type { NewArray } from "../../client/submit.ts";
+import type { NewArray, NewTask } from "../../client/submit.ts";
 import { bytesText } from "../../core/bytes.ts";
+import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { readUpload } from "../flags/task-flags.ts";
 import { stdinFile } from "../flags/user-fields.ts";
 import { say } from "../terminal/terminal.ts";
 import { whyUnreadable } from "../uploads/local-file.ts";
+import { checkItems } from "./check-items.ts";
 import type { GroupFlags } from "./flags.ts";
 import { uploadItems } from "./upload-items.ts";
 
-type EachFlags = GroupFlags & { readonly file?: readonly string[] | undefined };
+type EachFlags = GroupFlags & {
+  readonly file?: readonly string[] | undefined;
+  readonly quiet?: boolean | undefined;
+};
 
 /**
  * Prepares the file of `--each`, and calls `submit` with the upload and the array's field for it.
@@ -24,6 +29,7 @@ type EachFlags = GroupFlags & { readonly file?: readonly string[] | undefined };
  */
 export async function withEachFile<T>(
   client: Client,
+  task: NewTask,
   each: string,
   flags: EachFlags,
   submit: (items: NewArray, file: UploadFile) => Promise<T>,
@@ -32,9 +38,10 @@ export async function withEachFile<T>(
   if (flags.stdin === true) others.push({ path: "-", destination: stdinFile });
   const given = await readInput(each);
   const isUploads = flags["upload-items"] === true;
-  const content = isUploads
-    ? await uploadItems(client, given, each === "-" ? "stdin" : each, others)
-    : given;
+  const name = each === "-" ? "stdin" : each;
+  const variables = isUploads ? undefined : await checkItems(client, task, given, name);
+  if (variables !== undefined && flags.quiet !== true) say(variables);
+  const content = isUploads ? await uploadItems(client, given, name, others) : given;
   const destination = freePath(isUploads ? ".sha256" : extensionOf(each), others);
   // An upload is read twice, which a pipe does not allow.
   const directory = await mkdtemp(join(tmpdir(), "blanket-items-"));
@@ -43,6 +50,11 @@ export async function withEachFile<T>(
     await writeFile(path, content);
     const items = isUploads ? { uploads: destination } : { each: destination };
     return await submit(items, { path, destination });
+  } catch (error) {
+    // The node knows the file only by the name of the upload.
+    if (!(error instanceof BlanketError) || error.code !== "FIELD_INVALID") throw error;
+    const message = error.message.replaceAll(destination, () => name);
+    throw new BlanketError(error.code, message, error.details, error);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }

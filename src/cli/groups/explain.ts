@@ -108,8 +108,13 @@ function dependenciesOf(client: Client, after: readonly DependencyView[]) {
 
 const conditionWords = { success: "succeed", always: "end", failure: "fail" } as const;
 
-/** The text of `why` for a BLOCKED task or a group. */
-export async function explainWait(client: Client, why: Why, screen: ListScreen): Promise<string> {
+/** The text of `why` for a BLOCKED task or a group. `outer` is the outermost group known. */
+export async function explainWait(
+  client: Client,
+  why: Why,
+  screen: ListScreen,
+  outer = why.task.parent,
+): Promise<string> {
   const { task } = why;
   const sentence = `${taskSentence(task, screen.now)}\n`;
   if (task.state === "BLOCKED") {
@@ -124,20 +129,27 @@ export async function explainWait(client: Client, why: Why, screen: ListScreen):
     return sentence + lines.join("");
   }
   if (isFinal(task.state)) return sentence + (await failureText(client, task));
-  if (task.state === "HELD") return renderWhy(why, screen);
+  if (task.state === "HELD") return renderWhy(why, screen, outer);
   if (task.state === "PAUSED")
     return `${sentence}To continue: blanket resume ${shortId(task.id)}\n`;
-  return sentence + (await explainMembers(client, task, screen));
+  return sentence + (await explainMembers(client, task, screen, outer ?? task.id));
 }
 
 /** Explains the first member that is stuck or waits, because the others are usually alike. */
-async function explainMembers(client: Client, task: TaskView, screen: ListScreen): Promise<string> {
+async function explainMembers(
+  client: Client,
+  task: TaskView,
+  screen: ListScreen,
+  outer: string,
+): Promise<string> {
   for (const state of ["HELD", "WAITING", "SCHEDULED"] as const) {
     const [member] = await client.tasks({ parent: task.id, states: [state], limit: 1 });
     if (member === undefined) continue;
     // A member cannot be edited, so the advice to change its tags does not apply.
     const why = { ...(await client.why(member.id)), tagsToRun: null };
-    const text = member.group ? await explainWait(client, why, screen) : renderWhy(why, screen);
+    const text = member.group
+      ? await explainWait(client, why, screen, outer)
+      : renderWhy(why, screen, outer);
     return `${member.step === null ? "Member" : "Step"} ${memberLabel(member)}: ${text}`;
   }
   const { maxParallel = null, waiting = 0 } = task.group ?? {};

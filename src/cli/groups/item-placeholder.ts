@@ -5,9 +5,24 @@ import { shellWord } from "../flags/task-flags.ts";
 
 // `{}` becomes a reference to a variable and never the item's text, so an item cannot run as code.
 
-const placeholder = /(?<!\$)\{\}/;
+/** `{}` and the forms of GNU parallel, but not `${#}` or a Go template's `{{.}}`. */
+export const placeholder = /(?<!\$)(\{\}|(?<!\{)\{(?:\.|\/|\/\/|\/\.|#)\})/;
 const shellName = /(?:^|\/)(?:ba|da|k|z)?sh$/;
-const quoted = '"$BLANKET_ITEM"';
+
+/** POSIX, because the script of `sh -c` gets them too. */
+const expansions: Readonly<Record<string, string>> = {
+  "{}": "${BLANKET_ITEM}",
+  // Removes what follows the last dot or slash, but only if that is a dot.
+  "{.}": '${BLANKET_ITEM%."${BLANKET_ITEM##*[./]}"}',
+  "{/}": "${BLANKET_ITEM##*/}",
+  "{//}": '$(dirname -- "$BLANKET_ITEM")',
+  "{/.}": '$(set -- "${BLANKET_ITEM##*/}"; printf %s "${1%.*}")',
+  "{#}": "${BLANKET_INDEX}",
+};
+
+function quotedFor(form: string): string {
+  return `"${(expansions[form] ?? "").replace(/^\$\{(\w+)\}$/, "$$$1")}"`;
+}
 
 /**
  * Like `shellLine`, with `{}` as the item. `isNumeric` says that every item is a number.
@@ -35,17 +50,20 @@ function expandWord(word: string): string {
   if (word === "") return shellWord(word);
   return word
     .split(placeholder)
-    .map((part) => (part === "" ? "" : shellWord(part)))
-    .join(quoted);
+    .map((part, at) => (at % 2 === 1 ? quotedFor(part) : part && shellWord(part)))
+    .join("");
 }
 
 function expandLine(line: string, isNumeric: boolean): string {
-  const [first = "", ...rest] = line.split(placeholder);
+  const pieces = line.split(placeholder);
+  const forms = pieces.filter((_piece, at) => at % 2 === 1);
+  const [first = "", ...rest] = pieces.filter((_piece, at) => at % 2 === 0);
   const places = scanShell([first, ...rest].join("\0"), "bash");
   let before = first;
   let expanded = first;
   for (const [index, part] of rest.entries()) {
-    expanded += reference(places[index] ?? "unknown", before, isNumeric) + part;
+    expanded +=
+      reference(forms[index] ?? "{}", places[index] ?? "unknown", before, isNumeric) + part;
     before += `\0${part}`;
   }
   return expanded;
@@ -63,8 +81,9 @@ function isUnquotable(place: Place): place is keyof typeof unquotablePlaces {
 }
 
 /** `before` is the line up to this placeholder. */
-function reference(place: Place, before: string, isNumeric: boolean): string {
-  if (isUnquotable(place)) throw unquotable(unquotablePlaces[place]);
+function reference(form: string, place: Place, before: string, isNumeric: boolean): string {
+  if (isUnquotable(place)) throw unquotable(form, unquotablePlaces[place]);
+  const [bare = "", quoted] = [expansions[form], quotedFor(form)];
   switch (place) {
     case "word":
       return quoted;
@@ -72,16 +91,16 @@ function reference(place: Place, before: string, isNumeric: boolean): string {
       return `'${quoted}${isInAnsiQuotes(before) ? "$" : ""}'`;
     case "double":
       // The scanner reports `"$(cat {})"` as double-quoted too. The long form is one word in both.
-      return before.includes("$(") ? `\${BLANKET_ITEM+${quoted}}` : "${BLANKET_ITEM}";
+      return before.includes("$(") ? `\${BLANKET_ITEM+${quoted}}` : bare;
     case "backslash":
     case "dollar":
     case "comment":
-      return "{}";
+      return form;
     case "arithmetic":
     case "subscript":
       // Bash evaluates the value of a variable there.
-      if (isNumeric) return "${BLANKET_ITEM}";
-      throw unquotable("in arithmetic or an array subscript");
+      if (isNumeric || form === "{#}") return bare;
+      throw unquotable(form, "in arithmetic or an array subscript");
   }
 }
 
@@ -90,9 +109,10 @@ function isInAnsiQuotes(before: string): boolean {
   return scanShell(`${before}x\\'\0'`, "bash").at(-1) === "single";
 }
 
-function unquotable(where: string): BlanketError {
+function unquotable(form: string, where: string): BlanketError {
+  const written = quotedFor(form).slice(1, -1);
   return new BlanketError(
     "COMMAND_INVALID",
-    `{} cannot be quoted safely ${where}; write $BLANKET_ITEM there instead.`,
+    `${form} cannot be quoted safely ${where}; write ${written} there instead.`,
   );
 }

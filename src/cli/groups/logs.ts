@@ -1,8 +1,9 @@
 import type { Client } from "../../client/client.ts";
 import type { LogOptions } from "../../client/log.ts";
-import { isFinal } from "../../core/task/state.ts";
+import { hasFailed, isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { printJsonLines, printOutput, tailOnlyNotice } from "../actions/print-output.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
 import { taskDetail } from "../present/task-detail.ts";
 import { harmless } from "../present/width.ts";
@@ -16,6 +17,10 @@ export interface GroupLogOptions extends Pick<LogOptions, "stream" | "tail"> {
   /** If set, follows until the group ends or the signal aborts. */
   readonly following?: AbortSignal | undefined;
   readonly json?: boolean;
+  /** Only the members of this step of a workflow run. */
+  readonly step?: string | undefined;
+  /** Only the members that failed. */
+  readonly failed?: boolean | undefined;
 }
 
 const newline = 0x0a;
@@ -31,7 +36,9 @@ export async function printGroupLogs(
 ): Promise<void> {
   const { following, json = false } = options;
   const unstarted = createUnstarted();
-  for await (const leaf of leavesOf(client, group, { following })) {
+  let isEmpty = true;
+  for await (const leaf of selectedLeaves(client, group, options)) {
+    isEmpty = false;
     const { startedAt, state } = leaf.task;
     if (startedAt === null && (following === undefined || isFinal(state))) {
       unstarted.add(leaf);
@@ -53,8 +60,58 @@ export async function printGroupLogs(
       process.exitCode = reportFailure(error);
     }
   }
-  // A group ends a moment after its last member.
-  unstarted.report("output", following ? await untilEnded(client, group.id, following) : group);
+  if (!isFiltered(options)) {
+    // A group ends a moment after its last member.
+    unstarted.report("output", following ? await untilEnded(client, group.id, following) : group);
+  } else if (isEmpty) say(harmless(await whyEmpty(client, group, options)));
+  else unstarted.report("output");
+}
+
+function isFiltered({ step, failed }: GroupLogOptions): boolean {
+  return step !== undefined || failed === true;
+}
+
+async function* selectedLeaves(
+  client: Client,
+  group: TaskView,
+  { following, step, failed }: GroupLogOptions,
+): AsyncGenerator<Leaf> {
+  if (step !== undefined) await checkStep(client, group, step);
+  for await (const leaf of leavesOf(client, group, { following, filter: { step } })) {
+    if (failed !== true) {
+      yield leaf;
+      continue;
+    }
+    const mustWait = following !== undefined && !isFinal(leaf.task.state);
+    const task = mustWait ? await untilEnded(client, leaf.task.id, following) : leaf.task;
+    if (hasFailed(task.state)) yield { ...leaf, task };
+  }
+}
+
+/** @throws COMMAND_INVALID */
+async function checkStep(client: Client, { id, group }: TaskView, step: string): Promise<void> {
+  if (group?.kind !== "workflow") {
+    throw invalidFlag("--step", step, `${shortId(id)} is an array; pass a workflow run`);
+  }
+  const names = (await client.steps(id)).map(({ name }) => name);
+  if (names.includes(step)) return;
+  throw invalidFlag(
+    "--step",
+    step,
+    `${shortId(id)} has no such step; use one of ${names.join(", ")}`,
+  );
+}
+
+async function whyEmpty(
+  client: Client,
+  { id }: TaskView,
+  options: GroupLogOptions,
+): Promise<string> {
+  const steps = options.step === undefined ? [] : await client.steps(id);
+  const step = steps.find(({ name }) => name === options.step);
+  const what = options.failed === true ? "failed members" : "members";
+  if (step === undefined) return `${shortId(id)} has no ${what}`;
+  return `the step ${step.name} has no ${what}; it is ${step.state}${step.reason ? `: ${step.reason}` : ""}`;
 }
 
 async function printMember(client: Client, leaf: Leaf, options: GroupLogOptions): Promise<void> {

@@ -35,7 +35,8 @@ export async function* leavesOf(
 ): AsyncGenerator<Leaf> {
   for await (const task of membersOf(source, group, walk)) {
     const path = [...above, ...placeOf(task)];
-    if (task.group) yield* leavesOf(source, task, walk, path);
+    if (task.group)
+      yield* leavesOf(source, task, { ...walk, filter: { ...walk.filter, step: undefined } }, path);
     else yield { task, path };
   }
 }
@@ -78,6 +79,7 @@ export async function* membersOf(
     if (page.length < pageSize) return yield* inPlanOrder(page, steps);
   }
   for (const [number, { name }] of steps.entries()) {
+    if (name !== (query.step ?? name)) continue;
     const isOver = () => isFinal(steps[number]?.state ?? "SKIPPED");
     async function hasEnded(): Promise<boolean> {
       if (!isOver()) steps = await ask(() => source.steps(group.id));

@@ -1,6 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { GroupView } from "../../core/group/view.ts";
-import type { TaskState } from "../../core/task/state.ts";
+import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "./count.ts";
 import { counted } from "./removal.ts";
@@ -19,10 +19,14 @@ export function taskSentence(task: TaskView, now: number): string {
   return `${shortId(task.id)} ${stateSentence(task, now)}`;
 }
 
-/** A HELD task is not cancelled yet, so the message explains how to force it. */
+/** A HELD task or an open group is not cancelled yet, so the message explains how to force it. */
 export function cancelledSentence(task: TaskView, now: number): string {
-  const sentence = taskSentence(task, now);
-  if (task.state !== "HELD") return sentence;
+  const isPending = Boolean(task.group) && !isFinal(task.state);
+  if (!isPending && task.state !== "HELD") return taskSentence(task, now);
+  const why = harmless(taskDetail(task, now).replace(/^cancelling: /, ""));
+  const sentence = isPending
+    ? `${shortId(task.id)} has not ended, so the cancel is pending: ${why}`
+    : taskSentence(task, now);
   return `${sentence} (to give up on it now: blanket cancel --force ${shortId(task.id)})`;
 }
 

@@ -8,8 +8,12 @@ import { renderRows, type Screen } from "./table.ts";
 import { age } from "./times.ts";
 import { harmless } from "./width.ts";
 
-/** A summary line, then one line per node. */
-export function renderWhy(why: Why, screen: Screen & { readonly now: number }): string {
+/** A summary line, then one line per node. `group` is the group to retry if the task is a member. */
+export function renderWhy(
+  why: Why,
+  screen: Screen & { readonly now: number },
+  group = why.task.parent,
+): string {
   const { task, summary, nodes, tagsToRun } = why;
   const isWaiting = task.state === "WAITING" && summary !== "";
   const sentence = isWaiting
@@ -23,7 +27,7 @@ export function renderWhy(why: Why, screen: Screen & { readonly now: number }): 
   const isStuck = isWaiting && nodes.length > 0 && nodes.every(({ reason }) => reason !== "");
   const hope = isStuck ? "The task will start as soon as a node can run it.\n" : "";
   const advice = tagsToRun === null ? "" : `${adviceFor(task.id, tagsToRun)}\n`;
-  const waysOut = task.state === "HELD" ? waysOutOf(shortId(task.id)) : "";
+  const waysOut = task.state === "HELD" ? waysOutOf(shortId(task.id), group) : "";
   return `${harmless(sentence)}\n${renderRows(rows, screen)}${hope}${advice}${waysOut}${undelivered(task)}`;
 }
 
@@ -40,7 +44,12 @@ function adviceFor(id: string, tags: readonly string[]): string {
   return `To change its tags: ${harmless(command)}`;
 }
 
-function waysOutOf(id: string): string {
+function waysOutOf(id: string, group: string | null): string {
+  if (group) {
+    return `If the nodes will not return, give up on the member: blanket cancel --force ${id}
+Once the group has ended, rerun it (it may run twice): blanket retry ${shortId(group)}
+`;
+  }
   return `If the nodes will not return, you can:
   blanket retry --force ${id}   submit the task again (it may run twice)
   blanket cancel --force ${id}  give up on the task

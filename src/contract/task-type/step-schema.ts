@@ -118,6 +118,7 @@ function nameFault(name: string, byPrefix: Map<string, string>): string | undefi
 const otherNames: ReadonlyMap<string, string> = new Map([
   ["after", "needs"],
   ["depends_on", "needs"],
+  ["retries", "retry"],
   ["run", "command"],
   ["trigger_rule", "if"],
 ]);

@@ -22,8 +22,14 @@ interface Table extends ItemText {
 /** The variable of each column, or undefined if its header cell is empty. */
 type Columns = readonly (string | undefined)[];
 
+/** A header cell as it is written, and the variable that its column sets. */
+export interface Heading {
+  readonly cell: string;
+  readonly name: string;
+}
+
 /** @throws FIELD_INVALID */
-export function readTable(source: ItemText): Items {
+export function readTable(source: ItemText): Items & { readonly headings: readonly Heading[] } {
   const { text } = source;
   if (text.includes("\0")) {
     throw source.errorAt(0, "is not CSV or TSV, because the file has NUL bytes: save it as CSV.");
@@ -39,13 +45,20 @@ export function readTable(source: ItemText): Items {
   };
   const starts = createOffsets();
   let columns: Columns | undefined;
+  let written: readonly string[] = [];
   for (let start = hint.length; start < text.length;) {
     const { end, isEmpty } = checkRow(table, start, columns);
-    if (!isEmpty && columns === undefined) columns = readHeader(table, start);
-    else if (!isEmpty) starts.push(start);
+    if (!isEmpty && columns === undefined) {
+      columns = readHeader(table, start);
+      written = cellsOf(table, start);
+    } else if (!isEmpty) starts.push(start);
     start = end + 1;
   }
-  return numbered(starts.count, (position) => itemOf(table, columns ?? [], starts.at(position)));
+  const names = columns ?? [];
+  return {
+    ...numbered(starts.count, (position) => itemOf(table, names, starts.at(position))),
+    headings: names.flatMap((name, at) => (name ? { name, cell: written[at]?.trim() ?? "" } : [])),
+  };
 }
 
 /** The first line that is not empty, without its quoted cells. */

@@ -84,7 +84,8 @@ export async function readItems(
       const files = parseFileList(new TextDecoder().decode(await read()));
       return numbered(files.length, (position) => {
         const file = files[position];
-        return { ...plainItem(file?.path ?? ""), ...(file && { file }) };
+        // A command would take a path that starts with a dash for an option.
+        return { ...plainItem(file?.path.replace(/^-/, "./-") ?? ""), ...(file && { file }) };
       });
     }
     case "output":

@@ -51,14 +51,15 @@ test("an array reports its failure, and keeps its order after a retry", async ()
 
 test("each member gets its own file, and its own folder of results", async () => {
   const directory = await tempDirectory();
-  const paths = ["a b.txt", "it's $(true).txt"].map((name) => join(directory, name));
+  const paths = ["-a b.txt", "it's $(true).txt"].map((name) => join(directory, name));
   for (const [number, path] of paths.entries()) writeFileSync(path, `file ${number}\n`);
   const [list, out] = [join(directory, "list"), join(directory, "out")];
   writeFileSync(list, paths.join("\n"));
   const flags = ["--each", list, "--upload-items", "--follow", "--get", out];
   const ended = await cli.blanket("run", ...flags, "--", "cat {} | tee copy");
   expect(ended).toMatchObject({ code: 0, out: "file 0\nfile 1\n" });
-  expect(readdirSync(out)).toEqual(["1", "2"]);
+  expect(readdirSync(out)).toEqual(["1", "2", "items.tsv"]);
+  expect(readFileSync(join(out, "items.tsv"), "utf8")).toContain("\n1\tSUCCESS\t./-a b.txt\n2\t");
   expect(readFileSync(join(out, "2/copy"), "utf8")).toBe("file 1\n");
 });
 
@@ -66,4 +67,18 @@ test("why names what a blocked task waits for", async () => {
   const first = await cli.submitted("bash_task", "--in", "1h", "--name", "first");
   const second = await cli.submitted("bash_task", "--after", "last");
   expect(await cli.output("why", second)).toContain(`first must succeed: ${first.slice(0, 8)}`);
+});
+
+test("apply and validate warn about a step's missing type, and run about foreign flags", async () => {
+  const file = join(await tempDirectory(), "flow.toml");
+  writeFileSync(file, '[steps.a]\ntype = "nosuch"\n');
+  expect((await cli.blanket("apply", file)).err).toContain("runs the type nosuch");
+  const [checked, jobs, dependency] = await Promise.all([
+    cli.output("validate", "flow"),
+    cli.blanket("run", "-j4", "--", "true"),
+    cli.blanket("run", "--dependency=afterok:x", "--", "true"),
+  ]);
+  expect(checked).toContain("warning: the step a of flow runs the type nosuch");
+  expect(jobs.err).toContain("did you mean --max-parallel?");
+  expect(dependency.err).toContain("did you mean --after?");
 });

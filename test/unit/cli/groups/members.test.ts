@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { printGroupLogs } from "../../../../src/cli/groups/logs.ts";
 import { leavesOf, membersOf, type MemberSource } from "../../../../src/cli/groups/members.ts";
@@ -142,4 +142,30 @@ test("a follower reads a member whose node is away once it has run elsewhere", a
   const following = new AbortController().signal;
   await printGroupLogs(client, array, { stream: "both", json: true, following });
   expect(reads).toBe(2);
+});
+
+test.each([
+  [{ step: "b" }, /^[^\n]*ended without running: b \[no executor\]\n$/],
+  [{ step: "b", following: new AbortController().signal }, /running: b \[no executor\]\n$/],
+  [{ failed: true }, /running: b \[no executor\]\n$/],
+  [{ step: "a", failed: true }, /the step a has no failed members/],
+  [{}, /without running: a \[skipped: \/x exists\], b .*\n.*have not started: c\n/],
+])("logs with %j says why members have no output", async (options, expected) => {
+  const members = launched([
+    { step: "a", state: "SUCCESS", startedAt: null, reason: "skipped: /x exists" },
+    { step: "b", state: "ERROR", startedAt: null, reason: "no executor" },
+    { step: "c", state: "WAITING", startedAt: null },
+  ]);
+  const client = sourceOf(
+    members,
+    ["a", "b", "c"].map((name) => stepOf(name)),
+  ) as Client;
+  const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => write.mockRestore());
+  const run = shownTask({ id: "g", group: groupOf("workflow") });
+  await printGroupLogs(client, run, { stream: "both", ...options });
+  expect(write.mock.calls.map(([text]) => text).join("")).toMatch(expected);
+  await expect(printGroupLogs(client, run, { stream: "both", step: "x" })).rejects.toThrow(
+    "a, b, c",
+  );
 });

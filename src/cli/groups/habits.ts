@@ -1,0 +1,86 @@
+import type { NewTask } from "../../client/submit.ts";
+import { formatOfPath } from "../../core/group/item-file.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
+import { harmless } from "../present/width.ts";
+import { say } from "../terminal/terminal.ts";
+import type { GroupFlags } from "./flags.ts";
+import { placeholder } from "./item-placeholder.ts";
+
+// Habits from GNU parallel and Slurm that would silently do something else here.
+
+type Fields = Pick<NewTask, "array" | "environment" | "outputs">;
+
+/** `command` is given by `run`. @throws COMMAND_INVALID */
+export function checkHabits(fields: Fields, flags: GroupFlags, command?: readonly string[]): void {
+  for (const warning of habitWarnings(fields, flags, command)) {
+    say(`blanket: warning: ${harmless(warning)}.`);
+  }
+}
+
+/** @throws COMMAND_INVALID */
+export function habitWarnings(
+  fields: Fields,
+  flags: GroupFlags,
+  command?: readonly string[],
+): readonly string[] {
+  const warnings = command === undefined ? [] : separatorWarnings(command);
+  if (fields.array === undefined) return warnings;
+  for (const glob of fields.outputs ?? []) {
+    const form = formsIn(glob)[0];
+    if (form === undefined) continue;
+    throw invalidFlag("--output", glob, `${form} is not replaced there, so use * instead`);
+  }
+  const { range } = fields.array;
+  return [
+    ...warnings,
+    ...(command === undefined ? [] : itemWarnings(command.join(" "), range, flags)),
+    ...variableWarnings(fields),
+    ...paddingWarnings(range ?? ""),
+  ];
+}
+
+function formsIn(text: string): readonly string[] {
+  return text.split(placeholder).filter((_piece, at) => at % 2 === 1);
+}
+
+function separatorWarnings(command: readonly string[]): readonly string[] {
+  const line = command.join(" ");
+  const words = command.length === 1 ? line.split(/\s+/) : command;
+  if (!words.some((word) => /^::::?\+?$/.test(word)) || /\b(?:env_)?parallel\s/.test(line))
+    return [];
+  return [
+    "::: is passed to the command as an ordinary argument; list the items with --each or --matrix",
+  ];
+}
+
+function itemWarnings(line: string, range: string | undefined, flags: GroupFlags): string[] {
+  const forms = formsIn(line);
+  if (range !== undefined && forms.includes("{#}") && !/^0*1(?:(?:-|\.\.)\d+)?$/.test(range)) {
+    const advice = "{#} counts from 1, but these members are numbered by the range; use {}";
+    throw invalidFlag("--array", range, advice);
+  }
+  const { each } = flags;
+  const hasLines =
+    each !== undefined && (flags["upload-items"] === true || formatOfPath(each) === "lines");
+  if (range === undefined && !hasLines) return [];
+  if (forms.length > 0 || /BLANKET_(?:ITEM|INDEX)/.test(line)) return [];
+  return [
+    "the command has no {}, and the item is not appended to it; add {}, unless the program reads $BLANKET_ITEM itself",
+  ];
+}
+
+function variableWarnings({ environment = {} }: Fields): readonly string[] {
+  return Object.entries(environment).flatMap(([name, value]) =>
+    formsIn(typeof value === "string" ? value : "")
+      .slice(0, 1)
+      .map((form) => `${form} is not replaced in -e ${name}; use $BLANKET_ITEM in the command`),
+  );
+}
+
+function paddingWarnings(range: string): readonly string[] {
+  const padded = /(?<![\d:])0\d+/.exec(range)?.[0];
+  if (padded === undefined) return [];
+  return [
+    `--array drops leading zeros, so ${padded} becomes ${Number(padded)}; to pad the number, use $(printf %0${padded.length}d "$BLANKET_ITEM") in the command`,
+  ];
+}
