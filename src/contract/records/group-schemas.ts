@@ -57,6 +57,7 @@ const dependency = Type.Object({
   seq: count,
   on: condition,
   name: text,
+  round: Type.Optional(count),
   ended: Type.Optional(
     Type.Union([Type.Literal("success"), Type.Literal("failure"), Type.Literal("other")]),
   ),

@@ -18,6 +18,8 @@ export type Dependency = {
   readonly on: Condition;
   /** Its outputs go to `inputs/NAME/`, and its results become the variables `NAME_…`. */
   readonly name: string;
+  /** Set if it is a group that had been retried. The end of an earlier round does not count. */
+  readonly round?: number;
   /** How it ended, as decided in the dependent's register. Absent until then. */
   readonly ended?: "success" | "failure" | "other";
 };

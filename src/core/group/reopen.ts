@@ -1,6 +1,8 @@
 import { assert } from "../errors.ts";
 import type { OpenValue } from "../register/value.ts";
 import { type TaskRecord, votersOf } from "../task/record.ts";
+import type { Dependency } from "./dependency.ts";
+import { isGroup } from "./plan.ts";
 
 /**
  * Opens an ended group again, for a retry. CLOSED is final, so the group continues in a new epoch.
@@ -17,4 +19,10 @@ export function reopened(record: TaskRecord): TaskRecord {
     chain: [...record.chain, { voters: votersOf(record), init }],
     decided: { epoch: record.chain.length, value: init, spec: record.decided.spec },
   };
+}
+
+/** The round that a new dependent waits for, because its voters may not have heard of a retry. */
+export function awaitedRound({ decided }: TaskRecord): Pick<Dependency, "round"> {
+  const round = decided.value.n;
+  return isGroup(decided.spec) && round > 0 ? { round } : {};
 }

@@ -84,7 +84,9 @@ async function endOf(
     record?.origin === dependency.origin &&
     record.boot === dependency.boot &&
     record.seq === dependency.seq;
-  return isSame && (record.removed || isFinal(ownState(record)))
+  if (!isSame) return undefined;
+  const isCurrent = record.decided.value.n >= (dependency.round ?? 0);
+  return record.removed || (isCurrent && isFinal(ownState(record)))
     ? { dependency, record }
     : undefined;
 }

@@ -9,6 +9,7 @@ import { inlineItems } from "../../core/group/inline-items.ts";
 import { formatOfPath, readChecksums, readItemFile } from "../../core/group/item-file.ts";
 import type { Items } from "../../core/group/items.ts";
 import { isGroup, isGroupFile, itemsPath, variablePrefix } from "../../core/group/plan.ts";
+import { awaitedRound } from "../../core/group/reopen.ts";
 import { checkUploadPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
@@ -129,7 +130,7 @@ async function findDependencies(
 ): Promise<readonly Dependency[]> {
   const found: Dependency[] = [];
   for (const { task, on } of wanted) {
-    const { id, origin, boot, seq, decided } = await lookup.record(task).catch((error: unknown) => {
+    const record = await lookup.record(task).catch((error: unknown) => {
       if (!(error instanceof BlanketError)) throw error;
       throw new BlanketError(
         error.code,
@@ -137,6 +138,7 @@ async function findDependencies(
         error.details,
       );
     });
+    const { id, origin, boot, seq, decided } = record;
     if (pendingSubmissions.has(id)) {
       const message = `cannot wait for ${task}, because its key has not been decided; try again when it is no longer HELD.`;
       throw new BlanketError("TASK_UNDECIDED", message, { id });
@@ -146,7 +148,15 @@ async function findDependencies(
       throw new BlanketError("FIELD_INVALID", message, { field: "after" });
     }
     const { name, member, type } = decided.spec;
-    found.push({ id, origin, boot, seq, on, name: name ?? member?.step ?? type });
+    found.push({
+      id,
+      origin,
+      boot,
+      seq,
+      on,
+      name: name ?? member?.step ?? type,
+      ...awaitedRound(record),
+    });
   }
   const names = inputNames(found.map(({ name }) => name));
   return found.map((dependency, place) => ({

@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { Dependency } from "../../core/group/dependency.ts";
+import { awaitedRound } from "../../core/group/reopen.ts";
 import { taskIdOf, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
@@ -110,11 +111,16 @@ async function retry(
 
 /** A retry waits for the newest retry of each dependency that the original was still waiting for. */
 async function latestOf(deps: SubmitterDeps, dependency: Dependency): Promise<Dependency> {
-  const next = dependency.ended ? undefined : deps.replica.rows.retriedBy(dependency.id);
+  if (dependency.ended) return dependency;
+  const next = deps.replica.rows.retriedBy(dependency.id);
   const record = next && (await deps.replica.fetch(next));
-  if (!record) return dependency;
+  if (!record) {
+    const own = await deps.replica.fetch(dependency.id);
+    return { ...dependency, ...(own && awaitedRound(own)) };
+  }
   const { id, origin, boot, seq } = record;
-  return latestOf(deps, { ...dependency, id, origin, boot, seq });
+  const { round: _round, ...rest } = dependency;
+  return latestOf(deps, { ...rest, id, origin, boot, seq });
 }
 
 /** The retry of a task that was given up takes its place, so it keeps the times that lie ahead. */
