@@ -5,6 +5,10 @@
  */
 import { accepted } from "./accepted.ts";
 import { followLatency } from "./follow-latency.ts";
+import { dependents } from "./groups/dependents.ts";
+import { largeArray } from "./groups/large-array.ts";
+import { memberRate } from "./groups/member-rate.ts";
+import { stepScaling } from "./groups/step-scaling.ts";
 import { keeperStarts } from "./keeper-starts.ts";
 import { latency } from "./latency.ts";
 import { manyTasks } from "./many-tasks.ts";
@@ -26,4 +30,8 @@ await runBench([
   memory,
   manyTasks,
   schedules,
+  largeArray,
+  memberRate,
+  dependents,
+  stepScaling,
 ]);
