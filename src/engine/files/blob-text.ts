@@ -8,10 +8,22 @@ export function readWholeBlob({ files }: BlobPorts, sha256: string): Promise<Uin
   return readWhole(files.readBlob(sha256));
 }
 
-export async function readWhole(source: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of source) chunks.push(chunk);
-  return joinChunks(chunks);
+/** With `expectedBytes`, each chunk is dropped at once, which halves the memory for a large file. */
+export async function readWhole(
+  source: AsyncIterable<Uint8Array>,
+  expectedBytes = 0,
+): Promise<Uint8Array> {
+  const expected = new Uint8Array(expectedBytes);
+  const excess: Uint8Array[] = [];
+  let offset = 0;
+  for await (const chunk of source) {
+    if (excess.length === 0 && offset + chunk.length <= expectedBytes) {
+      expected.set(chunk, offset);
+      offset += chunk.length;
+    } else excess.push(chunk);
+  }
+  const filled = expected.subarray(0, offset);
+  return excess.length === 0 ? filled : joinChunks([filled, ...excess]);
 }
 
 export function joinChunks(chunks: readonly Uint8Array[]): Uint8Array {

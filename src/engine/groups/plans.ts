@@ -8,7 +8,7 @@ import { outputsOf } from "../../core/output/referenced-files.ts";
 import { parseFileList } from "../../core/task/file-list.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
-import { readWhole, readWholeBlob } from "../files/blob-text.ts";
+import { readWhole } from "../files/blob-text.ts";
 import type { Replica } from "../replica/replica.ts";
 import { type BlobDeps, requireBlob } from "./availability.ts";
 import { type StepOf, successfulRows } from "./member-rows.ts";
@@ -52,7 +52,7 @@ async function readOwnFile(
   const file = spec.files.find((each) => each.path === path);
   if (file === undefined) throw new BlanketError("FILES_GONE", `${what} is missing.`);
   await requireBlob(deps, file, what);
-  return readWholeBlob(deps.ports, file.sha256);
+  return readWhole(deps.ports.files.readBlob(file.sha256), file.sizeBytes);
 }
 
 /**
@@ -113,5 +113,5 @@ async function readOutput(
       `${file} is larger than ${limits.itemsBytesMax / 2 ** 20} MiB.`,
     );
   }
-  return readItemFile(await readWhole(found.read()), formatOfPath(file), file);
+  return readItemFile(await readWhole(found.read(), found.sizeBytes), formatOfPath(file), file);
 }

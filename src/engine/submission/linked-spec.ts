@@ -19,7 +19,7 @@ import type { FileReference } from "../../core/task/file-reference.ts";
 import { specSizeBytes, type TaskSpec, withRequirements } from "../../core/task/spec.ts";
 import type { PlainSubmission, Submission } from "../../core/task/submission.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
-import { readWholeBlob, storeText } from "../files/blob-text.ts";
+import { readWhole, storeText } from "../files/blob-text.ts";
 import { findUploads } from "../files/find-uploads.ts";
 import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
@@ -182,7 +182,7 @@ async function readSource(
   if (upload.sizeBytes > limits.itemsBytesMax) {
     throw invalid(`${path} is larger than ${limits.itemsBytesMax / 2 ** 20} MiB; split it.`);
   }
-  const bytes = await readWholeBlob(deps.ports, upload.sha256);
+  const bytes = await readWhole(deps.ports.files.readBlob(upload.sha256), upload.sizeBytes);
   if (request.kind === "uploads") return listUploads(deps, bytes, path);
   const format = formatOfPath(path);
   const items = readItemFile(bytes, format, path.slice(path.lastIndexOf("/") + 1));
