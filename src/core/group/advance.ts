@@ -13,7 +13,7 @@ export function initialProgress(plan: Plan, round: number, now: number): Progres
 
 /** Counts the members that have ended. Each leaves `active` in the same change, so it counts once. */
 export function countEnds(progress: Progress, stateOf: StateOf): Progress {
-  const steps = progress.steps.split("");
+  let { steps } = progress;
   const tallies = { ...progress.tallies };
   const active: Active[] = [];
   for (const member of progress.active) {
@@ -21,29 +21,31 @@ export function countEnds(progress: Progress, stateOf: StateOf): Progress {
     const [, , step] = member;
     const tally = tallies[step];
     if ("tries" in state) active.push(member);
-    else if (tally === undefined) steps[step] = stepCodes[state.kind];
+    else if (tally === undefined) steps = withCode(steps, step, stepCodes[state.kind]);
     else tallies[step] = { ...tally, [state.kind]: tally[state.kind] + 1 };
   }
-  return { ...progress, steps: steps.join(""), tallies, active };
+  return { ...progress, steps, tallies, active };
 }
 
 /** Ends the arrays that have nothing left to do, and skips the steps that can no longer run. */
 export function concludeSteps(progress: Progress, plan: Plan, isCancelled: boolean): Progress {
-  const steps = progress.steps.split("");
+  let { steps } = progress;
   const tallies = { ...progress.tallies };
   const busy = new Set(progress.active.map(([, , step]) => step));
-  for (const [number, step] of plan.entries()) {
+  for (let number = 0; number < plan.length; number += 1) {
+    const step = isUnfinished(steps[number]) ? plan[number] : undefined;
+    if (step === undefined) continue;
     if (steps[number] === pending) {
       const verdict = isCancelled ? stranded : verdictOn(step, steps);
-      if (verdict !== "run") steps[number] = verdict;
+      if (verdict !== "run" && verdict !== pending) steps = withCode(steps, number, verdict);
     }
     const tally = steps[number] === running && !busy.has(number) ? tallies[number] : undefined;
     if (tally === undefined || (!isCancelled && hasItemsLeft(step, tally))) continue;
     const final = finalTally(tally);
     tallies[number] = final;
-    steps[number] = codeOf(final);
+    steps = withCode(steps, number, codeOf(final));
   }
-  return { ...progress, steps: steps.join(""), tallies };
+  return { ...progress, steps, tallies };
 }
 
 export function hasItemsLeft(step: PlanStep, tally: Tally): boolean {
@@ -73,16 +75,26 @@ export function isUnfinished(code: string | undefined): boolean {
   return code === pending || code === running;
 }
 
-/** Whether a pending step may run now, or else its next code. */
+/**
+ * Whether a pending step may run now, or else its next code. It allocates nothing, because each
+ * change of a run calls it for every pending step.
+ */
 export function verdictOn(
   { needs, condition, sensor }: PlanStep,
   steps: ArrayLike<string>,
 ): "run" | typeof pending | typeof stranded | typeof unneeded {
-  const codes = needs.map((need) => steps[need]);
-  const hasFailure = codes.some(isBad);
+  let hasFailure = false;
+  let hasUnfinished = false;
+  let hasUnneeded = false;
+  for (const need of needs) {
+    const code = steps[need];
+    if (isUnfinished(code)) hasUnfinished = true;
+    else if (isBad(code)) hasFailure = true;
+    else if (code === unneeded) hasUnneeded = true;
+  }
   if (condition === "success" && hasFailure) return stranded;
-  if (codes.some(isUnfinished)) return pending;
-  if (condition === "success" && codes.includes(unneeded)) return unneeded;
+  if (hasUnfinished) return pending;
+  if (condition === "success" && hasUnneeded) return unneeded;
   if (condition === "failure" && !hasFailure) return unneeded;
   if (sensor === undefined || steps[sensor] === succeeded) return "run";
   return isUnfinished(steps[sensor]) ? pending : stranded;

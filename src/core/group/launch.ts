@@ -66,7 +66,10 @@ export function openings(
       isLimited(member) ? holdsPlace(member, stateOf) : stateOf(member).kind !== "delayed",
     ),
   );
-  const ready = [...plan.entries()].filter(([number, step]) => isReady(progress, number, step));
+  const ready: (readonly [number, PlanStep])[] = [];
+  plan.forEach((step, number) => {
+    if (isReady(progress, number, step)) ready.push([number, step]);
+  });
   // Arrays share the limit, so that one whose members cannot start does not starve the others.
   const arrays = ready.filter(([, { items }]) => items !== undefined).length;
   const share = Math.floor(limits.activeMembersMax / Math.max(arrays, 1));

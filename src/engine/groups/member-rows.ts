@@ -18,8 +18,12 @@ function indexOf(row: Row): number {
 }
 
 /** The step's members of all rounds, oldest first. */
-function rowsOf({ rows }: Replica, { group, step }: StepOf): readonly Row[] {
-  return rows.membersOf(group.id).filter((row) => (row.details?.member?.step ?? "") === step.name);
+function rowsOf({ rows }: Replica, of: StepOf): readonly Row[] {
+  return rows.membersOf(of.group.id).filter((row) => belongsTo(of, row));
+}
+
+function belongsTo({ step }: StepOf, row: Row): boolean {
+  return (row.details?.member?.step ?? "") === step.name;
 }
 
 /** Members of a step that runs anew, because its inputs have changed, no longer count. */
@@ -29,7 +33,17 @@ function counts({ group, number }: StepOf, row: Row): boolean {
 
 /** The step's newest member for each index. */
 export function currentRows(replica: Replica, of: StepOf): readonly Row[] {
-  const rows = rowsOf(replica, of).filter((row) => counts(of, row));
+  return newestRows(replica, of, (row) => counts(of, row));
+}
+
+function newestRows(replica: Replica, of: StepOf, isWanted: (row: Row) => boolean): readonly Row[] {
+  if (of.step.items === undefined) {
+    // A step that has just ended is near the end, so a long chain does not scan all its members.
+    const members = replica.rows.membersOf(of.group.id);
+    const newest = members.findLast((row) => belongsTo(of, row) && isWanted(row));
+    return newest === undefined ? [] : [newest];
+  }
+  const rows = rowsOf(replica, of).filter(isWanted);
   return [...new Map(rows.map((row) => [indexOf(row), row])).values()];
 }
 
@@ -39,8 +53,7 @@ export function currentRows(replica: Replica, of: StepOf): readonly Row[] {
  */
 export function successfulRows(replica: Replica, of: StepOf): readonly Row[] {
   const { progress } = of.group.decided.spec;
-  const rows = rowsOf(replica, of).filter((row) => row.bucket === "SUCCESS" && counts(of, row));
-  const found = [...new Map(rows.map((row) => [indexOf(row), row])).values()];
+  const found = newestRows(replica, of, (row) => row.bucket === "SUCCESS" && counts(of, row));
   const isDone = progress?.steps[of.number] === stepCodes.succeeded;
   const expected = progress?.tallies[of.number]?.succeeded ?? Number(isDone);
   if (found.length < expected) throw lagging(`all members of ${of.group.id}`);
