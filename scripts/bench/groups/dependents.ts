@@ -3,6 +3,7 @@ import type { TaskView } from "../../../src/core/task/task-view.ts";
 import { noopType, withNode } from "../bench-node.ts";
 import { withCluster } from "../cluster/with-cluster.ts";
 import type { BenchContext, Figure, Row } from "../figure.ts";
+import { blanketEach } from "../latency.ts";
 import { median, percentile } from "../statistics.ts";
 import { chain, runToSuccess, withClient } from "./requests.ts";
 
@@ -24,18 +25,23 @@ function measure(
   label: string,
   budgetMs: number,
 ): Promise<readonly Row[]> {
-  const length = quick ? 21 : 201;
+  const length = quick ? 21 : 101;
   const withOutput = 'command = "echo x > x"\nexecutor = "sh"\noutputs = ["x"]';
   return withClient(url, async (client) => {
     say(label);
     // Warms up the JIT compiler.
-    await runWorkflow(client, chain(Math.ceil(length / 2)));
+    await runWorkflow(client, chain(length));
+    const plain: Row = {
+      what: `${label}, for scale: a plain task from submission to end, p50`,
+      value: median(await blanketEach({ url }, length)),
+      unit: "ms",
+    };
     const chains = {
       step: await runWorkflow(client, chain(length)),
       "step with an output": await runWorkflow(client, chain(length, withOutput)),
       "--after": await runDependents(client, length),
     };
-    return Object.entries(chains).flatMap(([kind, tasks]): readonly Row[] => {
+    const rows = Object.entries(chains).flatMap(([kind, tasks]): readonly Row[] => {
       const gaps = gapsMs(tasks, length);
       const what = `${label}, ${kind}`;
       return [
@@ -43,6 +49,7 @@ function measure(
         { what: `${what}: p99`, value: percentile(gaps, 99), unit: "ms" },
       ];
     });
+    return [...rows, plain];
   });
 }
 

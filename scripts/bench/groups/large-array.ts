@@ -75,8 +75,8 @@ async function measure(
 /** 25 MB of file names. */
 function writeItems(directory: string) {
   const path = join(directory, "items.txt");
-  const line = (index: number) => `photos/image-${String(index).padStart(7, "0")}.jpg\n`;
-  writeFileSync(path, Array.from({ length: items }, (_, index) => line(index)).join(""));
+  const numbers = Array.from({ length: items }, (_, index) => String(index).padStart(7, "0"));
+  writeFileSync(path, numbers.map((number) => `photos/image-${number}.jpg\n`).join(""));
   return { path, destination: "items.txt" };
 }
 

@@ -29,7 +29,11 @@ function onNewNode(
     writeFileSync(join(directory, "types", "small.toml"), tomlOf(few));
     writeFileSync(join(directory, "types", "large.toml"), tomlOf(few * factor));
     const node = await startNode(directory, 2);
-    return measure(context, node, shape, few).finally(() => node.stop());
+    try {
+      return await measure(context, node, shape, few);
+    } finally {
+      await node.stop();
+    }
   });
 }
 
