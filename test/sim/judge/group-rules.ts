@@ -54,8 +54,18 @@ function dependencyFault(book: GroupBook, task: Stored): string | undefined {
   );
   if (unmet !== undefined) return `its dependency ${unmet.id} is ${unmet.ends[0] ?? "unfinished"}`;
   const watched = after.filter(({ on }) => on === "failure");
-  const isMet = watched.length === 0 || watched.some(({ ends }) => ends.some(hasFailed));
+  const isMet = watched.length === 0 || watched.some(({ id }) => mayHaveFailed(book, id));
   return isMet ? undefined : "none of its dependencies has failed";
+}
+
+/** A task that was skipped because a dependency did not succeed passes that on as a failure. */
+function mayHaveFailed(book: GroupBook, id: string): boolean {
+  const task = book.get(id);
+  if (task === undefined) return false;
+  const { value } = task.record.decided;
+  const isStranded =
+    task.ends.has("SKIPPED") && value.phase === "CLOSED" && value.outcome?.kind === "error";
+  return isStranded || [...task.ends].some(hasFailed);
 }
 
 function needFault(group: Stored, member: Stored): string | undefined {
