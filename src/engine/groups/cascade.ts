@@ -41,7 +41,8 @@ export function createCascade({ ports, replica, taskActions }: CascadeDeps): Cas
   return {
     cancel(members) {
       for (const id of members) {
-        if (cancelling.has(id) || replica.live(id) === undefined) continue;
+        const member = replica.live(id)?.working;
+        if (cancelling.has(id) || member === undefined || isStopping(member)) continue;
         cancelling.add(id);
         taskActions
           .cancel(id)
@@ -69,4 +70,9 @@ export function createCascade({ ports, replica, taskActions }: CascadeDeps): Cas
         await mapConcurrent(ids, limits.bulkAtOnceMax, removeMember);
       }),
   };
+}
+
+/** Another cancellation would be decided again, and that change would wake the group for the next. */
+function isStopping({ decided: { value } }: TaskRecord): boolean {
+  return value.phase === "CLAIMED" && value.stop;
 }
