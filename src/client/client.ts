@@ -36,9 +36,14 @@ import { scheduleRequests, type ScheduleRequests } from "./schedules.ts";
 import { secretRequests, type SecretRequests } from "./secrets.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
 import { submitTask, type NewTask, type SubmittedTask } from "./submit.ts";
-import { explainOldNode, taskListPath, taskPath, type TaskQuery } from "./task-query.ts";
+import {
+  explainOldNode,
+  taskListPath,
+  taskPath,
+  type TaskQuery,
+  withGroupFields,
+} from "./task-query.ts";
 import { typeRequests, type TypeRequests } from "./task-types.ts";
-import { withGroupFields } from "./task-view.ts";
 import { attachWorkers, type AttachedWorkers, type NewWorkers } from "./workers.ts";
 
 export interface ClientOptions {

@@ -2,8 +2,7 @@ import { BlanketError } from "../core/errors.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
-import { explainOldNode, taskListPath, type TaskQuery } from "./task-query.ts";
-import { withGroupFields } from "./task-view.ts";
+import { explainOldNode, taskListPath, type TaskQuery, withGroupFields } from "./task-query.ts";
 
 export interface ExportOptions {
   /** RFC 3339, or unix seconds. */

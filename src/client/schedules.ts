@@ -7,7 +7,7 @@ import type {
 } from "../core/schedule/view.ts";
 import type { TaskView } from "../core/task/task-view.ts";
 import type { Http } from "./http.ts";
-import { withGroupFields } from "./task-view.ts";
+import { withGroupFields } from "./task-query.ts";
 
 /** A duration in seconds or as a string such as `10m`, or a time in RFC 3339 or unix seconds. */
 type Amount = string | number;

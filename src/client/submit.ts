@@ -8,7 +8,7 @@ import { timeoutFor, type Upload } from "./blobs.ts";
 import { mayPass, notBlanket, perhapsTaken } from "./failures.ts";
 import type { Http, HttpRequest } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
-import { withGroupFields } from "./task-view.ts";
+import { withGroupFields } from "./task-query.ts";
 
 /** The request body of a submission (`SubmitBody` in the contract). */
 export interface NewTask extends UserFieldsBody {

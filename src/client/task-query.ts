@@ -1,5 +1,7 @@
 import { BlanketError } from "../core/errors.ts";
+import type { GroupFieldsView } from "../core/group/view.ts";
 import type { TaskState } from "../core/task/state.ts";
+import type { TaskView } from "../core/task/task-view.ts";
 
 /** Task list filters. An absent field matches everything. */
 export interface TaskQuery {
@@ -63,4 +65,19 @@ export function explainOldNode(error: unknown): never {
   if (!(error instanceof BlanketError) || !unknownParameter.test(error.message)) throw error;
   const message = `the node is too old to list tasks by \`${String(error.details["field"])}\`; upgrade it, or use --url to ask a newer node.`;
   throw new BlanketError(error.code, message, error.details, error);
+}
+
+const ungrouped: GroupFieldsView = {
+  group: null,
+  parent: null,
+  step: null,
+  index: null,
+  item: null,
+  after: [],
+  result: null,
+};
+
+/** Adds the fields that a node without groups does not send. */
+export function withGroupFields(task: TaskView): TaskView {
+  return Object.hasOwn(task, "group") ? task : { ...task, ...ungrouped };
 }

@@ -1,7 +1,6 @@
 import { Command } from "@oclif/core/command";
 
 import { BlanketError } from "../../core/errors.ts";
-import { submitLines } from "../actions/submit-lines.ts";
 import { submitAndReport, reportFlags, withLastResolved } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
@@ -10,6 +9,7 @@ import { refuseFlags } from "../flags/read-flag.ts";
 import { newTaskFlags, readNewTask } from "../flags/task-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { groupFlags, readGroupFields } from "../groups/flags.ts";
+import { submitLines } from "../task-list/submit-lines.ts";
 
 const submitFlags = {
   type: {

@@ -4,7 +4,9 @@ import { harmless } from "./width.ts";
 
 const barWidth = 20;
 
-/** Returns undefined if the task is not a group, and is not running or has not reported progress. */
+/**
+ * Returns undefined if the task is not a group, and is not running or has not reported progress.
+ */
 export function progressBar(task: TaskView): string | undefined {
   const { state, progress, progressNote, group } = task;
   if (group && group.total > 0) {

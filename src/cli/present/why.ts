@@ -8,7 +8,9 @@ import { renderRows, type Screen } from "./table.ts";
 import { age } from "./times.ts";
 import { harmless } from "./width.ts";
 
-/** A summary line, then one line per node. `group` is the group to retry if the task is a member. */
+/**
+ * A summary line, then one line per node. `group` is the group to retry if the task is a member.
+ */
 export function renderWhy(
   why: Why,
   screen: Screen & { readonly now: number },

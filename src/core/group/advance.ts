@@ -11,7 +11,9 @@ export function initialProgress(plan: Plan, round: number, now: number): Progres
   return { round, startedAt: now, launchedAt: 0, steps, tallies: {}, sources: [], active: [] };
 }
 
-/** Counts the members that have ended. Each leaves `active` in the same change, so it counts once. */
+/**
+ * Counts the members that have ended. Each leaves `active` in the same change, so it counts once.
+ */
 export function countEnds(progress: Progress, stateOf: StateOf): Progress {
   let { steps } = progress;
   const tallies = { ...progress.tallies };

@@ -28,7 +28,9 @@ export type ArrayRequest = ArrayLimits & {
     | InlineItems
     /** `path` is one of the submission's uploads. Its extension gives the format. */
     | { readonly kind: "file"; readonly path: string }
-    /** `path` is an upload in the format of `sha256sum`. It names the blob that each member gets. */
+    /**
+     * `path` is an upload in the format of `sha256sum`. It names the blob that each member gets.
+     */
     | { readonly kind: "uploads"; readonly path: string }
     | { readonly kind: "nodes" };
 };

@@ -28,7 +28,9 @@ export function readItemFile(bytes: Uint8Array, format: ItemFormat, fileName: st
   return numbered(starts.count, (position) => plainItem(lineFrom(starts.at(position))));
 }
 
-/** Skips blank lines. Other lines keep their spaces, because a file name may start or end in one. */
+/**
+ * Skips blank lines. Other lines keep their spaces, because a file name may start or end in one.
+ */
 function readLines(source: ItemText): { starts: Offsets; lineFrom: (start: number) => string } {
   const { text } = source;
   const terminator = terminatorOf(text);

@@ -92,7 +92,9 @@ function windowOf({ maxParallel = Infinity, maxFailures }: PlanStep, slots: numb
   return Math.min(window, maxParallel);
 }
 
-/** Starts the step if necessary, and takes its next items. `items` is undefined for a single task. */
+/**
+ * Starts the step if necessary, and takes its next items. `items` is undefined for a single task.
+ */
 export function takeItems(
   progress: Progress,
   { step, room }: Opening,
@@ -153,7 +155,10 @@ export function withLaunches(
   return { ...rest, sources, active, outbox, launchedAt: createdAt + added.length - 1 };
 }
 
-/** The members that must not go on: all if the group is cancelled, or those behind too many failures. */
+/**
+ * The members that must not go on: all if the group is cancelled, or those behind too many
+ * failures.
+ */
 export function unwanted(
   progress: Progress,
   plan: Plan,

@@ -11,6 +11,19 @@ export type FileReference = {
    */
   readonly unpack?: true;
   readonly executable?: true;
-  /** The content is a list of further references (`file-list.ts`), which take this one's place. */
+  /** The content is a list of further references, which take this one's place. */
   readonly isList?: true;
 };
+
+// A blob that lists uploads, for tasks that have more than a spec can hold: JSON Lines.
+
+export function formatFileList(files: readonly FileReference[]): string {
+  return files.map((file) => `${JSON.stringify(file)}\n`).join("");
+}
+
+/** Only nodes write lists, and a blob's hash protects it, so the entries are not validated. */
+export function parseFileList(text: string): readonly FileReference[] {
+  return text
+    .split("\n")
+    .flatMap((line) => (line === "" ? [] : (JSON.parse(line) as FileReference)));
+}

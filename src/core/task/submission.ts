@@ -23,7 +23,9 @@ export type PlainSubmission = Omit<Submission, "after" | "array" | "inherits">;
 
 /** How a submission that is part of a group, or waits for other tasks, is checked. */
 export interface CheckContext {
-  /** Variables with one of these prefixes need no value yet, because an item or result sets them. */
+  /**
+   * Variables with one of these prefixes need no value yet, because an item or result sets them.
+   */
   readonly deferred?: readonly string[];
   /** Checks it against this inline step of its type. */
   readonly step?: string;

@@ -8,7 +8,9 @@ export function readWholeBlob({ files }: BlobPorts, sha256: string): Promise<Uin
   return readWhole(files.readBlob(sha256));
 }
 
-/** With `expectedBytes`, each chunk is dropped at once, which halves the memory for a large file. */
+/**
+ * With `expectedBytes`, each chunk is dropped at once, which halves the memory for a large file.
+ */
 export async function readWhole(
   source: AsyncIterable<Uint8Array>,
   expectedBytes = 0,

@@ -72,7 +72,9 @@ export function createCascade({ ports, replica, taskActions }: CascadeDeps): Cas
   };
 }
 
-/** Another cancellation would be decided again, and that change would wake the group for the next. */
+/**
+ * Another cancellation would be decided again, and that change would wake the group for the next.
+ */
 function isStopping({ decided: { value } }: TaskRecord): boolean {
   return value.phase === "CLAIMED" && value.stop;
 }

@@ -39,7 +39,9 @@ const rankDelayMs = 300;
 const retryMs = 250;
 /** A group is also checked for what no record announces: new workers, and data that has arrived. */
 const recheckMs = 2_000;
-/** How long the ends of members may pile up while the queue is long, so that they share a change. */
+/**
+ * How long the ends of members may pile up while the queue is long, so that they share a change.
+ */
 const batchMs = 200;
 const queueMin = 16;
 /** Changes in flight. More would delay the first without helping the last. */
@@ -137,7 +139,9 @@ function isPaused(record: TaskRecord | undefined): boolean {
   return record?.decided.value.phase === "OPEN" && record.decided.value.paused;
 }
 
-/** Requeues the members that their group has let go: all after a resume, or those with a new place. */
+/**
+ * Requeues the members that their group has let go: all after a resume, or those with a new place.
+ */
 function reconsiderMembers(state: State, { decided }: TaskRecord, isResumed: boolean): void {
   const { replica, picker, memberStates } = state.deps;
   const { progress } = decided.spec;

@@ -13,7 +13,9 @@ export type RetryGroupDeps = InputsDeps & StoreOnQuorumDeps;
 /** Other nodes may delete a group that is this close to the end of its retention. */
 const retentionMarginMs = 600_000;
 
-/** Whether a retry continues the group. One that never started, or ran elsewhere, is copied instead. */
+/**
+ * Whether a retry continues the group. One that never started, or ran elsewhere, is copied instead.
+ */
 export function isResumable({ decided, forced, imported }: TaskRecord): boolean {
   return (
     decided.spec.progress !== undefined && decided.value.phase === "CLOSED" && !forced && !imported

@@ -5,8 +5,7 @@ import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
-import { formatFileList } from "../../core/task/file-list.ts";
-import type { FileReference } from "../../core/task/file-reference.ts";
+import { formatFileList, type FileReference } from "../../core/task/file-reference.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { storeText } from "../files/blob-text.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
@@ -72,7 +71,9 @@ export async function inputsFrom(deps: InputsDeps, record: TaskRecord): Promise<
   };
 }
 
-/** An array passes on only the files of its members, because their results would have equal names. */
+/**
+ * An array passes on only the files of its members, because their results would have equal names.
+ */
 export async function inputsFromStep(deps: InputsDeps, of: StepOf): Promise<Inputs> {
   const { replica } = deps;
   const { name, items, spec } = of.step;

@@ -5,7 +5,7 @@ import type { Items } from "../../core/group/items.ts";
 import { arrayPlan, itemsPath, type Plan, planPath } from "../../core/group/plan.ts";
 import { limits } from "../../core/limits.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
-import { parseFileList } from "../../core/task/file-list.ts";
+import { parseFileList } from "../../core/task/file-reference.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { readWhole } from "../files/blob-text.ts";

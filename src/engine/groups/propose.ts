@@ -24,7 +24,10 @@ export interface Proposal {
   readonly end?: { readonly why: "done" | "skipped"; readonly outcome: Outcome };
 }
 
-/** Proposes a change that applies only if `base` is still the latest revision. Returns the result if it did. */
+/**
+ * Proposes a change that applies only if `base` is still the latest revision. Returns the result if
+ * it did.
+ */
 export async function propose(
   { ports, replica, members, decisions, picker }: ProposeDeps,
   base: TaskRecord,

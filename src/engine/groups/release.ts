@@ -43,7 +43,8 @@ export function mayBeReleased({ replica }: ReleaseDeps, spec: TaskSpec): boolean
 
 /**
  * Records in a task how its dependencies have ended, and copies their data into it. From then on,
- * neither a late outcome nor a removal of a dependency affects the task. Undefined if nothing is new.
+ * neither a late outcome nor a removal of a dependency affects the task. Undefined if nothing is
+ * new.
  * @see docs/protocol.md#dependencies
  */
 export async function release(deps: ReleaseDeps, task: TaskRecord): Promise<Proposal | undefined> {

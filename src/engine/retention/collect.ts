@@ -38,7 +38,10 @@ export type IsStillSelected = (id: TaskId, record: TaskRecord | undefined) => bo
 
 /** Deletes ended tasks from this node, after archiving those whose type asks for that. */
 export interface Collector {
-  /** Includes the members of groups. A task that cannot be archived is kept, unless `isBlocking` returns true for it. */
+  /**
+   * Includes the members of groups. A task that cannot be archived is kept, unless `isBlocking`
+   * returns true for it.
+   */
   collect(
     ids: readonly TaskId[],
     shouldDelete: IsStillSelected,

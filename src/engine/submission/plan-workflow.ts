@@ -143,7 +143,10 @@ async function planStep(
   };
 }
 
-/** A sensor's retries are its tries, so the run's `retries` does not apply, and its timeout ends them. */
+/**
+ * A sensor's retries are its tries, so the run's `retries` does not apply, and its timeout ends
+ * them.
+ */
 function asSensor({ retries: _retries, ...spec }: TaskSpec, policy: RetryPolicy): TaskSpec {
   const { withinMs: own, ...retry } = policy;
   const withinMs = spec.timeoutMs ?? own;

@@ -109,7 +109,9 @@ async function retry(
   return accept(deps, { ...rest, ...times, ...(after && { after }), submittedBy }, original.id);
 }
 
-/** A retry waits for the newest retry of each dependency that the original was still waiting for. */
+/**
+ * A retry waits for the newest retry of each dependency that the original was still waiting for.
+ */
 async function latestOf(deps: SubmitterDeps, dependency: Dependency): Promise<Dependency> {
   if (dependency.ended) return dependency;
   const next = deps.replica.rows.retriedBy(dependency.id);

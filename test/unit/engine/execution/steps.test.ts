@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
-import { formatFileList } from "../../../../src/core/task/file-list.ts";
+import { formatFileList } from "../../../../src/core/task/file-reference.ts";
 import { noRetry, type TaskSpec } from "../../../../src/core/task/spec.ts";
 import { storeText } from "../../../../src/engine/files/blob-text.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";

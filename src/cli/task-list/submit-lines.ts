@@ -7,6 +7,8 @@ import { BlanketError } from "../../core/errors.ts";
 import { isTaskId } from "../../core/ids.ts";
 import { listItemOf, referencesOf } from "../../core/input/task-list.ts";
 import { limits } from "../../core/limits.ts";
+import { asJson } from "../actions/submit.ts";
+import { taskCount } from "../actions/task-ids.ts";
 import { submittedSentence } from "../present/sentence.ts";
 import { reportFailure } from "../terminal/report-failure.ts";
 import { outliveReaders, print, say } from "../terminal/terminal.ts";
@@ -19,8 +21,6 @@ import {
   type SentLine,
 } from "./linked-lines.ts";
 import { fileHas, placeIn, readTaskList, tooLarge } from "./read-task-list.ts";
-import { asJson } from "./submit.ts";
-import { taskCount } from "./task-ids.ts";
 
 export interface LinesOptions {
   /** A file, or `-` for stdin. */
