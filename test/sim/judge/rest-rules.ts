@@ -107,7 +107,8 @@ function mayStay(
   // Each open task is judged itself, so it excuses those that wait for it (I25).
   const isAwaited = (task: TaskView): boolean =>
     task.parent === id || after.some((each) => each.id === task.id && !each.ended);
-  if (state !== "HELD" && (group !== null || state === "BLOCKED")) return open.some(isAwaited);
+  if (state !== "HELD" && (group !== null || state === "BLOCKED"))
+    return open.some(isAwaited) || hasDamagedMember(cluster, machine, id);
   // A further attempt needs a place, which a stuck group cannot grant and a stuck member keeps.
   const keepsPlace = (task: TaskView): boolean =>
     task.id === parent
@@ -122,6 +123,13 @@ function mayStay(
   const isUndecidable =
     voters.filter((voter) => voter !== undefined).length < quorum(voters.length);
   return state === "HELD" ? isUndecidable : !isRunnable;
+}
+
+/** A group waits for the record of a member, even if the only copy is unreadable. */
+function hasDamagedMember({ history }: Cluster, { disk }: Machine, group: string): boolean {
+  return [...history.damaged].some(
+    (id) => disk().get("task", id)?.decided.spec.member?.group === group,
+  );
 }
 
 function runningOn({ tasks }: Rest): string | undefined {
