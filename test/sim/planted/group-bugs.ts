@@ -8,8 +8,9 @@ export const groupBugs: Bugs = {
     changes: [
       {
         file: "src/core/group/advance.ts",
-        text: "if (codes.some(isUnfinished)) return pending;",
-        fault: "if (codes.length > 0 && codes.every(isUnfinished)) return pending;",
+        text: "if (hasUnfinished) return pending;",
+        fault:
+          "if (hasUnfinished && needs.every((need) => isUnfinished(steps[need]))) return pending;",
       },
     ],
   },
