@@ -42,7 +42,7 @@ const recheckMs = 2_000;
 /**
  * How long the ends of members may pile up while the queue is long, so that they share a change.
  */
-const batchMs = 200;
+const batchMs = 500;
 const queueMin = 16;
 /** Changes in flight. More would delay the first without helping the last. */
 const workingMax = 128;
