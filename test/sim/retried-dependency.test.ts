@@ -1,6 +1,7 @@
 /**
  * Goal: a task that is submitted after its dependency was retried waits for that retry.
- * Method: one voter is cut off from the node that retries an array, and another node submits dependents.
+ * Method: one voter is cut off from the node that retries an array, and another node submits
+ * dependents.
  */
 import { expect, it } from "vitest";
 

@@ -19,7 +19,9 @@ export function environmentOf(
   return { RUNS_MS: String(runMs), EXITS: exitCodes.join(" "), DEAF: isDeaf ? "yes" : "no" };
 }
 
-/** For the members of a group, which share their environment: each attempt draws its own program. */
+/**
+ * For the members of a group, which share their environment: each attempt draws its own program.
+ */
 export function varyingEnvironment(
   runMsMax: number,
   failureRate: number,

@@ -190,7 +190,9 @@ export function mayBeCutShort(task: Stored): boolean {
   });
 }
 
-/** Whether the state is explained by the task's members, group or dependencies, and not by a run. */
+/**
+ * Whether the state is explained by the task's members, group or dependencies, and not by a run.
+ */
 export function isExplained(book: GroupBook, task: Stored, state: TaskState): boolean {
   const spec = specOf(task);
   if (state === "SKIPPED" && spec.after !== undefined) return maySkip(book, task);

@@ -21,7 +21,9 @@ async function submit({ ask }: Scene, machine: Machine, submission: Submission):
   return task.id;
 }
 
-/** The proposer loses its disk right after a launch is decided, before it has created the members. */
+/**
+ * The proposer loses its disk right after a launch is decided, before it has created the members.
+ */
 const lostAfterLaunch: Story = {
   machines: 3,
   async tell(scene) {

@@ -9,7 +9,9 @@ import { output, workflowNames } from "../workflows.ts";
 import type { World } from "../world.ts";
 import type { Client } from "./client.ts";
 
-/** Turns an ordinary submission into an array, a workflow run or a dependent, or several of these. */
+/**
+ * Turns an ordinary submission into an array, a workflow run or a dependent, or several of these.
+ */
 export function linked(chance: Chance, plain: Submission, known: readonly string[]): Submission {
   const draw = chance.float();
   const task = {
