@@ -13,8 +13,8 @@ import {
   type ExportedTask,
 } from "../../core/task/exported-task.ts";
 import { isFinal, taskStates } from "../../core/task/state.ts";
+import { harmless } from "../../present/harmless.ts";
 import { shortId } from "../present/short-id.ts";
-import { harmless } from "../present/width.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { say } from "../terminal/terminal.ts";
 import { lossText, sayOmissions, watchOmissions } from "./omissions.ts";

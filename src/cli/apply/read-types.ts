@@ -10,7 +10,7 @@ import {
 } from "../../config/task-type/type-source.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
-import { harmless } from "../present/width.ts";
+import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
 
 export interface LocalType extends TypeSource {

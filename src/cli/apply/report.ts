@@ -1,5 +1,5 @@
 import type { AppliedType, RemovedType } from "../../core/task-type/applied.ts";
-import { harmless } from "../present/width.ts";
+import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
 
 /** One line for the type and one for each of its schedules. A dry run adds the diff. */

@@ -9,6 +9,7 @@ import type { ImportedTask } from "../../client/export-import.ts";
 import { archiveNameOf, keptArchiveOf, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { BlanketError, type ErrorCode } from "../../core/errors.ts";
 import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
+import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
 import { reportTransferProgress } from "../actions/transfer-progress.ts";
@@ -21,7 +22,6 @@ import { invalidFlag } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { countText } from "../present/count.ts";
 import { shortId } from "../present/short-id.ts";
-import { harmless } from "../present/width.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { print, say } from "../terminal/terminal.ts";
 

@@ -3,13 +3,13 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { describeBadChannelName, isChannelName } from "../../core/notify/rule.ts";
+import { harmless } from "../../present/harmless.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { renderTable } from "../present/table.ts";
-import { harmless } from "../present/width.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print } from "../terminal/terminal.ts";
 

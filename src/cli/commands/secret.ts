@@ -3,6 +3,7 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { secretNameFault, type SecretView } from "../../core/named/secret.ts";
+import { age } from "../../present/times.ts";
 import { forEachId } from "../actions/for-each-id.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
@@ -10,7 +11,6 @@ import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.t
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
 import { renderTable } from "../present/table.ts";
-import { age } from "../present/times.ts";
 import { readSecret } from "../terminal/read-secret.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { outliveReaders, print, say } from "../terminal/terminal.ts";

@@ -7,6 +7,7 @@ import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { WorkerView } from "../../core/worker.ts";
+import { harmless } from "../../present/harmless.ts";
 import { configuredUrl } from "../connect/configured-url.ts";
 import { readConnection, type Connection } from "../connect/connection.ts";
 import { readCa } from "../connect/read-ca.ts";
@@ -14,7 +15,6 @@ import { callNode } from "../fast/ask-node.ts";
 import type { GetJson } from "../fast/pipeline.ts";
 import { readOutlines } from "../outline/read-outlines.ts";
 import { shortIds } from "../present/short-id.ts";
-import { harmless } from "../present/width.ts";
 import { readLine } from "./read-line.ts";
 import type { Asked, Candidate } from "./values.ts";
 

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { age } from "../../present/times.ts";
 import { countText } from "../present/count.ts";
-import { age } from "../present/times.ts";
 import type { Finding } from "./finding.ts";
 
 /** A node with a larger offset is not chosen as a voter for new tasks. */

@@ -1,10 +1,11 @@
 import { hasFailed, isFinal, taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { harmless } from "../../present/harmless.ts";
 import { countText } from "../present/count.ts";
 import { missingFilesHint } from "../present/missing-files.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
-import { fit, harmless } from "../present/width.ts";
+import { fit } from "../present/width.ts";
 import { say } from "../terminal/terminal.ts";
 import { placeOf, type MemberSource } from "./members.ts";
 

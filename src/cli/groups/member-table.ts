@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { ranFor } from "../../present/times.ts";
 import { screenFor } from "../flags/output-form.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { colourOf } from "../present/colour.ts";
@@ -10,7 +11,6 @@ import { taskSentence } from "../present/sentence.ts";
 import { shortId, shortIds } from "../present/short-id.ts";
 import { renderRows, type Cell, type ListScreen } from "../present/table.ts";
 import { taskDetail } from "../present/task-detail.ts";
-import { ranFor } from "../present/times.ts";
 import { fit } from "../present/width.ts";
 import { forScripts, type PsOptions } from "../ps/ps.ts";
 import { refuseOtherForms } from "../ps/watch-ps.ts";

@@ -1,10 +1,10 @@
 import type { StepView } from "../../core/group/view.ts";
 import type { TaskState } from "../../core/task/state.ts";
+import { ranFor } from "../../present/times.ts";
 import { colourOf } from "../present/colour.ts";
 import { shortId } from "../present/short-id.ts";
 import { renderTable, type ListScreen } from "../present/table.ts";
 import { countsText } from "../present/task-detail.ts";
-import { ranFor } from "../present/times.ts";
 
 /** Deeper steps are not indented further, so that a long chain fits on the screen. */
 const depthMax = 8;

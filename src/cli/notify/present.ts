@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { NotifyView } from "../../core/notify/rule.ts";
 import type { NotificationView } from "../../core/notify/view.ts";
-import { harmless } from "../present/width.ts";
+import { harmless } from "../../present/harmless.ts";
 
 /** Such as "ops on failure, overdue (1h)". */
 export function describeNotify({ on, to, overdue = 0 }: NotifyView): string {

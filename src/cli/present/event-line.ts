@@ -1,7 +1,7 @@
 import type { EventView } from "../../core/events/event.ts";
+import { harmless } from "../../present/harmless.ts";
 import { shortId } from "./short-id.ts";
 import { endText } from "./task-detail.ts";
-import { harmless } from "./width.ts";
 
 /** Width of the longest event name. */
 const nameColumns = "task:progress".length;

@@ -5,13 +5,14 @@ import { stepNamesOf, type TaskTypeView } from "../../core/task-type/type-view.t
 import { taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { WorkerView } from "../../core/worker.ts";
+import { taskName } from "../../present/task-name.ts";
+import { age } from "../../present/times.ts";
 import { colourOf } from "./colour.ts";
 import { countText } from "./count.ts";
+import { fitNames } from "./fit-names.ts";
 import { shortId, shortIds } from "./short-id.ts";
 import { renderRows, renderTable, type ListScreen } from "./table.ts";
 import { taskDetail } from "./task-detail.ts";
-import { fitNames, taskName } from "./task-name.ts";
-import { age } from "./times.ts";
 import { typeDifference } from "./type-difference.ts";
 import { fit } from "./width.ts";
 

@@ -1,6 +1,6 @@
 import type { TaskView } from "../../core/task/task-view.ts";
+import { harmless } from "../../present/harmless.ts";
 import { countsText, taskDetail } from "./task-detail.ts";
-import { harmless } from "./width.ts";
 
 const barWidth = 20;
 

@@ -2,12 +2,12 @@ import { formatDuration } from "../../core/duration.ts";
 import type { GroupView } from "../../core/group/view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { harmless } from "../../present/harmless.ts";
+import { ranFor, shortDuration } from "../../present/times.ts";
 import { countText } from "./count.ts";
 import { counted } from "./removal.ts";
 import { shortId } from "./short-id.ts";
 import { countsText, taskDetail } from "./task-detail.ts";
-import { ranFor, shortDuration } from "./times.ts";
-import { harmless } from "./width.ts";
 
 export function submittedSentence(task: TaskView, created: boolean, now: number): string {
   const id = shortId(task.id);

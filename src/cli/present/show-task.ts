@@ -1,5 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
+import { harmless } from "../../present/harmless.ts";
+import { age, ranFor } from "../../present/times.ts";
 import { describeNotification, describeNotify } from "../notify/present.ts";
 import { colourOf, paint } from "./colour.ts";
 import { escapedLine } from "./escape.ts";
@@ -8,8 +10,6 @@ import { sizeText } from "./sentence.ts";
 import { shortId } from "./short-id.ts";
 import type { Screen } from "./table.ts";
 import { endText, taskDetail } from "./task-detail.ts";
-import { age, ranFor } from "./times.ts";
-import { harmless } from "./width.ts";
 
 type Row = readonly [label: string, value: string];
 

@@ -1,5 +1,6 @@
+import { harmless } from "../../present/harmless.ts";
 import { paint, type Colour } from "./colour.ts";
-import { displayWidth, fit, harmless } from "./width.ts";
+import { displayWidth, fit } from "./width.ts";
 
 export interface Screen {
   /** Terminal width. Undefined if output is piped, which means no limit. */

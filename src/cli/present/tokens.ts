@@ -1,7 +1,7 @@
 import type { TokenView, UnconfirmedNodes } from "../../core/access/token-view.ts";
 import type { Rotation } from "../../core/membership/node-view.ts";
+import { age, shortDuration } from "../../present/times.ts";
 import { renderTable, type Screen } from "./table.ts";
-import { age, shortDuration } from "./times.ts";
 
 export function renderTokens(
   tokens: readonly TokenView[],

@@ -1,12 +1,12 @@
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { harmless } from "../../present/harmless.ts";
+import { age } from "../../present/times.ts";
 import { shellLine } from "../flags/task-flags.ts";
 import { describeNotification } from "../notify/present.ts";
 import { taskSentence } from "./sentence.ts";
 import { shortId } from "./short-id.ts";
 import { renderRows, type Screen } from "./table.ts";
-import { age } from "./times.ts";
-import { harmless } from "./width.ts";
 
 /**
  * A summary line, then one line per node. `group` is the group to retry if the task is a member.

@@ -1,6 +1,4 @@
 const plain = /^[\x20-\x7e]*$/;
-/** Includes line separators, and the characters that reorder the text around them. */
-const control = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
 /** Combining marks and joiners take no width. */
 const zeroWidth = /[\p{Mn}\p{Me}\p{Cf}]/u;
 /** Blocks whose characters take two columns: CJK, Hangul, full-width forms, and emoji. */
@@ -26,11 +24,6 @@ export function fit(text: string, width: number): string {
     kept += character;
   }
   return width <= 0 ? "" : `${kept.trimEnd()}…`;
-}
-
-/** Replaces control characters with spaces, so text from tasks cannot inject terminal escapes. */
-export function harmless(text: string): string {
-  return plain.test(text) ? text : text.replaceAll(control, " ");
 }
 
 function characterWidth(character: string): number {

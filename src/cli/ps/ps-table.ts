@@ -2,14 +2,15 @@ import { limits } from "../../core/limits.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { taskName } from "../../present/task-name.ts";
+import { age, ranFor } from "../../present/times.ts";
 import type { Filter } from "../flags/filter.ts";
 import { colourOf } from "../present/colour.ts";
 import { countText } from "../present/count.ts";
+import { fitNames } from "../present/fit-names.ts";
 import { shortIds } from "../present/short-id.ts";
 import { renderRows, type ListScreen } from "../present/table.ts";
 import { taskDetail } from "../present/task-detail.ts";
-import { fitNames, taskName } from "../present/task-name.ts";
-import { age, ranFor } from "../present/times.ts";
 import { displayWidth, fit } from "../present/width.ts";
 
 /** Keeps a long host name from crowding out the task's name on a terminal. */

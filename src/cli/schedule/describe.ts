@@ -4,10 +4,10 @@ import { formatDuration } from "../../core/duration.ts";
 import { atBoot } from "../../core/schedule/schedule.ts";
 import type { RunSummary, ScheduleView, SkippedView } from "../../core/schedule/view.ts";
 import { hasFailed } from "../../core/task/state.ts";
+import { age } from "../../present/times.ts";
 import { countText } from "../present/count.ts";
 import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
-import { age } from "../present/times.ts";
 import { wallText } from "./ticks.ts";
 
 export function dependsOnZone({ when }: ScheduleView): boolean {

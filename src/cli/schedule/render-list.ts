@@ -1,9 +1,9 @@
 import type { RunSummary, ScheduleView } from "../../core/schedule/view.ts";
 import { hasFailed, isFinal } from "../../core/task/state.ts";
+import { commandText } from "../../present/task-name.ts";
+import { age, shortDuration } from "../../present/times.ts";
 import { colourOf } from "../present/colour.ts";
 import { renderTable, type Cell, type ListScreen } from "../present/table.ts";
-import { commandText } from "../present/task-name.ts";
-import { age, shortDuration } from "../present/times.ts";
 import { importedCommand } from "./crontab-schedules.ts";
 import { dependsOnZone, lastRunOf } from "./describe.ts";
 

@@ -1,8 +1,8 @@
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { age } from "../../present/times.ts";
 import { countText } from "../present/count.ts";
 import { nodeState } from "../present/lists.ts";
 import { renderTable, type Screen } from "../present/table.ts";
-import { age } from "../present/times.ts";
 import { fit } from "../present/width.ts";
 import { renderTaskRows, sumSlots } from "../ps/ps-table.ts";
 import type { Cluster } from "./snapshot.ts";

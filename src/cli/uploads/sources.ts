@@ -9,7 +9,7 @@ import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { createUploadPaths } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
-import { harmless } from "../present/width.ts";
+import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
 import { cannotUpload, isExecutable, readUnchanged, whyUnreadable } from "./local-file.ts";
 import { splitTree } from "./split-tree.ts";

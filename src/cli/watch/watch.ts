@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../client/client.ts";
 import { mayPass } from "../../client/failures.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { harmless } from "../present/width.ts";
+import { harmless } from "../../present/harmless.ts";
 import { createNotifier, type Notifier } from "./notifier.ts";
 import { onPage, type PageSize, type Terminal } from "./terminal-page.ts";
 

@@ -5,10 +5,10 @@
 import { describe, expect, test } from "vitest";
 
 import { renderTasks } from "../../../../src/cli/present/lists.ts";
-import { taskName } from "../../../../src/cli/present/task-name.ts";
 import { displayWidth } from "../../../../src/cli/present/width.ts";
 import { renderPsTable } from "../../../../src/cli/ps/ps-table.ts";
 import type { NodeView } from "../../../../src/core/membership/node-view.ts";
+import { taskName } from "../../../../src/present/task-name.ts";
 import { shownNode, shownTask } from "../../../support/shown.ts";
 
 const now = Date.parse("2026-11-24T10:10:00.000Z");

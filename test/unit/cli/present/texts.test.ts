@@ -6,8 +6,9 @@ import { expect, test } from "vitest";
 
 import { shareBar } from "../../../../src/cli/present/progress-bar.ts";
 import { shortIds } from "../../../../src/cli/present/short-id.ts";
-import { age, shortDuration } from "../../../../src/cli/present/times.ts";
-import { displayWidth, fit, harmless } from "../../../../src/cli/present/width.ts";
+import { displayWidth, fit } from "../../../../src/cli/present/width.ts";
+import { harmless } from "../../../../src/present/harmless.ts";
+import { age, shortDuration } from "../../../../src/present/times.ts";
 
 const now = Date.parse("2026-11-24T10:10:00.000Z");
 
