@@ -24,8 +24,22 @@ const layers = {
   },
   keeper: { src: ["core", "contract", "keeper"], packages: ["koffi"], builtins: true },
   client: { src: ["core", "contract", "client"], packages: [], builtins: true },
+  present: { src: ["core", "present"], packages: [] },
+  web: {
+    src: ["core", "present", "client", "web"],
+    packages: [
+      "preact",
+      "preact-iso",
+      "@preact/signals",
+      "uplot",
+      "anser",
+      "@dagrejs/dagre",
+      "@tanstack/virtual-core",
+      "@codemirror/.+",
+    ],
+  },
   cli: {
-    src: ["core", "contract", "archive", "calendar", "config", "client", "cli"],
+    src: ["core", "contract", "archive", "calendar", "config", "client", "present", "cli"],
     packages: ["@oclif/core", "ignore"],
     builtins: true,
   },

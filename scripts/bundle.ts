@@ -54,6 +54,7 @@ function removeStale(output: string, source: string): void {
   for (const entry of readdirSync(output, { withFileTypes: true })) {
     const path = join(output, entry.name);
     const origin = join(source, entry.name.replace(/\.(?:d\.ts|js|js\.map)$/, ".ts"));
+    if (origin === join("src", "web")) continue;
     if (!existsSync(origin) && !existsSync(`${origin}x`)) rmSync(path, { recursive: true });
     else if (entry.isDirectory()) removeStale(path, origin);
   }

@@ -41,3 +41,15 @@ export const reservedNames: readonly string[] = ["local", "anybody"];
 export function restrictionOf(caller: Caller | undefined): readonly string[] | undefined {
   return caller?.kind === "token" ? caller.types : undefined;
 }
+
+/** Who is calling a node, and what the node lets them do. */
+export interface CallerView {
+  /** The name that their tasks get as `submittedBy`. */
+  readonly name: string;
+  /** `read` on a read-only node, whatever the token allows. */
+  readonly scope: Scope;
+  /** The task types that their token is restricted to, if any. */
+  readonly types: readonly string[] | null;
+  /** The name of the node that responded. */
+  readonly node: string;
+}

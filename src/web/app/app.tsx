@@ -1,0 +1,34 @@
+import { LocationProvider } from "preact-iso";
+import { useEffect } from "preact/hooks";
+
+import type { CallerView } from "../../core/access/caller.ts";
+import { followEvents } from "../api/events.ts";
+import { needsToken, token } from "../api/token.ts";
+import { uiRoot } from "../api/urls.ts";
+import { useQuery } from "../api/use-query.ts";
+import { Overlays } from "../ui/overlays.tsx";
+import { Loaded } from "../ui/states.tsx";
+import { caller } from "./caller.ts";
+import { Routes } from "./routes.tsx";
+import { Shell } from "./shell.tsx";
+import { SignIn } from "./sign-in.tsx";
+
+export function App() {
+  return (
+    <LocationProvider scope={uiRoot}>
+      {needsToken.value ? <SignIn /> : <Session key={token.value} />}
+      <Overlays />
+    </LocationProvider>
+  );
+}
+
+function Session() {
+  const whoami = useQuery<CallerView>("/whoami", { everyMs: 60_000 });
+  useEffect(followEvents, []);
+  if (JSON.stringify(whoami.data) !== JSON.stringify(caller.peek())) caller.value = whoami.data;
+  return (
+    <Shell>
+      <Loaded query={whoami}>{() => <Routes />}</Loaded>
+    </Shell>
+  );
+}

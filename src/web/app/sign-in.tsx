@@ -1,0 +1,54 @@
+import { useState } from "preact/hooks";
+
+import { messageOf, request } from "../api/request.ts";
+import { needsToken, setToken } from "../api/token.ts";
+import logo from "../logo.svg";
+import { Command } from "../ui/copy.tsx";
+
+export function SignIn() {
+  const [problem, setProblem] = useState<string>();
+
+  async function signIn(form: HTMLFormElement): Promise<void> {
+    const fields = new FormData(form);
+    const value = (fields.get("token") as string).trim();
+    if (!/^[!-~]+$/.test(value)) return setProblem("That is not an access token.");
+    try {
+      await request("/whoami", { headers: { authorization: `Bearer ${value}` } });
+      setToken(value, fields.has("remember"));
+      needsToken.value = false;
+    } catch (error) {
+      setProblem(messageOf(error));
+    }
+  }
+
+  return (
+    <main class="sign-in">
+      <form
+        class="card stack"
+        onSubmit={(event) => {
+          event.preventDefault();
+          void signIn(event.currentTarget);
+        }}
+      >
+        <img src={logo} alt="" width="36" height="36" />
+        <h1>Sign in to Blanket</h1>
+        <label class="field">
+          Access token
+          <input name="token" type="password" autocomplete="current-password" required autofocus />
+        </label>
+        {problem !== undefined && (
+          <p class="notice" data-tone="danger" role="alert">
+            {problem}
+          </p>
+        )}
+        <label class="check">
+          <input name="remember" type="checkbox" />
+          Remember on this device
+        </label>
+        <button class="button primary">Sign in</button>
+        <p class="muted">To create a token, run this on a machine of the cluster:</p>
+        <Command text="blanket token create --scope admin --name web" />
+      </form>
+    </main>
+  );
+}
