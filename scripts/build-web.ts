@@ -9,7 +9,8 @@ await build({
   build: {
     outDir: "../../dist/web",
     emptyOutDir: true,
-    // The content security policy allows no inline code, and every browser that runs the UI preloads modules.
+    // The content security policy allows no inline code, and every browser that runs the UI
+    // preloads modules.
     modulePreload: { polyfill: false },
     assetsInlineLimit: 0,
     license: { fileName: "licenses.md" },

@@ -4,8 +4,9 @@ import { inputRulesOf } from "../../core/access/restriction.ts";
 import { formatOfPath, readItemFile } from "../../core/group/item-file.ts";
 import { readTable, type Heading } from "../../core/group/item-table.ts";
 import { decodeItemText } from "../../core/group/item-text.ts";
+import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
-import { fit, harmless } from "../present/width.ts";
+import { fit } from "../present/width.ts";
 
 /** Variables that the shell or the dynamic loader acts on, or that the shell overwrites. */
 const shellVariable =

@@ -1,7 +1,7 @@
 import type { NewTask } from "../../client/submit.ts";
 import { formatOfPath } from "../../core/group/item-file.ts";
+import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
-import { harmless } from "../present/width.ts";
 import { say } from "../terminal/terminal.ts";
 import type { GroupFlags } from "./flags.ts";
 import { placeholder } from "./item-placeholder.ts";

@@ -3,7 +3,9 @@ import { useId, useLayoutEffect, useRef } from "preact/hooks";
 
 interface DialogProps {
   readonly title: string;
-  /** Called for Escape and for the Close button. The dialog is open for as long as it is rendered. */
+  /**
+   * Called for Escape and for the Close button. The dialog is open for as long as it is rendered.
+   */
   readonly onClose: () => void;
   readonly onSubmit: (fields: FormData) => void;
   /** The text of the main button. */
