@@ -96,7 +96,7 @@ const layerRules = Object.entries(layers).flatMap(([folder, allowed]) => [
   {
     name: `${folder}-imports-only-its-layers`,
     severity: "error",
-    from: { path: `^src/${folder}/`, pathNot: "^src/cli/commands/(node|config)\\.ts$" },
+    from: { path: `^src/${folder}/`, pathNot: "^src/cli/commands/(node|config|web)\\.ts$" },
     to: { path: "^src/", pathNot: `^src/(${allowed.src.join("|")})/` },
   },
   {
@@ -157,9 +157,9 @@ export default {
       to: {},
     },
     {
-      name: "only-two-commands-reach-node",
+      name: "only-three-commands-reach-node",
       severity: "error",
-      from: { path: "^src/", pathNot: "^src/(node/|cli/commands/(node|config)\\.ts$)" },
+      from: { path: "^src/", pathNot: "^src/(node/|cli/commands/(node|config|web)\\.ts$)" },
       to: { path: "^src/node/" },
     },
     {
@@ -167,6 +167,13 @@ export default {
       severity: "error",
       from: { path: "^src/cli/" },
       to: { path: "^src/node/", dynamic: false },
+    },
+    {
+      // The rest of the client uses Node.js.
+      name: "web-imports-only-the-event-reader-from-client",
+      severity: "error",
+      from: { path: "^src/web/" },
+      to: { path: "^src/client/", pathNot: "^src/client/event-reader\\.ts$" },
     },
     { name: "no-cycles", severity: "error", from: {}, to: { circular: true } },
     { name: "resolvable", severity: "error", from: {}, to: { couldNotResolve: true } },

@@ -16,6 +16,7 @@ interface Suite {
   readonly name: string;
   /** The folder under test/, if it differs from the name. */
   readonly folder?: string;
+  readonly exclude?: string[];
   readonly timeoutMs: number;
   readonly globalSetup?: string[];
   readonly env?: Record<string, string>;
@@ -39,7 +40,20 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
     workers: 3,
     suites: [
       { name: "contract", timeoutMs: 30_000, ...realProcesses },
-      { name: "e2e", timeoutMs: 60_000, ...realProcesses },
+      { name: "e2e", exclude: ["test/e2e/web/**"], timeoutMs: 60_000, ...realProcesses },
+    ],
+  },
+  // The browser tests, in `npm run test:smoke`. They take turns on one cluster.
+  {
+    workers: 1,
+    suites: [
+      {
+        name: "web",
+        folder: "e2e/web",
+        timeoutMs: 90_000,
+        env: realProcesses.env,
+        globalSetup: [...realProcesses.globalSetup, "test/support/web-cluster.ts"],
+      },
     ],
   },
   // `npm run test:compat`.

@@ -41,6 +41,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
   "Manage the cluster": {
     node: async () => (await import("./commands/node.ts")).Node,
     service: async () => (await import("./commands/service.ts")).Service,
+    web: async () => (await import("./commands/web.ts")).Web,
     dev: async () => (await import("./commands/dev.ts")).Dev,
     token: async () => (await import("./commands/token.ts")).Token,
     apply: async () => (await import("./commands/apply.ts")).Apply,

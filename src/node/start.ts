@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -17,6 +18,7 @@ import { createKeeperRunner } from "../adapters/runner-keeper/runner-keeper.ts";
 import { openLevelStore } from "../adapters/store-level/store-level.ts";
 import { createTomlTypes } from "../adapters/types-toml/types-toml.ts";
 import { timetable } from "../calendar/calendar.ts";
+import { shippedWeb, webDirectory } from "../config/web-files.ts";
 import { withKeyring, type KeptCluster } from "../contract/config/cluster.ts";
 import type { NodeConfig, NodeOptions, RunningNode } from "../contract/config/config.ts";
 import { peerAddressOf } from "../contract/config/peer-address.ts";
@@ -125,6 +127,7 @@ async function build(
       name,
       version,
       url,
+      hasWebUi: existsSync(webDirectory(config.dataDirectory)),
       members: engine.control.status().syncing ? undefined : (await engine.control.nodes()).length,
       peerAddresses: network.addresses(),
       dataDirectory: config.dataDirectory,
@@ -238,6 +241,7 @@ async function serve(
       readOnly: config.readOnly,
       requestsPerSecondMax: config.requestsPerSecondMax,
       tls: certificate === undefined || key === undefined ? undefined : { certificate, key },
+      web: { installed: webDirectory(config.dataDirectory), shipped: shippedWeb },
     },
   );
   const served = await server.start();

@@ -5,23 +5,37 @@ import { fileURLToPath } from "node:url";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** Written last by `npm run build`. */
-const newestOutput = "dist/cli/outline/outlines.json";
-const sources = [
-  "src/**/*.{ts,json}",
-  "scripts/{bundle,outline}.ts",
-  "package.json",
-  "tsconfig.json",
-];
+/** Each `output` is the last file that its command writes. */
+const builds = [
+  {
+    command: ["npm", "run", "-s", "build"],
+    output: "dist/cli/outline/outlines.json",
+    sources: [
+      "src/*.json",
+      "src/!(web)/**/*.{ts,tsx,json}",
+      "scripts/{bundle,outline}.ts",
+      "package.json",
+      "tsconfig.json",
+    ],
+  },
+  {
+    command: [process.execPath, "scripts/build-web.ts"],
+    output: "dist/web/index.html",
+    sources: ["src/web/**/*.*", "scripts/build-web.ts"],
+  },
+] as const;
 
 /**
  * Global setup for the suites that run dist/. Rebuilds it if any source file is newer, so that they
  * never test stale code.
  */
 export default function freshBuild(): void {
-  const changedAt = Math.max(...globSync(sources, { cwd: root }).map(modifiedAt));
-  if (changedAt <= modifiedAt(newestOutput)) return;
-  execFileSync("npm", ["run", "-s", "build"], { cwd: root, stdio: "inherit" });
+  for (const { command, output, sources } of builds) {
+    const changedAt = Math.max(...globSync(sources, { cwd: root }).map(modifiedAt));
+    const [program, ...args] = command;
+    if (changedAt > modifiedAt(output))
+      execFileSync(program, args, { cwd: root, stdio: "inherit" });
+  }
 }
 
 function modifiedAt(path: string): number {

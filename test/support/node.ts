@@ -100,23 +100,11 @@ function testNode(
   const { dataDirectory, port } = options;
   const { child, output, url } = running;
 
-  const request: TestNode["request"] = (method, path, body) =>
-    fetch(url + path, {
-      method,
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-    });
-
   async function kill(signal: NodeJS.Signals): Promise<void> {
     if (child.exitCode !== null || child.signalCode !== null) return;
     const ended = once(child, "exit");
     child.kill(signal);
     await ended;
-  }
-
-  async function task(id: string): Promise<TaskView> {
-    const answer = await request("GET", `/task/${id}`);
-    if (!answer.ok) throw new Error(`${id}: ${answer.status} ${await answer.text()}`);
-    return (await answer.json()) as TaskView;
   }
 
   return {
@@ -125,9 +113,36 @@ function testNode(
     dataDirectory,
     process: child,
     output,
+    ...nodeApi(url),
+    kill,
+    async restart(args = options.args ?? [], program = options.program ?? [launcher]) {
+      return startTestNode({ ...options, args, program });
+    },
+    async dispose() {
+      await kill("SIGKILL");
+      await removeAll(dataDirectory);
+    },
+  };
+}
+
+export type NodeApi = Pick<TestNode, "request" | "submit" | "task" | "reaches">;
+
+export function nodeApi(url: string): NodeApi {
+  const request: NodeApi["request"] = (method, path, body) =>
+    fetch(url + path, {
+      method,
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+    });
+
+  async function task(id: string): Promise<TaskView> {
+    const answer = await request("GET", `/task/${id}`);
+    if (!answer.ok) throw new Error(`${id}: ${answer.status} ${await answer.text()}`);
+    return (await answer.json()) as TaskView;
+  }
+
+  return {
     request,
     task,
-    kill,
     async submit(body) {
       const answer = await request("POST", "/task/", body);
       if (!answer.ok) throw new Error(`${answer.status} ${await answer.text()}`);
@@ -138,13 +153,6 @@ function testNode(
         const now = await task(id);
         return states.includes(now.state) && now;
       }),
-    async restart(args = options.args ?? [], program = options.program ?? [launcher]) {
-      return startTestNode({ ...options, args, program });
-    },
-    async dispose() {
-      await kill("SIGKILL");
-      await removeAll(dataDirectory);
-    },
   };
 }
 

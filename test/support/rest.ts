@@ -72,6 +72,7 @@ export async function serveRest(
     requestsPerSecondMax: 0,
     tls: undefined,
     uploadBytesMax: limits.uploadBytesMax,
+    web: { installed: "/nonexistent/web", shipped: "/nonexistent/dist/web" },
     ...options,
   });
   const { url, port } = await server.start();

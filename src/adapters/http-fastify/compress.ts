@@ -33,7 +33,7 @@ export function compressAnswers(app: FastifyInstance): void {
 }
 
 /** `gzip;q=0` means that the client does not accept gzip. */
-function takesGzip(accepted: string | string[] | undefined): boolean {
+export function takesGzip(accepted: string | string[] | undefined): boolean {
   return /(?:^|,)\s*(?:gzip|\*)\s*(?:;\s*q=(?!0(?:\.0*)?\s*(?:,|$))[\d.]+\s*)?(?:,|$)/i.test(
     String(accepted ?? ""),
   );

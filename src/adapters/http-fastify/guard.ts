@@ -13,7 +13,9 @@ const rememberedHosts = 64;
  * requests here, and with rebinding can also read the responses. So Host must be an IP address or
  * one of this node's names, and Origin must match it. Non-browser clients send no Origin and pass.
  */
-export function createGuard(hostNames: readonly string[]): (headers: Headers) => void {
+export function createGuard(
+  hostNames: readonly string[],
+): (headers: Headers, isPage?: boolean) => void {
   const names = new Set(["localhost", ...hostNames, ...ownNames()].map(canonicalName));
   const good = new Set<string>();
 
@@ -31,11 +33,13 @@ export function createGuard(hostNames: readonly string[]): (headers: Headers) =>
     );
   }
 
-  return (headers) => {
+  return (headers, isPage = false) => {
     const { host, origin } = headers;
     checkHost(typeof host === "string" ? host : "");
     if (typeof origin === "string") checkOrigin(origin, String(host));
-    if (headers["sec-fetch-site"] === "cross-site") throw foreign("another site");
+    // The site that links to a page can neither read it nor act through it.
+    const isLink = isPage && headers["sec-fetch-dest"] === "document";
+    if (headers["sec-fetch-site"] === "cross-site" && !isLink) throw foreign("another site");
   };
 }
 

@@ -20,7 +20,7 @@ import { enforceRestrictions } from "./incoming/restriction.ts";
 import { discardUnusedBodies } from "./incoming/unread.ts";
 import { createBodyMeter } from "./memory/incomplete-bodies.ts";
 import { boundUnreadResponses } from "./memory/unread-responses.ts";
-import { serveAccess } from "./routes/access.ts";
+import { serveAccess, serveCaller } from "./routes/access.ts";
 import { serveBlobs } from "./routes/blobs.ts";
 import { serveBulk } from "./routes/bulk.ts";
 import { serveChannels } from "./routes/channels.ts";
@@ -43,6 +43,7 @@ import { openTls, type Tls, type TlsFiles } from "./tls.ts";
 import { answerUnknownRoutes, collectPaths } from "./unknown-route.ts";
 import { acceptUploads } from "./upload.ts";
 import { validateQueries } from "./validation.ts";
+import { isBrowserAtRoot, serveWeb, type WebDirectories } from "./web/serve-web.ts";
 
 export interface HttpOptions extends BindOptions, CallerOptions {
   /** Accepted Host names, in addition to localhost and the machine's own. */
@@ -51,6 +52,7 @@ export interface HttpOptions extends BindOptions, CallerOptions {
   readonly uploadBytesMax: number;
   /** Undefined for plain HTTP. */
   readonly tls: TlsFiles | undefined;
+  readonly web: WebDirectories;
 }
 
 export interface HttpServer {
@@ -142,7 +144,7 @@ async function build(
     return503OnClosing: false,
     routerOptions: { ignoreTrailingSlash: true, maxParamLength: paramLengthMax },
     ...(tls === undefined ? { http: serverOptions } : { serverFactory: tls.serve }),
-    rewriteUrl: ({ url = "/" }) => withRawBytes(url),
+    rewriteUrl: (request) => (isBrowserAtRoot(request) ? "/ui" : withRawBytes(request.url ?? "/")),
     clientErrorHandler: answerClientError,
     frameworkErrors: handleError,
   });
@@ -187,7 +189,9 @@ async function build(
   serveSecrets(app, routeDeps);
   serveChannels(app, routeDeps);
   serveSchedules(app, routeDeps);
+  serveCaller(app, routeDeps, options);
   serveDescription(app, routes);
+  serveWeb(app, options.web);
   return app;
 }
 

@@ -47,7 +47,8 @@ declare module "fastify" {
 export function collectRoutes(app: FastifyInstance): readonly Route[] {
   const routes: Route[] = [];
   app.addHook("onRoute", ({ config, method }) => {
-    if (config?.contract !== undefined && method !== "HEAD") routes.push(config.contract);
+    const route = config?.contract;
+    if (route !== undefined && route.isPage !== true && method !== "HEAD") routes.push(route);
   });
   return routes;
 }

@@ -15,6 +15,7 @@ import { wordArgument } from "../flags/word-argument.ts";
 import { renderDevCluster } from "../present/dev-cluster.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
 import { say } from "../terminal/terminal.ts";
+import { installWeb } from "../web/install-web.ts";
 
 /** Each node is a process that uses at least 100 MB. */
 const nodesMax = 16;
@@ -69,6 +70,7 @@ async function serve(
   directory: string,
   { asked, hurried }: StopRequests,
 ): Promise<void> {
+  await Promise.all(ports.map((_, index) => installWeb(join(directory, nodeName(index)))));
   const nodes = startNodes(ports, directory);
   const ended = Promise.all(nodes.map((node) => node.ended));
   let isStopping = false;
@@ -85,11 +87,15 @@ async function serve(
   await Promise.race([ended, hurried, sleep(graceMs, undefined, { ref: false })]);
 }
 
+function nodeName(index: number): string {
+  return `dev-${index + 1}`;
+}
+
 /** The nodes form one cluster from the start: they share a secret and join the first node. */
 function startNodes(ports: readonly NodePorts[], directory: string): readonly DevNode[] {
   const secret = randomBytes(32).toString("hex");
   return ports.map(({ http, peers }, index) => {
-    const name = `dev-${index + 1}`;
+    const name = nodeName(index);
     return startDevNode(http, {
       // Ignore any config file, since it belongs to the user's real node.
       BLANKET_CONFIG: "/dev/null",

@@ -10,6 +10,7 @@ export function renderDevCluster(nodes: readonly RunningDevNode[], directory: st
   const lines = [
     `Started ${count}, with data in ${directory}:`,
     ...nodes.map(({ name, url, pid }) => `  ${name}  ${url}  process ${pid}`),
+    `Web UI: ${first?.url ?? ""}/ui/`,
     "In another terminal:",
     `  export BLANKET_URL=${first?.url ?? ""}`,
     "  blanket ls nodes",

@@ -22,6 +22,7 @@ export function renderGreeting(
   const lines = [
     `blanket ${version} · node ${name} · ${cluster}`,
     `REST   ${url}   (API docs: /docs)`,
+    ...(greeting.hasWebUi ? [`web    ${url}/ui/`] : []),
   ];
   if (peer !== undefined) {
     const place = shortPath(greeting.dataDirectory, home);

@@ -138,6 +138,7 @@ export interface NodeGreeting {
   readonly name: string;
   readonly version: string;
   readonly url: string;
+  readonly hasWebUi: boolean;
   /** Members of its cluster, itself among them; undefined while it does not know them yet. */
   readonly members: number | undefined;
   /** Multiaddrs under which others reach it; none where it listens for nobody. */

@@ -104,3 +104,30 @@ export const removeAccessToken = {
   answers: { 200: Type.Interface([AccessToken], { untold }) },
   errors: ["CALLER_FOREIGN"],
 } as const satisfies Route;
+
+/** Mirrors `CallerView` in core. */
+const Caller = Type.Object(
+  {
+    name: Type.String({
+      description: "The token's name, or `local` or `anybody` without a token.",
+      examples: ["ci"],
+    }),
+    scope: Type.Enum([...scopes] as Scope[], {
+      description: "What the caller may do. Always `read` on a read-only node.",
+    }),
+    types: Type.Union([Type.Array(Type.String()), Type.Null()], {
+      description: "The task types that the token is restricted to, or null.",
+    }),
+    node: Type.String({ description: "The node that responded.", examples: ["rabbit"] }),
+  },
+  { title: "Caller" },
+);
+
+export const showCaller = {
+  method: "GET",
+  path: "/whoami",
+  scope: "read",
+  isForRestricted: true,
+  summary: "Get the caller's name and permissions.",
+  answers: { 200: Caller },
+} as const satisfies Route;

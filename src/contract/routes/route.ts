@@ -19,6 +19,8 @@ export interface Route {
   readonly scope?: Scope;
   /** Needs no access token, because it reveals nothing about the cluster. */
   readonly isOpen?: true;
+  /** A page for browsers: other sites may link to it, and the API reference omits it. */
+  readonly isPage?: true;
   /** Callers on the node's machine need no token, whatever `local_access` is. */
   readonly isHealthCheck?: true;
   /** A running task may call it on itself, using `BLANKET_TASK_TOKEN`. */

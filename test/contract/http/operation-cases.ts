@@ -333,6 +333,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
   ...justAsked("/schedule/"),
   ...namedCases,
   ...justAsked("/version"),
+  ...justAsked("/whoami"),
   ...justAsked("/config/"),
   ...justAsked("/ops/status/"),
   ...justAsked("/health/live"),

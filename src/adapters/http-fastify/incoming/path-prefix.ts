@@ -9,13 +9,15 @@ export function pathPrefix({ headers }: FastifyRequest): string {
   return /^((?:\/[\w.~%@+-]+)+)\/?$/.exec(given)?.[1] ?? "";
 }
 
-/** Puts the prefix before the paths in `Location` and `Link`. */
+/** Puts the prefix before the absolute paths in `Location` and `Link`. */
 export function prefixLinks(app: FastifyInstance): void {
   app.addHook("onSend", (request, reply, _payload, done) => {
     const prefix = pathPrefix(request);
     if (prefix !== "") {
       const [location, link] = [reply.getHeader("location"), reply.getHeader("link")];
-      if (typeof location === "string") reply.header("location", prefix + location);
+      if (typeof location === "string" && location.startsWith("/")) {
+        reply.header("location", prefix + location);
+      }
       if (typeof link === "string") reply.header("link", link.replaceAll("</", `<${prefix}/`));
     }
     done();
