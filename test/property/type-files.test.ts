@@ -3,7 +3,7 @@
  * where: no file can throw, and so hide the others.
  * Method: the shipped files with pieces of TOML, of other files and of nothing put anywhere.
  */
-import { readdirSync, readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import fc from "fast-check";
@@ -13,7 +13,9 @@ import { loadType } from "../../src/config/task-type/load-type.ts";
 
 const runs = Number(process.env["BLANKET_RUNS"] ?? 1_000);
 const directory = join(import.meta.dirname, "../../task-types");
-const shipped = readdirSync(directory).map((name) => readFileSync(join(directory, name)));
+const shipped = globSync("**/*.toml", { cwd: directory })
+  .toSorted()
+  .map((name) => readFileSync(join(directory, name)));
 
 const pieces = [
   "[",

@@ -25,20 +25,25 @@ const graceMs = 15_000;
 export class Dev extends Command {
   static override summary = "Run a temporary cluster on this machine.";
   static override description =
-    "Each node is a separate `blanket node` process. Ctrl-C or SIGTERM stops the nodes and their tasks and deletes all their data. Press Ctrl-C again to skip waiting for the tasks.";
-  static override examples = ["blanket dev", "blanket dev 5"];
+    "Each node is a separate `blanket node` process, and serves the web UI. Ctrl-C or SIGTERM stops the nodes and their tasks and deletes all their data. Press Ctrl-C again to skip waiting for the tasks.";
+  static override examples = ["blanket dev", "blanket dev 5", "blanket dev 3 --demo"];
   static override args = {
     nodes: wordArgument({ description: "Number of nodes, up to 16. Default: 3." }),
   };
-  static override flags = oclifFlags({});
+  static override flags = oclifFlags({
+    demo: {
+      kind: "switch",
+      summary: "Run sample work: a sweep, a workflow, schedules and some failures.",
+    },
+  });
 
   async run(): Promise<void> {
-    const { args } = await this.parse(Dev);
+    const { args, flags } = await this.parse(Dev);
     const count = readWholeNumber("NODES", args.nodes ?? "3", 1, nodesMax);
     const requests = listenForStop();
     const directory = await mkdtemp(join(tmpdir(), "blanket-dev-"));
     try {
-      await serve(await findFreePorts(count), directory, requests);
+      await serve(await findFreePorts(count), { directory, isDemo: flags.demo }, requests);
     } finally {
       await endProcesses(directory);
       await rm(directory, { recursive: true, force: true, maxRetries: 5 });
@@ -64,18 +69,28 @@ function listenForStop(): StopRequests {
   return { asked: asked.promise, hurried: hurried.promise };
 }
 
+interface DevOptions {
+  readonly directory: string;
+  readonly isDemo: boolean;
+}
+
 /** Resolves when the nodes have exited or were stopped. @throws NODE_UNREACHABLE */
 async function serve(
   ports: readonly NodePorts[],
-  directory: string,
+  options: DevOptions,
   { asked, hurried }: StopRequests,
 ): Promise<void> {
+  const { directory, isDemo } = options;
   await Promise.all(ports.map((_, index) => installWeb(join(directory, nodeName(index)))));
-  const nodes = startNodes(ports, directory);
+  const nodes = startNodes(ports, options);
   const ended = Promise.all(nodes.map((node) => node.ended));
   let isStopping = false;
   void asked.then(() => (isStopping = true));
   await Promise.race([asked, Promise.all(nodes.map(untilReady))]);
+  if (isDemo && !isStopping) {
+    const { startDemo } = await import("../dev/demo.ts");
+    await Promise.race([asked, startDemo(nodes[0]?.url ?? "")]);
+  }
   if (!isStopping) {
     process.stdout.write(renderDevCluster(nodes, directory));
     for (const { name, ended: end } of nodes) {
@@ -92,7 +107,10 @@ function nodeName(index: number): string {
 }
 
 /** The nodes form one cluster from the start: they share a secret and join the first node. */
-function startNodes(ports: readonly NodePorts[], directory: string): readonly DevNode[] {
+function startNodes(
+  ports: readonly NodePorts[],
+  { directory, isDemo }: DevOptions,
+): readonly DevNode[] {
   const secret = randomBytes(32).toString("hex");
   return ports.map(({ http, peers }, index) => {
     const name = nodeName(index);
@@ -104,7 +122,8 @@ function startNodes(ports: readonly NodePorts[], directory: string): readonly De
       BLANKET_LISTEN: `127.0.0.1:${peers}`,
       BLANKET_JOIN: index === 0 ? "" : `127.0.0.1:${ports[0]?.peers}`,
       BLANKET_SECRET: secret,
-      BLANKET_SLOTS: "2",
+      // The sample tasks mostly sleep.
+      BLANKET_SLOTS: isDemo ? "4" : "2",
       BLANKET_STOP_TASKS: "1",
     });
   });

@@ -1,0 +1,59 @@
+import { fileURLToPath } from "node:url";
+
+import { createClient } from "../../client/client.ts";
+import type { NewTask } from "../../client/submit.ts";
+import { readTypes } from "../apply/read-types.ts";
+
+/** The path is the same from `src/` and from `dist/`. */
+const demoTypes = fileURLToPath(new URL("../../../task-types/demo", import.meta.url));
+
+const tasks: readonly NewTask[] = [
+  { type: "build-report", name: "quarterly-report", labels: { team: "data" } },
+  {
+    type: "import-invoices",
+    name: "november-invoices",
+    environment: { MONTH: "2026-11" },
+    labels: { team: "billing" },
+  },
+  { type: "render-video", name: "launch-video", labels: { team: "studio" } },
+  { type: "sales-pipeline", name: "daily-sales", labels: { team: "data" } },
+  // No node of the demo has this tag.
+  { type: "train-model", name: "fine-tune-large", tags: ["gpu"], labels: { team: "ml" } },
+  {
+    type: "train-model",
+    name: "learning-rate-sweep",
+    labels: { team: "ml" },
+    priority: -1,
+    array: {
+      matrix: {
+        BATCH_SIZE: [32, 64, 128, 256, 512, 1_024],
+        LEARNING_RATE: [0.0001, 0.0003, 0.001, 0.003, 0.01, 0.03, 0.1, 0.3],
+      },
+      maxParallel: 4,
+    },
+  },
+  {
+    type: "build-report",
+    name: "sweep-report",
+    environment: { TITLE: "Revenue forecast" },
+    afterAny: ["learning-rate-sweep"],
+    labels: { team: "ml" },
+  },
+];
+
+/** These would otherwise have no run to show for a while. */
+const schedulesRunAtOnce = ["nightly-backup", "sync-inventory"];
+
+/** Applies the sample types, with their schedules, and submits the sample tasks. */
+export async function startDemo(url: string): Promise<void> {
+  const client = createClient({ url });
+  try {
+    for (const { name, toml } of await readTypes([demoTypes])) {
+      await client.applyTaskType(name, { toml, uploads: [] }, { dryRun: false });
+    }
+    for (const task of tasks) await client.submit(task);
+    for (const name of schedulesRunAtOnce) await client.runSchedule(name);
+  } finally {
+    client.close();
+  }
+}
