@@ -84,6 +84,7 @@ const engineModules = [
   "named",
   "schedules",
   "notifications",
+  "stats",
   "recovery",
   "evacuation",
   "peer-api",

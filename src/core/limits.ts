@@ -375,6 +375,10 @@ export const limits = {
   accountLookupMsMax: 10_000,
   /** Deleting a task user's tree holds one descriptor per level. A path cannot name more levels. */
   removeDepthMax: 2_048,
+  /** Task types with their own statistics. Each takes 240 buckets, which is 0.1 to 2 MB. */
+  statsTypesMax: 250,
+  /** Queues that `GET /stats/current` lists. Its totals include the others. */
+  statsQueuesMax: 100,
   /** Default time after which a closed task is deleted, with its registers and results. */
   retentionMs: 7 * 24 * 3_600_000,
   /** The shortest configurable retention. Every node must learn of an outcome before deletion. */

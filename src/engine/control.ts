@@ -10,6 +10,7 @@ import { createNodeApi } from "./api/nodes.ts";
 import { createRestrictedApi } from "./api/restricted.ts";
 import { createScheduleApi } from "./api/schedules.ts";
 import { createSecretApi } from "./api/secrets.ts";
+import { createStatsApi } from "./api/stats.ts";
 import { createStatusApi } from "./api/status.ts";
 import { createSubmitApi } from "./api/submit.ts";
 import { createTypeApi } from "./api/task-types.ts";
@@ -49,6 +50,7 @@ export function createControl(services: ScheduleServices, storeGuard: StoreGuard
     ...createSecretApi(services),
     ...createScheduleApi(services),
     ...createChannelApi(services),
+    ...createStatsApi(services),
     ...createStatusApi(services),
   };
   return { ...api, ...createRestrictedApi(services, api) };

@@ -1,7 +1,7 @@
 import type { AdmissionFault } from "../core/membership/admission.ts";
 import type { DisownedReason } from "../core/membership/state.ts";
 import type { Control } from "../ports/control/control.ts";
-import { declarePeerGauges, declareGauges } from "./api/gauges.ts";
+import { declareClusterGauges, declarePeerGauges, declareGauges } from "./api/gauges.ts";
 import type { EngineOptions, EnginePorts, ServedAt } from "./base/ports.ts";
 import { createClusterServices } from "./cluster-services.ts";
 import { createControl } from "./control.ts";
@@ -59,6 +59,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
         workers.add(options.tags, "node", ports.clock.now());
       }
       declareGauges(services);
+      declareClusterGauges(services);
       declarePeerGauges(services);
       const recovered = await load();
       lifecycle.start();

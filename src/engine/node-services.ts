@@ -30,6 +30,7 @@ import {
 import { createQuarantine } from "./replica/quarantine.ts";
 import { createReplica, type Replica } from "./replica/replica.ts";
 import { createKeyringCatchUp, createKeyringSync } from "./rotation/keyring-sync.ts";
+import { createStatsHistory } from "./stats/history.ts";
 
 /** The services of the modules `base` to `access`: this node's records, peers and votes. */
 export type NodeServices = ReturnType<typeof createNodeServices>;
@@ -72,6 +73,7 @@ export function createNodeServices(
     replica,
     named,
     noticeIndex: lifecycle.add(createNoticeIndex(named)),
+    statsHistory: lifecycle.add(createStatsHistory(ports.clock)),
     secrets,
     trie,
     gone: lifecycle.add(createGoneNumbers()),
@@ -93,6 +95,7 @@ export function createNodeServices(
     members,
   });
 
+  replica.onReplaced(local.statsHistory.put);
   replica.onPublished(({ record, before }) => {
     trie.put(record.id, recordDigest(record));
     named.put(record);

@@ -8,8 +8,9 @@ import { createRunPruner } from "./schedules/prune-runs.ts";
 import { createRunHistory } from "./schedules/run-history.ts";
 import { createScheduleClock } from "./schedules/schedule-clock.ts";
 import { createScheduler } from "./schedules/scheduler.ts";
+import { createCurrentStats } from "./stats/current.ts";
 
-/** The named services, plus those of the modules `schedules` and `notifications`. */
+/** The named services, plus those of the modules `schedules` to `stats`. */
 export type ScheduleServices = ReturnType<typeof createScheduleServices>;
 
 export function createScheduleServices(named: NamedServices) {
@@ -21,6 +22,7 @@ export function createScheduleServices(named: NamedServices) {
     runPlanner: createRunPlanner(named),
     delivery: createOutboxDelivery(named),
     notifier: lifecycle.add(createNotifier(named)),
+    currentStats: createCurrentStats(named),
   };
   const advancer = createAdvancer(services);
   lifecycle.add(createScheduler({ ...services, advancer }));

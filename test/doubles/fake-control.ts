@@ -12,7 +12,7 @@ import { shownTask, shownWorker } from "../support/shown.ts";
 import { createFakeAccess } from "./fake-access.ts";
 import type { FakeControl } from "./fake-control-facts.ts";
 import { createFakeCarry } from "./fake-export-import.ts";
-import { fakeNode, fakePeer, fakePosition, fakeStatus, fakeType } from "./fake-facts.ts";
+import { fakeNode, fakePeer, fakePosition, fakeStats, fakeStatus, fakeType } from "./fake-facts.ts";
 import { fakeNodes } from "./fake-nodes.ts";
 
 /** A node in memory behind the port that REST talks to: its tasks never run by themselves. */
@@ -126,6 +126,7 @@ export function createFakeControl(): FakeControl {
     restrictedTo: () => fake,
     schedules: async () => [],
     channels: () => [],
+    ...fakeStats,
     submissions: [],
     lists: [],
     edits: [],

@@ -1,4 +1,6 @@
 import type { EventPosition } from "../../src/core/events/position.ts";
+import { createStatsHistory } from "../../src/engine/stats/history.ts";
+import type { StatsControl } from "../../src/ports/control/stats.ts";
 import type { NodeStatus } from "../../src/ports/control/status.ts";
 import type { ClusterType } from "../../src/ports/control/task-types.ts";
 import { shownNode } from "../support/shown.ts";
@@ -61,4 +63,9 @@ export const fakeStatus: NodeStatus = {
   tasks: {},
   archiveBytes: 0,
   peers: [],
+};
+
+export const fakeStats: StatsControl = {
+  stats: createStatsHistory({ now: () => 1_800_000_000_000 }).read,
+  currentStats: () => ({ running: 0, held: 0, waiting: 0, unrunnable: 0, queues: [] }),
 };

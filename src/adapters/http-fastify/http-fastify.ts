@@ -34,6 +34,7 @@ import { serveOperations } from "./routes/operations.ts";
 import { serveOutput, withRawBytes } from "./routes/output.ts";
 import { serveSchedules } from "./routes/schedules.ts";
 import { serveSecrets } from "./routes/secrets.ts";
+import { serveStats } from "./routes/stats.ts";
 import { serveSubmit } from "./routes/submit.ts";
 import { serveTaskTypes } from "./routes/task-types.ts";
 import { serveTasks } from "./routes/tasks.ts";
@@ -185,6 +186,7 @@ async function build(
   serveNodes(app, routeDeps);
   serveEvents(app, routeDeps);
   serveOperations(app, routeDeps);
+  serveStats(app, routeDeps);
   serveAccess(app, routeDeps);
   serveSecrets(app, routeDeps);
   serveChannels(app, routeDeps);

@@ -19,6 +19,11 @@ export interface WaitingTask {
  */
 export type ClaimTurn = "first" | "due" | "later";
 
+export interface QueueSummary {
+  readonly front: WaitingTask;
+  readonly size: number;
+}
+
 /**
  * The claimable tasks, in one queue per distinct `Needs`. A pick inspects only the front of each
  * queue, however many tasks are waiting.
@@ -37,6 +42,7 @@ export interface ReadyQueues {
   ): WaitingTask | undefined;
   size(): number;
   sizeOf(needs: Needs): number;
+  summaries(): readonly QueueSummary[];
   clear(): void;
 }
 
@@ -95,6 +101,10 @@ export function createReadyQueues(): ReadyQueues {
     },
     size: () => size,
     sizeOf: (needs) => queues.get(needsKey(needs))?.list.items.length ?? 0,
+    summaries: () =>
+      [...queues.values()].flatMap(({ list: { items } }) =>
+        items[0] === undefined ? [] : { front: items[0], size: items.length },
+      ),
     clear() {
       queues.clear();
       size = 0;

@@ -9,6 +9,8 @@ import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
 import type { Broadcast } from "../replication/broadcast.ts";
+import type { CurrentStats } from "../stats/current.ts";
+import type { StatsHistory } from "../stats/history.ts";
 
 interface GaugesDeps {
   readonly ports: EnginePorts;
@@ -19,6 +21,8 @@ interface GaugesDeps {
   readonly runs: Runs;
   readonly antiEntropy: AntiEntropy;
   readonly broadcast: Broadcast;
+  readonly statsHistory: StatsHistory;
+  readonly currentStats: CurrentStats;
 }
 
 export function declareGauges({ ports, replica, votes, workers, runs }: GaugesDeps): void {
@@ -30,6 +34,15 @@ export function declareGauges({ ports, replica, votes, workers, runs }: GaugesDe
   metrics.gauge("slots", () => workers.total());
   metrics.gauge("slots_free", () => workers.free());
   metrics.gauge("loop_delay_seconds", () => host().loopDelayMs.p99 / 1_000);
+}
+
+/** Declares the gauges that describe the whole cluster, as this node sees it. */
+export function declareClusterGauges(deps: GaugesDeps): void {
+  const { ports, members, statsHistory, currentStats } = deps;
+  ports.metrics.gauge("tasks_queued", () => statsHistory.read({}).total.queued);
+  ports.metrics.gauge("tasks_held", () => currentStats().held);
+  ports.metrics.gauge("tasks_unrunnable", () => currentStats().unrunnable);
+  ports.metrics.gauge("nodes_unreachable", members.unreachableCount);
 }
 
 /** Declares the gauges that have one value for each live peer. */

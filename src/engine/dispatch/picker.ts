@@ -2,6 +2,7 @@ import type { TaskId } from "../../core/ids.ts";
 import { hasTags, type Needs, needsOf } from "../../core/placement/eligible.ts";
 import {
   createReadyQueues,
+  type QueueSummary,
   type ReadyQueues,
   type WaitingTask,
 } from "../../core/placement/ready-queue.ts";
@@ -42,6 +43,7 @@ export interface Picker {
   /** A free worker that can run a new task. If one is free, no older task is waiting for it. */
   freeWorkerFor(needs: Needs): Worker | undefined;
   waiting(): number;
+  queues(): readonly QueueSummary[];
   reset(): void;
 }
 
@@ -93,6 +95,7 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
     pick: () => pick(state),
     freeWorkerFor: (needs) => freeWorkerFor(state, needs),
     waiting: () => state.waiting.size,
+    queues: state.queues.summaries,
     reset() {
       state.queues.clear();
       state.waiting.clear();

@@ -43,6 +43,8 @@ export interface Members {
   isStoreless(id: NodeId): boolean;
   /** Whether every member is alive, ignoring those that have left or were permanently removed. */
   areAllAlive(): boolean;
+  /** The number of members that make `areAllAlive` false. */
+  unreachableCount(): number;
   /**
    * Whether all members are alive and this node has the lowest id. Selects a single node to do work
    * for the whole cluster.
@@ -132,6 +134,7 @@ export function createMembers(deps: MembersDeps): Members {
     },
     isStoreless: (id) => id !== self && known(state).get(id)?.member.storeless === true,
     areAllAlive: () => areAllAlive(state),
+    unreachableCount: () => currentMembers(state).filter((id) => !isNodeAlive(state, id)).length,
     isFirstOfAll: () => areAllAlive(state) && currentMembers(state).toSorted()[0] === self,
     others: () => others(state),
     time: () => clusterTime(clock, all(state)),

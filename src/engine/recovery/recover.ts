@@ -23,6 +23,7 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { StatsHistory } from "../stats/history.ts";
 import { recoverAttempt, recoverStray, unreadableEntry } from "./recover-attempt.ts";
 import { noteUnrecorded, recoverUnrecorded } from "./recover-unrecorded.ts";
 
@@ -33,6 +34,7 @@ interface RecoverDeps {
   readonly replica: Replica;
   readonly named: NamedIndex;
   readonly noticeIndex: NoticeIndex;
+  readonly statsHistory: StatsHistory;
   readonly trie: DigestTrie;
   readonly gone: GoneNumbers;
   readonly pendingSubmissions: PendingSubmissions;
@@ -135,6 +137,7 @@ async function readTasks(deps: RecoverDeps): Promise<void> {
     }
     trie.put(key as TaskId, recordDigest(value));
     deps.noticeIndex.put(value);
+    deps.statsHistory.put(value);
     if (value.removed) {
       replica.hide(value);
       continue;

@@ -15,6 +15,8 @@ export interface LiveTask {
   working: TaskRecord;
   /** The record on disk, and the only one reported to others. Undefined until the first write. */
   published: TaskRecord | undefined;
+  /** The newest record on disk once the task is removed. `published` no longer changes then. */
+  hidden?: TaskRecord;
   /** Resolves when the most recent write is on disk. */
   committed: Promise<void>;
   /** Number of unfinished writes. They keep the task in memory even if it is closed. */
@@ -35,6 +37,8 @@ export interface RecordChange {
  * - `peer`: another node sent it, so it is not broadcast again
  */
 export type ChangeSource = "local" | "quorum-read" | "peer";
+
+type ReplaceListener = (record: TaskRecord, before: TaskRecord | undefined) => void;
 
 export interface CommitOptions {
   /** Further operations to write in the same batch. */
@@ -105,6 +109,11 @@ export interface Replica {
   readonly watch: Watchers["watch"];
   /** Subscribes to completed writes of all tasks. */
   onPublished(listener: (change: RecordChange) => void): void;
+  /**
+   * Subscribes to every new version of a record, written or not. `before` is exactly the version
+   * that it replaces, so a listener can keep sums.
+   */
+  onReplaced(listener: ReplaceListener): void;
   /** Sends every watcher its task's current record, in case it missed a change. */
   renotify(): Promise<void>;
   reset(): void;
@@ -122,6 +131,7 @@ interface State {
   readonly holds: Map<TaskId, number>;
   readonly watchers: Watchers;
   readonly listeners: ((change: RecordChange) => void)[];
+  readonly replaceListeners: ReplaceListener[];
 }
 
 export function createReplica(store: Store): Replica {
@@ -135,6 +145,7 @@ export function createReplica(store: Store): Replica {
     holds: new Map(),
     watchers: createWatchers(),
     listeners: [],
+    replaceListeners: [],
   };
   const { rows, removed, damaged, tasks, watchers } = state;
   return {
@@ -167,6 +178,7 @@ export function createReplica(store: Store): Replica {
     },
     watch: watchers.watch,
     onPublished: (listener) => void state.listeners.push(listener),
+    onReplaced: (listener) => void state.replaceListeners.push(listener),
     // Skip damaged records. Their watchers keep waiting.
     renotify: () =>
       watchers.renotify(async (id) => (damaged.has(id) ? undefined : fetch(state, id))),
@@ -250,8 +262,11 @@ function settle(
       task.pending -= 1;
       const before = task.published;
       const complete = withStarts(record, before);
-      if (complete.removed) hide(state, complete);
-      else publish(state, task, complete);
+      if (complete.removed) {
+        for (const listener of state.replaceListeners) listener(complete, task.hidden ?? before);
+        task.hidden = complete;
+        hide(state, complete);
+      } else publish(state, task, complete);
       for (const listener of state.listeners) listener({ record: complete, before, source });
     },
     (error: unknown) => {
@@ -270,6 +285,8 @@ function withStarts(record: TaskRecord, published: TaskRecord | undefined): Task
 
 function publish(state: State, task: LiveTask, record: TaskRecord): void {
   const { rows, watchers } = state;
+  for (const listener of state.replaceListeners) listener(record, task.hidden ?? task.published);
+  if (task.hidden !== undefined) task.hidden = record;
   task.published = record;
   if (!traitsOf(record).isListed) return watchers.notify(record);
   rows.put(record);

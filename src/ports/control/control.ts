@@ -8,6 +8,7 @@ import type { NodeControl } from "./nodes.ts";
 import type { RestrictionControl } from "./restricted.ts";
 import type { ScheduleControl } from "./schedules.ts";
 import type { SecretControl } from "./secrets.ts";
+import type { StatsControl } from "./stats.ts";
 import type { StatusControl } from "./status.ts";
 import type { SubmitControl } from "./submit.ts";
 import type { ApplyControl, TypeControl } from "./task-types.ts";
@@ -36,4 +37,5 @@ export interface Control
     ScheduleControl,
     ChannelControl,
     RestrictionControl,
+    StatsControl,
     StatusControl {}

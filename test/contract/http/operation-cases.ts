@@ -336,6 +336,12 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
   ...justAsked("/whoami"),
   ...justAsked("/config/"),
   ...justAsked("/ops/status/"),
+  "GET /stats": {
+    right: ["/stats?range=day&type=bash_task", 200],
+    wrong: ["/stats?range=month", "QUERY_INVALID"],
+    boundary: ["/stats", 200],
+  },
+  ...justAsked("/stats/current"),
   ...justAsked("/health/live"),
   ...justAsked("/health/ready"),
   ...justAsked("/metrics"),

@@ -1,0 +1,114 @@
+import { Type } from "typebox";
+
+import { type StatsRange, statsRanges } from "../../core/stats/view.ts";
+import type { Route } from "./route.ts";
+
+const Durations = Type.Object(
+  {
+    count: Type.Integer({ examples: [120] }),
+    p50: Type.Number({ description: "The median in seconds, accurate to 10%.", examples: [1.5] }),
+    p95: Type.Number({ description: "The 95th percentile in seconds.", examples: [12] }),
+  },
+  { title: "Durations" },
+);
+
+const period = {
+  submitted: Type.Integer(),
+  succeeded: Type.Integer(),
+  failed: Type.Integer({ description: "Tasks that ended as ERROR, TIMEDOUT or LOST." }),
+  cancelled: Type.Integer({ description: "Tasks that ended as STOPPED." }),
+  skipped: Type.Integer({ description: "Tasks that ended as SKIPPED or EXPIRED." }),
+  queued: Type.Integer({
+    description:
+      "Tasks that were due and had not started at the end of the period, including array members that had not been launched.",
+  }),
+  waited: Type.Union([Durations, Type.Null()], {
+    description: "The time from being due to the first start, of tasks without dependencies.",
+  }),
+  ran: Type.Union([Durations, Type.Null()], {
+    description: "The duration of the last attempt of the tasks that ended.",
+  }),
+};
+
+/** Mirrors `StatsView` in core. */
+const Stats = Type.Object(
+  {
+    range: Type.Enum([...statsRanges] as StatsRange[]),
+    type: Type.Union([Type.String(), Type.Null()]),
+    bucketSeconds: Type.Integer({ examples: [60] }),
+    total: Type.Object(period, { title: "StatsTotal" }),
+    buckets: Type.Array(
+      Type.Object(
+        {
+          at: Type.String({ description: "Its start.", examples: ["2026-11-24T10:00:00.000Z"] }),
+          ...period,
+        },
+        { title: "StatsBucket" },
+      ),
+      { description: "Oldest first. The last one contains the present." },
+    ),
+  },
+  { title: "Stats" },
+);
+
+export const showStats = {
+  method: "GET",
+  path: "/stats",
+  scope: "read",
+  summary: "Get counts and durations of the cluster's tasks over time.",
+  query: Type.Object(
+    {
+      range: Type.Optional(
+        Type.Enum([...statsRanges] as StatsRange[], {
+          description: "The period up to now. Default: hour.",
+          examples: ["day"],
+        }),
+      ),
+      type: Type.Optional(
+        Type.String({
+          minLength: 1,
+          description: "Only the tasks of this type.",
+          examples: ["bash_task"],
+        }),
+      ),
+    },
+    { additionalProperties: false },
+  ),
+  answers: { 200: Stats },
+} as const satisfies Route;
+
+const Queue = Type.Object(
+  {
+    type: Type.String({ examples: ["train"] }),
+    tags: Type.Array(Type.String({ examples: ["gpu"] })),
+    waiting: Type.Integer({ examples: [12] }),
+    next: Type.String({ description: "The id of the task at the front." }),
+    problem: Type.Union([Type.String(), Type.Null()], {
+      description: "Why no live node could run these tasks, even if it were idle.",
+      examples: ["no live node has tag gpu"],
+    }),
+  },
+  { title: "Queue" },
+);
+
+export const showCurrentStats = {
+  method: "GET",
+  path: "/stats/current",
+  scope: "read",
+  summary: "Count the running, HELD and waiting tasks, and those that no live node can run.",
+  answers: {
+    200: Type.Object(
+      {
+        running: Type.Integer({ description: "Tasks that are CLAIMED or RUNNING." }),
+        held: Type.Integer(),
+        waiting: Type.Integer({ description: "The tasks in all queues." }),
+        unrunnable: Type.Integer({ description: "The tasks in the queues that have a problem." }),
+        queues: Type.Array(Queue, {
+          description:
+            "One for each type and set of tags, up to 100. Those with a problem come first, and then the longest.",
+        }),
+      },
+      { title: "CurrentStats" },
+    ),
+  },
+} as const satisfies Route;

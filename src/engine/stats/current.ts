@@ -1,0 +1,77 @@
+import { isGroup } from "../../core/group/plan.ts";
+import { limits } from "../../core/limits.ts";
+import type { CurrentStatsView, QueueView } from "../../core/stats/view.ts";
+import type { Picker } from "../dispatch/picker.ts";
+import type { StartGate } from "../query/start-gate.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Row } from "../replica/task-index.ts";
+import { type UnrunnableDeps, whyUnrunnable } from "../schedules/why-unrunnable.ts";
+
+interface CurrentStatsDeps extends UnrunnableDeps {
+  readonly replica: Replica;
+  readonly picker: Picker;
+  readonly startGate: StartGate;
+}
+
+export type CurrentStats = () => CurrentStatsView;
+
+/**
+ * HELD is derived from the membership, so counting it visits every open task. The count is reused
+ * for longer the more there are: 10 s for 100,000.
+ */
+const reuseMsPerTask = 0.1;
+
+export function createCurrentStats(deps: CurrentStatsDeps): CurrentStats {
+  const { ports, replica, startGate } = deps;
+  let last = { at: -Infinity, held: 0 };
+
+  const isHeld = ({ record }: Row): boolean =>
+    record !== undefined &&
+    startGate.heldReason(record) !== undefined &&
+    !isGroup(record.decided.spec) &&
+    startGate.stateOf(record) === "HELD";
+
+  function heldOpen(): number {
+    const open = replica.rows.bucket("open");
+    const at = ports.clock.monotonic();
+    if (at - last.at >= Math.floor(open.length * reuseMsPerTask)) {
+      last = { at, held: open.filter(isHeld).length };
+    }
+    return last.held;
+  }
+
+  return () => {
+    const claimed = replica.rows
+      .bucket("claimed")
+      .filter(({ record }) => record && !record.forced && !isGroup(record.decided.spec));
+    const heldClaimed = claimed.filter(isHeld).length;
+    const queues = queuesOf(deps);
+    const stuck = queues.filter(({ problem }) => problem !== null);
+    const moving = queues.filter(({ problem }) => problem === null);
+    return {
+      running: claimed.length - heldClaimed,
+      held: heldClaimed + heldOpen(),
+      waiting: tasksIn(queues),
+      unrunnable: tasksIn(stuck),
+      queues: [...stuck, ...moving].slice(0, limits.statsQueuesMax),
+    };
+  };
+}
+
+/** Longest first. */
+function queuesOf(deps: CurrentStatsDeps): readonly QueueView[] {
+  return deps.picker
+    .queues()
+    .map(({ front: { id, needs }, size }) => ({
+      type: needs.type,
+      tags: needs.tags,
+      waiting: size,
+      next: id,
+      problem: whyUnrunnable(deps, needs) ?? null,
+    }))
+    .toSorted((a, b) => b.waiting - a.waiting);
+}
+
+function tasksIn(queues: readonly QueueView[]): number {
+  return queues.reduce((sum, { waiting }) => sum + waiting, 0);
+}
