@@ -55,6 +55,22 @@ describe("the page", () => {
     expect(other.text).toBe(page.text.replaceAll("rabbit:8773", "[::1]:1"));
   });
 
+  it("groups the routes by subject, and leaves no section empty", () => {
+    const sections = page.text.split("<h2 ").slice(1, -1);
+    const sectionOf = (id: string) => sections.find((text) => text.includes(`id="${id}"`));
+    expect(sections.filter((text) => !text.includes("<details"))).toEqual([]);
+    expect(sectionOf("getTaskIdLog")).toContain(">Logs and results<");
+    expect(sectionOf("postTaskIdLog")).toContain(">External workers<");
+    expect(sectionOf("putTaskIdSchedule")).toContain(">Tasks<");
+    expect(sectionOf("getSchedule")).toContain(">Schedules<");
+  });
+
+  it("has the colours and fonts of the web UI", () => {
+    const tokens = readFileSync(new URL("../../../src/web/styles/tokens.css", import.meta.url));
+    const variables = page.text.match(/^ {2}--.*;$/gm) ?? ["none"];
+    expect(variables.filter((line) => !tokens.includes(line))).toEqual([]);
+  });
+
   it("runs nothing, loads nothing, and is let do no more", () => {
     expect(page.text).not.toMatch(/<script|<link|<img|\ssrc=|\son\w+=|href="(?!#|openapi\.json")/);
     const style = /<style>([^]*)<\/style>/.exec(page.text)?.[1] ?? "";

@@ -24,21 +24,26 @@ export function operationSection(placed: PlacedOperation, origin: string): Html 
     ),
   );
   return html`<details id="${operationId}">
-    <summary><b>${method}</b><code>${path}</code><span>${prose(summary)}</span></summary>
-    <pre>${curlOf(placed, origin)}</pre>
-    <p>
-      Requests from other machines
-      ${scope === undefined ? "need no access token" : html`need an access token with scope <code>${scope}</code>`}.
-    </p>
-    ${tables}${bodies.map(([type, { schema }]) => html`<p>Request body (<code>${type}</code>): ${typeText(schema)}</p>`)}
-    <table>
-      <tr>
-        <th>status</th>
-        <th>body</th>
-        <th>description</th>
-      </tr>
-      ${Object.entries(responses).map(answerRow)}
-    </table>
+    <summary>
+      <b class="${method.toLowerCase()}">${method}</b><code>${path}</code
+      ><span>${prose(summary)}</span>
+    </summary>
+    <div>
+      <pre>${curlOf(placed, origin)}</pre>
+      <p>
+        Requests from other machines
+        ${scope === undefined ? "need no access token" : html`need an access token with scope <code>${scope}</code>`}.
+      </p>
+      ${tables}${bodies.map(([type, { schema }]) => html`<p>Request body (<code>${type}</code>): ${typeText(schema)}</p>`)}
+      <table>
+        <tr>
+          <th>status</th>
+          <th>body</th>
+          <th>description</th>
+        </tr>
+        ${Object.entries(responses).map(answerRow)}
+      </table>
+    </div>
   </details> `;
 }
 

@@ -4,6 +4,7 @@ import type { OpenapiDocument } from "../../../contract/openapi/document.ts";
 import { html, type Html } from "./html.ts";
 import { operationSection, type PlacedOperation } from "./operation.ts";
 import { schemaTable } from "./schema-table.ts";
+import { sectionsOf, type Section } from "./sections.ts";
 import { style } from "./style.ts";
 
 const styleHash = createHash("sha256").update(style).digest("base64");
@@ -34,7 +35,7 @@ function pageOf({ info, paths, components }: OpenapiDocument): Html {
       operation,
     })),
   );
-  const groups = [...Map.groupBy(placed, ({ operation }) => operation.tags[0] ?? "")];
+  const sections = sectionsOf(placed);
   return html`<!doctype html>
     <html lang="en">
       <head>
@@ -44,22 +45,41 @@ function pageOf({ info, paths, components }: OpenapiDocument): Html {
         ${styleElement}
       </head>
       <body>
-        <h1>${info.title} ${info.version} REST API</h1>
-        <p>
-          ${info.description} This reference is also available as OpenAPI 3.1:
-          <a href="openapi.json">openapi.json</a>.
-        </p>
-        ${groups.map(
-          ([name, operations]) =>
-            html`<h2>${name}</h2>
-              ${operations.map((each) => operationSection(each, someHost))}`,
-        )}
-        <h2>Schemas</h2>
-        ${Object.entries(components.schemas).map(
-          ([name, schema]) =>
-            html`<h3 id="${name}">${name}</h3>
-              ${schemaTable(schema)}`,
-        )}
+        <header>
+          <div class="brand">${logo}<b>${info.title}</b><span>${info.version}</span></div>
+          <nav aria-label="Sections">
+            ${sections.map(({ title, anchor }) => html`<a href="#${anchor}">${title}</a>`)}
+            <a href="#schemas">Schemas</a>
+          </nav>
+        </header>
+        <main>
+          <h1>REST API</h1>
+          <p>
+            ${info.description} This reference is also available as OpenAPI 3.1:
+            <a href="openapi.json">openapi.json</a>.
+          </p>
+          ${sections.map(routeSection)}
+          <h2 id="schemas">Schemas</h2>
+          ${Object.entries(components.schemas).map(
+            ([name, schema]) =>
+              html`<section class="card schema" id="${name}">
+                <h3>${name}</h3>
+                ${schemaTable(schema)}
+              </section>`,
+          )}
+        </main>
       </body>
     </html> `;
 }
+
+function routeSection({ title, anchor, operations }: Section): Html {
+  return html`<h2 id="${anchor}">${title}</h2>
+    <div class="card">${operations.map((each) => operationSection(each, someHost))}</div>`;
+}
+
+const logo = html`<svg viewBox="0 0 32 32" width="22" height="22" aria-hidden="true">
+  <rect x="2" y="2" width="13" height="13" rx="4" fill="#5b5bd6" />
+  <rect x="17" y="2" width="13" height="13" rx="4" fill="#f0a23c" />
+  <rect x="2" y="17" width="13" height="13" rx="4" fill="#2fae8a" />
+  <rect x="17" y="17" width="13" height="13" rx="4" fill="#5b5bd6" />
+</svg>`;
