@@ -25,8 +25,9 @@ export function operationSection(placed: PlacedOperation, origin: string): Html 
   );
   return html`<details id="${operationId}">
     <summary>
-      <b class="${method.toLowerCase()}">${method}</b><code>${path}</code
-      ><span>${prose(summary)}</span>
+      <b class="${method.toLowerCase()}">${method}</b>
+      <code>${path}</code>
+      <span>${prose(summary)}</span>
     </summary>
     <div>
       <pre>${curlOf(placed, origin)}</pre>

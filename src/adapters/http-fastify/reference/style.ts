@@ -63,7 +63,10 @@ h3 { margin: 0; font-size: 14px; font-weight: 600; }
 
 details + details { border-top: 1px solid var(--border); }
 summary { display: grid; grid-template-columns: 60px 270px 1fr; align-items: baseline; }
-summary { gap: 2px 14px; padding: 9px 16px; cursor: pointer; }
+summary { position: relative; gap: 2px 14px; padding: 9px 36px 9px 16px; cursor: pointer; }
+summary::after { content: ""; position: absolute; top: 17px; right: 18px; padding: 2.5px; }
+summary::after { border: solid var(--muted); border-width: 0 1.5px 1.5px 0; rotate: -45deg; }
+[open] > summary::after { rotate: 45deg; }
 summary::-webkit-details-marker { display: none; }
 summary:hover { background: var(--surface-2); }
 summary b { border-radius: var(--radius-small); font: 600 11px/22px var(--mono); }
