@@ -1,5 +1,5 @@
 import { BlanketError, type ErrorCode, type ErrorDetails } from "../../core/errors.ts";
-import { needsToken, token } from "./token.ts";
+import { askForToken, token } from "./token.ts";
 import { apiUrl } from "./urls.ts";
 
 export interface RequestOptions {
@@ -31,7 +31,7 @@ export async function open(path: string, options: RequestOptions = {}): Promise<
     throw signal?.aborted ? error : unreachable("The node does not respond.");
   });
   if (response.ok) return response;
-  if (response.status === 401 && sent === token.peek()) needsToken.value = true;
+  if (response.status === 401 && sent === token.peek()) askForToken();
   throw await errorOf(response);
 }
 

@@ -11,9 +11,22 @@ export const token = signal(sessionStorage.getItem(key) ?? localStorage.getItem(
 /** True once the node has asked for a token, or has rejected the current one. */
 export const needsToken = signal(false);
 
+/** True if the node has stopped accepting the token that the user signed in with. */
+export const wasRejected = signal(false);
+
 /** Keeps the token until the tab is closed, or on this device if `isRemembered`. */
 export function setToken(value: string | undefined, isRemembered = false): void {
   for (const storage of [sessionStorage, localStorage]) storage.removeItem(key);
   if (value !== undefined) (isRemembered ? localStorage : sessionStorage).setItem(key, value);
   token.value = value;
+  wasRejected.value = false;
+}
+
+/** Forgets a rejected token, because each use counts towards the node's limit on invalid ones. */
+export function askForToken(): void {
+  if (token.peek() !== undefined) {
+    setToken(undefined);
+    wasRejected.value = true;
+  }
+  needsToken.value = true;
 }

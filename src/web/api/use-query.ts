@@ -20,8 +20,8 @@ export interface QueryOptions {
   readonly keepsPrevious?: boolean;
 }
 
-/** The pause between two loads is at least this, and twice the time that the last one took. */
-const pauseMsMin = 150;
+/** The pause between two loads is twice the time that the last one took, within these limits. */
+const pauseMs = { min: 150, max: 5_000 };
 
 /** A REST resource that stays current. An undefined path loads nothing. */
 export function useQuery<T>(path: string | undefined, options?: QueryOptions): Query<T> {
@@ -90,7 +90,8 @@ function startLoop(everyMs: number, run: (signal: AbortSignal) => Promise<void>)
     const startedAt = performance.now();
     await run(stopped.signal);
     if (stopped.signal.aborted) return;
-    timer = setTimeout(rest, Math.max(pauseMsMin, 2 * (performance.now() - startedAt)));
+    const tookMs = performance.now() - startedAt;
+    timer = setTimeout(rest, Math.min(Math.max(pauseMs.min, 2 * tookMs), pauseMs.max));
   }
 
   function rest(): void {

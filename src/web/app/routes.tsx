@@ -1,27 +1,33 @@
 import type { ComponentType } from "preact";
-import { lazy, Route, Router } from "preact-iso";
-import { useErrorBoundary } from "preact/hooks";
+import { lazy, Route, Router, useLocation } from "preact-iso";
+import { useEffect, useErrorBoundary, useState } from "preact/hooks";
 
+import { connection } from "../api/events.ts";
 import { link, uiRoot } from "../api/urls.ts";
 import { Page } from "../ui/page.tsx";
 import { Empty } from "../ui/states.tsx";
 import { isRestricted } from "./caller.ts";
 
-/** Each page is its own script, which loads on the first visit. */
-const Overview = lazy(
+/** Each page is its own script, which loads on the first visit. The router ignores a failure. */
+function lazyPage(load: () => Promise<ComponentType>): ComponentType {
+  return lazy(() => load().catch(() => Broken));
+}
+
+const Overview = lazyPage(
   async () => (await import("../pages/overview/overview-page.tsx")).OverviewPage,
 );
-const Tasks = lazy(async () => (await import("../pages/tasks/tasks-page.tsx")).TasksPage);
-const Task = lazy(async () => (await import("../pages/task/task-page.tsx")).TaskPage);
-const Submit = lazy(async () => (await import("../pages/submit/submit-page.tsx")).SubmitPage);
-const Schedules = lazy(
+const Tasks = lazyPage(async () => (await import("../pages/tasks/tasks-page.tsx")).TasksPage);
+const Task = lazyPage(async () => (await import("../pages/task/task-page.tsx")).TaskPage);
+const Submit = lazyPage(async () => (await import("../pages/submit/submit-page.tsx")).SubmitPage);
+const Schedules = lazyPage(
   async () => (await import("../pages/schedules/schedules-page.tsx")).SchedulesPage,
 );
-const Nodes = lazy(async () => (await import("../pages/nodes/nodes-page.tsx")).NodesPage);
-const Types = lazy(async () => (await import("../pages/types/types-page.tsx")).TypesPage);
+const Nodes = lazyPage(async () => (await import("../pages/nodes/nodes-page.tsx")).NodesPage);
+const Types = lazyPage(async () => (await import("../pages/types/types-page.tsx")).TypesPage);
 
 export function Routes() {
-  const [error] = useErrorBoundary();
+  const [error, reset] = useErrorBoundary((cause) => reportError(cause));
+  useEffect(() => void (error !== undefined && reset()), [useLocation().path]);
   if (error !== undefined) return <Broken />;
   const routes: readonly (readonly [string, ComponentType])[] = [
     ["", isRestricted() ? Tasks : Overview],
@@ -33,13 +39,18 @@ export function Routes() {
     ["types/:name?/:tab?", Types],
   ];
   return (
-    <Router>
+    <Router onRouteChange={scrollToTop}>
       {[
         ...routes.map(([path, page]) => <Route key={path} path={uiRoot + path} component={page} />),
         <Route key="unknown" default component={Unknown} />,
       ]}
     </Router>
   );
+}
+
+/** The router scrolls the window, but here only `main` scrolls. */
+function scrollToTop(): void {
+  document.querySelector("main")?.scrollTo(0, 0);
 }
 
 function Unknown() {
@@ -54,6 +65,10 @@ function Unknown() {
 
 /** A page's script is also missing once the node has been upgraded. */
 function Broken() {
+  // A browser does not try a failed script again until the page is reloaded.
+  const [wasLost] = useState(connection.peek() === "lost");
+  const isBack = wasLost && connection.value === "live";
+  useEffect(() => void (isBack && location.reload()), [isBack]);
   return (
     <Page title="Error">
       <Empty icon="alert" title="This page could not be shown">

@@ -1,12 +1,14 @@
 import { useState } from "preact/hooks";
 
 import { messageOf, request } from "../api/request.ts";
-import { needsToken, setToken } from "../api/token.ts";
+import { needsToken, setToken, wasRejected } from "../api/token.ts";
 import logo from "../logo.svg";
 import { Command } from "../ui/copy.tsx";
 
 export function SignIn() {
-  const [problem, setProblem] = useState<string>();
+  const [problem, setProblem] = useState(
+    wasRejected.value ? "Your token has expired or was revoked." : undefined,
+  );
 
   async function signIn(form: HTMLFormElement): Promise<void> {
     const fields = new FormData(form);
