@@ -71,7 +71,9 @@ test.each([
   ["git URL", () => `git+file://${site.repository}`],
 ])("a global installation from a %s runs a task and knows its commit", async (kind, source) => {
   const program = await site.installGlobally(kind, source());
-  await site.expectToRunTask(program);
+  const node = await site.expectToRunTask(program);
+  await site.run(site.home, program, "web", "install", "--data", node.dataDirectory);
+  expect((await node.request("GET", "/ui/")).status).toBe(200);
   const commit = await site.run(site.repository, "git", "rev-parse", "--short", "HEAD");
   const printed = await site.run(site.home, program, "version", "--json");
   expect(JSON.parse(printed)).toMatchObject({ version, commit });

@@ -40,6 +40,7 @@ const known: Readonly<Record<string, readonly string[]>> = {
   SUBCOMMAND: ["ls", "test"],
   TRIGGERS: notifyEvents,
   INSTALL: ["install"],
+  VERB: ["install", "remove"],
   CHANGE: workerChanges,
   SHELL: shells,
 };

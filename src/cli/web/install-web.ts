@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { chmod, cp, lstat, mkdtemp, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { lstat, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
@@ -31,9 +31,8 @@ export async function installWeb(dataDirectory: string, isForced = false): Promi
     const staging = await mkdtemp(`${target}-`);
     try {
       const copy = join(staging, "new");
-      await cp(shippedWeb, copy, { recursive: true, dereference: true });
-      await writeFile(join(copy, markerName), `${id}\n`);
-      await makeReadable(copy);
+      await copyTree(shippedWeb, copy);
+      await writeFile(join(copy, markerName), `${id}\n`, { flag: "wx" });
       if (await exists(target)) await rename(target, join(staging, "old"));
       await rename(copy, target);
     } finally {
@@ -79,11 +78,13 @@ async function isCustom(target: string): Promise<boolean> {
   return (await buildId(target)) !== (await buildId(shippedWeb));
 }
 
-/** Root may install the files with a strict umask for a node that runs as another user. */
-async function makeReadable(directory: string): Promise<void> {
-  await chmod(directory, 0o755);
-  for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
-    await chmod(join(entry.parentPath, entry.name), entry.isDirectory() ? 0o755 : 0o644);
+/** Unlike `cp`, it only creates files, and takes their modes from the umask. */
+async function copyTree(from: string, to: string): Promise<void> {
+  await mkdir(to);
+  for (const entry of await readdir(from, { withFileTypes: true })) {
+    const [source, target] = [join(from, entry.name), join(to, entry.name)];
+    if (entry.isDirectory()) await copyTree(source, target);
+    else await writeFile(target, await readFile(source), { flag: "wx" });
   }
 }
 

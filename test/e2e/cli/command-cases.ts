@@ -1,3 +1,5 @@
+import { webCases } from "./web-cases.ts";
+
 /**
  * What is typed, and the exit code that docs/cli.md gives it. `$RUNNING` and its like stand for the
  * id of a new task in that state, `$OTHER` for a node named otter that has no slots, `$BACKUP` for
@@ -360,6 +362,7 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: [`blanket why ${unknown}`, 4],
     boundary: ["blanket why $SUCCESS", 0],
   },
+  ...webCases,
   worker: {
     right: ["blanket worker -t gpu -d", 0],
     wrong: ["blanket worker -d --node badger", 4],

@@ -8,7 +8,7 @@
  */
 import { existsSync, readdirSync } from "node:fs";
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import { createCli } from "../../support/cli.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -57,6 +57,19 @@ test("goes on without a node that is killed, and ends its tasks, too", async () 
   expect((await dev.ended).err).toContain("dev-2 exited (SIGKILL)\n");
   expect(processesWith(directory)).toEqual([]);
   expect(existsSync(directory)).toBe(false);
+});
+
+test("--demo runs sample work, and prints the address of the web UI", async () => {
+  const dev = cli.start(["dev", "1", "--demo"]);
+  onTestFinished(async () => void (dev.child.kill() && (await dev.ended)));
+  const url = await eventually(
+    "it has started",
+    () => /^Web UI: (\S+)\/ui\/$/m.exec(dev.out())?.[1],
+  );
+  expect((await fetch(`${url}/ui/`)).status).toBe(200);
+  const demo = createCli(url);
+  expect(await demo.blanket("wait", "quarterly-report")).toMatchObject({ code: 0 });
+  expect(await demo.output("schedule", "ls")).toContain("nightly-backup");
 });
 
 test("ends quietly when nobody reads it any more", async () => {

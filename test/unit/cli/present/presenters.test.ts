@@ -248,6 +248,7 @@ describe("blanket dev", () => {
       `Started 2 nodes, with data in /tmp/blanket-dev-a:
   dev-1  http://127.0.0.1:8783  process 41
   dev-2  http://127.0.0.1:8793  process 42
+Web UI: http://127.0.0.1:8783/ui/
 In another terminal:
   export BLANKET_URL=http://127.0.0.1:8783
   blanket ls nodes
@@ -268,6 +269,7 @@ describe("blanket node", () => {
     name: "rabbit",
     version: "0.1.0",
     url: "http://127.0.0.1:8773",
+    hasWebUi: false,
     members: 1,
     peerAddresses: ["/ip4/127.0.0.1/tcp/8774", "/ip4/192.168.1.20/tcp/8774"],
     dataDirectory: "/home/ann/.local/share/blanket",
@@ -312,6 +314,11 @@ found  3 running and 1,200 waiting from the previous run
 Try it in another terminal: blanket run -u http://127.0.0.1:9000 --follow -- echo hello
 `,
     );
+  });
+
+  test("has the address of the web UI, if it is installed", () => {
+    const text = renderGreeting({ ...greeting, hasWebUi: true }, pipe, "/home");
+    expect(text).toContain("\nweb    http://127.0.0.1:8773/ui/\n");
   });
 
   test("does not count a cluster that it is only joining", () => {
