@@ -1,6 +1,6 @@
 import type { EventView } from "../core/events/event.ts";
 import { encodedName } from "../core/file-name.ts";
-import type { StepView } from "../core/group/view.ts";
+import type { MembersQuery, MembersView, StepView } from "../core/group/view.ts";
 import type { LogOrder } from "../core/log/order.ts";
 import type { Why } from "../core/placement/explanation.ts";
 import type { TaskTypeView } from "../core/task-type/type-view.ts";
@@ -106,6 +106,8 @@ export interface Client
   why(id: string): Promise<Why>;
   /** The steps of a workflow run, each after those that it needs. Empty for any other task. */
   steps(id: string): Promise<readonly StepView[]>;
+  /** The states of an array's members, including those that have not been launched. */
+  members(id: string, query?: MembersQuery): Promise<MembersView>;
   /** Resolves after the task is removed and its processes have exited. */
   removeTask(id: string, isForced?: boolean): Promise<{ readonly id: string }>;
   /**
@@ -226,6 +228,11 @@ function taskRequests(http: Http) {
       return { ...why, task: withGroupFields(why.task) };
     },
     steps: (id: string) => get<readonly StepView[]>(http, `${taskPath(id)}/steps`),
+    members(id: string, query: MembersQuery = {}) {
+      const given = Object.entries(query).filter(([, value]) => value !== undefined);
+      const search = new URLSearchParams(given).toString();
+      return get<MembersView>(http, `${taskPath(id)}/members?${search}`);
+    },
     removeTask: (id: string, isForced = false) =>
       http.json<{ readonly id: string }>({
         method: "DELETE",

@@ -1,7 +1,7 @@
 /** The package's entry point. Everything that it loads must also run on Node 20. */
 export { BlanketError, type ErrorCode, type ErrorDetails } from "../core/errors.ts";
 export type { EventView } from "../core/events/event.ts";
-export type { GroupView, StepView } from "../core/group/view.ts";
+export type { GroupView, MembersView, StepView } from "../core/group/view.ts";
 export type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view.ts";
 export type { TaskTypeView } from "../core/task-type/type-view.ts";
 export type { TaskView } from "../core/task/task-view.ts";

@@ -66,6 +66,10 @@ export const limits = {
   workflowDepthMax: 5,
   /** Unfinished members of one group. The group's spec lists them. */
   activeMembersMax: 1_000,
+  /** Member states in one response, which is then under 100 KB. */
+  memberStatesMax: 1_000,
+  /** Parts in the summary of an array: enough for a bar across a screen. */
+  arrayPartsMax: 100,
   /** The spec of a group before it starts. The rest of a frame is for its progress. */
   groupSpecBytesMax: 20 * 1024,
   /** A workflow's plan in a line of an export, as JSON. The line must fit in a request body. */

@@ -17,6 +17,8 @@ const typeFiles = {
 [[environment.optional]]\nname = "SCENE"`,
   pack: `command = "true"\ntags = ["far"]\noutputs = ["out"]`,
   probe: `command = "true"\n[[environment.optional]]\nname = "BASH_SIZE"`,
+  near: `command = "true"`,
+  reel: `[steps.cut]\ntype = "far"\neach = ["a", "b"]\n[steps.join]\ntype = "far"\nneeds = ["cut"]`,
   film: `[steps.own]\ncommand = "true"\ntags = ["far"]\n[steps.other]\ntype = "far"`,
 };
 
@@ -57,7 +59,7 @@ async function upload(path: string, text: string, as = admin) {
 beforeAll(async () => {
   node = await startNode();
   admin = node.caller();
-  const fields = { scope: "submit", types: ["render", "pack", "probe", "film"] };
+  const fields = { scope: "submit", types: ["render", "pack", "probe", "film", "reel"] };
   studio = node.caller((await admin("POST", "/token/", fields)).body.token);
 });
 afterAll(() => node.stop());
@@ -273,6 +275,55 @@ describe("a restricted token", () => {
       { name: "own", task: expect.any(String) },
       { name: "other", task: null },
     ]);
+  });
+});
+
+describe("the states of members", () => {
+  const members = async (id: string, query = "", as = admin) =>
+    (await as("GET", `/task/${id}/members?${query}`)).body;
+
+  it("page through a million, of which few are launched", async () => {
+    const { id } = await submit({ type: "far", array: { range: "0-4999995:5" } });
+    await launched(id, 64);
+    const view = await members(id, "offset=63&limit=2");
+    expect(view.members).toEqual([
+      { index: 315, state: "WAITING", task: expect.any(String) },
+      { index: 320, state: "WAITING", task: null },
+    ]);
+    expect([view.total, view.parts.length, view.parts[99].waiting]).toEqual([1e6, 100, 1e4]);
+    await admin("PUT", `/task/${id}/cancel`);
+    await node.world.reaches(id, "STOPPED");
+    expect((await members(id)).parts[0]).toMatchObject({ cancelled: 64, skipped: 9_936 });
+  });
+
+  it("keep the successes of a retried array, and replace its failures", async () => {
+    // Earlier tests leave tasks running in every slot.
+    await admin("POST", "/worker/", {});
+    const { id } = await submit({ type: "near", array: { items: ["a", "b"], maxParallel: 1 } });
+    const end = async (position: number, created: number, exitCode: number) => {
+      await launched(id, created);
+      const { task } = (await members(id)).members[position];
+      await node.world.reaches(task, "RUNNING");
+      node.world.runner.end(task, { exitCode });
+    };
+    await end(0, 1, 0);
+    await end(1, 2, 1);
+    await node.world.reaches(id, "ERROR");
+    expect((await members(id, "limit=1")).parts).toMatchObject([{ succeeded: 1 }, { failed: 1 }]);
+    await admin("PUT", `/task/${id}/retry`);
+    await end(1, 3, 0);
+    await node.world.reaches(id, "SUCCESS");
+    expect((await members(id)).parts).toMatchObject([{ succeeded: 2, failed: 0, skipped: 0 }]);
+  });
+
+  it("need an array step in a workflow run, and hide the tasks of other types", async () => {
+    const { id } = await submit({ type: "reel" }, studio);
+    await launched(id, 2);
+    for (const query of ["", "step=join", "step=cat"]) {
+      expect(await members(id, query)).toMatchObject({ code: "QUERY_INVALID" });
+    }
+    expect((await members(id, "step=cut")).members[1].task).toEqual(expect.any(String));
+    expect((await members(id, "step=cut", studio)).members[1].task).toBeNull();
   });
 });
 

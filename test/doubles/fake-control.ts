@@ -199,6 +199,7 @@ export function createFakeControl(): FakeControl {
       return found(id);
     },
     steps: async (idOrPrefix) => (found(idOrPrefix), []),
+    members: async (idOrPrefix) => (found(idOrPrefix), { total: 0, members: [], parts: [] }),
     async why(idOrPrefix) {
       const task = found(idOrPrefix);
       const { name, state, lastSeenAt } = fakeNode;

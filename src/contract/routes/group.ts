@@ -118,6 +118,7 @@ export const Step = Type.Object(
       examples: [["list"]],
     }),
     if: Condition,
+    isArray: Type.Boolean({ description: "Whether it runs once for each of several items." }),
     state: Type.Enum([...taskStates] as TaskState[], {
       description: "BLOCKED until the steps that it needs have ended.",
     }),
@@ -127,8 +128,15 @@ export const Step = Type.Object(
     counts: Type.Union([Type.Object(countProperties), Type.Null()], {
       description: "Set once an array step has started.",
     }),
+    launchedAt: Type.Union([Rfc3339, Type.Null()], {
+      description: "When its first task was created.",
+    }),
     startedAt: Type.Union([Rfc3339, Type.Null()]),
     finishedAt: Type.Union([Rfc3339, Type.Null()]),
+    attempts: Type.Array(
+      Type.Object({ startedAt: Rfc3339, finishedAt: Type.Union([Rfc3339, Type.Null()]) }),
+      { description: "The times of its task's attempts." },
+    ),
   },
   { title: "Step" },
 );
@@ -141,5 +149,56 @@ export const listSteps = {
   summary: "List the steps of a workflow run. Any other task has none.",
   params: IdParams,
   answers: { 200: Type.Array(Step) },
+  errors: ["NODE_AWAY"],
+} as const satisfies Route;
+
+/** Mirrors `MembersView` in core; a test checks that the two match. */
+export const Members = Type.Object(
+  {
+    total: count("The size of the array. 0 for an array step that has not started."),
+    members: Type.Array(
+      Type.Object({
+        index: count("Its `BLANKET_INDEX`."),
+        state: Type.Enum([...taskStates] as TaskState[], {
+          description: "WAITING or SKIPPED if it has not been launched.",
+        }),
+        task: maybeText("Its task. Null until it is launched."),
+      }),
+    ),
+    parts: Type.Array(Type.Object(countProperties), {
+      description: `The counts of the whole array, in up to ${limits.arrayPartsMax} consecutive parts. Each but the last is a multiple of \`limit\` long.`,
+    }),
+  },
+  { title: "Members" },
+);
+
+export const listMembers = {
+  method: "GET",
+  path: "/task/:id/members",
+  scope: "read",
+  isForRestricted: true,
+  summary: "List the states of an array's members, including those not launched yet.",
+  params: IdParams,
+  query: Type.Object(
+    {
+      step: Type.Optional(Type.String({ description: "The array step, for a workflow run." })),
+      offset: Type.Optional(
+        Type.Integer({
+          minimum: 0,
+          maximum: limits.arrayItemsMax,
+          description: "The number of members to skip.",
+        }),
+      ),
+      limit: Type.Optional(
+        Type.Integer({
+          minimum: 1,
+          maximum: limits.memberStatesMax,
+          description: `The page size. Default: ${limits.memberStatesMax}.`,
+        }),
+      ),
+    },
+    { additionalProperties: false },
+  ),
+  answers: { 200: Members },
   errors: ["NODE_AWAY"],
 } as const satisfies Route;

@@ -33,6 +33,7 @@ export interface StepView {
   readonly type: string;
   readonly needs: readonly string[];
   readonly if: Condition;
+  readonly isArray: boolean;
   /** BLOCKED until the steps that it needs have ended. */
   readonly state: TaskState;
   readonly reason: string | null;
@@ -41,8 +42,36 @@ export interface StepView {
   readonly node: string | null;
   /** Set once an array step has started. */
   readonly counts: GroupCounts | null;
+  /** When its first task was created, and so began to wait for a slot. */
+  readonly launchedAt: string | null;
   readonly startedAt: string | null;
   readonly finishedAt: string | null;
+  /** The times of its task's attempts. */
+  readonly attempts: readonly { readonly startedAt: string; readonly finishedAt: string | null }[];
+}
+
+/** Selects members of an array by their position in it, which counts from 0. */
+export interface MembersQuery {
+  /** The array step of a workflow run. */
+  readonly step?: string;
+  readonly offset?: number;
+  readonly limit?: number;
+}
+
+export interface MemberView {
+  /** `BLANKET_INDEX`. */
+  readonly index: number;
+  readonly state: TaskState;
+  /** Null until the member is launched. */
+  readonly task: string | null;
+}
+
+/** The states of some members of an array, and a summary of all of them. */
+export interface MembersView {
+  readonly total: number;
+  readonly members: readonly MemberView[];
+  /** The whole array in consecutive parts. Each but the last is a multiple of `limit` long. */
+  readonly parts: readonly GroupCounts[];
 }
 
 /** The fields of a task's view that concern groups, dependencies and the data between them. */

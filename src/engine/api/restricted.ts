@@ -76,6 +76,13 @@ function reading(restriction: Restriction): Pick<RestrictedControl, Reading> {
       const hidden = { task: null, node: null, reason: null };
       return steps.map((step) => (types.includes(step.type) ? step : { ...step, ...hidden }));
     },
+    async members(idOrPrefix, query) {
+      const { id } = await deps.lookup.record(idOrPrefix, types);
+      const view = await api.members(id, query);
+      const step = (await api.steps(id)).find(({ name }) => name === query.step);
+      if (step === undefined || types.includes(step.type)) return view;
+      return { ...view, members: view.members.map((member) => ({ ...member, task: null })) };
+    },
     events: async (...request) => visibleEvents(restriction, await api.events(...request)),
     types: async () => (await api.types()).filter(({ name }) => types.includes(name)),
     async type(name) {

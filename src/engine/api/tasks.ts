@@ -19,6 +19,7 @@ import {
   retryGroup,
   type RetryGroupDeps,
 } from "../groups/group-actions.ts";
+import { memberViews } from "../groups/member-views.ts";
 import { stepViews, type StepViewsDeps } from "../groups/step-views.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
@@ -78,6 +79,8 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     find: async (idOrPrefix) => presenter.show(await deps.lookup.record(idOrPrefix)),
     why: async (idOrPrefix) => explainTask(deps, await deps.lookup.record(idOrPrefix)),
     steps: async (idOrPrefix) => stepViews(deps, await deps.lookup.record(idOrPrefix)),
+    members: async (idOrPrefix, query) =>
+      memberViews(deps, await deps.lookup.record(idOrPrefix), query),
     async wait(id, signal) {
       assertLoaded(deps);
       return presenter.show(await taskActions.closed(id, signal));

@@ -36,6 +36,24 @@ export function currentRows(replica: Replica, of: StepOf): readonly Row[] {
   return newestRows(replica, of, (row) => counts(of, row));
 }
 
+/**
+ * Visits the members of an array that no retry of the group has replaced or will replace. It builds
+ * no list, because there can be a million.
+ */
+export function forEachStanding(
+  { rows }: Replica,
+  of: StepOf,
+  visit: (row: Row, index: number) => void,
+): void {
+  const round = of.group.decided.spec.progress?.round ?? 0;
+  for (const row of rows.membersOf(of.group.id)) {
+    if (!belongsTo(of, row) || !counts(of, row)) continue;
+    const isEarlier = (row.details?.member?.round ?? 0) < round;
+    if (isEarlier && (row.bucket !== "SUCCESS" || rows.retriedBy(row.id) !== undefined)) continue;
+    visit(row, indexOf(row));
+  }
+}
+
 function newestRows(replica: Replica, of: StepOf, isWanted: (row: Row) => boolean): readonly Row[] {
   if (of.step.items === undefined) {
     // A step that has just ended is near the end, so a long chain does not scan all its members.

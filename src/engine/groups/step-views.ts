@@ -48,11 +48,14 @@ export async function stepViews(
       type: step.spec.type,
       needs: needs.map((need) => plan[need]?.name ?? ""),
       if: step.condition,
+      isArray: step.items !== undefined,
       task: null,
       node: null,
       counts: null,
+      launchedAt: null,
       startedAt: null,
       finishedAt: null,
+      attempts: [],
       ...status,
     });
   }
@@ -73,12 +76,17 @@ async function launched(
   const record = rows[0] && (await replica.fetch(rows[0].id));
   const first = record && presenter.show(record);
   const counts = arrayCounts(progress, of.number, memberStates.snapshot(progress));
+  const launchedAt = first?.createdAt ?? null;
   if (counts === undefined) {
     if (!first) return { state: states[code] ?? "WAITING", reason: null };
     const { id: task, state, reason, node, startedAt, finishedAt } = first;
-    return { task, state, reason, node, startedAt, finishedAt };
+    const attempts = first.attempts.map((each) => ({
+      startedAt: each.startedAt,
+      finishedAt: each.finishedAt,
+    }));
+    return { task, state, reason, node, launchedAt, startedAt, finishedAt, attempts };
   }
-  return { ...arrayStatus(code, counts, rows), startedAt: first?.startedAt ?? null };
+  return { ...arrayStatus(code, counts, rows), launchedAt, startedAt: first?.startedAt ?? null };
 }
 
 function arrayStatus(code: string, counts: GroupCounts, rows: readonly Row[]): Status {

@@ -1,4 +1,4 @@
-import type { StepView } from "../../core/group/view.ts";
+import type { MembersQuery, MembersView, StepView } from "../../core/group/view.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { Why } from "../../core/placement/explanation.ts";
 import type { Revisions } from "../../core/register/revision.ts";
@@ -28,6 +28,11 @@ export interface TaskControl {
    * @throws TASK_UNKNOWN, ID_AMBIGUOUS, RECORD_DAMAGED, NODE_AWAY
    */
   steps(idOrPrefix: string): Promise<readonly StepView[]>;
+  /**
+   * The members of an array or array step. Empty for a task that is not a group.
+   * @throws the errors of `steps`, and QUERY_INVALID if `step` does not name an array
+   */
+  members(idOrPrefix: string, query: MembersQuery): Promise<MembersView>;
   /**
    * Resolves once the cancel is decided and the task's processes have exited. If the owner is
    * unreachable, the task is returned as HELD and is stopped when the owner returns. With

@@ -7,12 +7,12 @@ import type { Static } from "typebox";
 import { afterAll, beforeAll, describe, expect, expectTypeOf, it } from "vitest";
 
 import type { AssignmentAnswer } from "../../../src/contract/routes/external.ts";
-import type { Step } from "../../../src/contract/routes/group.ts";
+import type { Members, Step } from "../../../src/contract/routes/group.ts";
 import type { Node } from "../../../src/contract/routes/nodes.ts";
 import type { Task } from "../../../src/contract/routes/task.ts";
 import type { WhyAnswer } from "../../../src/contract/routes/tasks.ts";
 import type { Worker } from "../../../src/contract/routes/workers.ts";
-import type { StepView } from "../../../src/core/group/view.ts";
+import type { MembersView, StepView } from "../../../src/core/group/view.ts";
 import type { NodeView } from "../../../src/core/membership/node-view.ts";
 import type { Why } from "../../../src/core/placement/explanation.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
@@ -93,6 +93,7 @@ type Plain<T> = T extends readonly (infer E)[]
 it("the types of core are those of the schemas", () => {
   expectTypeOf<Static<typeof Task>>().toEqualTypeOf<Plain<TaskView>>();
   expectTypeOf<Static<typeof Step>>().toEqualTypeOf<Plain<StepView>>();
+  expectTypeOf<Static<typeof Members>>().toEqualTypeOf<Plain<MembersView>>();
   expectTypeOf<Static<typeof Worker>>().toEqualTypeOf<Plain<WorkerView>>();
   expectTypeOf<Static<typeof Node>>().toEqualTypeOf<Plain<NodeView>>();
   expectTypeOf<Static<typeof WhyAnswer>>().toEqualTypeOf<Plain<Why>>();

@@ -103,6 +103,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: [`/task/${whole}/steps`, "TASK_UNKNOWN"],
     boundary: ["/task/SUCCESS/steps", 200],
   },
+  "GET /task/{id}/members": {
+    right: ["/task/WAITING/members?offset=10&limit=5", 200],
+    wrong: [`/task/${whole}/members`, "TASK_UNKNOWN"],
+    boundary: ["/task/SUCCESS/members?limit=1001", "QUERY_INVALID"],
+  },
   "PUT /task/{id}/cancel": {
     right: ["/task/RUNNING/cancel", 200],
     wrong: [`/task/${whole}/cancel`, "TASK_UNKNOWN"],

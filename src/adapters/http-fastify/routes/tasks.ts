@@ -2,7 +2,7 @@ import type { FastifyInstance } from "fastify";
 
 import { formatTaskCursor } from "../../../contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
-import { listSteps } from "../../../contract/routes/group.ts";
+import { listMembers, listSteps } from "../../../contract/routes/group.ts";
 import {
   cancelTask,
   CheckpointBody,
@@ -48,6 +48,9 @@ export function serveTasks(
   });
   serve(app, explainTask, ({ params }) => control.why(params.id));
   serve(app, listSteps, (request) => controlFor(request, control).steps(request.params.id));
+  serve(app, listMembers, (request) =>
+    controlFor(request, control).members(request.params.id, request.query),
+  );
   serve(app, cancelTask, async (request, reply) => {
     const { params, query } = request;
     const task = await control.cancel(params.id, query.force ?? false, revisionsOf(request));

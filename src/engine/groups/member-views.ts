@@ -1,0 +1,110 @@
+import { BlanketError } from "../../core/errors.ts";
+import { isUnfinished } from "../../core/group/advance.ts";
+import { inlineItems } from "../../core/group/inline-items.ts";
+import { isGroup } from "../../core/group/plan.ts";
+import { stepCodes } from "../../core/group/progress.ts";
+import type { GroupCounts, MembersQuery, MembersView, MemberView } from "../../core/group/view.ts";
+import { limits } from "../../core/limits.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { isFinal, type TaskState } from "../../core/task/state.ts";
+import type { TaskPresenter } from "../query/task-view.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { Row } from "../replica/task-index.ts";
+import { forEachStanding, type StepOf } from "./member-rows.ts";
+import type { Plans } from "./plans.ts";
+
+interface MemberViewsDeps {
+  readonly replica: Replica;
+  readonly plans: Plans;
+  readonly presenter: TaskPresenter;
+}
+
+type Counts = Record<keyof GroupCounts, number>;
+
+const none = { succeeded: 0, failed: 0, cancelled: 0, skipped: 0, running: 0, waiting: 0 };
+
+/**
+ * Makes one pass over the index, and reads neither records nor the file of items from disk.
+ * @throws QUERY_INVALID, NODE_AWAY, FILES_GONE
+ */
+export async function memberViews(
+  deps: MemberViewsDeps,
+  group: TaskRecord,
+  { step, offset = 0, limit = limits.memberStatesMax }: MembersQuery,
+): Promise<MembersView> {
+  if (!isGroup(group.decided.spec) && step === undefined)
+    return { total: 0, members: [], parts: [] };
+  const of = await arrayOf(deps, group, step);
+  const { total, indexAt, isGoing } = extentOf(deps, of);
+  const [unlaunched, rest] = isGoing
+    ? (["WAITING", "waiting"] as const)
+    : (["SKIPPED", "skipped"] as const);
+
+  const page = new Map<number, MemberView>();
+  for (let position = offset; position < Math.min(total, offset + limit); position += 1) {
+    const index = indexAt(position);
+    page.set(index, { index, state: unlaunched, task: null });
+  }
+  const partSize = limit * Math.ceil(total / limit / limits.arrayPartsMax);
+  const parts: Counts[] = [];
+  const firstIndexes: number[] = [];
+  for (let position = 0; position < total; position += partSize) {
+    const size = Math.min(partSize, total - position);
+    parts.push({ total: size, ...none, [rest]: size });
+    firstIndexes.push(indexAt(position));
+  }
+
+  let place = 0;
+  forEachStanding(deps.replica, of, (row, index) => {
+    const state = stateOf(deps, row);
+    if (page.has(index)) page.set(index, { index, state, task: row.id });
+    // Members come almost in order, so the part is near that of the previous one.
+    while (index < (firstIndexes[place] ?? -Infinity)) place -= 1;
+    while (index >= (firstIndexes[place + 1] ?? Infinity)) place += 1;
+    const part = parts[place];
+    if (part === undefined) return;
+    part[rest] -= 1;
+    part[countedAs(state)] += 1;
+  });
+  return { total, members: [...page.values()], parts };
+}
+
+function extentOf({ presenter }: MemberViewsDeps, { group, number, step: { items } }: StepOf) {
+  const { array, progress } = group.decided.spec;
+  const code = progress?.steps[number] ?? stepCodes.pending;
+  return {
+    total: array?.total ?? progress?.tallies[number]?.total ?? 0,
+    indexAt: items?.kind === "range" ? inlineItems(items).indexAt : (at: number) => at + 1,
+    isGoing: isUnfinished(code) && !isFinal(presenter.stateOf(group)),
+  };
+}
+
+async function arrayOf(
+  { plans }: MemberViewsDeps,
+  group: TaskRecord,
+  name: string | undefined,
+): Promise<StepOf> {
+  const plan = isGroup(group.decided.spec) ? await plans.of(group.decided.spec) : [];
+  const number = plan.findIndex((each) => each.name === (name ?? ""));
+  const step = plan[number];
+  if (step?.items !== undefined) return { group, number, step };
+  const names = plan.flatMap((each) => (each.items && each.name ? each.name : []));
+  const message =
+    names.length === 0
+      ? "this task has no array steps."
+      : `step must name an array step of this run: ${names.join(", ")}.`;
+  throw new BlanketError("QUERY_INVALID", message, { field: "step" });
+}
+
+function stateOf({ presenter }: MemberViewsDeps, { bucket, record }: Row): TaskState {
+  if (bucket !== "open" && bucket !== "claimed") return bucket;
+  return record === undefined ? "WAITING" : presenter.stateOf(record);
+}
+
+/** Counts a launched member as the group does. */
+function countedAs(state: TaskState): keyof typeof none {
+  if (state === "SUCCESS") return "succeeded";
+  if (state === "STOPPED") return "cancelled";
+  if (state === "RUNNING" || state === "CLAIMED") return "running";
+  return isFinal(state) ? "failed" : "waiting";
+}
