@@ -33,6 +33,10 @@ export function iconOf(state: TaskState): IconName {
   return looks[state][1];
 }
 
+export function stateText(state: TaskState): string {
+  return state.charAt(0) + state.slice(1).toLowerCase().replace("dout", "d out");
+}
+
 export function Badge(props: {
   readonly tone: Tone;
   readonly icon?: IconName;
@@ -49,7 +53,7 @@ export function Badge(props: {
 export function StateBadge({ state }: { readonly state: TaskState }) {
   return (
     <Badge tone={toneOf(state)} icon={iconOf(state)}>
-      {state.charAt(0) + state.slice(1).toLowerCase().replace("dout", "d out")}
+      {stateText(state)}
     </Badge>
   );
 }

@@ -40,11 +40,12 @@ async function copy(text: string): Promise<void> {
 }
 
 /** A shell command that the user can copy. */
-export function Command({ text }: { readonly text: string }) {
+export function Command(props: { readonly text: string; readonly label?: string }) {
+  const { text, label = "Copy the command" } = props;
   return (
     <div class="command">
       <code>{text}</code>
-      <CopyButton text={text} label="Copy the command" />
+      <CopyButton text={text} label={label} />
     </div>
   );
 }

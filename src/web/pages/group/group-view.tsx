@@ -1,5 +1,13 @@
+import type { StepView } from "../../../core/group/view.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
-import { GroupMeter } from "../../ui/badge.tsx";
+import { onTask, useQuery } from "../../api/use-query.ts";
+import { Card } from "../../ui/page.tsx";
+import { Loaded } from "../../ui/states.tsx";
+import { Gantt } from "./gantt.tsx";
+import { Members } from "./members.tsx";
+import { RunGraph } from "./run-graph.tsx";
+
+import "./group.css";
 
 /** The views of a group. The first is the default. */
 export function groupTabs({ group }: TaskView): readonly { id: string; label: string }[] {
@@ -11,6 +19,19 @@ export function groupTabs({ group }: TaskView): readonly { id: string; label: st
   ];
 }
 
-export function GroupView({ task }: { readonly task: TaskView; readonly tab: string }) {
-  return task.group && <GroupMeter counts={task.group} />;
+export function GroupView({ task, tab }: { readonly task: TaskView; readonly tab: string }) {
+  const { id, group } = task;
+  const steps = useQuery<readonly StepView[]>(
+    group?.kind === "workflow" ? `/task/${id}/steps` : undefined,
+    { on: onTask(id) },
+  );
+  if (group?.kind === "array") {
+    return (
+      <Card key={id}>
+        <Members group={id} counts={group} />
+      </Card>
+    );
+  }
+  const View = tab === "gantt" ? Gantt : RunGraph;
+  return <Loaded query={steps}>{(data) => <View key={id} run={task} steps={data} />}</Loaded>;
 }

@@ -1,0 +1,173 @@
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+
+import type { StepView } from "../../../core/group/view.ts";
+import { useLoader } from "../../api/use-query.ts";
+import { GroupMeter, iconOf, stateText, toneOf } from "../../ui/badge.tsx";
+import { Icon } from "../../ui/icon.tsx";
+import { Loaded } from "../../ui/states.tsx";
+import { Elapsed } from "../../ui/time.tsx";
+import { card, type Layout, neighbour } from "./graph-geometry.ts";
+import { Viewport } from "./viewport.tsx";
+
+import "./graph.css";
+
+/** A step of a run, or of a task type, which has no state. */
+export type GraphStep = Pick<StepView, "name" | "needs"> &
+  Partial<StepView> & {
+    /** For a step without a state: a line below its name, such as its command. */
+    readonly note?: string;
+  };
+
+interface GraphProps {
+  readonly steps: readonly GraphStep[];
+  readonly selected?: string | undefined;
+  readonly onSelect?: (name: string) => void;
+  /** Called for a double click, and for Enter on the selected step. */
+  readonly onOpen?: (step: GraphStep) => void;
+}
+
+const verticalBelowPx = 560;
+
+/** The steps of a workflow as cards, with edges from the steps that they need. */
+export function WorkflowGraph(props: GraphProps) {
+  const { steps, selected } = props;
+  const box = useRef<HTMLDivElement>(null);
+  const [room, setRoom] = useState(0);
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(() => setRoom(box.current?.clientWidth ?? 0));
+    if (box.current) observer.observe(box.current);
+    return () => observer.disconnect();
+  }, []);
+  const isVertical = room < verticalBelowPx;
+  const shape = JSON.stringify([isVertical, steps.map(({ name, needs }) => [name, needs])]);
+  const laidOut = useRef<{ shape: string; layout: Layout } | undefined>(undefined);
+  const query = useLoader(
+    room === 0 ? undefined : shape,
+    async () => {
+      if (laidOut.current?.shape !== shape) {
+        const { layOut } = await import("./graph-layout.ts");
+        laidOut.current = { shape, layout: layOut(steps, isVertical) };
+      }
+      return laidOut.current.layout;
+    },
+    { everyMs: Infinity, keepsPrevious: true },
+  );
+  return (
+    <div ref={box} class="graph" role="group" aria-label="Workflow graph">
+      <Loaded query={query}>
+        {(layout) => (
+          <Viewport
+            {...layout}
+            room={room}
+            start={layout.centres.get(selected ?? steps[0]?.name ?? "")}
+          >
+            <Edges layout={layout} {...props} />
+            <Cards layout={layout} {...props} />
+          </Viewport>
+        )}
+      </Loaded>
+    </div>
+  );
+}
+
+function Edges({ layout, steps, selected }: GraphProps & { readonly layout: Layout }) {
+  const byName = new Map(steps.map((step) => [step.name, step]));
+  return (
+    <svg class="graph-edges" width={layout.width} height={layout.height} aria-hidden="true">
+      {layout.edges.map(({ from, to, path }) => {
+        const { state, startedAt, if: condition } = byName.get(to) ?? {};
+        const source = byName.get(from)?.state;
+        // An edge has a colour once the run has passed along it.
+        const tone = source && startedAt ? toneOf(state === "RUNNING" ? state : source) : undefined;
+        return (
+          <path
+            key={`${from} ${to}`}
+            d={path}
+            data-tone={tone}
+            data-if={condition}
+            data-selected={from === selected || to === selected || undefined}
+          />
+        );
+      })}
+    </svg>
+  );
+}
+
+function Cards(props: GraphProps & { readonly layout: Layout }) {
+  const { layout, steps, selected, onSelect, onOpen } = props;
+  const tabStop = selected ?? steps[0]?.name;
+
+  function onKeyDown(event: KeyboardEvent, step: GraphStep): void {
+    const next = neighbour(layout, step.name, event.key);
+    if (event.key === "Enter" && step.name === selected) onOpen?.(step);
+    else if (next === undefined) return;
+    event.preventDefault();
+    if (next === undefined) return;
+    const cards = (event.currentTarget as HTMLElement).parentElement;
+    cards?.querySelector<HTMLElement>(`[data-step="${CSS.escape(next)}"]`)?.focus();
+    onSelect?.(next);
+  }
+
+  return steps.map((step) => {
+    const centre = layout.centres.get(step.name);
+    if (centre === undefined) return null;
+    const [left, top] = [centre.x - card.width / 2, centre.y - card.height / 2];
+    return (
+      <button
+        key={step.name}
+        type="button"
+        class="graph-step"
+        style={{
+          left: `${left}px`,
+          top: `${top}px`,
+          width: `${card.width}px`,
+          height: `${card.height}px`,
+        }}
+        data-step={step.name}
+        data-state={step.state}
+        data-array={step.isArray || undefined}
+        data-tone={step.state ? toneOf(step.state) : "neutral"}
+        title={[step.name, step.reason ?? step.note].filter(Boolean).join(": ")}
+        aria-pressed={onSelect && step.name === selected}
+        tabIndex={step.name === tabStop ? 0 : -1}
+        onClick={() => onSelect?.(step.name)}
+        onDblClick={() => onOpen?.(step)}
+        onKeyDown={(event) => onKeyDown(event, step)}
+      >
+        <CardContent step={step} />
+      </button>
+    );
+  });
+}
+
+function CardContent({ step }: { readonly step: GraphStep }) {
+  const { state, counts, node, startedAt = null, finishedAt = null } = step;
+  return (
+    <>
+      <span class="graph-icon">
+        <Icon name={state ? iconOf(state) : step.isArray ? "grid" : "play"} />
+      </span>
+      <span class="graph-name truncate">{step.name}</span>
+      <span class="graph-time number">
+        {startedAt && <Elapsed of={{ startedAt, finishedAt }} />}
+      </span>
+      {counts ? (
+        <span class="graph-detail">
+          <span class="visually-hidden">{state && stateText(state)}</span>
+          <GroupMeter counts={counts} />
+          <span class="number">
+            {counts.total - counts.waiting - counts.running - counts.skipped}/{counts.total}
+          </span>
+        </span>
+      ) : (
+        <span class="graph-detail">
+          {state && <span class="graph-state">{stateText(state)}</span>}
+          <span class="truncate">{node ?? step.note ?? (step.isArray ? "array" : "")}</span>
+        </span>
+      )}
+      {step.if === "failure" && <span class="graph-condition">on failure</span>}
+      {step.if === "always" && <span class="graph-condition">always</span>}
+      {step.needs.length > 0 && <span class="visually-hidden">needs {step.needs.join(", ")}</span>}
+    </>
+  );
+}

@@ -1,0 +1,115 @@
+import Anser from "anser";
+import { useLocation } from "preact-iso";
+import { useRef } from "preact/hooks";
+
+import type { StepView } from "../../../core/group/view.ts";
+import { hasFailed, isFinal } from "../../../core/task/state.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { open } from "../../api/request.ts";
+import { link, withQuery } from "../../api/urls.ts";
+import { useLoader } from "../../api/use-query.ts";
+import { StateBadge, toneOf } from "../../ui/badge.tsx";
+import { Icon } from "../../ui/icon.tsx";
+import { Card } from "../../ui/page.tsx";
+import { Elapsed } from "../../ui/time.tsx";
+import { type GraphStep, WorkflowGraph } from "./graph.tsx";
+import { Members } from "./members.tsx";
+
+export interface RunProps {
+  readonly run: TaskView;
+  readonly steps: readonly StepView[];
+}
+
+/** The page that shows this step of a run in its graph. */
+export function stepLink(run: string, step: string): string {
+  return withQuery(link("tasks", run, "graph"), { step });
+}
+
+/** The graph of a run, and below it the step that the URL selects or that matters most. */
+export function RunGraph({ run, steps }: RunProps) {
+  const { query, route } = useLocation();
+  const details = useRef<HTMLDivElement>(null);
+  const selected = steps.find(({ name }) => name === query["step"]) ?? mostTelling(steps);
+
+  function onOpen({ task }: GraphStep): void {
+    if (task) route(link("tasks", task));
+    else details.current?.querySelector<HTMLElement>('.members-cell[tabindex="0"]')?.focus();
+  }
+
+  return (
+    <>
+      <Card isFlush>
+        <WorkflowGraph
+          steps={steps}
+          selected={selected?.name}
+          onSelect={(name) => route(stepLink(run.id, name), true)}
+          onOpen={onOpen}
+        />
+      </Card>
+      <div ref={details}>
+        {selected && <StepDetails key={selected.name} run={run.id} step={selected} />}
+      </div>
+    </>
+  );
+}
+
+function mostTelling(steps: readonly StepView[]): StepView | undefined {
+  return (
+    steps.find(({ state }) => hasFailed(state) || state === "HELD") ??
+    steps.find(({ state }) => state === "RUNNING") ??
+    steps.find(({ state }) => !isFinal(state)) ??
+    steps.findLast(({ state }) => state !== "SKIPPED") ??
+    steps[0]
+  );
+}
+
+function StepDetails({ run, step }: { readonly run: string; readonly step: StepView }) {
+  const { name, state, reason, task, counts, attempts } = step;
+  return (
+    <section class="card stack" aria-label={`Step ${name}`}>
+      <div class="row">
+        <h2 class="truncate">{name}</h2>
+        <StateBadge state={state} />
+        <span class="muted grow step-facts">
+          {step.startedAt && (
+            <span class="number">
+              <Elapsed of={step} />
+            </span>
+          )}
+          {step.node && <span>on {step.node}</span>}
+          {attempts.length > 1 && <span>{attempts.length} attempts</span>}
+        </span>
+        {task && (
+          <a class="button" href={link("tasks", task)}>
+            Open task
+            <Icon name="chevron" />
+          </a>
+        )}
+      </div>
+      {reason && (counts === null || state === "SKIPPED") && (
+        <p class="notice" data-tone={state === "SUCCESS" ? "neutral" : toneOf(state)}>
+          {reason}
+        </p>
+      )}
+      {counts && <Members group={run} step={name} counts={counts} />}
+      {task && attempts.length > 0 && <LogEnd task={task} isOver={isFinal(state)} />}
+    </section>
+  );
+}
+
+const logLines = 8;
+const lineCharactersMax = 400;
+
+/** A preview only: the task's page has the whole log, and explains why one is unavailable. */
+function LogEnd({ task, isOver }: { readonly task: string; readonly isOver: boolean }) {
+  const { data } = useLoader(
+    `${task} ${isOver}`,
+    async (signal) => (await open(`/task/${task}/log/tail?n=${logLines}`, { signal })).text(),
+    { everyMs: isOver ? Infinity : 1_000, keepsPrevious: true },
+  );
+  const lines = Anser.ansiToText(data ?? "")
+    .trimEnd()
+    .split(/\r*\n/)
+    .map((line) => line.slice(line.lastIndexOf("\r") + 1).slice(0, lineCharactersMax));
+  return lines.some(Boolean) ? <pre class="step-log">{lines.join("\n")}</pre> : null;
+}
