@@ -1,13 +1,9 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { clockOffsetMsMax, lagSecondsMax } from "../../present/node-problems.ts";
 import { age } from "../../present/times.ts";
 import { countText } from "../present/count.ts";
 import type { Finding } from "./finding.ts";
-
-/** A node with a larger offset is not chosen as a voter for new tasks. */
-const clockOffsetMsMax = 2_000;
-/** Broadcasts in flight cause brief lag, which is normal. */
-const lagSecondsMax = 30;
 
 /** Reports the live nodes whose keeper cannot start. */
 export function keeperFindings(nodes: readonly NodeView[]): readonly Finding[] {

@@ -4,6 +4,7 @@ import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { ChannelView } from "../../core/notify/view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
+import { diskBytesMin, diskShareMin } from "../../present/node-problems.ts";
 import { countText } from "../present/count.ts";
 import { typeDifference } from "../present/type-difference.ts";
 import { channelFindings } from "./examine-channels.ts";
@@ -30,9 +31,6 @@ export interface Answers {
   readonly now: number;
 }
 
-/** Free space below `diskBytesMin` is bad. Below `diskShareMin` of the disk, it is a note. */
-const diskBytesMin = 256 * 1024 ** 2;
-const diskShareMin = 0.1;
 /** Connections and task files need several hundred descriptors, and more with many log readers. */
 const filesMin = 1_024;
 const nodeVersionMin = 24;

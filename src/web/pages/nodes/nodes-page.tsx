@@ -1,5 +1,92 @@
+import { useRoute } from "preact-iso";
+
+import type { NodeView } from "../../../core/membership/node-view.ts";
+import type { WorkerView } from "../../../core/worker.ts";
+import { link } from "../../api/urls.ts";
+import { onNodes, onTasks, useQuery } from "../../api/use-query.ts";
+import { isRestricted } from "../../app/caller.ts";
 import { Page } from "../../ui/page.tsx";
+import { Empty, Loaded } from "../../ui/states.tsx";
+import { AddNode } from "./add-node.tsx";
+import { Gauges, HealthBadge, isPresent, Problems, syncText, Tags, clockText } from "./health.tsx";
+import { DrainProgress, NodeActions } from "./maintenance.tsx";
+import { NodePage } from "./node-page.tsx";
+import { Workers } from "./workers.tsx";
+
+import "./nodes.css";
 
 export function NodesPage() {
-  return <Page title="Nodes" />;
+  if (!isRestricted()) return <Cluster />;
+  return (
+    <Page title="Nodes">
+      <Empty icon="server" title="This access token cannot see nodes">
+        <p>It is restricted to some task types.</p>
+      </Empty>
+    </Page>
+  );
+}
+
+function Cluster() {
+  const { name } = useRoute().params;
+  // Load, disk and a cordon by someone else have no event.
+  const nodes = useQuery<readonly NodeView[]>("/node/", { on: onNodes, everyMs: 2_000 });
+  const workers = useQuery<readonly WorkerView[]>("/worker/", {
+    on: (event) => onNodes(event) || onTasks(event),
+  });
+  if (name !== undefined)
+    return <NodePage key={name} name={name} nodes={nodes} workers={workers} />;
+  return (
+    <Page title="Nodes" subtitle={nodes.data && summaryOf(nodes.data)} actions={<AddNode />}>
+      <Loaded query={nodes}>
+        {(all) => (
+          <>
+            <div class="nodes-cards">
+              {all
+                .toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }))
+                .map((node) => (
+                  <NodeCard key={node.id} node={node} workers={workers.data} />
+                ))}
+            </div>
+            <Workers query={workers} nodes={all} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function summaryOf(nodes: readonly NodeView[]): string {
+  const online = nodes.filter(({ state }) => state === "alive").length;
+  return `${online} of ${nodes.length} online`;
+}
+
+function NodeCard(props: {
+  readonly node: NodeView;
+  readonly workers: readonly WorkerView[] | undefined;
+}) {
+  const { node } = props;
+  return (
+    <section class="card stack nodes-card" aria-label={node.name}>
+      <div>
+        <div class="row">
+          <h2 class="grow truncate">
+            <a href={link("nodes", node.name)}>{node.name}</a>
+          </h2>
+          <HealthBadge node={node} />
+        </div>
+        <p class="muted nodes-line">
+          {[`v${node.version}`, ...(isPresent(node) ? [syncText(node), clockText(node)] : [])]
+            .filter(Boolean)
+            .join(" · ")}
+        </p>
+      </div>
+      <Problems node={node} />
+      <DrainProgress {...props} />
+      {isPresent(node) && <Gauges {...props} />}
+      <div class="row nodes-footer">
+        <Tags tags={node.tags} />
+        <NodeActions node={node} />
+      </div>
+    </section>
+  );
 }

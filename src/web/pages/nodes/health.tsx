@@ -1,0 +1,162 @@
+import { bytesText } from "../../../core/bytes.ts";
+import type { NodeView } from "../../../core/membership/node-view.ts";
+import type { WorkerView } from "../../../core/worker.ts";
+import { diskShareMin, lagSecondsMax, nodeProblems } from "../../../present/node-problems.ts";
+import { shortDuration } from "../../../present/times.ts";
+import { Badge, Meter } from "../../ui/badge.tsx";
+import { now } from "../../ui/time.tsx";
+
+export interface NodeProps {
+  readonly node: NodeView;
+  /** Of all nodes. Undefined while they load. */
+  readonly workers: readonly WorkerView[] | undefined;
+}
+
+export function isPresent({ state }: NodeView): boolean {
+  return state === "alive" || state === "suspect";
+}
+
+export function HealthBadge({ node }: { readonly node: NodeView }) {
+  const problems = nodeProblems(node, 0);
+  if (node.state === "left")
+    return (
+      <Badge tone="neutral" icon="stop">
+        Shut down
+      </Badge>
+    );
+  if (node.state === "dead")
+    return (
+      <Badge tone="danger" icon="alert">
+        Unreachable
+      </Badge>
+    );
+  if (node.state === "suspect")
+    return (
+      <Badge tone="warning" icon="alert">
+        Not responding
+      </Badge>
+    );
+  if (problems.some(({ isSevere }) => isSevere))
+    return (
+      <Badge tone="danger" icon="alert">
+        Unhealthy
+      </Badge>
+    );
+  if (node.leaving)
+    return (
+      <Badge tone="warning" icon="exit">
+        Leaving
+      </Badge>
+    );
+  if (node.cordoned)
+    return (
+      <Badge tone="warning" icon="pause">
+        Cordoned
+      </Badge>
+    );
+  if (node.syncing)
+    return (
+      <Badge tone="active" icon="spinner">
+        Syncing
+      </Badge>
+    );
+  if (problems.length > 0)
+    return (
+      <Badge tone="warning" icon="alert">
+        Degraded
+      </Badge>
+    );
+  return (
+    <Badge tone="success" icon="check">
+      Healthy
+    </Badge>
+  );
+}
+
+export function Problems({ node }: { readonly node: NodeView }) {
+  return nodeProblems(node, now.value).map(({ kind, isSevere, text }) => (
+    <p key={kind} class="notice" data-tone={isSevere ? "danger" : "warning"}>
+      {text}
+    </p>
+  ));
+}
+
+export function syncText({ evidence, syncing, lag }: NodeView): string {
+  if (syncing) return "catching up";
+  if (evidence === "self") return "serves this page";
+  return lag > lagSecondsMax ? `out of sync for ${shortDuration(lag * 1_000)}` : "in sync";
+}
+
+/** Relative to the node that serves the page. Empty if unknown. */
+export function clockText({ evidence, clockOffsetMs }: NodeView): string {
+  if (evidence === "self" || clockOffsetMs === null) return "";
+  const size = Math.abs(clockOffsetMs);
+  if (size < 1) return "clock within 1ms";
+  return `clock ${shortDuration(size)} ${clockOffsetMs > 0 ? "ahead" : "behind"}`;
+}
+
+/** Workers are more current than the slots that a node gossips, and include those that finish up. */
+function slotsOf({ node, workers }: NodeProps): { busy: number; total: number } {
+  const own = workers?.filter((worker) => worker.node === node.name) ?? [];
+  const { total, free } = node.slots;
+  if (own.length === 0) return { busy: total - free, total };
+  const usable = own.filter(({ state, task }) => state === "idle" || task !== null);
+  return { busy: usable.filter(({ task }) => task !== null).length, total: usable.length };
+}
+
+export function Gauges(props: NodeProps) {
+  const { load, disk } = props.node;
+  const { busy, total } = slotsOf(props);
+  const used = disk.totalBytes - disk.freeBytes;
+  const isLow = disk.freeBytes < disk.totalBytes * diskShareMin;
+  return (
+    <dl class="nodes-gauges">
+      <div>
+        <dt>Slots</dt>
+        <dd>
+          <span>
+            <strong>{busy}</strong> of {total} busy
+          </span>
+          <Meter label={`${busy} of ${total} busy`} total={total} parts={[["active", busy]]} />
+        </dd>
+      </div>
+      <div>
+        <dt>Disk</dt>
+        <dd>
+          <span>
+            <strong>{disk.totalBytes > 0 ? bytesText(disk.freeBytes) : "–"}</strong> free
+          </span>
+          <Meter
+            label={`${bytesText(used)} of ${bytesText(disk.totalBytes)} used`}
+            total={disk.totalBytes}
+            parts={[[isLow ? "warning" : "neutral", used]]}
+          />
+        </dd>
+      </div>
+      <div>
+        <dt>Load</dt>
+        <dd title="Averages over 1, 5 and 15 minutes">
+          <strong>{load[0]?.toFixed(2) ?? "–"}</strong>
+          <span class="nodes-averages">
+            {load
+              .slice(1)
+              .map((average) => average.toFixed(2))
+              .join(" · ")}
+          </span>
+        </dd>
+      </div>
+    </dl>
+  );
+}
+
+export function Tags({ tags }: { readonly tags: readonly string[] }) {
+  return (
+    <span class="row nodes-tags">
+      {tags.map((tag) => (
+        <span key={tag} class="tag" title={tag}>
+          <span class="truncate">{tag}</span>
+        </span>
+      ))}
+    </span>
+  );
+}

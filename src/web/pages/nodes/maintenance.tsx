@@ -1,0 +1,139 @@
+import { useState } from "preact/hooks";
+
+import type { NodeView } from "../../../core/membership/node-view.ts";
+import type { EvacuationProgress, RemovalPreview } from "../../../core/membership/removal.ts";
+import { request } from "../../api/request.ts";
+import { withQuery } from "../../api/urls.ts";
+import { onTasks, useQuery } from "../../api/use-query.ts";
+import { can } from "../../app/caller.ts";
+import { Action } from "../../ui/action.tsx";
+import { Command } from "../../ui/copy.tsx";
+import { Icon } from "../../ui/icon.tsx";
+import { FormDialog } from "./form-dialog.tsx";
+import { isPresent, type NodeProps } from "./health.tsx";
+
+/** The states of a task that occupies its node. */
+const occupying = "CLAIMED,RUNNING,HELD";
+
+export function counted(count: number, noun: string): string {
+  return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+export function NodeActions({ node }: { readonly node: NodeView }) {
+  const [isAsking, setAsking] = useState(false);
+  const { id, name, cordoned, leaving } = node;
+  if (!isPresent(node) || !can("admin")) return null;
+
+  async function toggle(): Promise<string> {
+    await request(`/node/${id}/${cordoned ? "uncordon" : "cordon"}`, { method: "PUT" });
+    return `${name} takes ${cordoned ? "tasks again" : "no new tasks"}.`;
+  }
+
+  async function drain(fields: FormData): Promise<string> {
+    if (!fields.has("evacuate")) await request(`/node/${id}/drain`, { method: "PUT" });
+    else await request(withQuery("/cluster/evacuation", { nodes: id }), { method: "POST" });
+    return `Started to ${fields.has("evacuate") ? "evacuate" : "drain"} ${name}.`;
+  }
+
+  return (
+    <div class="row">
+      <Action label={cordoned ? "Uncordon" : "Cordon"} scope="admin" run={toggle} />
+      {!leaving && (
+        <button type="button" class="button" onClick={() => setAsking(true)}>
+          Drain
+        </button>
+      )}
+      {isAsking && (
+        <FormDialog
+          title={`Drain ${name}?`}
+          verb="Drain"
+          run={drain}
+          onClose={() => setAsking(false)}
+        >
+          <p class="muted">
+            It takes no new tasks, and its running tasks continue until they end. This page shows
+            when you can stop it.
+          </p>
+          <label class="check">
+            <input type="checkbox" name="evacuate" />
+            It will not return: also move its votes, logs and results
+          </label>
+        </FormDialog>
+      )}
+    </div>
+  );
+}
+
+/** A drain is a cordon followed by a wait, so every cordoned node shows how far it is. */
+export function DrainProgress(props: NodeProps) {
+  const { node } = props;
+  if (!isPresent(node)) return null;
+  if (node.leaving) return <Evacuation node={node} />;
+  return node.cordoned ? <Drain {...props} /> : null;
+}
+
+function Progress(props: { readonly isDone: boolean; readonly text: string }) {
+  return (
+    <p class="notice nodes-progress" data-tone={props.isDone ? "success" : "active"} role="status">
+      <Icon name={props.isDone ? "check" : "spinner"} />
+      {props.text}
+    </p>
+  );
+}
+
+function Drain({ node, workers }: NodeProps) {
+  const filter = { node: node.name, states: occupying, members: true, count: true };
+  const known = useQuery<number>(withQuery("/task/", filter), { on: onTasks });
+  // The serving node may not know the newest task yet, and an unreachable node lists no workers.
+  const busy = workers?.filter((worker) => worker.node === node.name && worker.task !== null);
+  const running = known.data === undefined || !busy ? undefined : Math.max(known.data, busy.length);
+  const { data: held } = useQuery<RemovalPreview>(
+    running === 0 ? withQuery("/cluster/removal", { nodes: node.id }) : undefined,
+    // Counting reads every ended task.
+    { everyMs: 30_000 },
+  );
+  if (running === undefined) return null;
+  if (running > 0) {
+    return (
+      <Progress isDone={false} text={`Draining: ${counted(running, "task")} still running.`} />
+    );
+  }
+  return <Progress isDone text={`Drained: it can be stopped.${held ? holdingsText(held) : ""}`} />;
+}
+
+function holdingsText({ stranded, blocked, filesLost }: RemovalPreview): string {
+  const needs = [
+    stranded + blocked > 0 && `${counted(stranded + blocked, "unfinished task")} will be held`,
+    filesLost > 0 && `the logs and results of ${counted(filesLost, "task")} will be unavailable`,
+  ].filter(Boolean);
+  return needs.length === 0 ? "" : ` Until it returns, ${needs.join(" and ")}.`;
+}
+
+function Evacuation({ node }: { readonly node: NodeView }) {
+  const { data, error } = useQuery<EvacuationProgress>(`/node/${node.id}/evacuation`, {
+    everyMs: 1_000,
+  });
+  const problem = error?.message ?? data?.problem;
+  if (problem !== undefined) {
+    return (
+      <p class="notice" data-tone="warning" role="status">
+        The evacuation is waiting: {problem}
+      </p>
+    );
+  }
+  if (data === undefined) return null;
+  if (data.isSafe) {
+    return (
+      <>
+        <Progress isDone text="Evacuated: stop it, and then remove it with this command." />
+        <Command text={`blanket rm node ${node.name}`} />
+      </>
+    );
+  }
+  const left = [
+    data.running > 0 && `${counted(data.running, "task")} running`,
+    data.votes > 0 && `${counted(data.votes, "vote")} to move`,
+    data.files > 0 && `the files of ${counted(data.files, "task")} to copy`,
+  ].filter(Boolean);
+  return <Progress isDone={false} text={`Evacuating: ${left.join(", ") || "syncing"}.`} />;
+}

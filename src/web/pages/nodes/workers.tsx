@@ -1,0 +1,221 @@
+import { useState } from "preact/hooks";
+
+import { shortIdDigits } from "../../../core/ids.ts";
+import { limits } from "../../../core/limits.ts";
+import type { NodeView } from "../../../core/membership/node-view.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import type { WorkerState, WorkerView } from "../../../core/worker.ts";
+import { request } from "../../api/request.ts";
+import { link, withQuery } from "../../api/urls.ts";
+import { onTasks, type Query, useQuery } from "../../api/use-query.ts";
+import { can } from "../../app/caller.ts";
+import { Action } from "../../ui/action.tsx";
+import { Badge, type Tone } from "../../ui/badge.tsx";
+import { Icon, type IconName } from "../../ui/icon.tsx";
+import { Card } from "../../ui/page.tsx";
+import { Empty, Loaded } from "../../ui/states.tsx";
+import { TaskSummary } from "../../ui/task-table.tsx";
+import { FormDialog } from "./form-dialog.tsx";
+import { isPresent, Tags } from "./health.tsx";
+import { counted } from "./maintenance.tsx";
+
+interface WorkersProps {
+  readonly query: Query<readonly WorkerView[]>;
+  readonly nodes: readonly NodeView[];
+  /** Shows only the workers of this node. */
+  readonly only?: string;
+}
+
+const rowsPerPage = 50;
+
+const looks: Readonly<Record<WorkerState, readonly [string, Tone, IconName]>> = {
+  idle: ["Idle", "neutral", "circle"],
+  running: ["Running", "active", "spinner"],
+  paused: ["Paused", "warning", "pause"],
+  stopping: ["Stopping", "warning", "stop"],
+};
+
+export function Workers({ query, nodes, only }: WorkersProps) {
+  const [isLaunching, setLaunching] = useState(false);
+  const hosts = nodes.filter((node) => isPresent(node) && (only ?? node.name) === node.name);
+  const launch = can("admin") && hosts.length > 0 && (
+    <button type="button" class="button" onClick={() => setLaunching(true)}>
+      <Icon name="plus" />
+      Launch workers
+    </button>
+  );
+  return (
+    <Card title="Workers" actions={launch} isFlush>
+      <Loaded query={query}>
+        {(all) => {
+          const workers = all.filter(({ node }) => (only ?? node) === node);
+          if (workers.length > 0) return <WorkerTable workers={workers} only={only} />;
+          return (
+            <Empty icon="server" title="No workers">
+              <p>
+                {hosts.length > 0
+                  ? "A worker runs one task at a time. Without one, no task starts here."
+                  : "A node lists its workers only while it is online."}
+              </p>
+            </Empty>
+          );
+        }}
+      </Loaded>
+      {isLaunching && <LaunchDialog hosts={hosts} onClose={() => setLaunching(false)} />}
+    </Card>
+  );
+}
+
+function WorkerTable(props: {
+  readonly workers: readonly WorkerView[];
+  readonly only: string | undefined;
+}) {
+  const { workers, only } = props;
+  const [shown, setShown] = useState(rowsPerPage);
+  // It only supplies names, so a task beyond the limit is shown by its id.
+  const filter = { states: "CLAIMED,RUNNING", members: true, node: only, limit: 4 * rowsPerPage };
+  const { data: running } = useQuery<readonly TaskView[]>(withQuery("/task/", filter), {
+    on: onTasks,
+  });
+  const tasks = new Map(running?.map((task) => [task.id, task]));
+  const sorted = workers.toSorted((a, b) => a.node.localeCompare(b.node, "en", { numeric: true }));
+  return (
+    <>
+      <table class="table nodes-workers">
+        <thead>
+          <tr>
+            <th>State</th>
+            <th>Worker</th>
+            {only === undefined && <th class="wide-only">Node</th>}
+            <th class="wide-only">Task</th>
+            <th class="wide-only">Tags</th>
+            <th>
+              <span class="visually-hidden">Actions</span>
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          {sorted.slice(0, shown).map((worker) => (
+            <WorkerRow
+              key={worker.id}
+              worker={worker}
+              task={tasks.get(worker.task ?? "")}
+              hasNode={only === undefined}
+            />
+          ))}
+        </tbody>
+      </table>
+      {workers.length > shown && (
+        <div class="row nodes-more muted">
+          {shown} of {workers.length}
+          <button type="button" class="button" onClick={() => setShown(4 * shown)}>
+            Show more
+          </button>
+        </div>
+      )}
+    </>
+  );
+}
+
+function WorkerRow(props: {
+  readonly worker: WorkerView;
+  readonly task: TaskView | undefined;
+  readonly hasNode: boolean;
+}) {
+  const { worker, task, hasNode } = props;
+  const [text, tone, icon] = looks[worker.state];
+  return (
+    <tr>
+      <td>
+        <Badge tone={tone} icon={icon}>
+          {text}
+        </Badge>
+      </td>
+      <td class="nodes-worker" title={worker.id}>
+        {worker.id}
+        {worker.kind !== "node" && <span class="muted wide-only"> {worker.kind}</span>}
+      </td>
+      {hasNode && <td class="muted wide-only">{worker.node}</td>}
+      <td class="nodes-task wide-only">
+        {task && <TaskSummary task={task} />}
+        {!task && worker.task && (
+          <a class="mono" href={link("tasks", worker.task)}>
+            {worker.task.slice(0, shortIdDigits)}
+          </a>
+        )}
+      </td>
+      <td class="wide-only">
+        <Tags tags={worker.tags} />
+      </td>
+      <td>
+        <WorkerActions worker={worker} />
+      </td>
+    </tr>
+  );
+}
+
+function WorkerActions({ worker: { id, node, state, kind } }: { readonly worker: WorkerView }) {
+  const change = (verb: string) => async () => {
+    await request(`/worker/${encodeURIComponent(id)}/${verb}`, { method: "PUT" });
+    return undefined;
+  };
+  const isActive = state === "idle" || state === "running";
+  const isResumable = state === "paused" || kind === "node" || kind === "added";
+  const confirm = {
+    title: `Stop this worker on ${node}?`,
+    text: `It finishes its current task, and is then removed${kind === "node" ? " until the node restarts" : ""}.`,
+    verb: "Stop",
+    isDangerous: true,
+  };
+  return (
+    <div class="nodes-actions">
+      {(isActive || isResumable) && (
+        <Action
+          label={isActive ? "Pause" : "Resume"}
+          scope="admin"
+          look="quiet"
+          run={change(isActive ? "pause" : "resume")}
+        />
+      )}
+      {state !== "stopping" && (
+        <Action label="Stop" scope="admin" look="quiet" confirm={confirm} run={change("stop")} />
+      )}
+    </div>
+  );
+}
+
+function LaunchDialog(props: {
+  readonly hosts: readonly NodeView[];
+  readonly onClose: () => void;
+}) {
+  return (
+    <FormDialog title="Launch workers" verb="Launch" run={launchWorkers} onClose={props.onClose}>
+      <label class="field">
+        Node
+        <select name="node">
+          {props.hosts.map(({ id, name }) => (
+            <option key={id} value={id}>
+              {name}
+            </option>
+          ))}
+        </select>
+      </label>
+      <label class="field">
+        Number
+        <input name="count" type="number" min={1} max={limits.slotsMax} defaultValue="1" required />
+      </label>
+      <label class="field">
+        Tags
+        <input name="tags" placeholder="gpu, linux" autocapitalize="off" spellcheck={false} />
+        <small>A worker runs only tasks for which it has all the tags. It survives restarts.</small>
+      </label>
+    </FormDialog>
+  );
+}
+
+async function launchWorkers(fields: FormData): Promise<string> {
+  const { node, count, tags = "" } = Object.fromEntries(fields) as Record<string, string>;
+  const body = { node, count: Number(count), tags: tags.split(/[\s,]+/).filter(Boolean) };
+  const added = await request<readonly WorkerView[]>("/worker/", { method: "POST", body });
+  return `Launched ${counted(added.length, "worker")} on ${added[0]?.node}.`;
+}
