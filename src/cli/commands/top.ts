@@ -8,16 +8,15 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { print } from "../terminal/terminal.ts";
 import { renderTop } from "../top/render-top.ts";
-import { takeScreenSnapshot, takeSnapshot } from "../top/snapshot.ts";
-import { ownTerminal } from "../watch/terminal-page.ts";
-import { untilQuit } from "../watch/until-quit.ts";
-import { watch } from "../watch/watch.ts";
+import { takeSnapshot } from "../top/snapshot.ts";
 
 export class Top extends Command {
-  static override summary = "Show a live view of nodes and active tasks.";
+  static override summary = "Watch and manage tasks, nodes and schedules.";
   static override description = [
-    "Lists running tasks, then held, waiting and blocked tasks, oldest first. An array or a workflow run is one row with its counts. Press `q` or Ctrl-C to quit.",
-    "With --json, or if stdout is not a terminal, prints one snapshot. The JSON object has the keys `nodes`, `running`, `held`, `waiting` and `blocked`. Each of the last four has a `count` and its oldest 200 `tasks`.",
+    "Opens a live view with tabs for tasks, nodes and schedules. Tasks are listed running first, then held and waiting, oldest first, and then ended, newest first. An array or a workflow run is one row with its counts.",
+    "Move with the arrows or `j` and `k`, and switch tabs with Tab or `1` to `3`. Enter opens a task's live log, a group's members or steps, a node's tasks or a schedule's runs, and Esc goes back. `d` shows details, `/` filters, and `s` switches between all, active, failed and ended tasks. `?` lists all keys, and `q` or Ctrl-C quits.",
+    "`c` cancels a task or cordons a node, `r` retries a task or runs a schedule now, and `p` pauses or resumes a task or a schedule. Each asks for confirmation.",
+    "With --json, or if stdout is not a terminal or TERM is `dumb`, prints one snapshot of the nodes and active tasks. The JSON object has the keys `nodes`, `running`, `held`, `waiting` and `blocked`. Each of the last four has a `count` and its oldest 200 `tasks`.",
   ].join("\n\n");
   static override examples = ["blanket top", "blanket top -u otter:8773"];
   static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });
@@ -31,17 +30,12 @@ export class Top extends Command {
       const byWord = groups.map(({ word, ...group }) => [word, group] as const);
       return print(asJson({ nodes, ...Object.fromEntries(byWord) }));
     }
-    if (process.stdout.isTTY) {
-      return untilQuit((signal) =>
-        watch(
-          client,
-          { look: () => takeScreenSnapshot(client), lines: renderTop },
-          ownTerminal(),
-          signal,
-        ),
-      );
+    const screen = readScreen(process.env);
+    if (process.stdout.isTTY && process.env["TERM"] !== "dumb") {
+      const { runTop } = await import("../top/run-top.ts");
+      return runTop(client, screen.colour);
     }
-    const page = { ...readScreen(process.env), rows: limits.listMax, now: Date.now() };
+    const page = { ...screen, rows: limits.listMax, now: Date.now() };
     await print(
       renderTop(await look(), page)
         .map((line) => `${line}\n`)

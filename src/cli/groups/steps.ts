@@ -57,7 +57,7 @@ function parentsOf(steps: readonly StepView[]): ReadonlyMap<string, string> {
   return parents;
 }
 
-function stepDetail(step: StepView, drawnBelow: string | undefined): string {
+export function stepDetail(step: StepView, drawnBelow: string | undefined): string {
   const others = step.needs.filter((need) => need !== drawnBelow);
   return [
     step.reason ?? (step.counts === null ? "" : countsText(step.counts)),

@@ -53,7 +53,7 @@ export function renderTaskRows(tasks: readonly TaskView[], screen: ListScreen): 
   return renderRows(fitNames([["ID", "NAME", ...middle], ...rows], columns), screen);
 }
 
-function rowName(task: TaskView): string {
+export function rowName(task: TaskView): string {
   const size = task.group?.kind === "array" ? ` (${countText(task.group.total)})` : "";
   return taskName(task) + size;
 }

@@ -10,23 +10,24 @@ import { dependsOnZone, lastRunOf } from "./describe.ts";
 const headings = ["NAME", "WHEN", "STATE", "LAST", "NEXT", "RECENT", "TAKES", "TASK"];
 
 export function renderSchedules(schedules: readonly ScheduleView[], screen: ListScreen): string {
-  const { now } = screen;
-  const rows = schedules.map((schedule) => {
-    const { name, when, timezone, next, recentRuns, typicalDuration, task } = schedule;
-    const [tick] = next;
-    const untilMs = Math.ceil((Date.parse(tick ?? "") - now) / 1_000) * 1_000;
-    return [
-      name,
-      dependsOnZone(schedule) ? `${when} (${timezone})` : when,
-      stateCell(schedule),
-      lastCell(lastRunOf(schedule), now),
-      tick === undefined ? "-" : `in ${shortDuration(untilMs)}`,
-      recentRuns.map(markOf).toReversed().join("") || "-",
-      typicalDuration === null ? "-" : shortDuration(typicalDuration * 1_000),
-      taskCell(task),
-    ] satisfies (Cell | string)[];
-  });
+  const rows = schedules.map((schedule) => scheduleCells(schedule, screen.now));
   return renderTable(headings, rows, screen);
+}
+
+export function scheduleCells(schedule: ScheduleView, now: number): readonly (Cell | string)[] {
+  const { name, when, timezone, next, recentRuns, typicalDuration, task } = schedule;
+  const [tick] = next;
+  const untilMs = Math.ceil((Date.parse(tick ?? "") - now) / 1_000) * 1_000;
+  return [
+    name,
+    dependsOnZone(schedule) ? `${when} (${timezone})` : when,
+    stateCell(schedule),
+    lastCell(lastRunOf(schedule), now),
+    tick === undefined ? "-" : `in ${shortDuration(untilMs)}`,
+    recentRuns.map(markOf).toReversed().join("") || "-",
+    typicalDuration === null ? "-" : shortDuration(typicalDuration * 1_000),
+    taskCell(task),
+  ];
 }
 
 function stateCell({ state, reason }: ScheduleView): Cell {

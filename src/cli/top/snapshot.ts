@@ -2,7 +2,6 @@ import type { Client } from "../../client/client.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
-import { withMemberNodes } from "../ps/ps.ts";
 
 export interface Cluster {
   readonly nodes: readonly NodeView[];
@@ -40,16 +39,4 @@ export async function takeSnapshot(
     }),
   ]);
   return { nodes, groups: found };
-}
-
-/** For the screen: also names the nodes on which each array or workflow runs. */
-export async function takeScreenSnapshot(
-  client: Parameters<typeof takeSnapshot>[0],
-): Promise<Cluster> {
-  const cluster = await takeSnapshot(client);
-  const named = cluster.groups.map(async (group) => ({
-    ...group,
-    tasks: await withMemberNodes(client, group.tasks),
-  }));
-  return { ...cluster, groups: await Promise.all(named) };
 }

@@ -1,0 +1,161 @@
+import { bytesText } from "../../core/bytes.ts";
+import type { StepView } from "../../core/group/view.ts";
+import type { NodeView } from "../../core/membership/node-view.ts";
+import type { ScheduleView } from "../../core/schedule/view.ts";
+import { isFinal, type TaskState } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { age, ranFor } from "../../present/times.ts";
+import { stepDetail } from "../groups/steps.ts";
+import { colourOf } from "../present/colour.ts";
+import { nodeState } from "../present/lists.ts";
+import { shortId } from "../present/short-id.ts";
+import { taskDetail } from "../present/task-detail.ts";
+import { rowName } from "../ps/ps-table.ts";
+import { scheduleCells } from "../schedule/render-list.ts";
+import type { Place, Row } from "./state.ts";
+import { span, styles, type Line, type Span } from "./styled.ts";
+
+export interface Column {
+  readonly title: string;
+  /** A minimum keeps the table from shifting as its values change. */
+  readonly min?: number;
+  readonly max?: number;
+  /** A narrower terminal does not show this column. */
+  readonly from?: number;
+  /** This column shrinks to make the table fit. */
+  readonly isName?: true;
+  /** This last column claims only its minimum, and takes whatever is left. */
+  readonly isRest?: true;
+}
+
+const taskColumns: readonly Column[] = [
+  { title: "ID", from: 44 },
+  { title: "NAME", min: 20, max: 48, isName: true },
+  { title: "STATE", min: 8 },
+  { title: "NODE", min: 7, max: 16, from: 60 },
+  { title: "AGE", min: 4, from: 52 },
+  { title: "RAN", min: 4, from: 60 },
+  { title: "DETAIL", min: 16, from: 72, isRest: true },
+];
+
+const nodeColumns: readonly Column[] = [
+  { title: "NAME", min: 10, max: 32, isName: true },
+  { title: "STATE" },
+  { title: "BUSY SLOTS", from: 40 },
+  { title: "LOAD", min: 5, from: 56 },
+  { title: "FREE DISK", from: 72 },
+  { title: "SEEN", from: 64 },
+  { title: "VERSION", from: 100 },
+  { title: "TAGS", from: 80, isRest: true },
+];
+
+/** In the order of `scheduleCells`. */
+const scheduleColumns: readonly Column[] = [
+  { title: "NAME", min: 10, max: 32, isName: true },
+  { title: "WHEN", max: 20, from: 64 },
+  { title: "STATE" },
+  { title: "LAST", min: 16, from: 100 },
+  { title: "NEXT", min: 7, from: 36 },
+  { title: "RECENT", min: 10, from: 48 },
+  { title: "TAKES", from: 110 },
+  { title: "TASK", from: 80, isRest: true },
+];
+
+const stepColumns: readonly Column[] = [
+  { title: "STEP", min: 12, max: 32, isName: true },
+  { title: "STATE", min: 8 },
+  { title: "NODE", min: 7, max: 16, from: 48 },
+  { title: "RAN", min: 4, from: 36 },
+  { title: "TASK", min: 8, from: 72 },
+  { title: "DETAIL", min: 16, from: 60, isRest: true },
+];
+
+export function columnsOf({ kind }: Place): readonly Column[] {
+  if (kind === "nodes") return nodeColumns;
+  if (kind === "schedules") return scheduleColumns;
+  return kind === "steps" ? stepColumns : taskColumns;
+}
+
+export function cellsOf(row: Row, now: number): readonly Line[] {
+  return rawCells(row, now).map((cell) => (typeof cell === "string" ? [span(cell)] : cell));
+}
+
+type Cells = readonly (Line | string)[];
+
+function rawCells(row: Row, now: number): Cells {
+  switch (row.kind) {
+    case "task":
+      return taskCells(row.task, now);
+    case "node":
+      return nodeCells(row.node, now);
+    case "schedule":
+      return colouredScheduleCells(row.schedule, now);
+    case "step":
+      return stepCells(row.step, now);
+    case "more":
+      return [];
+  }
+}
+
+export function stateSpan(state: TaskState): Span {
+  return span(state, styles[colourOf(state) ?? (isFinal(state) ? "dim" : "plain")]);
+}
+
+const meterColumns = 10;
+
+export function meter(used: number, total: number): Line {
+  const filled = total > 0 && used > 0 ? Math.ceil(Math.min(used / total, 1) * meterColumns) : 0;
+  return [
+    span("█".repeat(filled), styles.green),
+    span("░".repeat(meterColumns - filled), styles.dim),
+  ];
+}
+
+function taskCells(task: TaskView, now: number): Cells {
+  const member = [task.step, task.item ?? task.index].filter((part) => part !== null).join(" ");
+  return [
+    [span(shortId(task.id), styles.dim)],
+    member === "" ? rowName(task) : [span(`${member} `), span(rowName(task), styles.dim)],
+    [stateSpan(task.state)],
+    task.node ?? "-",
+    age(task.createdAt, now),
+    ranFor(task, now),
+    taskDetail(task, now),
+  ];
+}
+
+function nodeCells(node: NodeView, now: number): Cells {
+  const { total, free } = node.slots;
+  const isAlive = node.state === "alive";
+  return [
+    node.name,
+    [span(nodeState(node), styles[isAlive ? (node.cordoned ? "yellow" : "green") : "red"])],
+    isAlive ? [...meter(total - free, total), span(` ${total - free}/${total}`)] : "-",
+    node.load[0]?.toFixed(2) ?? "-",
+    bytesText(node.disk.freeBytes),
+    node.evidence === "self" ? "self" : age(node.lastSeenAt, now),
+    node.version,
+    node.tags.join(","),
+  ];
+}
+
+const markStyles: Readonly<Record<string, Span["style"]>> = { "✓": styles.green, "✗": styles.red };
+
+function colouredScheduleCells(schedule: ScheduleView, now: number): Cells {
+  return scheduleCells(schedule, now).map((cell, column) => {
+    if (typeof cell !== "string") return [span(cell.text, styles[cell.colour ?? "plain"])];
+    if (scheduleColumns[column]?.title !== "RECENT") return cell;
+    return cell.split("").map((mark) => span(mark, markStyles[mark]));
+  });
+}
+
+function stepCells(step: StepView, now: number): Cells {
+  return [
+    step.name,
+    [stateSpan(step.state)],
+    step.node ?? "-",
+    ranFor(step, now),
+    [span(step.task === null ? "-" : shortId(step.task), styles.dim)],
+    stepDetail(step, undefined),
+  ];
+}
