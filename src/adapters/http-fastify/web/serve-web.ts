@@ -68,7 +68,9 @@ export function serveWeb(app: FastifyInstance, { installed, shipped }: WebDirect
       .send(body);
   }
 
-  for (const url of ["/ui", "/ui/*"]) app.get(url, { config: { contract } }, answer);
+  for (const url of ["/ui", "/ui/*"]) {
+    app.route({ method: "GET", url, config: { contract }, handler: answer });
+  }
 }
 
 /** A relative base leads back to `/ui/` from any page, whatever prefix a proxy has removed. */
