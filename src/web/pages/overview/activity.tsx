@@ -1,0 +1,106 @@
+import type { NodeView } from "../../../core/membership/node-view.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { link, withQuery } from "../../api/urls.ts";
+import { onTasks, useQuery } from "../../api/use-query.ts";
+import { Meter, type Tone } from "../../ui/badge.tsx";
+import { Icon } from "../../ui/icon.tsx";
+import { Card } from "../../ui/page.tsx";
+import { Loaded } from "../../ui/states.tsx";
+import { TaskSummary } from "../../ui/task-table.tsx";
+import { Elapsed } from "../../ui/time.tsx";
+
+export const runningStates = { states: "CLAIMED,RUNNING" };
+
+const runningShownMax = 6;
+/** A node with more slots gets a plain bar. */
+const cellsMax = 24;
+
+export function RunningNow() {
+  const path = withQuery("/task/", { ...runningStates, limit: runningShownMax });
+  const tasks = useQuery<readonly TaskView[]>(path, { on: onTasks });
+  const all = <a href={withQuery(link("tasks"), runningStates)}>View all</a>;
+  return (
+    <Card title="Running now" actions={all} isFlush>
+      <Loaded query={tasks}>
+        {(list) =>
+          list.length === 0 ? (
+            <p class="overview-idle muted">Nothing is running.</p>
+          ) : (
+            <ul class="overview-list">
+              {list.map((task) => (
+                <li key={task.id} class="overview-task" data-tone="active">
+                  <Icon
+                    name={task.group ? (task.group.kind === "array" ? "grid" : "flow") : "spinner"}
+                  />
+                  <TaskSummary task={task} />
+                  <span class="muted truncate wide-only">{task.node}</span>
+                  <span class="muted number">
+                    <Elapsed of={task} />
+                  </span>
+                </li>
+              ))}
+            </ul>
+          )
+        }
+      </Loaded>
+    </Card>
+  );
+}
+
+export function isUp({ state }: NodeView): boolean {
+  return state === "alive" || state === "suspect";
+}
+
+export function NodeSlots({ nodes }: { readonly nodes: readonly NodeView[] }) {
+  return (
+    <Card title="Nodes" actions={<a href={link("nodes")}>Manage</a>} isFlush>
+      <ul class="overview-list overview-nodes">
+        {nodes.map((node) => {
+          const [tone, text] = conditionOf(node);
+          return (
+            <li key={node.id} class="overview-node">
+              <span class="dot" data-tone={tone} />
+              <a class="truncate" href={link("nodes", node.name)}>
+                {node.name}
+              </a>
+              <Slots node={node} />
+              <span class="muted number">{text}</span>
+            </li>
+          );
+        })}
+      </ul>
+    </Card>
+  );
+}
+
+function conditionOf({ state, cordoned, slots }: NodeView): readonly [Tone, string] {
+  if (state === "left") return ["neutral", "stopped"];
+  if (state === "dead") return ["danger", "unreachable"];
+  if (state === "suspect") return ["warning", "suspect"];
+  if (cordoned) return ["warning", "cordoned"];
+  return [
+    "success",
+    slots.total === 0 ? "no slots" : `${slots.total - slots.free} of ${slots.total} busy`,
+  ];
+}
+
+function Slots({ node }: { readonly node: NodeView }) {
+  const { total, free } = node.slots;
+  const busy = isUp(node) ? total - free : 0;
+  if (total > cellsMax) {
+    return (
+      <Meter
+        label={`${busy} of ${total} slots are busy`}
+        total={total}
+        parts={[["active", busy]]}
+      />
+    );
+  }
+  return (
+    <span class="overview-slots">
+      {Array.from({ length: total }, (_, slot) => (
+        <span key={slot} data-busy={slot < busy} />
+      ))}
+    </span>
+  );
+}
