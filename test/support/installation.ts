@@ -18,7 +18,7 @@ import { startRegistry } from "./registry.ts";
 
 const locks = ["package-lock.json", "runtime/package-lock.json"];
 const files = [".gitignore", ".npmrc", "LICENSE", "README.md", "package.json", "tsconfig.json"];
-const folders = ["bin", "docs", "runtime", "scripts", "src", "task-types"];
+const folders = ["bin", "docs", "monitoring", "runtime", "scripts", "src", "task-types"];
 
 const isRoot = process.getuid() === 0;
 const nobody = "65534";

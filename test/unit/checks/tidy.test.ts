@@ -10,7 +10,17 @@ import { expect, test } from "vitest";
 import { version } from "../../../src/core/version.ts";
 import { checkout } from "../../support/fault-tree.ts";
 
-const folders = [".ci", "bin", "docs", "runtime", "scripts", "src", "task-types", "test"];
+const folders = [
+  ".ci",
+  "bin",
+  "docs",
+  "monitoring",
+  "runtime",
+  "scripts",
+  "src",
+  "task-types",
+  "test",
+];
 const topFiles = readdirSync(checkout, { withFileTypes: true })
   .filter((entry) => entry.isFile() && entry.name !== "package-lock.json")
   .map(({ name }) => name);
