@@ -5,8 +5,9 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 
+import { formatLogOrder } from "../../src/core/log/order.ts";
 import { readLogBytes } from "../../src/engine/logs/reader.ts";
-import { tailPosition } from "../../src/engine/logs/tail.ts";
+import { bytePosition, tailPosition } from "../../src/engine/logs/tail.ts";
 import { createManualClock } from "../doubles/manual-clock.ts";
 import { id } from "../support/values.ts";
 
@@ -34,11 +35,11 @@ function filesWith(log, hole) {
   };
 }
 
-function read(files, from) {
+function read(files, from, range = {}) {
   const task = { id, isEnded: () => "SUCCESS", newestAttempt: () => 1 };
   const request = { streams: ["stdout"], from, follow: true, signal: new AbortController().signal };
   return Array.fromAsync(
-    readLogBytes({ files, clock: createManualClock() }, { ...task, ...request }),
+    readLogBytes({ files, clock: createManualClock() }, { ...task, ...request, ...range }),
   );
 }
 
@@ -73,4 +74,35 @@ it("reports a cut with its size, also within the last lines", async () => {
   expect(events.map(({ kind }) => kind)).toEqual(["bytes", "cut", "bytes", "end"]);
   expect(events[1]).toMatchObject({ stream: "stdout", sizeBytes: 5 });
   expect(textOf(events)).toBe("twree\nfour\n");
+});
+
+it("pages backwards through both streams, and past a cut, without a gap or a repeat", async () => {
+  const turns = fc.array(fc.tuple(fc.string(), fc.string()), { maxLength: 6 });
+  const sizes = fc.integer({ min: 1, max: 30 });
+  const property = fc.asyncProperty(turns, sizes, fc.nat(20), async (writes, sizeBytes, cutAt) => {
+    const written = { stdout: "", stderr: "" };
+    const order = writes.map(([out, err]) => ({
+      stdout: (written.stdout += out).length,
+      stderr: (written.stderr += err).length,
+    }));
+    const hole = cutAt + 5 < written.stdout.length ? { from: cutAt, to: cutAt + 5 } : undefined;
+    const of = (stream) =>
+      filesWith(Buffer.from(written[stream]), stream === "stdout" ? hole : undefined);
+    const files = {
+      open: async () => ({ kind: "file", read: () => [Buffer.from(formatLogOrder(order))] }),
+      logSize: (_id, stream) => of(stream).logSize(),
+      logHole: (_id, stream) => of(stream).logHole(),
+      readLog: (_id, stream, ...range) => of(stream).readLog(id, stream, ...range),
+    };
+    const streams = ["stdout", "stderr"];
+    const pages = [];
+    for (let before; before === undefined || before.stdout + before.stderr > 0;) {
+      const from = await bytePosition(files, { id, streams, attempt: 1, sizeBytes, before });
+      pages.unshift(textOf(await read(files, from, { streams, before })));
+      before = from;
+    }
+    expect(pages.slice(1).every((page) => page.length === sizeBytes)).toBe(true);
+    expect(pages.join("")).toBe(textOf(await read(files, { stdout: 0, stderr: 0 }, { streams })));
+  });
+  await fc.assert(property, settings);
 });

@@ -68,6 +68,25 @@ export const followLogBytes = {
   ...followLog,
   path: "/task/:id/log/bytes",
   summary: "Stream a task's exact output as server-sent events, in base64.",
+  query: Type.Object(
+    {
+      ...followLog.query.properties,
+      tailBytes: Type.Optional(
+        Type.Integer({
+          minimum: 0,
+          maximum: Number.MAX_SAFE_INTEGER,
+          description: "Start this many bytes before the end of the log, or before `before`.",
+        }),
+      ),
+      before: Type.Optional(
+        Type.String({
+          description: "Stop at this position, which has the form of an event's id.",
+          examples: ["11-0"],
+        }),
+      ),
+    },
+    { additionalProperties: false },
+  ),
   answers: {
     200: plainBody(
       "text/event-stream",

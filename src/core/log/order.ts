@@ -1,4 +1,5 @@
 import type { LogStream } from "../task/results.ts";
+import type { LogHole } from "./hole.ts";
 
 /** The size in bytes of each of an attempt's logs at one moment. */
 export type LogSizes = Readonly<Record<LogStream, number>>;
@@ -39,4 +40,31 @@ export function hasShrunk(before: LogSizes, now: LogSizes): boolean {
 /** Drops every second entry from the older half, because the end of a log is read most. */
 export function thinned(order: LogOrder): LogOrder {
   return order.filter((_sizes, index) => index % 2 === 1 || index >= order.length / 2);
+}
+
+/** The position that is `sizeBytes` before `end` in the interleaved log. A hole has no size. */
+export function rewind(
+  end: LogSizes,
+  sizeBytes: number,
+  order: LogOrder,
+  holes: Readonly<Partial<Record<LogStream, LogHole | undefined>>>,
+): LogSizes {
+  const position = { ...end };
+  let left = sizeBytes;
+  const back = (stream: LogStream, floor: number): void => {
+    const step = Math.max(0, Math.min(left, position[stream] - floor));
+    position[stream] -= step;
+    left -= step;
+  };
+  for (const start of [...order.toReversed(), { stdout: 0, stderr: 0 }]) {
+    for (const stream of ["stderr", "stdout"] as const) {
+      const hole = holes[stream];
+      if (hole !== undefined && position[stream] > hole.from) {
+        back(stream, Math.max(start[stream], hole.to));
+        if (left > 0 && start[stream] < hole.to) position[stream] = hole.from;
+      }
+      back(stream, start[stream]);
+    }
+  }
+  return position;
 }

@@ -13,7 +13,7 @@ import { createLogFiles } from "../logs/kept-tail.ts";
 import { readLogEvents } from "../logs/line-reader.ts";
 import { readLogOrder } from "../logs/order.ts";
 import { readLogBytes, type ReaderDeps, type LogReading } from "../logs/reader.ts";
-import { logTail, tailPosition } from "../logs/tail.ts";
+import { bytePosition, logTail, tailPosition } from "../logs/tail.ts";
 import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -124,11 +124,13 @@ async function startOf(
   id: TaskId,
   request: LogRequest,
 ): Promise<LogPosition> {
-  const { streams, from, tailLines: lines } = request;
-  if (lines === undefined) return from;
+  const { streams, from, tailLines: lines, tailBytes, before } = request;
+  if (lines === undefined && tailBytes === undefined) return from;
   // The offsets must stay with their attempt if another one starts now.
   const attempt = request.attempt ?? Math.max(1, (await deps.lookup.record(id)).decided.value.n);
-  return tailPosition(files, { id, streams, lines, attempt });
+  return lines === undefined
+    ? bytePosition(files, { id, streams, attempt, before, sizeBytes: tailBytes ?? 0 })
+    : tailPosition(files, { id, streams, lines, attempt });
 }
 
 /**

@@ -15,6 +15,8 @@ export interface Cursor {
   ahead: Uint8Array;
   /** Offset up to which this round reads. */
   until: number;
+  /** Offset at which the reader stops for good. */
+  readonly limit: number;
 }
 
 export type LogChange =
@@ -36,8 +38,8 @@ interface Attempt {
 
 const empty = new Uint8Array();
 
-export function cursorAt(stream: LogStream, from: LogPosition): Cursor {
-  return { stream, offset: from[stream], ahead: empty, until: 0 };
+export function cursorAt(stream: LogStream, from: LogPosition, before = logEnds): Cursor {
+  return { stream, offset: from[stream], ahead: empty, until: 0, limit: before[stream] };
 }
 
 /**
@@ -53,8 +55,9 @@ export async function* logChanges(
   const isFirstRound = cursors.every(({ until }) => until === 0);
   for (const cursor of cursors) {
     cursor.ahead = empty;
-    cursor.until = await files.logSize(id, cursor.stream, attempt);
-    if (cursor.until >= cursor.offset) continue;
+    const sizeBytes = await files.logSize(id, cursor.stream, attempt);
+    cursor.until = Math.min(sizeBytes, cursor.limit);
+    if (sizeBytes >= cursor.offset) continue;
     yield { kind: "truncated", stream: cursor.stream };
     cursor.offset = 0;
   }
@@ -95,8 +98,13 @@ async function* changesUpTo(
     }
     const hole = await files.logHole(id, stream, attempt);
     if (hole === undefined || offset >= hole.to) return;
-    cursor.offset = hole.to;
+    cursor.offset = Math.min(hole.to, cursor.limit);
     const { isTailOnly } = hole;
-    yield { kind: "cut", stream, sizeBytes: hole.to - offset, ...(isTailOnly && { isTailOnly }) };
+    yield {
+      kind: "cut",
+      stream,
+      sizeBytes: cursor.offset - offset,
+      ...(isTailOnly && { isTailOnly }),
+    };
   }
 }

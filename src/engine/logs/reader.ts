@@ -117,8 +117,8 @@ interface OpenLog {
   readonly cursors: readonly Cursor[];
 }
 
-function openLog({ id, streams }: LogReading, attempt: number, from: LogPosition): OpenLog {
-  return { id, attempt, from, cursors: streams.map((stream) => cursorAt(stream, from)) };
+function openLog({ id, streams, before }: LogReading, attempt: number, from: LogPosition): OpenLog {
+  return { id, attempt, from, cursors: streams.map((stream) => cursorAt(stream, from, before)) };
 }
 
 function positionOf({ attempt, from, cursors }: OpenLog): LogPosition {

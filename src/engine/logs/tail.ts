@@ -1,6 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import type { LogOrder } from "../../core/log/order.ts";
+import type { LogHole } from "../../core/log/hole.ts";
+import { type LogOrder, rewind } from "../../core/log/order.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { LogPosition } from "../../ports/control/logs.ts";
 import type { ResultFiles } from "../files/remote-files.ts";
@@ -63,6 +64,28 @@ export async function tailPosition(files: ResultFiles, request: TailRequest): Pr
   const last = ranges.toSorted((a, b) => a.orderIndex - b.orderIndex).slice(-lines);
   for (const { stream, start } of last) position[stream] = Math.min(position[stream], start);
   return position;
+}
+
+interface ByteTailRequest extends Pick<TailRequest, "id" | "streams"> {
+  readonly attempt: number;
+  readonly sizeBytes: number;
+  /** Default: the end of the log. */
+  readonly before: LogPosition | undefined;
+}
+
+/** The position at which the last `sizeBytes` of the streams start. It reads none of them. */
+export async function bytePosition(
+  files: ResultFiles,
+  { id, streams, attempt, sizeBytes, before }: ByteTailRequest,
+): Promise<LogPosition> {
+  const end = { stdout: 0, stderr: 0 };
+  const holes: Partial<Record<LogStream, LogHole | undefined>> = {};
+  for (const stream of streams) {
+    end[stream] = Math.min(await files.logSize(id, stream, attempt), before?.[stream] ?? Infinity);
+    holes[stream] = await files.logHole(id, stream, attempt);
+  }
+  const order = end.stdout > 0 && end.stderr > 0 ? await readLogOrder(files, id, attempt) : [];
+  return { ...rewind(end, sizeBytes, order, holes), attempt };
 }
 
 /** Searches backwards from the end. A line that spans a cut includes it. */

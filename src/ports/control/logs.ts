@@ -51,6 +51,10 @@ export interface LogRequest {
   readonly from: LogPosition;
   /** Start at the last lines instead of at `from`. */
   readonly tailLines?: number;
+  /** Start this many bytes before `before` or the end, instead of at `from`. */
+  readonly tailBytes?: number;
+  /** Leave out the bytes from this position on. */
+  readonly before?: LogPosition;
   readonly follow: boolean;
   readonly attempt?: number;
 }

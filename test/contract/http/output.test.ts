@@ -135,6 +135,10 @@ describe("GET /task/:id/log", () => {
     ["?stream=stdin", {}, 400, "QUERY_INVALID"],
     ["?attempt=0", {}, 400, "QUERY_INVALID"],
     ["?folow=true", {}, 400, "QUERY_INVALID"],
+    ["/bytes?before=120", {}, 400, "QUERY_INVALID"],
+    ["/bytes?before=120-0&follow=true", {}, 400, "QUERY_INVALID"],
+    ["/bytes?before=120-0@2&attempt=1", {}, 400, "QUERY_INVALID"],
+    ["/bytes?tailBytes=10&tail=1", {}, 400, "QUERY_INVALID"],
   ])("refuses %s with %j", async (query, headers, status, code) => {
     const answer = await rest.ask("GET", `/task/${id}/log${query}`, { headers });
     expect([answer.status, (answer.json() as { code: string }).code]).toEqual([status, code]);

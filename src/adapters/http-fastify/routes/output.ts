@@ -20,6 +20,7 @@ import type {
   LogEvent,
   LogPosition,
   LogControl,
+  LogRequest,
   LogByteEvent,
   OnTailOnly,
 } from "../../../ports/control/logs.ts";
@@ -93,20 +94,12 @@ function serveFollow(
   serve(app, route, async ({ params, query, headers }, reply) => {
     const choice = query.stream ?? "both";
     const from = startOf(headers["last-event-id"], choice);
+    const range = rangeOf(query, choice, Boolean(headers["last-event-id"]));
     const hold = holds.hold(reply);
-    const { attempt, tail } = query;
-    // A client that reconnects continues where it was.
-    const isResumed = Boolean(headers["last-event-id"]);
     try {
       const events = await control[method](
         params.id,
-        {
-          streams: streamsOf(choice),
-          from,
-          ...(tail === undefined || isResumed ? {} : { tailLines: tail }),
-          follow: query.follow ?? false,
-          ...(attempt === undefined ? {} : { attempt }),
-        },
+        { streams: streamsOf(choice), from, follow: query.follow ?? false, ...range },
         hold.signal,
         tailOnly(reply),
       );
@@ -116,6 +109,50 @@ function serveFollow(
       throw error;
     }
   });
+}
+
+interface RangeQuery {
+  readonly follow?: boolean;
+  readonly attempt?: number;
+  readonly tail?: number;
+  readonly tailBytes?: number;
+  readonly before?: string;
+}
+
+/** A client that resumes continues where it was, and not at the tail. @throws QUERY_INVALID */
+function rangeOf(query: RangeQuery, choice: LogChoice, isResumed: boolean): Partial<LogRequest> {
+  const { tail, tailBytes } = query;
+  if (tail !== undefined && (tailBytes ?? query.before) !== undefined)
+    throw invalid("tail", "tail cannot be used with tailBytes or before; remove one of them.");
+  const before = endOf(query, choice);
+  const attempt = before?.attempt ?? query.attempt;
+  return {
+    ...(tail === undefined || isResumed ? {} : { tailLines: tail }),
+    ...(tailBytes === undefined || isResumed ? {} : { tailBytes }),
+    ...(before === undefined ? {} : { before }),
+    ...(attempt === undefined ? {} : { attempt }),
+  };
+}
+
+function endOf(
+  { before, follow, attempt }: RangeQuery,
+  choice: LogChoice,
+): LogPosition | undefined {
+  if (before === undefined) return undefined;
+  if (follow) throw invalid("before", "before cannot be used with follow; remove one of them.");
+  const end = parseLogPosition(before, choice);
+  if (end === undefined)
+    throw invalid("before", `before is not valid for this stream; send ${positionForm(choice)}.`);
+  if (attempt === undefined || attempt === end.attempt) return end;
+  throw invalid("before", `before is in attempt ${end.attempt}, not ${attempt}; remove attempt.`);
+}
+
+function invalid(field: string, message: string): BlanketError {
+  return new BlanketError("QUERY_INVALID", message, { field });
+}
+
+function positionForm(choice: LogChoice): string {
+  return choice === "both" ? "OUT-ERR in bytes, such as 120-0" : "a byte offset, such as 120";
 }
 
 /**
@@ -148,11 +185,9 @@ function startOf(header: string | string[] | undefined, choice: LogChoice): LogP
   if (header === undefined || header === "") return { stdout: 0, stderr: 0 };
   const position = parseLogPosition(String(header), choice);
   if (position !== undefined) return position;
-  const form = choice === "both" ? "OUT-ERR in bytes, such as 120-0" : "a byte offset, such as 120";
-  throw new BlanketError(
-    "QUERY_INVALID",
-    `Last-Event-ID is not valid for this stream; send ${form}, or omit the header to read from the start.`,
-    { field: "Last-Event-ID" },
+  throw invalid(
+    "Last-Event-ID",
+    `Last-Event-ID is not valid for this stream; send ${positionForm(choice)}, or omit the header to read from the start.`,
   );
 }
 
