@@ -1,5 +1,163 @@
-import { Page } from "../../ui/page.tsx";
+import { useLocation, useRoute } from "preact-iso";
+import { useLayoutEffect } from "preact/hooks";
+
+import { describeCounts } from "../../../core/group/counts.ts";
+import { shortIdDigits } from "../../../core/ids.ts";
+import { hasFailed } from "../../../core/task/state.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { taskName } from "../../../present/task-name.ts";
+import { link } from "../../api/urls.ts";
+import { onTask, useQuery } from "../../api/use-query.ts";
+import { GroupMeter, Meter, StateBadge } from "../../ui/badge.tsx";
+import { CopyButton } from "../../ui/copy.tsx";
+import { Page, Tabs } from "../../ui/page.tsx";
+import { Loaded } from "../../ui/states.tsx";
+import { Elapsed, RelativeTime } from "../../ui/time.tsx";
+import { groupTabs, GroupView } from "../group/group-view.tsx";
+import { TaskActions } from "./actions.tsx";
+import { Details } from "./details.tsx";
+import { FilesTab } from "./files/files-tab.tsx";
+import { NodeLink } from "./links.tsx";
+import { LogTab } from "./log/log-tab.tsx";
+import { WhyCard } from "./why.tsx";
+
+import "./task.css";
+
+const tasksLink = { label: "Tasks", href: link("tasks") };
 
 export function TaskPage() {
-  return <Page title="Task" />;
+  const { id = "", tab } = useRoute().params;
+  const { route } = useLocation();
+  const query = useQuery<TaskView>(`/task/${encodeURIComponent(id)}`, {
+    on: onTask(id),
+    everyMs: 2_000,
+  });
+  const fullId = query.data?.id ?? id;
+  // Events name a task by its full id, and a prefix or name can come to mean another task.
+  useLayoutEffect(() => {
+    if (fullId !== id) route(link("tasks", fullId, ...(tab ? [tab] : [])) + location.search, true);
+  }, [id, fullId]);
+  if (fullId !== id) return null;
+  return <Loaded query={query}>{(task) => <Task key={id} task={task} named={tab} />}</Loaded>;
+}
+
+const details = { id: "details", label: "Details" };
+const taskTabs = [{ id: "log", label: "Log" }, details, { id: "files", label: "Files" }];
+
+function tabsOf(task: TaskView, named: string | undefined) {
+  const tabs = task.group ? [...groupTabs(task), details] : taskTabs;
+  const first = task.group === null && task.attempt === 0 ? details : tabs[0];
+  return { tabs, tab: (tabs.find(({ id }) => id === named) ?? first ?? details).id };
+}
+
+function Task({ task, named }: { readonly task: TaskView; readonly named: string | undefined }) {
+  const { data: parent } = useQuery<TaskView>(task.parent ? `/task/${task.parent}` : undefined, {
+    on: onTask(task.parent ?? ""),
+  });
+  const { tabs, tab } = tabsOf(task, named);
+  const group = task.parent && {
+    label: parent ? taskName(parent) : "Group",
+    href: link("tasks", task.parent),
+  };
+  return (
+    <Page
+      title={taskName(task)}
+      trail={group ? [tasksLink, group] : [tasksLink]}
+      badge={<StateBadge state={task.state} />}
+      subtitle={<Summary task={task} />}
+      actions={<TaskActions task={task} parent={parent} />}
+      isFull={tab === "log"}
+    >
+      <Progress task={task} />
+      <Reason task={task} />
+      <WhyCard task={task} />
+      <Tabs
+        label="Views of the task"
+        tabs={tabs.map(({ id, label }) => ({ label, href: link("tasks", task.id, id) }))}
+        current={link("tasks", task.id, tab)}
+      />
+      {tab === "details" && <Details task={task} />}
+      {tab === "log" && <LogTab task={task} />}
+      {tab === "files" && <FilesTab task={task} />}
+      {task.group && tab !== "details" && <GroupView task={task} tab={tab} />}
+    </Page>
+  );
+}
+
+function Summary({ task }: { readonly task: TaskView }) {
+  const { id, type, node, retriedBy } = task;
+  return (
+    <div class="task-subtitle">
+      <span>
+        <code>{id.slice(0, shortIdDigits)}</code>
+        <CopyButton text={id} label="Copy the id" />
+      </span>
+      <a href={link("types", type)}>{type}</a>
+      {node && <NodeLink name={node} />}
+      {task.attempt > 1 && <span>attempt {task.attempt}</span>}
+      <Times task={task} />
+      {retriedBy && <a href={link("tasks", retriedBy)}>See its retry</a>}
+    </div>
+  );
+}
+
+function Times({ task }: { readonly task: TaskView }) {
+  const { state, startedAt, finishedAt, notBefore } = task;
+  const [verb, at] =
+    state === "SCHEDULED" && notBefore !== null
+      ? ["starts", notBefore]
+      : [finishedAt === null ? "submitted" : "ended", finishedAt ?? task.createdAt];
+  const isRunning = state === "RUNNING" && startedAt !== null;
+  return (
+    <>
+      {!isRunning && (
+        <span>
+          {verb} <RelativeTime at={at} />
+        </span>
+      )}
+      {(isRunning || (startedAt !== null && finishedAt !== null)) && (
+        <span>
+          {isRunning ? "running" : "ran"} for <Elapsed of={task} />
+        </span>
+      )}
+    </>
+  );
+}
+
+function Progress({ task }: { readonly task: TaskView }) {
+  const { group, state, progress, progressNote } = task;
+  if (group) {
+    return (
+      <div class="task-progress">
+        <GroupMeter counts={group} />
+        <span>{describeCounts(group)}</span>
+      </div>
+    );
+  }
+  if (state !== "RUNNING" || (progress === 0 && !progressNote)) return null;
+  const percent = `${Math.floor(progress)}%`;
+  return (
+    <div class="task-progress">
+      <Meter label={`Progress: ${percent}`} total={100} parts={[["active", progress]]} />
+      <span>
+        <b class="number">{percent}</b> {progressNote}
+      </span>
+    </div>
+  );
+}
+
+/** `WhyCard` explains the other states. */
+function Reason({ task }: { readonly task: TaskView }) {
+  const { state, group, exitCode, signal } = task;
+  if (state === "WAITING" || state === "BLOCKED" || state === "HELD") return null;
+  const end = signal
+    ? `The command was killed by ${signal}.`
+    : exitCode && `The command exited with code ${exitCode}.`;
+  const reason = task.reason || (state === "ERROR" && end);
+  if (!reason || (group && reason === describeCounts(group))) return null;
+  return (
+    <p class="notice task-reason" data-tone={hasFailed(state) ? "danger" : "neutral"}>
+      {reason}
+    </p>
+  );
 }

@@ -1,0 +1,128 @@
+import type { ComponentProps } from "preact";
+import { useLocation } from "preact-iso";
+import { useState } from "preact/hooks";
+
+import { isFinal } from "../../../core/task/state.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { request } from "../../api/request.ts";
+import { link, withQuery } from "../../api/urls.ts";
+import { can } from "../../app/caller.ts";
+import { Action } from "../../ui/action.tsx";
+import { Icon } from "../../ui/icon.tsx";
+import type { Question } from "../../ui/overlays.tsx";
+import { type ActionName, allowedActions } from "./allowed.ts";
+import { EditDialog } from "./edit-dialog.tsx";
+
+export function TaskActions(props: {
+  readonly task: TaskView;
+  readonly parent: TaskView | undefined;
+}) {
+  const { task, parent } = props;
+  const { route } = useLocation();
+  const [isEditing, setEditing] = useState(false);
+  if (!can("submit")) return null;
+  const buttons = buttonsOf(task, route);
+  return (
+    <>
+      {allowedActions(task, parent).map((name) =>
+        name === "edit" ? (
+          <button key={name} type="button" class="button" onClick={() => setEditing(true)}>
+            <Icon name="edit" />
+            Edit
+          </button>
+        ) : name === "runAgain" ? (
+          <a key={name} class="button" href={withQuery(link("submit"), { from: task.id })}>
+            Run again with changes
+          </a>
+        ) : (
+          <Action key={name} scope="submit" {...buttons[name]} />
+        ),
+      )}
+      {isEditing && <EditDialog task={task} onClose={() => setEditing(false)} />}
+    </>
+  );
+}
+
+type Buttons = Record<
+  Exclude<ActionName, "edit" | "runAgain">,
+  Omit<ComponentProps<typeof Action>, "scope">
+>;
+
+function buttonsOf(task: TaskView, go: (url: string) => void): Buttons {
+  const put = (verb: string, id = task.id) =>
+    request<TaskView>(`/task/${id}/${verb}`, { method: "PUT" });
+  const retry = (query: string, id?: string) => async () => {
+    const retried = await put(`retry${query}`, id);
+    if (retried.id !== task.id) go(link("tasks", retried.id));
+    return retried.group ? "Retrying what did not succeed." : "Submitted a retry.";
+  };
+  const cancel = (query: string) => async () => {
+    const { state } = await put(`cancel${query}`);
+    if (state === "STOPPED") return "Cancelled.";
+    return isFinal(state)
+      ? `The task is now ${state}.`
+      : "Cancellation requested. The task has not ended yet.";
+  };
+  const remove = (query: string) => async () => {
+    await request(`/task/${task.id}${query}`, { method: "DELETE" });
+    go(link("tasks"));
+    return "Removed.";
+  };
+  const force = "?force=true";
+  const asks = questionsOf(task);
+  return {
+    pause: { label: "Pause", icon: "pause", run: () => put("pause").then(() => "Paused.") },
+    resume: { label: "Resume", icon: "play", run: () => put("resume").then(() => "Resumed.") },
+    cancel: { label: "Cancel", icon: "stop", confirm: asks.cancel, run: cancel("") },
+    retry: { label: "Retry", icon: "retry", run: retry("") },
+    retryGroup: {
+      label: "Retry its group",
+      icon: "retry",
+      confirm: asks.retryGroup,
+      run: retry("", task.parent ?? undefined),
+    },
+    remove: { label: "Remove", icon: "trash", confirm: asks.remove, run: remove("") },
+    forceRetry: { label: "Force retry", icon: "alert", confirm: asks.retry, run: retry(force) },
+    forceCancel: { label: "Give up", icon: "alert", confirm: asks.giveUp, run: cancel(force) },
+    forceRemove: { label: "Force remove", icon: "trash", confirm: asks.drop, run: remove(force) },
+  };
+}
+
+function danger(title: string, verb: string, text: string): Question {
+  return { title, text, verb, isDangerous: true };
+}
+
+function questionsOf({ group, state }: TaskView) {
+  const noun = group?.kind ?? "task";
+  const mayRun = "It may be running on a node that cannot be reached";
+  return {
+    cancel: danger(
+      `Cancel this ${noun}?`,
+      `Cancel the ${noun}`,
+      group
+        ? "Its running members are stopped, and the others will not start."
+        : "It is stopped if it is running, and will not start again.",
+    ),
+    remove: danger(
+      `Remove this ${noun}?`,
+      `Remove the ${noun}`,
+      `${isFinal(state) ? "" : "It is cancelled first. "}Its ${group ? "members, " : ""}logs and files are deleted. This cannot be undone.`,
+    ),
+    retryGroup: {
+      title: "Retry the group?",
+      text: "A member is retried with its group. This reruns every member that did not succeed.",
+      verb: "Retry the group",
+    },
+    retry: danger("Force a retry?", "Retry anyway", `${mayRun}, so it may run twice.`),
+    giveUp: danger(
+      `Give up on this ${noun}?`,
+      "Give up anyway",
+      `${mayRun}. This marks it as lost at once, but cannot stop it there.`,
+    ),
+    drop: danger(
+      "Force the removal?",
+      "Remove anyway",
+      `${mayRun}. This cannot stop it there, and its outcome, logs and files are lost.`,
+    ),
+  };
+}

@@ -1,0 +1,68 @@
+import { useLocation } from "preact-iso";
+
+import { isFinal } from "../../../core/task/state.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { withQuery } from "../../api/urls.ts";
+import { Card } from "../../ui/page.tsx";
+import { Empty } from "../../ui/states.tsx";
+import { outcomeOf } from "./timeline.ts";
+
+/** A query parameter of the page. Setting it adds no entry to the history. */
+export function useParameter(name: string) {
+  const { path, query, route } = useLocation();
+  const set = (value: string | undefined): void =>
+    route(withQuery(path, { ...query, [name]: value }), true);
+  return [query[name], set] as const;
+}
+
+/** The attempt that the URL names, or else the latest. */
+export function useAttempt(task: TaskView): number {
+  const named = Number(useParameter("attempt")[0]);
+  return Number.isInteger(named) && named >= 1 && named <= task.attempt ? named : task.attempt;
+}
+
+export function AttemptChoice({ task }: { readonly task: TaskView }) {
+  const [, setAttempt] = useParameter("attempt");
+  const current = useAttempt(task);
+  if (task.attempt < 2) return null;
+  const outcomes = new Map(task.attempts.map((each) => [each.attempt, outcomeOf(each, task).text]));
+  const numbers = [...new Set([task.attempt, current, ...outcomes.keys()])];
+  return (
+    <select
+      class="task-attempt"
+      aria-label="Attempt"
+      value={current}
+      onChange={({ currentTarget: { value } }) =>
+        setAttempt(Number(value) === task.attempt ? undefined : value)
+      }
+    >
+      {numbers
+        .toSorted((a, b) => b - a)
+        .map((number) => (
+          <option key={number} value={number}>
+            Attempt {number}
+            {outcomes.has(number) && `: ${outcomes.get(number)}`}
+          </option>
+        ))}
+    </select>
+  );
+}
+
+export function NotStarted(props: { readonly task: TaskView; readonly subject: "log" | "files" }) {
+  const { task, subject } = props;
+  const isOver = isFinal(task.state);
+  return (
+    <Card>
+      <Empty
+        icon={subject === "log" ? "list" : "folder"}
+        title={isOver ? `No ${subject}` : `No ${subject} yet`}
+      >
+        <p>
+          {isOver
+            ? "The task ended without starting."
+            : `The ${subject} will appear here once the task starts.`}
+        </p>
+      </Empty>
+    </Card>
+  );
+}

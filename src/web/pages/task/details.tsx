@@ -1,0 +1,240 @@
+import { bytesText } from "../../../core/bytes.ts";
+import { formatDuration } from "../../../core/duration.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { link, withQuery } from "../../api/urls.ts";
+import { isRestricted } from "../../app/caller.ts";
+import { Badge } from "../../ui/badge.tsx";
+import { CopyButton } from "../../ui/copy.tsx";
+import { Icon } from "../../ui/icon.tsx";
+import { Card, Facts } from "../../ui/page.tsx";
+import { RelativeTime } from "../../ui/time.tsx";
+import { download, DownloadButton } from "./download.tsx";
+import { NodeLink, TaskLink } from "./links.tsx";
+import { TimelineCard } from "./timeline-card.tsx";
+
+interface Props {
+  readonly task: TaskView;
+}
+
+export function Details({ task }: Props) {
+  return (
+    <>
+      {task.group === null && <TimelineCard task={task} />}
+      <div class="task-details">
+        <div class="stack">
+          {task.result && <Values title="Result" values={task.result} />}
+          <Values title="Variables" values={task.defaultEnv} />
+          {task.after.length > 0 && <Dependencies task={task} />}
+          {task.files.length > 0 && <Uploads task={task} />}
+          {(task.notifications.length > 0 || task.notify) && <Notifications task={task} />}
+        </div>
+        <div class="stack">
+          <About task={task} />
+          <Options task={task} />
+        </div>
+      </div>
+    </>
+  );
+}
+
+function Values(props: {
+  readonly title: string;
+  readonly values: Readonly<Record<string, string>>;
+}) {
+  const entries = Object.entries(props.values);
+  return (
+    <Card title={props.title}>
+      {entries.length === 0 && <p class="muted">None</p>}
+      <dl class="task-values">
+        {entries.map(([name, value]) => (
+          <div key={name}>
+            <dt class="mono muted">{name}</dt>
+            <dd>
+              <code>{value}</code>
+              <CopyButton text={value} label={`Copy ${name}`} />
+            </dd>
+          </div>
+        ))}
+      </dl>
+    </Card>
+  );
+}
+
+const conditions = { success: "if it succeeds", always: "once it ends", failure: "if it fails" };
+
+export function DependencyList({ task }: Props) {
+  return (
+    <ul class="task-rows">
+      {task.after.map(({ id, on }) => (
+        <li key={`${id} ${on}`}>
+          <TaskLink id={id} />
+          <span class="muted">{conditions[on]}</span>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function Dependencies({ task }: Props) {
+  return (
+    <Card title="Dependencies">
+      <DependencyList task={task} />
+    </Card>
+  );
+}
+
+/** A directory can consist of several parts with the same path. */
+function Uploads({ task }: Props) {
+  return (
+    <Card title="Uploads">
+      <ul class="task-rows">
+        {[...Map.groupBy(task.files, ({ path }) => path)].map(([path, parts]) => {
+          const isFile = parts.every(({ unpack, isList }) => !unpack && !isList);
+          const url = `/task/${task.id}/files/${path.split("/").map(encodeURIComponent).join("/")}`;
+          return (
+            <li key={path}>
+              <span class="task-link">
+                <Icon name={isFile ? "file" : "folder"} />
+                <code class="truncate">{path}</code>
+              </span>
+              <span class="muted number">
+                {bytesText(parts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))}
+              </span>
+              {isFile && (
+                <DownloadButton
+                  name={`Download ${path}`}
+                  run={() => download(url, path.split("/").at(-1) ?? path)}
+                />
+              )}
+            </li>
+          );
+        })}
+      </ul>
+    </Card>
+  );
+}
+
+const deliveryTones = { pending: "warning", delivered: "success", failed: "danger" } as const;
+
+function Notifications({ task: { notify, notifications } }: Props) {
+  return (
+    <Card title="Notifications">
+      {notify && (
+        <p class="muted">
+          To {notify.to.join(", ") || "nobody"}, on {notify.on.join(", ")}.
+        </p>
+      )}
+      <ul class="task-rows">
+        {notifications.map(({ id, event, channel, state, at, error }) => (
+          <li key={`${id} ${channel}`}>
+            <Badge tone={deliveryTones[state]}>{state}</Badge>
+            <span class="grow">
+              {event} to {channel}
+              {error !== null && <span class="muted">: {error}</span>}
+            </span>
+            <span class="muted">{timeOf(at)}</span>
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+function timeOf(at: string | null) {
+  return at !== null && <RelativeTime at={at} />;
+}
+
+function codeOf(text: string | null) {
+  return text && <code>{text}</code>;
+}
+
+function taskOf(id: string | null) {
+  return id && <TaskLink id={id} />;
+}
+
+function About({ task }: Props) {
+  const { schedule, node, copies } = task;
+  const holders = copies?.map((copy) => copy.node + (copy.holds === "tail" ? " (log tail)" : ""));
+  return (
+    <Card title="About">
+      <Facts
+        rows={[
+          ["Id", codeOf(task.id)],
+          ["Type", <a href={link("types", task.type)}>{task.type}</a>],
+          ["Labels", labelsOf(task)],
+          ["Group", taskOf(task.parent)],
+          ["Step", task.step],
+          ["Index", task.index],
+          ["Item", codeOf(task.item)],
+          [
+            "Schedule",
+            schedule &&
+              (isRestricted() ? schedule : <a href={link("schedules", schedule)}>{schedule}</a>),
+          ],
+          ["Retry of", taskOf(task.retryOf)],
+          ["Retried by", taskOf(task.retriedBy)],
+          [
+            "Submitted",
+            <>
+              {timeOf(task.createdAt)} by {task.submittedBy}
+            </>,
+          ],
+          ["Started", timeOf(task.startedAt)],
+          ["Ended", timeOf(task.finishedAt)],
+          ["Exit code", task.exitCode],
+          ["Signal", task.signal],
+          ["Node", node && <NodeLink name={node} />],
+          ["Worker", task.workerId && task.workerId + (task.pid ? `, process ${task.pid}` : "")],
+          ["Directory", task.attempt > 0 && codeOf(task.resultDir)],
+          ["Files on", holders && (holders.join(", ") || "no node: they are gone")],
+          ["Voters", task.voters.join(", ")],
+          ["Checkpoint", codeOf(task.checkpoint)],
+        ]}
+      />
+    </Card>
+  );
+}
+
+function labelsOf({ labels }: TaskView) {
+  const pairs = Object.entries(labels).map((pair) => pair.join("="));
+  return (
+    pairs.length > 0 && (
+      <span class="task-tags">
+        {pairs.map((label) => (
+          <a key={label} class="tag" href={withQuery(link("tasks"), { label })}>
+            {label}
+          </a>
+        ))}
+      </span>
+    )
+  );
+}
+
+function Options({ task }: Props) {
+  const tags = task.tags.map((tag) => (
+    <span key={tag} class="tag">
+      {tag}
+    </span>
+  ));
+  return (
+    <Card title="Options">
+      <Facts
+        rows={[
+          ["Tags", tags.length > 0 && <span class="task-tags">{tags}</span>],
+          ["Priority", task.priority],
+          ["Timeout", task.timeout === 0 ? "none" : formatDuration(task.timeout * 1_000)],
+          ["Retries", task.retries],
+          ["If lost", task.onLost],
+          ["Not before", timeOf(task.notBefore)],
+          ["Expires", timeOf(task.expires)],
+          ["Max parallel", task.group?.maxParallel],
+          ["Max failures", task.group?.maxFailures],
+          ["Key", codeOf(task.key)],
+          ["Runs in", codeOf(task.cwd)],
+          ["Stdin", codeOf(task.stdin)],
+          ["Outputs", codeOf(task.outputs.join(", "))],
+        ]}
+      />
+    </Card>
+  );
+}

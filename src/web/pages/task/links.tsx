@@ -1,0 +1,26 @@
+import { shortIdDigits } from "../../../core/ids.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { taskName } from "../../../present/task-name.ts";
+import { link } from "../../api/urls.ts";
+import { onTask, useQuery } from "../../api/use-query.ts";
+import { isRestricted } from "../../app/caller.ts";
+import { StateBadge } from "../../ui/badge.tsx";
+
+export function NodeLink({ name }: { readonly name: string }) {
+  return isRestricted() ? <>{name}</> : <a href={link("nodes", name)}>{name}</a>;
+}
+
+/** Another task, with its live state. */
+export function TaskLink({ id }: { readonly id: string }) {
+  const query = useQuery<TaskView>(`/task/${id}`, { on: onTask(id), everyMs: 30_000 });
+  const task = query.error === undefined ? query.data : undefined;
+  return (
+    <span class="task-link">
+      {task && <StateBadge state={task.state} />}
+      <a class="truncate" href={link("tasks", id)}>
+        {task ? taskName(task) : id.slice(0, shortIdDigits)}
+      </a>
+      {query.error && <span class="muted">not available</span>}
+    </span>
+  );
+}

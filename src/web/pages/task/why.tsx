@@ -1,0 +1,102 @@
+import type { NodeWhy, Why } from "../../../core/placement/explanation.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { messageOf } from "../../api/request.ts";
+import { onNodes, onTask, useQuery } from "../../api/use-query.ts";
+import { Action } from "../../ui/action.tsx";
+import { iconOf } from "../../ui/badge.tsx";
+import { Icon } from "../../ui/icon.tsx";
+import { RelativeTime } from "../../ui/time.tsx";
+import { DependencyList } from "./details.tsx";
+import { patchTask } from "./edit-dialog.tsx";
+import { NodeLink } from "./links.tsx";
+
+const titles: Readonly<Partial<Record<TaskView["state"], string>>> = {
+  WAITING: "Why it is waiting",
+  BLOCKED: "Why it is blocked",
+  HELD: "Why it is held",
+};
+
+/** Explains a task that should run and does not. Shows nothing for any other task. */
+export function WhyCard({ task }: { readonly task: TaskView }) {
+  const title = titles[task.state];
+  const { data: why, error } = useQuery<Why>(title && `/task/${task.id}/why`, {
+    on: (event) => onNodes(event) || onTask(task.id)(event),
+    everyMs: 2_000,
+  });
+  if (title === undefined) return null;
+  return (
+    <section class="card task-why" data-tone={task.state === "HELD" ? "warning" : "neutral"}>
+      <Icon name={iconOf(task.state)} />
+      <div class="stack">
+        <div>
+          <h2>{title}</h2>
+          <p>{why ? summaryOf(why) : (task.reason ?? (error && messageOf(error)))}</p>
+          {task.state === "HELD" && (
+            <p class="muted">
+              It continues on its own once the cause is gone. Force a decision only if the nodes
+              will not return.
+            </p>
+          )}
+        </div>
+        {task.state === "BLOCKED" && task.after.length > 0 && <DependencyList task={task} />}
+        {why && <Nodes why={why} />}
+        {why && <TagAdvice why={why} />}
+      </div>
+    </section>
+  );
+}
+
+function summaryOf({ task, summary }: Why): string {
+  const [first, second] =
+    task.state === "WAITING" ? [summary, task.reason] : [task.reason, summary];
+  return first || second || "Nothing keeps it from starting.";
+}
+
+function TagAdvice({ why: { task, tagsToRun: tags } }: { readonly why: Why }) {
+  if (tags === null || task.group !== null) return null;
+  const dropped = task.tags.filter((tag) => !tags.includes(tag)).join(", ");
+  return (
+    <div class="row">
+      <Action
+        scope="submit"
+        label={`Run it without ${dropped}`}
+        confirm={{
+          title: "Change the task's tags?",
+          text: `It can then run on a node that lacks ${dropped}.`,
+          verb: "Change the tags",
+        }}
+        run={() => patchTask(task, { tags }).then(() => "Changed the tags.")}
+      />
+    </div>
+  );
+}
+
+function Nodes({ why: { nodes } }: { readonly why: Why }) {
+  if (nodes.length === 0) return null;
+  return (
+    <ul class="task-why-nodes" aria-label="Reasons by node" tabIndex={0}>
+      {nodes.map((node) => (
+        <NodeReason key={node.node} {...node} />
+      ))}
+    </ul>
+  );
+}
+
+function NodeReason({ node, state, lastSeenAt, reason }: NodeWhy) {
+  const tone = state === "alive" ? (reason === "" ? "success" : "neutral") : "danger";
+  return (
+    <li data-tone={tone}>
+      <span class="dot" />
+      <NodeLink name={node} />
+      <span class="muted">
+        {reason || "can run it"}
+        {state !== "alive" && (
+          <>
+            {" "}
+            (last seen <RelativeTime at={lastSeenAt} />)
+          </>
+        )}
+      </span>
+    </li>
+  );
+}
