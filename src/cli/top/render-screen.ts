@@ -41,12 +41,18 @@ function emptyText(page: Page, filter: string): string {
   if ((page.error ?? page.logError) !== undefined) return "";
   if (place.kind === "log" && filter === "") return emptyLogText(page);
   if ((content?.rows ?? content?.text ?? page.log) === undefined) return "Loading…";
-  if (filter !== "") return `Nothing here matches "${filter}".`;
+  if (filter !== "") return noMatchText(page, filter);
   if (scope !== "all") return `No ${scope} tasks. Press s for other states.`;
   if (place.kind === "schedules") return "No schedules. Add one with `blanket schedule add`.";
   return place.kind === "tasks"
     ? "No tasks. Start one with `blanket run -- COMMAND`."
     : "No tasks.";
+}
+
+function noMatchText({ content, filter: applied }: Page, filter: string): string {
+  const searched = content?.search?.toLowerCase() ?? filter;
+  if (searched === filter) return `Nothing matches "${filter}".`;
+  return filter === applied.toLowerCase() ? "Searching…" : "Press Enter to search all tasks.";
 }
 
 function emptyLogText({ log, content }: Page): string {

@@ -176,7 +176,7 @@ function searchable(row: Row): readonly (string | null)[] {
   }
 }
 
-/** The row that keys act on. If the selected row is gone there is none: no other takes its place. */
+/** The row that keys act on. If the selected row is gone, no other takes its place. */
 export function targetOf(state: State): Row | undefined {
   const { place, content, selected } = pageOf(state);
   return isText(place) ? content?.subject : rowsOf(state).find(({ key }) => key === selected);
