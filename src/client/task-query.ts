@@ -5,6 +5,8 @@ import type { TaskView } from "../core/task/task-view.ts";
 
 /** Task list filters. An absent field matches everything. */
 export interface TaskQuery {
+  /** Full ids. They also find members of groups. */
+  readonly ids?: readonly string[] | undefined;
   readonly states?: readonly TaskState[] | undefined;
   readonly types?: readonly string[] | undefined;
   readonly requiredTags?: readonly string[] | undefined;

@@ -338,3 +338,21 @@ it("strict_environment covers the variables of a matrix or table", async () => {
   await strict.stop();
   expect(answers.map(({ code }) => code)).toEqual(["ENVIRONMENT_INVALID", "ENVIRONMENT_INVALID"]);
 });
+
+describe("the filter ids", () => {
+  it("finds tasks and members, and narrows a bulk action", async () => {
+    const group = await submit({ type: "far", array: { range: "1-2" } });
+    await launched(group.id, 2);
+    const [member] = (await admin("GET", `/task/?parent=${group.id}`)).body;
+    const [one, other] = [await submit({ type: "far" }), await submit({ type: "far" })];
+    const unknown = one.id.replace(/^.{8}/, "00000000");
+    expect(await count(`ids=${[one.id, one.id, member.id, unknown].join()}`)).toBe(2);
+    expect(await count(`ids=${one.id},${member.id}&parent=${group.id}`)).toBe(1);
+    expect(await count(`ids=${one.id}`, studio)).toBe(0);
+    const cancel = (ids) => admin("POST", "/task/bulk", { action: "cancel", filter: { ids } });
+    expect((await cancel([one.id])).body).toEqual({ matched: 1, done: 1, failures: [] });
+    expect(await count(`ids=${one.id},${other.id}&states=STOPPED`)).toBe(1);
+    expect((await cancel([])).body.code).toBe("FIELD_INVALID");
+    expect((await cancel([other.id.slice(0, 8)])).body.code).toBe("QUERY_INVALID");
+  });
+});

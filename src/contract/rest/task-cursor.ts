@@ -22,22 +22,24 @@ export function parseTaskCursor(text: string): TaskPosition {
 }
 
 /**
- * Fetches the ids of the first `count` tasks in pages, so that other requests can run in between.
- * Uses a cursor, because an offset would skip tasks when earlier ones leave the list.
+ * Fetches the first `count` tasks in pages, so that other requests can run in between, and keeps
+ * only what `pick` returns. Uses a cursor, because an offset would skip tasks when earlier ones
+ * leave the list.
  */
-export async function idsInPages(
+export async function mapInPages<T>(
   count: number,
+  pick: (task: TaskView) => T,
   ask: (limit: number, cursor: string | undefined) => Promise<readonly TaskView[]>,
-): Promise<readonly string[]> {
-  const ids: string[] = [];
+): Promise<readonly T[]> {
+  const picked: T[] = [];
   let cursor: string | undefined;
-  while (ids.length < count) {
-    const limit = Math.min(limits.listDefault, count - ids.length);
+  while (picked.length < count) {
+    const limit = Math.min(limits.listDefault, count - picked.length);
     const tasks = await ask(limit, cursor);
-    ids.push(...tasks.map(({ id }) => id));
+    picked.push(...tasks.map(pick));
     const last = tasks.at(-1);
     if (last === undefined || tasks.length < limit) break;
     cursor = formatTaskCursor(last);
   }
-  return ids;
+  return picked;
 }

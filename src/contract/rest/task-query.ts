@@ -1,6 +1,7 @@
 import type { Static } from "typebox";
 
 import { BlanketError } from "../../core/errors.ts";
+import { isTaskId, type TaskId } from "../../core/ids.ts";
 import { adviseOnState, statesNamed } from "../../core/input/state-words.ts";
 import { limits } from "../../core/limits.ts";
 import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
@@ -40,6 +41,7 @@ export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTas
   const nodes = parseNodes(query);
   return {
     filter: {
+      ...(query.ids === undefined ? {} : { ids: parseIds(query.ids) }),
       ...(states === undefined ? {} : { states }),
       ...(typeList === undefined ? {} : { types: typeList }),
       ...(required === undefined ? {} : { requiredTags: required }),
@@ -58,6 +60,16 @@ export function parseTaskQuery(query: Static<typeof listTasks.query>): ParsedTas
     },
     count: query.count ?? false,
   };
+}
+
+function parseIds(text: string): readonly TaskId[] {
+  const ids = splitCommas(text);
+  if (ids.length === 0) throw emptyParameter("ids", "full task ids");
+  return ids.map((id) => {
+    if (isTaskId(id)) return id;
+    const message = `ids contains ${JSON.stringify(id.slice(0, 80))}, which is not a full task id.`;
+    throw new BlanketError("QUERY_INVALID", message, { field: "ids" });
+  });
 }
 
 function parseDetails({

@@ -2,9 +2,10 @@ import { Type } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import { bulkActions, type BulkAction } from "../../core/task/bulk-action.ts";
+import { hasFailed, taskStates } from "../../core/task/state.ts";
 import type { Route } from "./route.ts";
-import { ErrorAnswer } from "./shared.ts";
-import { sharedFilters } from "./tasks.ts";
+import { ErrorAnswer, exampleId, Rfc3339 } from "./shared.ts";
+import { sharedFilters, TaskQuery } from "./tasks.ts";
 
 const list = (description: string) =>
   Type.Optional(
@@ -22,6 +23,7 @@ export const BulkBody = Type.Object(
     action: Type.Enum([...bulkActions] as BulkAction[]),
     filter: Type.Object(
       {
+        ids: list("Only the tasks with these full ids, including members of groups."),
         states: list("Only tasks in these states. Default: the states that the action applies to."),
         types: list("Only tasks of these types."),
         requiredTags: list("Only tasks that have all of these tags."),
@@ -84,6 +86,50 @@ export const changeTasks = {
         examples: [[]],
       }),
     }),
+  },
+  errors: ["TASK_UNKNOWN", "ID_AMBIGUOUS"],
+} as const satisfies Route;
+
+const {
+  limit: _limit,
+  offset: _offset,
+  cursor: _cursor,
+  reverseSort: _reverseSort,
+  count: _count,
+  ...filters
+} = TaskQuery.properties;
+
+export const listFailures = {
+  method: "GET",
+  path: "/failures",
+  scope: "read",
+  isForRestricted: true,
+  summary: "Group the failed tasks that have not been retried by type, state and reason.",
+  query: Type.Object(filters, { additionalProperties: false }),
+  answers: {
+    200: Type.Object(
+      {
+        total: Type.Integer({
+          description: `The number of matching tasks. The groups hold the newest ${limits.bulkTasksMax}.`,
+        }),
+        groups: Type.Array(
+          Type.Object({
+            type: Type.String({ examples: ["render"] }),
+            state: Type.Enum(taskStates.filter(hasFailed)),
+            reason: Type.String({
+              description: "The tasks' `reason`, or else their exit code or signal.",
+              examples: ["exit code 3"],
+            }),
+            lastFailedAt: Rfc3339,
+            ids: Type.Array(Type.String({ examples: [exampleId] }), {
+              description: "Newest first. To retry them, pass them to `POST /task/bulk`.",
+            }),
+          }),
+          { description: "Largest first." },
+        ),
+      },
+      { title: "Failures" },
+    ),
   },
   errors: ["TASK_UNKNOWN", "ID_AMBIGUOUS"],
 } as const satisfies Route;

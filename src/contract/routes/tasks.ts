@@ -65,6 +65,11 @@ export const sharedFilters = {
 
 export const TaskQuery = Type.Object(
   {
+    ids: Type.Optional({
+      ...CommaList,
+      description: "Only the tasks with these full ids, including members of groups.",
+      examples: [exampleId],
+    }),
     states: Type.Optional({
       ...CommaList,
       description: "Only tasks in these states. Also accepts failed, queued, active and ended.",

@@ -6,6 +6,8 @@ import type { TaskState } from "./state.ts";
 
 /** Selects tasks. An absent field matches every task. Times are in unix milliseconds. */
 export interface TaskFilter {
+  /** The task has one of these ids. It may be a member of a group. */
+  readonly ids?: readonly TaskId[];
   readonly states?: readonly TaskState[];
   readonly types?: readonly string[];
   /** The task has all of these tags. */
@@ -89,7 +91,7 @@ export interface TaskSummary {
   readonly details: Pick<TaskRecord["decided"]["spec"], "name" | "labels" | "schedule"> | undefined;
 }
 
-/** Applies every field except `states`, `nodes`, `retried` and `search`. */
+/** Applies every field except `ids`, `states`, `nodes`, `retried` and `search`. */
 export function summaryMatches(task: TaskSummary, filter: TaskFilter): boolean {
   if (filter.types !== undefined && !filter.types.includes(task.type)) return false;
   return detailsMatch(task, filter) && timesMatch(task, filter) && tagsMatch(task.tags, filter);

@@ -1,5 +1,6 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import {
+  comparePositions,
   containsText,
   summaryMatches,
   type TaskFilter,
@@ -127,7 +128,13 @@ interface Source {
 }
 
 function sourcesFor(rows: TaskIndex, filter: TaskFilter): readonly Source[] {
-  const { states, parent, members, ...others } = filter;
+  const { ids, states, parent, members, ...others } = filter;
+  if (ids !== undefined) {
+    const list = [...new Set(ids)]
+      .flatMap((id) => rows.get(id) ?? [])
+      .filter((row) => parent === undefined || row.details?.member?.group === parent);
+    return [{ list: list.toSorted(comparePositions), isWhole: false }];
+  }
   const isPlain = Object.values(others).every((value) => value === undefined);
   if (parent !== undefined) {
     return [{ list: rows.membersOf(parent as TaskId), isWhole: isPlain && states === undefined }];

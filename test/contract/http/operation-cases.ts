@@ -73,6 +73,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/task/bulk", "FIELD_INVALID", { action: "stop", filter: {} }],
     boundary: ["/task/bulk", "FIELD_INVALID", { action: "pause", filter: { limit: 10_001 } }],
   },
+  "GET /failures": {
+    right: ["/failures?types=bash_task", 200],
+    wrong: ["/failures?limit=10", "QUERY_INVALID"],
+    boundary: ["/failures?states=SUCCESS", 200],
+  },
   "GET /task/archived": {
     right: ["/task/archived?states=SUCCESS&limit=10", 200],
     wrong: ["/task/archived?states=RUNING", "QUERY_INVALID"],

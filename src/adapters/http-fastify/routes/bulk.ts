@@ -1,14 +1,17 @@
 import type { FastifyInstance } from "fastify";
 import type { Static } from "typebox";
 
-import { idsInPages, parseTaskCursor } from "../../../contract/rest/task-cursor.ts";
+import { mapInPages, parseTaskCursor } from "../../../contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
-import { BulkBody, changeTasks } from "../../../contract/routes/bulk.ts";
+import { BulkBody, changeTasks, listFailures } from "../../../contract/routes/bulk.ts";
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
+import { failureReason, groupFailures } from "../../../core/stats/failures.ts";
 import { actionStates, isSkippedError, type BulkAction } from "../../../core/task/bulk-action.ts";
 import type { TaskFilter, TaskPage } from "../../../core/task/filter.ts";
+import { hasFailed, taskStates } from "../../../core/task/state.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
@@ -32,7 +35,7 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
     const skipped = skipsRetried ? await control.count({ ...asked, retried: true }) : 0;
     const counts = { matched: await control.count(filter), ...(skipped > 0 ? { skipped } : {}) };
     if (dryRun) return { ...counts, done: 0, failures: [] };
-    const ids = await idsOf(control, filter, page);
+    const ids = await mapTasks(control, filter, page, ({ id }) => id);
     const failures: Failure[] = [];
     // Concurrent, so that a task whose processes are slow to exit does not delay the rest.
     await mapConcurrent(ids, limits.bulkAtOnceMax, async (id) => {
@@ -45,6 +48,19 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
       }
     });
     return { ...counts, done: ids.length - failures.length, failures };
+  });
+  serve(app, listFailures, async (request) => {
+    const control = controlFor(request, deps.control);
+    const { filter: asked } = parseTaskQuery(request.query);
+    const states = (asked.states ?? taskStates).filter(hasFailed);
+    const filter = { retried: false, ...asked, states };
+    const page = { limit: limits.bulkTasksMax, newestFirst: true };
+    const failed = await mapTasks(control, filter, page, (task) => {
+      const { id, type, state, lastUpdatedAt } = task;
+      return { id, type, state, reason: failureReason(task), lastUpdatedAt };
+    });
+    const total = failed.length < page.limit ? failed.length : await control.count(filter);
+    return { total, groups: groupFailures(failed) };
   });
 }
 
@@ -98,12 +114,13 @@ function emptyFilter(field: string): BlanketError {
   );
 }
 
-async function idsOf(
+async function mapTasks<T>(
   control: TaskControl,
   filter: TaskFilter,
-  { limit, newestFirst }: TaskPage,
-): Promise<readonly string[]> {
-  return idsInPages(limit, (size, cursor) => {
+  { limit, newestFirst }: Pick<TaskPage, "limit" | "newestFirst">,
+  pick: (task: TaskView) => T,
+): Promise<readonly T[]> {
+  return mapInPages(limit, pick, (size, cursor) => {
     const after = cursor === undefined ? {} : { after: parseTaskCursor(cursor) };
     return control.list(filter, { offset: 0, limit: size, newestFirst, ...after });
   });

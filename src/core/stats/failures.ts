@@ -1,0 +1,48 @@
+import type { TaskState } from "../task/state.ts";
+import type { TaskView } from "../task/task-view.ts";
+
+/** The response of `GET /failures`. */
+export interface FailuresView {
+  /** Can exceed the number of tasks in the groups, which is limited. */
+  readonly total: number;
+  readonly groups: readonly FailureGroup[];
+}
+
+/** Tasks of one type that failed in the same way. */
+export interface FailureGroup {
+  readonly type: string;
+  readonly state: TaskState;
+  readonly reason: string;
+  readonly lastFailedAt: string;
+  readonly ids: readonly string[];
+}
+
+type Failed = Pick<TaskView, "id" | "type" | "state" | "lastUpdatedAt"> & {
+  readonly reason: string;
+};
+
+/** Why a task failed, in words that are the same for tasks that failed alike. */
+export function failureReason(
+  task: Pick<TaskView, "state" | "reason" | "exitCode" | "signal" | "group">,
+): string {
+  const { state, reason, exitCode, signal, group } = task;
+  // A group's reason ends with its counts, which differ from run to run.
+  if (group) return reason?.replace(/(?:^|: )\d+ \w+(?:, \d+ \w+)*$/, "") || "members failed";
+  if (reason !== null) return reason;
+  if (state === "TIMEDOUT") return "timed out";
+  if (signal !== null) return `killed by ${signal}`;
+  return exitCode === null ? "outcome unknown" : `exit code ${exitCode}`;
+}
+
+/** Returns the largest group first. Each group keeps the order of `tasks`. */
+export function groupFailures(tasks: readonly Failed[]): readonly FailureGroup[] {
+  const groups = new Map<string, FailureGroup & { lastFailedAt: string; ids: string[] }>();
+  for (const { id, type, state, reason, lastUpdatedAt } of tasks) {
+    const key = JSON.stringify([type, state, reason]);
+    const group = groups.get(key) ?? { type, state, reason, lastFailedAt: lastUpdatedAt, ids: [] };
+    groups.set(key, group);
+    group.ids.push(id);
+    if (lastUpdatedAt > group.lastFailedAt) group.lastFailedAt = lastUpdatedAt;
+  }
+  return [...groups.values()].toSorted((a, b) => b.ids.length - a.ids.length);
+}
