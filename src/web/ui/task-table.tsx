@@ -1,4 +1,6 @@
 import { describeCounts } from "../../core/group/counts.ts";
+import { failureReason } from "../../core/stats/failures.ts";
+import { hasFailed } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { taskName } from "../../present/task-name.ts";
 import { link } from "../api/urls.ts";
@@ -70,11 +72,13 @@ export function TaskSummary(props: { readonly task: TaskView; readonly tabIndex?
 }
 
 function memberName(task: TaskView): string {
-  return [task.step, task.item].filter(Boolean).join(" ") || taskName(task);
+  const item = task.item?.replace(/^\d+$/, "item $&");
+  return [task.step, item].filter(Boolean).join(" ") || taskName(task);
 }
 
 function noteOf(task: TaskView): string {
   if (task.group) return describeCounts(task.group);
+  if (hasFailed(task.state)) return failureReason(task);
   if (task.state === "SUCCESS") return "";
   if (task.state !== "RUNNING") return task.reason ?? "";
   return [task.progress > 0 && `${task.progress}%`, task.progressNote].filter(Boolean).join(" ");

@@ -1,0 +1,98 @@
+import { signal } from "@preact/signals";
+import { useEffect } from "preact/hooks";
+
+import { messageOf, request } from "../../api/request.ts";
+import { link } from "../../api/urls.ts";
+import { Icon } from "../../ui/icon.tsx";
+import { ask } from "../../ui/overlays.tsx";
+import {
+  bulkBody,
+  type Outcome,
+  runBulk,
+  type SendBulk,
+  tasksText,
+  type Verb,
+  words,
+} from "./bulk.ts";
+import type { Filter } from "./filter.ts";
+
+const consequences = {
+  cancel: "Running commands are stopped, and waiting tasks will not start.",
+  retry: "Each task runs again as a new task. A group reruns the members that did not succeed.",
+  remove:
+    "Their logs and results are deleted, and unfinished tasks are cancelled. This cannot be undone.",
+} as const;
+
+const failuresShownMax = 100;
+
+/** The last action that did not reach all of its tasks. */
+const incomplete = signal<(Outcome & { readonly verb: Verb }) | undefined>(undefined);
+
+const send: SendBulk = (body) => request("/task/bulk", { method: "POST", body });
+
+/**
+ * Asks the user, and then changes the tasks of `filter`, of which `selected` were chosen. Returns
+ * the message for a success. @throws if the action applies to none of them
+ */
+export async function changeTasks(
+  verb: Verb,
+  { filter, selected }: { readonly filter: Filter; readonly selected: number },
+  onDone?: () => void,
+): Promise<string | undefined> {
+  const { label, past, unfit } = words[verb];
+  const body = bulkBody(verb, filter);
+  const matched = body === undefined ? 0 : (await send({ ...body, dryRun: true })).matched;
+  if (body === undefined || matched === 0) throw new Error(`Nothing to ${verb}: ${unfit}.`);
+  const leftOut = selected > matched ? ` ${tasksText(selected - matched)} left out: ${unfit}.` : "";
+  const isConfirmed = await ask({
+    title: `${label} ${tasksText(matched)}?`,
+    text: consequences[verb] + leftOut,
+    verb: `${label} ${tasksText(matched)}`,
+    isDangerous: verb !== "retry",
+  });
+  if (!isConfirmed) return undefined;
+  const outcome = await runBulk(send, body, matched);
+  const isComplete = outcome.failures.length + outcome.left === 0;
+  incomplete.value = isComplete ? undefined : { ...outcome, verb };
+  if (outcome.error === undefined) onDone?.();
+  const changedMeanwhile = matched - outcome.done;
+  const late = changedMeanwhile > 0 ? ` ${tasksText(changedMeanwhile)} no longer matched.` : "";
+  return isComplete ? `${tasksText(outcome.done)} ${past}.${leftOut}${late}` : undefined;
+}
+
+/** Lists what the last action could not change, until the user dismisses it or leaves the page. */
+export function BulkReport() {
+  const dismiss = (): void => void (incomplete.value = undefined);
+  useEffect(() => dismiss, []);
+  if (incomplete.value === undefined) return null;
+  const { verb, done, failures, left, error } = incomplete.value;
+  const { past } = words[verb];
+  return (
+    <div class="notice tasks-report" data-tone="danger" role="alert">
+      <div class="grow">
+        <strong>
+          {tasksText(done)} {past}.
+          {failures.length > 0 && ` ${tasksText(failures.length)} could not be ${past}.`}
+          {left > 0 && ` ${tasksText(left)} may not have been ${past}.`}
+        </strong>
+        {error !== undefined && <p>{messageOf(error)}</p>}
+        <ul>
+          {failures.slice(0, failuresShownMax).map(({ id, error: why }) => (
+            <li key={id}>
+              <a class="mono" href={link("tasks", id)}>
+                {id.slice(0, 8)}
+              </a>{" "}
+              {why.replace(`${id} `, "")}
+            </li>
+          ))}
+          {failures.length > failuresShownMax && (
+            <li>and {failures.length - failuresShownMax} more</li>
+          )}
+        </ul>
+      </div>
+      <button type="button" class="button quiet icon" aria-label="Dismiss" onClick={dismiss}>
+        <Icon name="close" />
+      </button>
+    </div>
+  );
+}

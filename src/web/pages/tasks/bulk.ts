@@ -1,0 +1,69 @@
+import { actionStates } from "../../../core/task/bulk-action.ts";
+import { bulkFilter, changed, type Filter, statesOf, valueOf } from "./filter.ts";
+
+export type Verb = "cancel" | "retry" | "remove";
+
+export interface Failure {
+  readonly id: string;
+  readonly error: string;
+}
+
+/** The response of `POST /task/bulk`. */
+export interface BulkAnswer {
+  readonly matched: number;
+  readonly done: number;
+  readonly failures: readonly Failure[];
+}
+
+export type SendBulk = (body: object) => Promise<BulkAnswer>;
+
+export interface Outcome {
+  readonly done: number;
+  readonly failures: readonly Failure[];
+  /** Matching tasks that no request reached. */
+  readonly left: number;
+  /** The error of a request that failed as a whole. */
+  readonly error?: unknown;
+}
+
+export const words = {
+  cancel: { label: "Cancel", past: "cancelled", unfit: "already ended" },
+  retry: { label: "Retry", past: "retried", unfit: "not failed or cancelled, or already retried" },
+  remove: { label: "Remove", past: "removed", unfit: "already removed" },
+} as const;
+
+export function tasksText(count: number): string {
+  return `${count.toLocaleString("en")} ${count === 1 ? "task" : "tasks"}`;
+}
+
+/**
+ * The request for the matching tasks that the action applies to, or undefined if there can be none.
+ * The node takes `states` literally, so a list of ended tasks would also retry the successful ones.
+ */
+export function bulkBody(action: Verb, filter: Filter): object | undefined {
+  const asked = statesOf(valueOf(filter, "states"));
+  const states = actionStates[action].filter(
+    (state) => asked.length === 0 || asked.includes(state),
+  );
+  if (states.length === 0) return undefined;
+  return { action, filter: bulkFilter(changed(filter, { states: states.join() })) };
+}
+
+/** Repeats the request until it has reached the `matched` tasks, because one request is limited. */
+export async function runBulk(send: SendBulk, body: object, matched: number): Promise<Outcome> {
+  const failures = new Map<string, Failure>();
+  let [done, left] = [0, matched];
+  try {
+    for (;;) {
+      const answer = await send(body);
+      for (const failure of answer.failures) failures.set(failure.id, failure);
+      done += answer.done;
+      left = Math.max(0, answer.matched - answer.done - answer.failures.length);
+      // A retried group that fails at once matches again, so the first count bounds the loop.
+      if (left === 0 || answer.done === 0 || done >= matched) break;
+    }
+    return { done, failures: [...failures.values()], left };
+  } catch (error) {
+    return { done, failures: [...failures.values()], left, error };
+  }
+}

@@ -1,0 +1,106 @@
+import { useState } from "preact/hooks";
+
+import type { FailureGroup, FailuresView } from "../../../core/stats/failures.ts";
+import { hasFailed } from "../../../core/task/state.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { useQuery } from "../../api/use-query.ts";
+import { Action } from "../../ui/action.tsx";
+import { StateBadge } from "../../ui/badge.tsx";
+import { Icon } from "../../ui/icon.tsx";
+import { Empty, Loaded } from "../../ui/states.tsx";
+import { TaskTable } from "../../ui/task-table.tsx";
+import { RelativeTime } from "../../ui/time.tsx";
+import { changeTasks } from "./bulk-actions.tsx";
+import { tasksText } from "./bulk.ts";
+import { FilterBar } from "./filter-bar.tsx";
+import { changed, type Filter, queryOf, valueOf } from "./filter.ts";
+
+const groupsMax = 100;
+const examplesMax = 10;
+
+/** The failed tasks that nobody has retried, grouped by type and reason. */
+export function Failures({ filter }: { readonly filter: Filter }) {
+  const failures = useQuery<FailuresView>(`/failures${queryOf(filter)}`, {
+    on: (event) => "state" in event && hasFailed(event.state),
+  });
+  // A member is retried only with its group.
+  const canRetry = ["parent", "step", "members"].every((name) => valueOf(filter, name) === "");
+  return (
+    <>
+      <FilterBar filter={filter} />
+      <div class="card flush">
+        <Loaded query={failures}>
+          {({ total, groups }) => {
+            if (total === 0) {
+              return (
+                <Empty icon="check" title="No failures">
+                  <p>No {filter.length > 0 && "matching "}task has failed without being retried.</p>
+                </Empty>
+              );
+            }
+            const shown = groups.slice(0, groupsMax);
+            const covered = shown.reduce((sum, { ids }) => sum + ids.length, 0);
+            return (
+              <>
+                {shown.map((group) => (
+                  <Group
+                    key={[group.type, group.state, group.reason].join()}
+                    group={group}
+                    canRetry={canRetry}
+                  />
+                ))}
+                <p class="tasks-footer muted">
+                  {tasksText(total)} failed without being retried.
+                  {covered < total && ` These groups have ${covered.toLocaleString("en")} of them.`}
+                </p>
+              </>
+            );
+          }}
+        </Loaded>
+      </div>
+    </>
+  );
+}
+
+function Group({ group, canRetry }: { readonly group: FailureGroup; readonly canRetry: boolean }) {
+  const [isOpen, setOpen] = useState(false);
+  const { type, state, reason, lastFailedAt, ids } = group;
+  const retry = () =>
+    changeTasks("retry", { filter: changed([], { ids: ids.join() }), selected: ids.length });
+  return (
+    <section class="tasks-failure" aria-label={`${type}: ${reason}`}>
+      <div class="tasks-failure-head">
+        <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          <Icon name="chevron" />
+          <strong class="tasks-failure-count number">{ids.length.toLocaleString("en")}</strong>
+          <span class="grow">
+            <span class="tasks-failure-reason">{reason}</span>
+            <span class="muted">
+              {type} · last failed <RelativeTime at={lastFailedAt} />
+            </span>
+          </span>
+          <span class="wide-only">
+            <StateBadge state={state} />
+          </span>
+        </button>
+        {canRetry && <Action label="Retry" icon="retry" scope="submit" run={retry} />}
+      </div>
+      {isOpen && <Examples ids={ids} />}
+    </section>
+  );
+}
+
+function Examples({ ids }: { readonly ids: readonly string[] }) {
+  const path = `/task/?reverseSort=true&ids=${ids.slice(0, examplesMax).join()}`;
+  const tasks = useQuery<readonly TaskView[]>(path, { keepsPrevious: true });
+  return (
+    <div class="tasks-failure-examples">
+      <Loaded query={tasks}>{(list) => <TaskTable tasks={list} />}</Loaded>
+      {ids.length > examplesMax && (
+        <p class="tasks-footer muted">
+          and {tasksText(ids.length - examplesMax).replace(" ", " older ")}
+        </p>
+      )}
+    </div>
+  );
+}

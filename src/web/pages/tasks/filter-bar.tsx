@@ -1,0 +1,160 @@
+import { useLocation } from "preact-iso";
+import { useEffect, useRef, useState } from "preact/hooks";
+
+import { link } from "../../api/urls.ts";
+import { useQuery } from "../../api/use-query.ts";
+import { isRestricted } from "../../app/caller.ts";
+import { Icon } from "../../ui/icon.tsx";
+import { changed, type Filter, presetOf, presets, queryOf, valueOf } from "./filter.ts";
+import { useKeys } from "./use-keys.ts";
+
+interface FilterBarProps {
+  readonly filter: Filter;
+  /** By the label of the preset. Undefined in the view of failures, which has no presets. */
+  readonly counts?: Readonly<Record<string, number>>;
+}
+
+const typingPauseMs = 200;
+const compact = new Intl.NumberFormat("en", { notation: "compact" });
+
+export function FilterBar({ filter, counts }: FilterBarProps) {
+  const { route } = useLocation();
+  const hrefOf = (next: Filter) =>
+    link("tasks") + queryOf(changed(next, { view: counts ? "" : "failures" }));
+  const choice = (name: string) => ({
+    value: valueOf(filter, name),
+    onChange: (value: string) => route(hrefOf(changed(filter, { [name]: value }))),
+  });
+  const controlled = ["search", "types", ...(isRestricted() ? [] : ["node", "schedule"])];
+  if (counts && presetOf(filter)) controlled.push("states");
+  return (
+    <div class="tasks-filters">
+      {counts && (
+        <nav class="segments" aria-label="States">
+          {presets.map((preset) => {
+            const count = counts[preset.label];
+            return (
+              <a
+                key={preset.label}
+                href={hrefOf(changed(filter, { states: preset.states }))}
+                aria-current={preset === presetOf(filter) ? "true" : undefined}
+              >
+                {preset.label}
+                {count !== undefined && (
+                  <span class="tasks-count number">
+                    {count < 10_000 ? count.toLocaleString("en") : compact.format(count)}
+                  </span>
+                )}
+              </a>
+            );
+          })}
+        </nav>
+      )}
+      <div class="tasks-controls">
+        <Search
+          value={valueOf(filter, "search")}
+          onChange={(search) => route(hrefOf(changed(filter, { search })), true)}
+        />
+        <Choice label="Type" path="/task_type/" {...choice("types")} />
+        {!isRestricted() && <Choice label="Node" path="/node/" {...choice("node")} />}
+        {!isRestricted() && <Choice label="Schedule" path="/schedule/" {...choice("schedule")} />}
+        <LabelInput onAdd={(label) => route(hrefOf([...filter, ["label", label]]))} />
+        {filter
+          .filter(([name]) => !controlled.includes(name))
+          .map((pair) => (
+            <a
+              key={pair.join()}
+              class="tasks-chip"
+              href={hrefOf(filter.filter((each) => each !== pair))}
+              aria-label={`Remove the filter ${pair.join(" ")}`}
+            >
+              <span class="truncate">
+                {pair[0] === "parent"
+                  ? `members of ${pair[1].replace(/^(\w{8})-[\da-f-]{27}$/, "$1")}`
+                  : pair.join(": ")}
+              </span>
+              <Icon name="close" />
+            </a>
+          ))}
+      </div>
+    </div>
+  );
+}
+
+interface ControlProps {
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+}
+
+function Search({ value, onChange }: ControlProps) {
+  const input = useRef<HTMLInputElement>(null);
+  /** Text that is not in the URL yet. */
+  const [typed, setTyped] = useState<string>();
+  const apply = useRef(onChange);
+  apply.current = onChange;
+  useEffect(() => {
+    if (typed === undefined) return undefined;
+    const timer = setTimeout(() => {
+      apply.current(typed);
+      setTyped((latest) => (latest === typed ? undefined : latest));
+    }, typingPauseMs);
+    return () => clearTimeout(timer);
+  }, [typed]);
+  useKeys({ "/": () => input.current?.focus() });
+  return (
+    <label class="tasks-search">
+      <Icon name="search" />
+      <input
+        ref={input}
+        type="search"
+        aria-label="Search tasks"
+        placeholder="Search names, commands, ids"
+        value={typed ?? value}
+        onInput={(event) => setTyped(event.currentTarget.value)}
+        onKeyDown={(event) => {
+          if (["Enter", "Escape", "ArrowDown"].includes(event.key)) event.currentTarget.blur();
+        }}
+      />
+    </label>
+  );
+}
+
+/** Chooses among the names that `path` lists. */
+function Choice({
+  label,
+  path,
+  value,
+  onChange,
+}: ControlProps & { readonly label: string; readonly path: string }) {
+  const { data = [] } = useQuery<readonly { readonly name: string }[]>(path, { everyMs: 30_000 });
+  const names = new Set([...data.map(({ name }) => name), value].filter((name) => name !== ""));
+  return (
+    <select
+      aria-label={label}
+      value={value}
+      data-set={value !== ""}
+      onChange={(event) => onChange(event.currentTarget.value)}
+    >
+      <option value="">Any {label.toLowerCase()}</option>
+      {[...names].map((name) => (
+        <option key={name} value={name}>
+          {name}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+function LabelInput({ onAdd }: { readonly onAdd: (label: string) => void }) {
+  return (
+    <input
+      class="tasks-label"
+      aria-label="Label"
+      placeholder="Label: key=value"
+      onChange={({ currentTarget: input }) => {
+        if (input.value.trim() !== "") onAdd(input.value.trim());
+        input.value = "";
+      }}
+    />
+  );
+}

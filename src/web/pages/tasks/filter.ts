@@ -1,0 +1,71 @@
+import { statesNamed } from "../../../core/input/state-words.ts";
+import type { TaskState } from "../../../core/task/state.ts";
+
+/** Query parameters of `GET /task/`, which are also those of the page's URL. */
+export type Filter = readonly (readonly [name: string, value: string])[];
+
+const names = new Set(
+  `ids states types node nodes search schedule parent label name step members retried requiredTags
+  since until createdAfter createdBefore finishedAfter finishedBefore`.split(/\s+/),
+);
+
+export const presets = [
+  { label: "All", states: "" },
+  { label: "Running", states: "active" },
+  { label: "Queued", states: "queued" },
+  { label: "Held", states: "HELD,PAUSED" },
+  { label: "Succeeded", states: "SUCCESS" },
+  { label: "Failed", states: "failed" },
+] as const;
+
+/** Leaves out empty and unknown parameters. */
+export function readFilter(url: string): Filter {
+  const { searchParams } = new URL(url, "http://page");
+  return [...searchParams].filter(([name, value]) => names.has(name) && value !== "");
+}
+
+export function valueOf(filter: Filter, name: string): string {
+  return filter.find(([each]) => each === name)?.[1] ?? "";
+}
+
+/** Replaces parameters. An empty value removes one. */
+export function changed(
+  filter: Filter,
+  changes: Readonly<Record<string, string | number>>,
+): Filter {
+  const added = Object.entries(changes).map(([name, value]) => [name, String(value)] as const);
+  const kept = filter.filter(([name]) => !Object.hasOwn(changes, name));
+  return [...kept, ...added.filter(([, value]) => value !== "")];
+}
+
+/** Starts with `?`, unless it is empty. */
+export function queryOf(filter: Filter): string {
+  const query = new URLSearchParams(filter.map(([name, value]) => [name, value])).toString();
+  return query === "" ? "" : `?${query.replaceAll("%2C", ",")}`;
+}
+
+/** The states that a `states` parameter selects, sorted. Empty if it does not filter. */
+export function statesOf(parameter: string): readonly TaskState[] {
+  const states = parameter.split(",").flatMap((word) => statesNamed(word) ?? []);
+  return [...new Set(states)].toSorted();
+}
+
+/** The preset with exactly the filter's states, however the URL spells them. */
+export function presetOf(filter: Filter): (typeof presets)[number] | undefined {
+  const parameter = valueOf(filter, "states");
+  if (parameter === "") return presets[0];
+  const wanted = statesOf(parameter).join();
+  return presets.slice(1).find(({ states }) => statesOf(states).join() === wanted);
+}
+
+/** The filter in the body of `POST /task/bulk`. */
+export function bulkFilter(filter: Filter): Readonly<Record<string, unknown>> {
+  const body: Record<string, unknown> = {};
+  for (const [name, value] of filter) {
+    if (name === "label") body[name] = filter.flatMap((pair) => (pair[0] === name ? pair[1] : []));
+    else if (name === "members" || name === "retried")
+      body[name] = value === "true" || value === "1";
+    else body[name] = value;
+  }
+  return body;
+}

@@ -1,0 +1,49 @@
+import type { RefObject } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
+
+import { linePx } from "./use-virtual-lines.ts";
+
+/** Calls the handler for a key, unless the user is typing or a dialog is open. */
+export function useKeys(handlers: Readonly<Record<string, (() => void) | undefined>>): void {
+  const latest = useRef(handlers);
+  latest.current = handlers;
+  useLayoutEffect(() => {
+    function onKey(event: KeyboardEvent): void {
+      const handler = latest.current[event.key];
+      const isTyping = (event.target as Element).closest(
+        "input:not([type=checkbox]), select, textarea, dialog",
+      );
+      if (!handler || isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
+      event.preventDefault();
+      handler();
+    }
+    document.addEventListener("keydown", onKey);
+    return () => document.removeEventListener("keydown", onKey);
+  }, []);
+}
+
+/**
+ * Returns a function that scrolls to a line and focuses its link, so that Enter opens it and a
+ * screen reader reads it. The line may first have to load.
+ */
+export function useLineFocus(scroller: RefObject<HTMLElement | null>): (line: number) => void {
+  const wanted = useRef<number | undefined>(undefined);
+  function focus(): void {
+    if (wanted.current === undefined) return;
+    const anchor = scroller.current?.querySelector<HTMLElement>(
+      `[data-line="${wanted.current}"] a`,
+    );
+    anchor?.focus({ preventScroll: true });
+    if (anchor) wanted.current = undefined;
+  }
+  useLayoutEffect(focus);
+  return (line) => {
+    const element = scroller.current;
+    if (!element) return;
+    wanted.current = line;
+    // The header covers one more line.
+    const lowest = (line + 2) * linePx - element.clientHeight;
+    element.scrollTop = Math.min(line * linePx, Math.max(element.scrollTop, lowest));
+    focus();
+  };
+}

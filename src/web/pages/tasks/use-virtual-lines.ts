@@ -1,0 +1,52 @@
+import {
+  elementScroll,
+  observeElementOffset,
+  observeElementRect,
+  Virtualizer,
+} from "@tanstack/virtual-core";
+import type { RefObject } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+
+/** The height of `.tasks-row`. */
+export const linePx = 40;
+/** Firefox ignores heights above 17.8 million pixels. */
+export const linesMax = 400_000;
+/** The virtualizer lays out all lines when their number changes, so that number moves in steps. */
+const linesStep = 2_000;
+
+export interface VirtualLines {
+  /** The lines to render, both inclusive. */
+  readonly from: number;
+  readonly to: number;
+  readonly isScrolled: boolean;
+}
+
+/** Tracks which of about `count` lines are in view. The range can reach beyond the last line. */
+export function useVirtualLines(
+  scroller: RefObject<HTMLElement | null>,
+  count: number,
+): VirtualLines {
+  const [, setChanges] = useState(0);
+  const options = {
+    count: (Math.floor(count / linesStep) + 1) * linesStep,
+    overscan: 8,
+    getScrollElement: () => scroller.current,
+    estimateSize: () => linePx,
+    observeElementRect,
+    observeElementOffset,
+    scrollToFn: elementScroll,
+    onChange: () => setChanges((changes) => changes + 1),
+  };
+  const [virtualizer] = useState(() => new Virtualizer<HTMLElement, Element>(options));
+  virtualizer.setOptions(options);
+  // oxlint-disable no-underscore-dangle -- the library's interface for framework adapters
+  useLayoutEffect(() => virtualizer._didMount(), []);
+  useLayoutEffect(() => virtualizer._willUpdate());
+  // oxlint-enable no-underscore-dangle
+  const lines = virtualizer.getVirtualIndexes();
+  return {
+    from: lines[0] ?? 0,
+    to: lines.at(-1) ?? 0,
+    isScrolled: (virtualizer.scrollOffset ?? 0) > 0,
+  };
+}
