@@ -4,6 +4,7 @@ import { basename, posix, resolve } from "node:path";
 import type { UploadFile } from "../../client/multipart.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { shellWord } from "../../present/shell-word.ts";
 import type { FlagTable, GivenFlags } from "./flag-table.ts";
 import { invalidFlag, readList } from "./read-flag.ts";
 import { userFieldFlags, readUserFields } from "./user-fields.ts";
@@ -116,8 +117,6 @@ export function withoutSlashes(path: string): string {
   return path.replace(/(?<=.)\/$/, "").replace(/^\.\//, "");
 }
 
-const plainWord = /^[\w@%+:,./-]+$/;
-
 /**
  * Quotes arguments so that a shell splits the result into the same arguments. A single argument is
  * already a shell command line: `blanket run 'make && make test'`.
@@ -126,8 +125,4 @@ export function shellLine(words: readonly string[]): string {
   const [only] = words;
   if (words.length === 1 && only !== undefined) return only;
   return words.map(shellWord).join(" ");
-}
-
-export function shellWord(word: string): string {
-  return plainWord.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { scanShell } from "../../core/task-type/shell-scan.ts";
 import type { Place } from "../../core/task-type/shell-state.ts";
-import { shellWord } from "../flags/task-flags.ts";
+import { shellWord } from "../../present/shell-word.ts";
 
 // `{}` becomes a reference to a variable and never the item's text, so an item cannot run as code.
 

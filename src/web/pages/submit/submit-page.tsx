@@ -1,5 +1,119 @@
+import { useLocation } from "preact-iso";
+import { useEffect, useState } from "preact/hooks";
+
+import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
+import { type FileReference, parseFileList } from "../../../core/task/file-reference.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { taskName } from "../../../present/task-name.ts";
+import { open, request } from "../../api/request.ts";
+import { link, withQuery } from "../../api/urls.ts";
+import { type Query, useLoader, useQuery } from "../../api/use-query.ts";
+import { can } from "../../app/caller.ts";
 import { Page } from "../../ui/page.tsx";
+import { Empty, Loaded } from "../../ui/states.tsx";
+import { draftOf, emptyDraft } from "./draft.ts";
+import { formType } from "./form-type.ts";
+import { SubmitForm } from "./submit-form.tsx";
+
+import "./submit-page.css";
+
+/** The task that the form starts from. */
+interface Original {
+  readonly task: TaskView;
+  readonly uploads: readonly FileReference[];
+}
 
 export function SubmitPage() {
-  return <Page title="Submit a task" />;
+  const { from = "" } = useLocation().query;
+  if (can("submit")) return <Submit key={from} from={from} />;
+  return (
+    <Page title="Submit a task">
+      <Empty icon="alert" title="You cannot submit tasks">
+        <p>Your access to this node is read-only.</p>
+      </Empty>
+    </Page>
+  );
+}
+
+function Submit({ from }: { readonly from: string }) {
+  const { query, route } = useLocation();
+  const types = useQuery<readonly TaskTypeView[]>("/task_type/", { everyMs: 15_000 });
+  const original = useOriginal(from);
+  const task = original.data?.task;
+
+  function form(list: readonly TaskTypeView[], source?: Original) {
+    const usual = list.find(({ name }) => name === "bash_task") ?? list.find(({ valid }) => valid);
+    const typeName = query["type"] || (task ?? { type: usual?.name }).type;
+    if (typeName === undefined) return <NoTypes />;
+    const view = list.find(({ name }) => name === task?.type);
+    return (
+      <SubmitForm
+        types={list}
+        typeName={typeName}
+        onType={(type) => route(withQuery(link("submit"), { from, type }), true)}
+        initial={source ? draftOf(source.task, view && formType(view), source.uploads) : emptyDraft}
+      />
+    );
+  }
+
+  const trail = [{ label: "Tasks", href: link("tasks") }];
+  if (task) trail.push({ label: taskName(task), href: link("tasks", task.id) });
+  return (
+    <Page title={from === "" ? "Submit a task" : "Run again with changes"} trail={trail}>
+      {task && <CopyNotice task={task} />}
+      <Loaded query={types}>
+        {(list) =>
+          from === "" ? (
+            form(list)
+          ) : (
+            <Loaded query={original}>{(source) => form(list, source)}</Loaded>
+          )
+        }
+      </Loaded>
+    </Page>
+  );
+}
+
+/** Loads the task only once, so that its removal does not take the form away. */
+function useOriginal(id: string): Query<Original> {
+  const [kept, keep] = useState<Original>();
+  const query = useLoader(id === "" || kept ? undefined : id, async (signal) => {
+    const task = await request<TaskView>(`/task/${encodeURIComponent(id)}`, { signal });
+    const uploads = await Promise.all(
+      task.files.map(async (file) => {
+        if (!file.isList) return [file];
+        const list = await open(`/task/${task.id}/uploads/${file.sha256}`, { signal });
+        return parseFileList(await list.text());
+      }),
+    );
+    return { task, uploads: uploads.flat() };
+  });
+  useEffect(() => query.data && keep(query.data), [query.data]);
+  return { ...query, data: kept };
+}
+
+/** Says what a copy cannot take over from a group or one of its members. */
+function CopyNotice({ task: { group, parent, step, type } }: { readonly task: TaskView }) {
+  const member =
+    step === null
+      ? "The original is a member of an array. The copy runs on its own, without an item."
+      : `The original is the step ${step} of a workflow. The copy runs all of ${type}, without the inputs from other steps.`;
+  const array = `The original is an array of ${group?.total} members. Its items are not copied: set them under Array.`;
+  const text = group?.kind === "array" ? array : parent !== null && member;
+  return text ? (
+    <p class="notice" data-tone="warning">
+      {text}
+    </p>
+  ) : null;
+}
+
+function NoTypes() {
+  return (
+    <Empty icon="file" title="There is no valid task type">
+      <p>A task type says which command a task runs.</p>
+      <a class="button" href={link("types")}>
+        Go to the types
+      </a>
+    </Empty>
+  );
 }

@@ -1,0 +1,89 @@
+import { shellWord } from "../../../present/shell-word.ts";
+import { commandVariable, isCommand } from "./form-type.ts";
+import { options } from "./options.ts";
+import { bodyOf, partName, type Submission } from "./submission.ts";
+
+export interface Target {
+  /** The root of the REST API, with a slash at its end. */
+  readonly url: string;
+  /** The command then reads an access token from `$BLANKET_TOKEN`. */
+  readonly needsToken: boolean;
+}
+
+const lineCharactersMax = 60;
+
+/** The `blanket` command that makes the same task. It reads the uploads from the current directory. */
+export function blanketCommand(submission: Submission, { url }: Target): string {
+  const { type, environment, options: given, uploads } = submission;
+  const command = environment[commandVariable] ?? "";
+  // `run` replaces {} in the command of an array, and takes ::: for a habit from GNU parallel.
+  const isRun =
+    isCommand(type, commandVariable) &&
+    command !== "" &&
+    !command.includes(":::") &&
+    !given.some(({ name }) => options[name].inside === "array");
+  const variables = Object.entries(environment).filter(
+    ([name]) => !isRun || name !== commandVariable,
+  );
+  const valueOf = (name: string) => given.find((option) => option.name === name)?.words[0];
+  // `--each` uploads its file itself, and so does `--stdin`, under a fixed name.
+  const paths = new Set(
+    uploads
+      .map(({ path }) => path)
+      .filter((path) => path !== valueOf("each") && path !== "blanket.stdin"),
+  );
+  const stdin = valueOf("stdin");
+  return joined([
+    isRun ? "blanket run" : `blanket submit ${shellWord(type)}`,
+    ...(/^http:\/\/(?:127\.0\.0\.1|localhost):8773\/$/.test(url)
+      ? []
+      : [flag("--url", url.slice(0, -1))]),
+    ...variables.map((pair) => flag("-e", pair.join("="))),
+    ...[...paths].map((path) => flag("-f", fileWord(path))),
+    ...given.flatMap(({ name, words }) => {
+      const long = `--${options[name].flag}`;
+      return words.length === 0 || name === "stdin" ? long : words.map((word) => flag(long, word));
+    }),
+    ...(isRun ? [`-- ${shellWord(command)}`] : []),
+    ...(stdin === undefined ? [] : [`< ${shellWord(stdin)}`]),
+  ]);
+}
+
+/** Without a destination, an upload gets only the last part of its path. */
+function fileWord(path: string): string {
+  const local = path.startsWith("-") ? `./${path}` : path;
+  return path.includes("/") ? `${local}:${path}` : local;
+}
+
+/** A value that starts with a dash would be read as the next flag. */
+function flag(name: string, value: string): string {
+  return `${name}${value.startsWith("-") ? "=" : " "}${shellWord(value)}`;
+}
+
+/** Undefined if a file's path has `=`, which curl cannot put into the name of a part. */
+export function curlCommand(
+  submission: Submission,
+  { url, needsToken }: Target,
+): string | undefined {
+  const json = JSON.stringify(bodyOf(submission));
+  const paths = submission.uploads.flatMap((upload) => ("content" in upload ? upload.path : []));
+  if (paths.some((path) => path.includes("="))) return undefined;
+  return joined([
+    `curl ${url.includes("[") ? "-g " : ""}${shellWord(`${url}task/`)}`,
+    ...(needsToken ? ['-H "Authorization: Bearer $BLANKET_TOKEN"'] : []),
+    // Unlike -F, --form-string gives no meaning to a semicolon.
+    paths.length === 0 ? `-d ${shellWord(json)}` : `--form-string ${shellWord(`data=${json}`)}`,
+    ...paths.map((path) => `-F ${shellWord(`${partName(path)}=@${curlFile(path)}`)}`),
+  ]);
+}
+
+/** curl reads `-` as stdin, and splits an unquoted file name at commas and semicolons. */
+function curlFile(path: string): string {
+  if (path === "-") return "./-";
+  return /^[\w./-]+$/.test(path) ? path : `"${path.replaceAll(/["\\]/g, "\\$&")}"`;
+}
+
+function joined(parts: readonly string[]): string {
+  const line = parts.join(" ");
+  return line.length <= lineCharactersMax ? line : parts.join(" \\\n  ");
+}

@@ -1,0 +1,93 @@
+import { masked } from "../../../core/task-type/mask.ts";
+import type { FileReference } from "../../../core/task/file-reference.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { durationText, type FormType } from "./form-type.ts";
+import type { OptionName } from "./options.ts";
+
+/** A file from this device, or one that the cluster has from an earlier task. */
+export type Upload =
+  | FileReference
+  | { readonly path: string; readonly sizeBytes: number; readonly content: Blob };
+
+export interface Extra {
+  readonly name: string;
+  readonly value: string;
+}
+
+/** What the user has entered. It outlasts a change of the type. */
+export interface Draft {
+  /** The values of declared variables. An empty one is not submitted. */
+  readonly values: ReadonlyMap<string, string>;
+  readonly extras: readonly Extra[];
+  readonly uploads: readonly Upload[];
+  readonly options: Readonly<Partial<Record<OptionName, string>>>;
+  /** The variables whose values the node masked in the task that this draft copies. */
+  readonly hidden: ReadonlySet<string>;
+}
+
+export const emptyDraft: Draft = {
+  values: new Map(),
+  extras: [],
+  uploads: [],
+  options: {},
+  hidden: new Set(),
+};
+
+/** Whether the value is `***`, or has a URL whose password is. */
+export function isMasked(value: string): boolean {
+  return value === masked || value.includes(`:${masked}@`);
+}
+
+/** Copies a task, without its times and key, and without what its type supplies anyway. */
+export function draftOf(
+  task: TaskView,
+  type: FormType | undefined,
+  uploads: readonly FileReference[],
+): Draft {
+  const [values, hidden] = [new Map<string, string>(), new Set<string>()];
+  const extras: Extra[] = [];
+  for (const [name, shown] of Object.entries(task.defaultEnv)) {
+    const variable = type?.variables.find((each) => each.name === name);
+    if (isMasked(shown)) hidden.add(name);
+    const value = shown === masked ? "" : shown;
+    if (shown === variable?.fallback && isMasked(shown)) continue;
+    // An empty field means "not set", so only an extra variable can hold an empty string.
+    if (variable === undefined || (shown === "" && variable.fallback !== ""))
+      extras.push({ name, value });
+    else values.set(name, value);
+  }
+  const own = Object.entries(optionsOf(task, type?.tags ?? [])).filter(
+    ([name, text]) => text !== "" && text !== type?.defaults[name as OptionName],
+  );
+  return { values, extras, uploads, options: Object.fromEntries(own), hidden };
+}
+
+function optionsOf(task: TaskView, typeTags: readonly string[]): Draft["options"] {
+  const after = (on: string) =>
+    task.after.flatMap((each) => (each.on === on ? each.id : [])).join(", ");
+  const { notify, group } = task;
+  return {
+    name: task.name ?? "",
+    tags: task.tags.filter((tag) => !typeTags.includes(tag)).join(", "),
+    labels: Object.entries(task.labels)
+      .map((pair) => pair.join("="))
+      .join("\n"),
+    priority: String(task.priority),
+    timeout: durationText(task.timeout * 1_000),
+    retries: String(task.retries),
+    after: after("success"),
+    afterAny: after("always"),
+    afterFailure: after("failure"),
+    maxParallel: String(group?.maxParallel ?? ""),
+    maxFailures: String(group?.maxFailures ?? ""),
+    cwd: task.cwd ?? "",
+    stdin: task.stdin ?? "",
+    onLost: task.onLost,
+    outputs: task.outputs.join("\n"),
+    ...(notify && {
+      to: notify.to.join(", "),
+      on: notify.on.join(", "),
+      overdue: notify.overdue === undefined ? "" : durationText(notify.overdue * 1_000),
+    }),
+  };
+}

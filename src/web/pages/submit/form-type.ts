@@ -1,0 +1,74 @@
+import { formatDuration, parseDuration } from "../../../core/duration.ts";
+import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
+import type { OptionName } from "./options.ts";
+
+export interface Variable {
+  readonly name: string;
+  readonly description: string;
+  readonly kind: string;
+  readonly isRequired: boolean;
+  /** As the node shows it, so it may be masked. It is never submitted. */
+  readonly fallback: string | undefined;
+}
+
+/** What the form needs to know about a task type. */
+export interface FormType {
+  readonly name: string;
+  readonly variables: readonly Variable[];
+  readonly tags: readonly string[];
+  /** The options that a task has if it does not set them. */
+  readonly defaults: Readonly<Partial<Record<OptionName, string>>>;
+}
+
+export const commandVariable = "DEFAULT_COMMAND";
+
+type Table = Readonly<Record<string, unknown>>;
+
+/** The view has the keys of the type's file, which may be invalid. */
+export function formType(view: TaskTypeView): FormType {
+  const file = view as unknown as Table;
+  const environment = tableOf(file["environment"]);
+  const variables = ["required", "default", "optional"].flatMap((presence) =>
+    listOf(environment[presence])
+      .map(tableOf)
+      .map((entry) => ({
+        name: textOf(entry["name"]) ?? "",
+        description: textOf(entry["description"]) ?? "",
+        kind: textOf(entry["type"]) ?? "string",
+        isRequired: presence === "required",
+        fallback: textOf(entry["value"]),
+      })),
+  );
+  return {
+    name: view.name,
+    variables: variables.filter(({ name }) => name !== ""),
+    tags: listOf(view.tags).flatMap((tag) => textOf(tag) ?? []),
+    defaults: {
+      priority: textOf(file["priority"]) ?? "0",
+      timeout: durationText(parseDuration(textOf(view.timeout) ?? "1h") ?? 0),
+      retries: String(Number(tableOf(file["retry"])["attempts"] ?? 1) - 1),
+      onLost: textOf(file["on_lost"]) ?? "hold",
+    },
+  };
+}
+
+export function durationText(ms: number): string {
+  return ms === 0 ? "0" : formatDuration(ms);
+}
+
+/** The variable of `bash_task` that gets the command box. */
+export function isCommand(type: string, variable: string): boolean {
+  return type === "bash_task" && variable === commandVariable;
+}
+
+function tableOf(value: unknown): Table {
+  return typeof value === "object" && value !== null ? (value as Table) : {};
+}
+
+function listOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+function textOf(value: unknown): string | undefined {
+  return ["string", "number", "boolean"].includes(typeof value) ? String(value) : undefined;
+}

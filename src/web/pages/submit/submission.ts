@@ -1,0 +1,126 @@
+import { BlanketError } from "../../../core/errors.ts";
+import { type Draft, isMasked, type Upload } from "./draft.ts";
+import { type FormType, isCommand } from "./form-type.ts";
+import { optionNames, options, type OptionName, readOption } from "./options.ts";
+
+/** Messages by field: an option's name, `$NAME` for a variable, `type` or `files`. */
+export type Problems = Readonly<Record<string, string>>;
+
+export interface Submission {
+  readonly type: string;
+  readonly environment: Readonly<Record<string, string>>;
+  readonly options: readonly {
+    readonly name: OptionName;
+    readonly value: unknown;
+    readonly words: readonly string[];
+  }[];
+  readonly uploads: readonly Upload[];
+  /** The submission leaves out the fields that have a problem, and must not be sent then. */
+  readonly problems: Problems;
+}
+
+export function submissionOf(draft: Draft, type: FormType): Submission {
+  const problems: Record<string, string> = {};
+  const read = optionNames.flatMap((name) => {
+    const text = draft.options[name]?.trim() ?? "";
+    if (text === "") return [];
+    const reading = readOption(options[name], text);
+    if (!("problem" in reading)) return { name, ...reading };
+    problems[name] = reading.problem;
+    return [];
+  });
+  const environment = environmentOf(draft, type, problems);
+  return { type: type.name, environment, options: read, uploads: draft.uploads, problems };
+}
+
+function environmentOf(
+  draft: Draft,
+  type: FormType,
+  problems: Record<string, string>,
+): Submission["environment"] {
+  const environment = new Map<string, string>();
+  const declared = type.variables.map(({ name }) => ({
+    name,
+    value: draft.values.get(name) ?? "",
+  }));
+  const extras = draft.extras.filter(({ name, value }) => name.trim() !== "" || value !== "");
+  for (const { name: typed, value } of [
+    ...declared.filter((each) => each.value !== ""),
+    ...extras,
+  ]) {
+    const name = typed.trim();
+    if (name === "") problems["$"] = "Enter a name for this variable.";
+    else if (environment.has(name)) problems[`$${name}`] = `${name} is set twice.`;
+    else if (draft.hidden.has(name) && (value === "" || isMasked(value))) {
+      problems[`$${name}`] =
+        `The value of ${name} is hidden, so it was not copied. Enter it again.`;
+    } else environment.set(name, value);
+  }
+  for (const { name } of declared) {
+    if (isCommand(type.name, name) && !environment.get(name)?.trim())
+      problems[`$${name}`] ??= "Enter a command.";
+  }
+  return Object.fromEntries(environment);
+}
+
+/** The JSON of `POST /task/`. Files from this device go beside it, as parts. */
+export function bodyOf({ type, environment, options: given, uploads }: Submission): object {
+  const body: Record<string, unknown> = { type };
+  if (Object.keys(environment).length > 0) body["environment"] = environment;
+  for (const { name, value } of given) {
+    const { inside } = options[name];
+    body[inside ?? name] = inside
+      ? { ...(body[inside] as object | undefined), [name]: value }
+      : value;
+  }
+  const stored = uploads.flatMap((upload) => {
+    if ("content" in upload) return [];
+    const { path, sha256, unpack, executable } = upload;
+    return { path, sha256, unpack, executable };
+  });
+  return stored.length === 0 ? body : { ...body, uploads: stored };
+}
+
+/** The part named `data` is the JSON. */
+export function partName(path: string): string {
+  return path === "data" ? "./data" : path;
+}
+
+export function requestBody(submission: Submission): object {
+  const parts = submission.uploads.filter((upload) => "content" in upload);
+  if (parts.length === 0) return bodyOf(submission);
+  const form = new FormData();
+  form.append("data", JSON.stringify(bodyOf(submission)));
+  for (const { path, content } of parts) form.append(partName(path), content);
+  return form;
+}
+
+/** Assigns an error of the node to the fields that caused it. Empty if it names none. */
+export function problemsOf(error: unknown, submission: Submission): Problems {
+  if (!(error instanceof BlanketError)) return {};
+  const { code, details, message } = error;
+  if (code === "VARIABLE_MISSING" || code === "ENVIRONMENT_INVALID") {
+    const list = (details["problems"] ?? []) as readonly { name: string; message: string }[];
+    return Object.fromEntries(list.map((problem) => [`$${problem.name}`, problem.message]));
+  }
+  if (code.startsWith("UPLOAD_")) return { files: message };
+  if (code.startsWith("TYPE_") || code === "SECRET_MISSING") return { type: message };
+  const field =
+    code === "TASK_UNKNOWN" || code === "ID_AMBIGUOUS"
+      ? dependencyIn(message, submission)
+      : details["field"];
+  if (typeof field !== "string") return {};
+  const [outer = ""] = field.split(/[.[/]/);
+  const inner = submission.options.filter(({ name }) => options[name].inside === outer);
+  const named =
+    inner.find(({ name }) => `${field} ${message}`.includes(`${outer}.${name}`)) ?? inner[0];
+  return { [named?.name ?? (outer === "uploads" ? "files" : outer)]: message };
+}
+
+function dependencyIn(message: string, { options: given }: Submission): string | undefined {
+  const fields = given.filter(({ name }) => name.startsWith("after"));
+  const named = fields.find(({ value }) =>
+    (value as string[]).some((task) => message.includes(task)),
+  );
+  return (named ?? fields[0])?.name;
+}

@@ -1,0 +1,120 @@
+import { useState } from "preact/hooks";
+
+import { limits } from "../../../core/limits.ts";
+import { messageOf } from "../../api/request.ts";
+import { Icon } from "../../ui/icon.tsx";
+import type { Upload } from "./draft.ts";
+import { Problem } from "./field.tsx";
+import type { PartProps } from "./variables.tsx";
+
+const bytes = new Intl.NumberFormat("en", {
+  notation: "compact",
+  style: "unit",
+  unit: "byte",
+  unitDisplay: "narrow",
+});
+const tooMany = `A task takes at most ${limits.uploadFilesMax} files from this page, so none were added. Send a larger directory with blanket submit -f.`;
+
+export function Uploads({ draft: { uploads }, problems, onChange }: PartProps) {
+  const [isOver, setOver] = useState(false);
+  const [problem, setProblem] = useState<string>();
+
+  function add(added: readonly Upload[]): void {
+    const all = [
+      ...uploads.filter(({ path }) => !added.some((each) => each.path === path)),
+      ...added,
+    ];
+    const fits = all.filter((upload) => "content" in upload).length <= limits.uploadFilesMax;
+    setProblem(fits ? undefined : tooMany);
+    if (fits) onChange({ uploads: all }, "files");
+  }
+  function onDrag(event: DragEvent): void {
+    event.preventDefault();
+    setOver(event.type === "dragover");
+    if (event.type !== "drop" || !event.dataTransfer) return;
+    dropped(event.dataTransfer).then(add, (error: unknown) => setProblem(messageOf(error)));
+  }
+
+  // A directory is stored as several parts with one path.
+  const byPath = Map.groupBy(uploads, ({ path }) => path);
+  return (
+    <div class="field">
+      <label
+        class="submit-drop"
+        data-over={isOver}
+        onDragOver={onDrag}
+        onDragLeave={onDrag}
+        onDrop={onDrag}
+      >
+        <Icon name="upload" />
+        <span>
+          Drop files or folders here, or <span class="submit-browse">browse</span>
+        </span>
+        <input
+          type="file"
+          class="visually-hidden"
+          multiple
+          onChange={({ currentTarget: input }) => {
+            add([...(input.files ?? [])].map((file) => uploadOf(file.name, file)));
+            input.value = "";
+          }}
+        />
+      </label>
+      {[...byPath].map(([path, parts]) => (
+        <div key={path} class="submit-file">
+          <Icon name={parts.some((part) => "unpack" in part) ? "folder" : "file"} />
+          <span class="mono truncate grow">{path}</span>
+          {parts.some((part) => "sha256" in part) && (
+            <span class="tag wide-only">from the original</span>
+          )}
+          <small class="number">
+            {bytes.format(parts.reduce((sum, part) => sum + part.sizeBytes, 0)).replace("BB", "GB")}
+          </small>
+          <button
+            type="button"
+            class="button quiet icon"
+            aria-label={`Remove ${path}`}
+            onClick={() =>
+              onChange({ uploads: uploads.filter((each) => each.path !== path) }, "files")
+            }
+          >
+            <Icon name="close" />
+          </button>
+        </div>
+      ))}
+      <Problem text={problem ?? problems["files"]} />
+    </div>
+  );
+}
+
+function uploadOf(path: string, content: File): Upload {
+  return { path, sizeBytes: content.size, content };
+}
+
+async function dropped({ items }: DataTransfer): Promise<readonly Upload[]> {
+  // The browser empties the list as soon as the event's handler returns.
+  const roots = [...items].map((item) => [item.webkitGetAsEntry(), item.getAsFile()] as const);
+  const uploads: Upload[] = [];
+  for (const [entry, file] of roots) {
+    if (entry?.isDirectory) await collect(entry, uploads);
+    else if (file) uploads.push(uploadOf(file.name, file));
+  }
+  return uploads;
+}
+
+async function collect(entry: FileSystemEntry, uploads: Upload[]): Promise<void> {
+  if (uploads.length > limits.uploadFilesMax) throw new Error(tooMany);
+  if (entry.isFile) {
+    const file = await new Promise<File>((resolve, reject) =>
+      (entry as FileSystemFileEntry).file(resolve, reject),
+    );
+    uploads.push(uploadOf(entry.fullPath.slice(1), file));
+    return;
+  }
+  const reader = (entry as FileSystemDirectoryEntry).createReader();
+  const next = () =>
+    new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject));
+  for (let batch = await next(); batch.length > 0; batch = await next()) {
+    for (const child of batch) await collect(child, uploads);
+  }
+}

@@ -1,0 +1,81 @@
+import { useLocation } from "preact-iso";
+import { useRef, useState } from "preact/hooks";
+
+import { BlanketError } from "../../../core/errors.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { messageOf, request } from "../../api/request.ts";
+import { link } from "../../api/urls.ts";
+import { type Problems, problemsOf, requestBody, type Submission } from "./submission.ts";
+
+/** Why the last submission failed. */
+export interface Refusal {
+  readonly problems: Problems;
+  /** Set if the node or the network caused it. */
+  readonly message?: string;
+  /** A task that may exist in spite of the error. */
+  readonly id?: string;
+}
+
+export interface Submitter {
+  readonly isBusy: boolean;
+  readonly refusal: Refusal | undefined;
+  /** Goes to the new task. Resolves with false if the submission was refused. */
+  submit(submission: Submission): Promise<boolean>;
+  /** Drops the problem of a field that the user has changed. */
+  forget(field: string): void;
+}
+
+export function useSubmit(): Submitter {
+  const { route } = useLocation();
+  // A ref, because the second click of a double click can come before the next render.
+  const isSent = useRef(false);
+  const [isBusy, setBusy] = useState(false);
+  const [refusal, setRefusal] = useState<Refusal>();
+
+  async function submit(submission: Submission): Promise<boolean> {
+    if (isSent.current) return true;
+    if (Object.keys(submission.problems).length > 0) {
+      setRefusal({ problems: submission.problems });
+      return false;
+    }
+    isSent.current = true;
+    setBusy(true);
+    setRefusal(undefined);
+    try {
+      const task = await request<TaskView>("/task/", {
+        method: "POST",
+        body: requestBody(submission),
+      });
+      // The user may have left the page during a long upload.
+      if (location.pathname === link("submit")) route(link("tasks", task.id));
+      return true;
+    } catch (error) {
+      setRefusal(refusalOf(error, submission));
+      isSent.current = false;
+      setBusy(false);
+      return false;
+    }
+  }
+
+  function forget(field: string): void {
+    if (refusal?.problems[field] === undefined) return;
+    const { [field]: _fixed, ...problems } = refusal.problems;
+    setRefusal({ problems });
+  }
+
+  return { isBusy, refusal, submit, forget };
+}
+
+function refusalOf(error: unknown, submission: Submission): Refusal {
+  const known = error instanceof BlanketError ? error : undefined;
+  const id = known?.code === "TASK_UNDECIDED" ? known.details["id"] : undefined;
+  const doubt =
+    known?.code === "NODE_UNREACHABLE"
+      ? " The task may have been submitted, so check the list before you try again."
+      : "";
+  return {
+    problems: problemsOf(error, submission),
+    message: messageOf(error) + doubt,
+    ...(typeof id === "string" && { id }),
+  };
+}

@@ -1,0 +1,154 @@
+import { Icon } from "../../ui/icon.tsx";
+import type { Draft, Extra } from "./draft.ts";
+import { Field, Problem, verbatim } from "./field.tsx";
+import { type FormType, isCommand, type Variable } from "./form-type.ts";
+import type { Problems } from "./submission.ts";
+
+export interface PartProps {
+  readonly draft: Draft;
+  readonly type: FormType;
+  readonly problems: Problems;
+  /** `field` is the one whose problem the change may have fixed. */
+  readonly onChange: (change: Partial<Draft>, field: string) => void;
+}
+
+export function Variables(props: PartProps) {
+  const { draft, type, problems, onChange } = props;
+  const setExtra = (index: number, extra?: Extra) =>
+    onChange(
+      { extras: draft.extras.toSpliced(index, 1, ...(extra ? [extra] : [])) },
+      `$${draft.extras[index]?.name.trim()}`,
+    );
+  return (
+    <>
+      {type.variables.map((variable) => (
+        <VariableField key={variable.name} {...props} variable={variable} />
+      ))}
+      {draft.extras.map((extra, index) => {
+        const problem = problems[`$${extra.name.trim()}`];
+        return (
+          <div key={index} class="field">
+            <div class="submit-extra">
+              <input
+                {...verbatim}
+                class="mono"
+                aria-label="Variable name"
+                placeholder="NAME"
+                value={extra.name}
+                aria-invalid={problem !== undefined && !draft.hidden.has(extra.name)}
+                onInput={(event) => setExtra(index, { ...extra, name: event.currentTarget.value })}
+              />
+              <textarea
+                {...verbatim}
+                rows={1}
+                class="mono"
+                aria-label={`Value of ${extra.name || "the variable"}`}
+                placeholder={draft.hidden.has(extra.name) ? "Hidden: enter it again" : "value"}
+                value={extra.value}
+                aria-invalid={problem !== undefined}
+                onKeyDown={submitOnEnter}
+                onInput={(event) => setExtra(index, { ...extra, value: event.currentTarget.value })}
+              />
+              <button
+                type="button"
+                class="button quiet icon"
+                aria-label={`Remove ${extra.name || "the variable"}`}
+                onClick={() => setExtra(index)}
+              >
+                <Icon name="close" />
+              </button>
+            </div>
+            <Problem text={problem} />
+          </div>
+        );
+      })}
+      <button
+        type="button"
+        class="button submit-add"
+        onClick={() => setExtra(draft.extras.length, { name: "", value: "" })}
+      >
+        <Icon name="plus" />
+        Add a variable
+      </button>
+    </>
+  );
+}
+
+/** Values are in text areas, because an input drops the line breaks of a pasted or copied value. */
+function submitOnEnter(event: KeyboardEvent): void {
+  if (event.key !== "Enter" || event.shiftKey || event.isComposing) return;
+  event.preventDefault();
+  (event.target as HTMLTextAreaElement).form?.requestSubmit();
+}
+
+function VariableField({
+  variable,
+  draft,
+  type,
+  problems,
+  onChange,
+}: PartProps & { readonly variable: Variable }) {
+  const { name, kind, isRequired, fallback, description } = variable;
+  const value = draft.values.get(name) ?? "";
+  const input = {
+    value,
+    onInput: (event: { readonly currentTarget: { readonly value: string } }) =>
+      onChange({ values: new Map(draft.values).set(name, event.currentTarget.value) }, `$${name}`),
+  };
+  const problem = problems[`$${name}`];
+  const hidden =
+    draft.hidden.has(name) &&
+    `The original value is hidden. Enter it again${fallback === undefined ? "" : ", or leave this empty for the default"}.`;
+  if (isCommand(type.name, name)) {
+    return (
+      <Field
+        label="Command"
+        problem={problem}
+        hint={hidden || "Runs in bash, in a new directory that has the files below."}
+      >
+        {(control) => (
+          <textarea
+            {...control}
+            {...input}
+            {...verbatim}
+            class="mono submit-command"
+            rows={4}
+            placeholder="make test"
+            aria-required
+            autofocus
+          />
+        )}
+      </Field>
+    );
+  }
+  const note = [
+    kind !== "string" && kind,
+    isRequired ? "required" : fallback === undefined && "optional",
+  ]
+    .filter(Boolean)
+    .join(", ");
+  return (
+    <Field label={name} note={note} hint={hidden || description} problem={problem} isCode>
+      {(control) =>
+        kind === "boolean" ? (
+          <select {...control} {...input} aria-required={isRequired}>
+            <option value="">{fallback === undefined ? "Not set" : `Default (${fallback})`}</option>
+            <option>true</option>
+            <option>false</option>
+          </select>
+        ) : (
+          <textarea
+            {...control}
+            {...input}
+            {...verbatim}
+            rows={1}
+            class="mono"
+            placeholder={fallback}
+            aria-required={isRequired}
+            onKeyDown={submitOnEnter}
+          />
+        )
+      }
+    </Field>
+  );
+}

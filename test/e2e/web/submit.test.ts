@@ -1,0 +1,133 @@
+import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+
+import type { Page } from "playwright-core";
+import { expect } from "vitest";
+
+import type { TaskView } from "../../../src/core/task/task-view.ts";
+import { blanketCommand, curlCommand } from "../../../src/web/pages/submit/commands.ts";
+import { emptyDraft } from "../../../src/web/pages/submit/draft.ts";
+import { submissionOf } from "../../../src/web/pages/submit/submission.ts";
+import { expectAccessible, test as base } from "../../support/browser.ts";
+import { launcher } from "../../support/cli.ts";
+
+const smoke = { tags: ["smoke"] };
+const files = { data: "a\nb\n", "it's a; b,c.txt": "text" };
+
+/** `shell` runs a command next to `files`, and returns the task that it has submitted. */
+const test = base.extend<{ shell: (command: string) => Promise<TaskView> }>({
+  shell: async ({ node }, use) => {
+    const cwd = mkdtempSync(join(tmpdir(), "blanket-submit-"));
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
+    writeFileSync(join(cwd, "blanket.stdin"), "input");
+    const env = { ...process.env, PATH: `${dirname(launcher)}:${process.env["PATH"]}` };
+    await use(async (command) => {
+      const { stdout, stderr } = await promisify(execFile)("sh", ["-c", command], { cwd, env });
+      return node.task(/[\da-f]{8}/.exec(stdout)?.[0] ?? stdout + stderr);
+    });
+    rmSync(cwd, { recursive: true });
+  },
+});
+
+function given(task: TaskView) {
+  const { type, name, defaultEnv, tags, labels, priority, timeout, retries, notBefore, stdin } =
+    task;
+  const uploads = task.files.map(({ path, sha256 }) => `${path} ${sha256}`).toSorted();
+  const { outputs, onLost, cwd } = task;
+  const more = {
+    outputs,
+    onLost,
+    cwd,
+    after: task.after.map(({ id, on }) => id + on),
+    total: task.group?.total,
+    limit: task.group?.maxParallel,
+  };
+  return {
+    type,
+    name,
+    defaultEnv,
+    tags,
+    labels,
+    priority,
+    timeout,
+    retries,
+    notBefore,
+    stdin,
+    uploads,
+    ...more,
+  };
+}
+
+async function submittedId(page: Page): Promise<string> {
+  await page.waitForURL(/\/tasks\/[\da-f-]{36}/);
+  return /[\da-f-]{36}/.exec(page.url())?.[0] ?? "";
+}
+
+test(
+  "the form, its commands and a copy all make the same task",
+  smoke,
+  async ({ open, node, shell }) => {
+    const page = await open("submit");
+    const field = (label: string) => page.getByLabel(label, { exact: true });
+    await field("Command").fill(`echo "it's $HOME" \`true\`; cat ./*.txt \\\n  data # é!`);
+    await page.getByRole("button", { name: "Add a variable" }).click();
+    await field("Variable name").fill("MY_TOKEN");
+    await field("Value of MY_TOKEN").fill("-x;type=y");
+    const dataTransfer = await page.evaluateHandle((contents) => {
+      const transfer = new DataTransfer();
+      for (const [name, text] of Object.entries(contents))
+        transfer.items.add(new File([text], name));
+      return transfer;
+    }, files);
+    await page.getByText("Drop files").dispatchEvent("drop", { dataTransfer });
+    await page.locator("summary", { hasText: "Options" }).click();
+    await field("Name").fill("from the form");
+    await field("Priority").fill("-5");
+    await field("Timeout").fill("soon");
+    await page.getByRole("button", { name: "Submit" }).click();
+    await page.getByRole("alert").getByText('"soon"').waitFor();
+    expect(await field("Timeout").getAttribute("aria-invalid")).toBe("true");
+    await expectAccessible(page);
+    await field("Timeout").fill("90s");
+
+    const commands = await page.locator(".command code").allTextContents();
+    await page.getByRole("button", { name: "Submit" }).dblclick();
+    const task = await node.reaches(await submittedId(page), "SUCCESS");
+    expect(await (await node.request("GET", "/task/?count=1&name=from+the+form")).json()).toBe(1);
+    expect(task).toMatchObject({ priority: -5, timeout: 90, files: [{}, {}] });
+    expect((await Promise.all(commands.map(shell))).map(given)).toEqual([given(task), given(task)]);
+
+    await page.goto(`${node.url}/ui/submit?from=${task.id}`);
+    await page.getByRole("button", { name: "Submit" }).click();
+    await page.getByRole("alert").getByText("MY_TOKEN is hidden").waitFor();
+    await field("Value of MY_TOKEN").fill("again");
+    await page.keyboard.press("Enter");
+    expect(given(await node.reaches(await submittedId(page), "SUCCESS"))).toEqual(given(task));
+  },
+);
+
+test("both commands agree on the other options", smoke, async ({ node, shell }) => {
+  const { id } = await node.submit({ type: "echo_task" });
+  const type = { name: "echo_task", variables: [], tags: [], defaults: {} };
+  const upload = (path: string) => [{ path, sizeBytes: 0, content: new Blob() }];
+  const target = { url: `${node.url}/`, needsToken: false };
+  const cases = [
+    { options: { matrix: "A = 1, 2\nB=x y,z", maxParallel: "2", tags: "unix, a", afterAny: id } },
+    { options: { each: "data", labels: "a=b c\nd=", retries: "2", onLost: "skip" }, uploads: upload("data") },
+    { options: { stdin: "blanket.stdin", cwd: "/tmp", outputs: "*.png\nb", after: id }, uploads: upload("blanket.stdin") },
+  ];
+  await Promise.all(
+    cases.map(async (draft) => {
+      const options = { ...draft.options, notBefore: "2099-01-02T03:04" };
+      const submission = submissionOf({ ...emptyDraft, ...draft, options }, type);
+      const commands = [blanketCommand(submission, target), curlCommand(submission, target) ?? ""];
+      const tasks = await Promise.all(commands.map(shell));
+      for (const task of tasks) await node.request("DELETE", `/task/${task.id}`);
+      const [first, second] = tasks.map(given);
+      expect(first).toEqual(second);
+    }),
+  );
+});

@@ -1,0 +1,85 @@
+import { describe, expect, it } from "vitest";
+
+import { parseSubmission } from "../../../src/contract/rest/submission.ts";
+import { draftOf, emptyDraft } from "../../../src/web/pages/submit/draft.ts";
+import { formType } from "../../../src/web/pages/submit/form-type.ts";
+import { bodyOf, problemsOf, submissionOf } from "../../../src/web/pages/submit/submission.ts";
+import { shownTask } from "../../support/shown.ts";
+
+const type = formType({
+  name: "load",
+  tags: ["unix"],
+  timeout: "5m",
+  environment: {
+    required: [{ name: "DB" }],
+    default: [
+      { name: "API_KEY", value: "***" },
+      { name: "MODE", value: "fast" },
+    ],
+    optional: [{ name: "LIMIT", type: "integer" }],
+  },
+});
+
+const copyOf = (task) =>
+  draftOf({ ...shownTask(), tags: ["unix"], timeout: 300, defaultEnv: {}, ...task }, type, []);
+
+describe("a copy of a task", () => {
+  it("has only what the type does not supply", () => {
+    const draft = copyOf({
+      tags: ["gpu", "unix"],
+      priority: 5,
+      labels: { a: "b=c" },
+      defaultEnv: { DB: "x", MODE: "", API_KEY: "***", OTHER: "1\n2" },
+    });
+    expect(bodyOf(submissionOf(draft, type))).toEqual({
+      type: "load",
+      environment: { DB: "x", MODE: "", OTHER: "1\n2" },
+      tags: ["gpu"],
+      priority: 5,
+      labels: { a: "b=c" },
+    });
+  });
+
+  it("never sends a masked value", () => {
+    const draft = copyOf({ defaultEnv: { DB: "postgres://me:***@db/", MY_TOKEN: "***" } });
+    const { environment, problems } = submissionOf(draft, type);
+    expect([environment, Object.keys(problems)]).toEqual([{}, ["$DB", "$MY_TOKEN"]]);
+    const fixed = { ...draft, values: new Map([["DB", "postgres://me:pw@db/"]]), extras: [] };
+    expect(submissionOf(fixed, type).problems).toEqual({});
+  });
+});
+
+it.each([
+  ["priority", "high"],
+  ["retries", "-1"],
+  ["timeout", "soon"],
+  ["name", "last"],
+  ["labels", "team"],
+  ["labels", "a b=c"],
+  ["tags", ","],
+  ["after", "a, a"],
+  ["range", "9-x"],
+  ["matrix", "A=1\nA=2"],
+  ["matrix", "1A=1"],
+  ["maxParallel", "2"],
+  ["cwd", "relative"],
+  ["to", "https://example.com"],
+])("shows the problem of %s = %j at that field", (name, text) => {
+  const submission = submissionOf({ ...emptyDraft, options: { [name]: text } }, type);
+  let { problems } = submission;
+  try {
+    parseSubmission(bodyOf(submission));
+  } catch (error) {
+    problems = problemsOf(error, submission);
+  }
+  expect(Object.keys(problems)).toEqual([name]);
+});
+
+it("makes a form even from an invalid type", () => {
+  const broken = formType({
+    name: "x",
+    tags: 5,
+    environment: { default: [null, "A=1"], required: 1 },
+  });
+  expect(broken).toMatchObject({ variables: [], tags: [] });
+});
