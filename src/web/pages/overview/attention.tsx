@@ -26,6 +26,11 @@ export function Attention({ health }: { readonly health: LiveHealth }) {
   return (
     <Card title="Needs attention" actions={toggle} isFlush>
       <ul class="overview-list">
+        {health.error && (
+          <li class="overview-incomplete muted">
+            This list may be incomplete. {messageOf(health.error)}
+          </li>
+        )}
         {(showsAll ? problems : problems.slice(0, shownMax)).map((problem) => (
           <ProblemRow key={problem.key} problem={problem} />
         ))}

@@ -47,7 +47,7 @@ export const queueLength: ChartSpec = {
   unit: "tasks",
   series: [{ label: "Queued", color: "accent", valueOf: ({ queued }) => queued }],
   empty: "No backlog in this period",
-  caption: () => "Tasks that were due and had not started",
+  caption: ({ bucketSeconds }) => `Tasks due but not started, every ${bucketName(bucketSeconds)}`,
   summary: ({ total, buckets }) =>
     `${plural(total.queued, "task")} queued now, and at most ${count(Math.max(...buckets.map(({ queued }) => queued)))}.`,
 };

@@ -24,6 +24,8 @@ export interface Problem {
 export interface Failures {
   /** Of the last hour, without those that were retried. */
   readonly count: number;
+  /** The query that lists them. */
+  readonly filter: Readonly<Record<string, string>>;
   readonly newest: TaskView | undefined;
 }
 
@@ -73,8 +75,8 @@ function queueProblems(current: CurrentStatsView | undefined): readonly Problem[
           key: `queue ${type} ${tags.join()}`,
           tone: "warning",
           icon: "hourglass",
-          title: `${plural(waiting, `${type} task`)} cannot run`,
-          detail: problem,
+          title: `${plural(waiting, "task")} cannot run`,
+          detail: problem.includes(type) ? problem : `${type}: ${problem}`,
           action: "See why",
           path: ["tasks", next],
         },
@@ -141,11 +143,11 @@ function scheduleProblems({ name, state, reason, recentRuns }: ScheduleView): re
 
 function failureProblems(failures: Failures | undefined): readonly Problem[] {
   if (failures?.newest === undefined || failures.count === 0) return [];
-  const { count, newest } = failures;
+  const { count, filter, newest } = failures;
   const target =
     count === 1
       ? { action: "Open task", path: ["tasks", newest.id] }
-      : { action: "Review", path: ["tasks"], query: { states: failedStates } };
+      : { action: "Review", path: ["tasks"], query: filter };
   const title = `${plural(count, "task")} failed in the last hour`;
   return [
     { key: "failures", tone: "danger", icon: "close", title, detail: describe(newest), ...target },

@@ -1,6 +1,7 @@
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import type { CurrentStatsView } from "../../../core/stats/view.ts";
+import { hasFailed } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { request } from "../../api/request.ts";
 import { withQuery } from "../../api/urls.ts";
@@ -34,7 +35,7 @@ export function useHealth(): LiveHealth {
   );
   const schedules = useQuery<readonly ScheduleView[]>("/schedule/", { everyMs: 10_000 });
   const failures = useLoader("failures", loadFailures, {
-    on: (event) => "state" in event && failedStates.includes(event.state),
+    on: (event) => "state" in event && hasFailed(event.state),
   });
   const checks: readonly Query<unknown>[] = [nodes, status, current, schedules, failures];
   return {
@@ -50,12 +51,13 @@ export function useHealth(): LiveHealth {
 }
 
 async function loadFailures(signal: AbortSignal): Promise<Failures> {
-  const finishedAfter = Math.floor(Date.now() / 1_000) - 3_600;
-  const filter = { states: failedStates, finishedAfter, retried: false };
+  // The same hour as that of the charts.
+  const finishedAfter = String((Math.floor(Date.now() / 60_000) - 59) * 60);
+  const filter = { states: failedStates, finishedAfter, retried: "false" };
   const get = <T>(more: object) =>
     request<T>(withQuery("/task/", { ...filter, ...more }), { signal });
   const count = await get<number>({ count: true });
   const [newest] =
     count === 0 ? [] : await get<readonly TaskView[]>({ limit: 1, reverseSort: true });
-  return { count, newest };
+  return { count, filter, newest };
 }

@@ -1,0 +1,69 @@
+import { expect, test } from "vitest";
+
+import { createStatsHistory } from "../../../src/engine/stats/history.ts";
+import { columnsOf, isEmpty, throughput } from "../../../src/web/pages/overview/chart-data.ts";
+import { duration, successRate } from "../../../src/web/pages/overview/numbers.ts";
+import { type Health, problemsOf } from "../../../src/web/pages/overview/problems.ts";
+import { fakeNode } from "../../doubles/fake-facts.ts";
+import { noon } from "../../support/values.ts";
+
+const node = { ...fakeNode, name: "rabbit", disk: { freeBytes: 50e9, totalBytes: 100e9 } };
+const idle = { running: 0, held: 0, waiting: 0, unrunnable: 0, queues: [] };
+const task = { id: "t1", name: "build", reason: "otter is unreachable", exitCode: null };
+
+function problems(changes: object) {
+  const well = { nodes: [node], current: idle, schedules: [] };
+  return problemsOf({ ...well, ...changes } as Health);
+}
+
+function schedule(state: string, ...runs: readonly string[]) {
+  return { name: "backup", state, recentRuns: runs.map((run) => ({ state: run })) };
+}
+
+test("a busy queue, a stopped node and a schedule that recovered are no problems", () => {
+  expect(
+    problems({
+      nodes: [node, { ...node, state: "left" }, { ...node, cordoned: true }],
+      current: { ...idle, queues: [{ type: "a", tags: [], waiting: 9, problem: null }] },
+      schedules: [schedule("ACTIVE", "SUCCESS", "ERROR"), schedule("PAUSED", "ERROR")],
+      failures: { count: 0 },
+    }),
+  ).toEqual([]);
+});
+
+test("each problem links to the place to fix it", () => {
+  const queues = [{ type: "train", tags: ["gpu"], waiting: 2, next: "t2", problem: "no gpu" }];
+  const found = problems({
+    nodes: [node, { ...node, name: "otter", state: "dead" }, { ...node, name: "heron", lag: 90 }],
+    status: { node: "rabbit", problems: ["1 record on disk is damaged"] },
+    current: { ...idle, held: 1, queues },
+    firstHeld: task,
+    schedules: [schedule("ACTIVE", "RUNNING", "ERROR", "STOPPED", "LOST", "SUCCESS", "ERROR")],
+    failures: { count: 3, newest: task, filter: { states: "ERROR" } },
+  });
+  expect(found.map(({ path }) => path.join("/"))).toEqual([
+    "tasks/t1",
+    "tasks/t2",
+    "nodes/rabbit",
+    "nodes/otter",
+    "nodes/heron",
+    "schedules/backup",
+    "tasks",
+  ]);
+  expect(found.at(-2)?.detail).toContain("2 runs");
+  expect(found.at(-1)?.query).toEqual({ states: "ERROR" });
+});
+
+const empty = createStatsHistory({ now: () => noon }).read({});
+
+test("bars are stacked, and an outcome that did not occur draws nothing", () => {
+  const stats = { ...empty, buckets: [{ ...empty.buckets[0], succeeded: 5, skipped: 2 }] };
+  expect(columnsOf(throughput, stats).slice(1)).toEqual([[7], [null], [5]]);
+  expect([isEmpty(throughput, empty), isEmpty(throughput, stats)]).toEqual([true, false]);
+});
+
+test("numbers are short, and one failure is never rounded away", () => {
+  expect([0, 0.0123, 1.54, 90, 7_200].map(duration)).toEqual(["0s", "12ms", "1.5s", "1.5m", "2h"]);
+  expect(successRate({ ...empty.total, succeeded: 99_999, failed: 1 })).toBe("99.9%");
+  expect(successRate(empty.total)).toBe("–");
+});
