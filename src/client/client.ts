@@ -34,7 +34,6 @@ import type { UploadFile } from "./multipart.ts";
 import { nodeRequests, type NodeRequests } from "./nodes.ts";
 import { scheduleRequests, type ScheduleRequests } from "./schedules.ts";
 import { secretRequests, type SecretRequests } from "./secrets.ts";
-import { statsRequests, type StatsRequests } from "./stats.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
 import { submitTask, type NewTask, type SubmittedTask } from "./submit.ts";
 import {
@@ -86,7 +85,6 @@ export interface Client
     SecretRequests,
     ChannelRequests,
     ScheduleRequests,
-    StatsRequests,
     TypeRequests {
   readonly url: string;
   /** Retries transient failures if the task has an idempotency key. */
@@ -200,7 +198,6 @@ export function createClient(options: ClientOptions): Client {
     ...secretRequests(http),
     ...channelRequests(http),
     ...scheduleRequests(http),
-    ...statsRequests(http),
     ...typeRequests(http),
     close: http.close,
   };

@@ -1,6 +1,7 @@
 import type { StatusView, VersionView } from "../contract/routes/operations.ts";
 import type { NodeView, Rotation } from "../core/membership/node-view.ts";
 import type { EvacuationProgress, Removal, RemovalPreview } from "../core/membership/removal.ts";
+import type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view.ts";
 import type { Http } from "./http.ts";
 
 /** Nodes are identified by name, id or unique id prefix. */
@@ -25,6 +26,10 @@ export interface NodeRequests {
   version(): Promise<VersionView>;
   /** The node's effective configuration, with secrets masked. */
   config(): Promise<Readonly<Record<string, unknown>>>;
+  /** Counts and durations of the cluster's tasks over the last hour, day or week. */
+  stats(query?: StatsQuery): Promise<StatsView>;
+  /** Counts the running, HELD and waiting tasks, and those that no live node can run. */
+  currentStats(): Promise<CurrentStatsView>;
   joinToken(): Promise<{ readonly token: string }>;
   /** Gives all live members a new cluster secret, and revokes older join tokens. */
   rotateSecret(): Promise<Rotation>;
@@ -56,6 +61,11 @@ export function nodeRequests(http: Http): NodeRequests {
     status: () => http.json({ method: "GET", path: "/ops/status/" }),
     version: () => http.json({ method: "GET", path: "/version" }),
     config: () => http.json({ method: "GET", path: "/config/" }),
+    stats({ range = "hour", type } = {}) {
+      const query = new URLSearchParams({ range, ...(type !== undefined && { type }) });
+      return http.json({ method: "GET", path: `/stats?${query.toString()}` });
+    },
+    currentStats: () => http.json({ method: "GET", path: "/stats/current" }),
     joinToken: () => http.json({ method: "POST", path: "/cluster/join-token" }),
     // No timeout: the node bounds each step, and may wait for a member to be declared dead.
     rotateSecret: () => http.json({ method: "POST", path: "/cluster/rotate-secret", timeoutMs: 0 }),

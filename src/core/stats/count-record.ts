@@ -19,21 +19,24 @@ export function countChange(
 ): void {
   // A group's record has only the current number of unlaunched members, so a change is dated now.
   const since = before === undefined ? 0 : now;
-  function count(each: TaskRecord, by: number): void {
-    const { spec } = each.decided;
-    const timeline = timelineOf(spec.type);
-    if (!isGroup(spec)) return countTask({ timeline, now, by }, each);
-    const at = Math.max(since, spec.progress?.startedAt ?? dueAt(each));
-    countQueued({ timeline, now, by: by * unlaunched(each) }, 1, at);
+  if (before !== undefined) {
+    count({ timeline: timelineOf(before.decided.spec.type), now, by: -1 }, before, since);
   }
-  if (before !== undefined) count(before, -1);
-  count(record, 1);
+  count({ timeline: timelineOf(record.decided.spec.type), now, by: 1 }, record, since);
+}
+
+function count(entry: Entry, record: TaskRecord, since: number): void {
+  const { spec } = record.decided;
+  if (!isGroup(spec)) return countTask(entry, record);
+  const at = Math.max(since, spec.progress?.startedAt ?? dueAt(record));
+  countQueued({ ...entry, by: entry.by * unlaunched(record) }, 1, at);
 }
 
 function countTask(entry: Entry, record: TaskRecord): void {
   const { value, spec } = record.decided;
   const due = dueAt(record);
-  const starts = Object.values(record.started);
+  const first = record.started[1];
+  const starts = first === undefined ? Object.values(record.started) : [first];
   const startedAt = starts[0]?.at;
   const endedAt = value.phase === "CLOSED" ? finishedAt(record) : undefined;
   countEvent(entry, "submitted", record.createdAt);

@@ -23,13 +23,21 @@ const counters = ["submitted", ...endKinds, "queueGrowth"] as const;
 
 type Bucket = Record<(typeof counters)[number], number> & Record<"waited" | "ran", Histogram>;
 
+interface Series {
+  readonly range: StatsRange;
+  readonly bucketMs: number;
+  readonly count: number;
+  /** By the bucket's number since the epoch. */
+  readonly buckets: Map<number, Bucket>;
+}
+
 /**
  * Counts over time, for each range. Everything is a sum, so the order of changes does not matter
  * and a change is undone by repeating it with the opposite sign. Times are Unix milliseconds.
  */
 export interface Timeline {
-  /** By the bucket's number since the epoch. */
-  readonly buckets: Readonly<Record<StatsRange, Map<number, Bucket>>>;
+  /** Longest first, so a time that is too old for one is too old for the rest. */
+  readonly series: readonly Series[];
   queued: number;
   /** Changes of `queued` that lie ahead, by time. There is at most one for each unfinished task. */
   readonly ahead: Map<number, number>;
@@ -45,43 +53,49 @@ export interface Entry {
 }
 
 export function createTimeline(): Timeline {
-  const buckets = { hour: new Map(), day: new Map(), week: new Map() };
-  return { buckets, queued: 0, ahead: new Map(), advancedAt: 0 };
+  const series = statsRanges
+    .toReversed()
+    .map((range) => ({ range, ...scales[range], buckets: new Map() }));
+  return { series, queued: 0, ahead: new Map(), advancedAt: 0 };
 }
 
 export function countEvent(entry: Entry, event: "submitted" | EndKind, at: number): void {
-  for (const range of statsRanges) {
-    const bucket = bucketAt(entry, range, at);
-    if (bucket !== undefined) bucket[event] += entry.by;
+  for (const series of entry.timeline.series) {
+    const bucket = bucketAt(series, at, entry.now);
+    if (bucket === undefined) return;
+    bucket[event] += entry.by;
   }
 }
 
 export function countDuration(entry: Entry, kind: "waited" | "ran", at: number, ms: number): void {
   const bin = binOf(ms);
-  for (const range of statsRanges) {
-    const bucket = bucketAt(entry, range, at);
-    if (bucket !== undefined) addCount(bucket[kind], bin, entry.by);
+  for (const series of entry.timeline.series) {
+    const bucket = bucketAt(series, at, entry.now);
+    if (bucket === undefined) return;
+    addCount(bucket[kind], bin, entry.by);
   }
 }
 
 /** A task joins the queue (1) or leaves it (-1). */
-export function countQueued(entry: Entry, direction: 1 | -1, at: number): void {
-  const { timeline, now } = entry;
-  const growth = direction * entry.by;
+export function countQueued({ timeline, now, by }: Entry, direction: 1 | -1, at: number): void {
+  const growth = direction * by;
   if (at > now) return addCount(timeline.ahead, at, growth);
   timeline.queued += growth;
-  for (const range of statsRanges) {
-    const bucket = bucketAt(entry, range, at);
-    if (bucket !== undefined) bucket.queueGrowth += growth;
+  for (const series of timeline.series) {
+    const bucket = bucketAt(series, at, now);
+    if (bucket === undefined) return;
+    bucket.queueGrowth += growth;
   }
 }
 
 /** Undefined if the time is a whole range away. A later time comes from a clock that is ahead. */
-function bucketAt({ timeline, now }: Entry, range: StatsRange, at: number): Bucket | undefined {
-  const { bucketMs, count } = scales[range];
+function bucketAt(
+  { bucketMs, count, buckets }: Series,
+  at: number,
+  now: number,
+): Bucket | undefined {
+  if (Math.abs(now - at) > bucketMs * count) return undefined;
   const number = Math.floor(at / bucketMs);
-  if (Math.abs(number - Math.floor(now / bucketMs)) >= count) return undefined;
-  const buckets = timeline.buckets[range];
   let bucket = buckets.get(number);
   if (bucket === undefined) buckets.set(number, (bucket = emptyBucket()));
   return bucket;
@@ -100,9 +114,8 @@ export function tidy(timeline: Timeline, now: number): void {
 /** Drops old buckets, and applies the changes of the queue whose time has come. */
 function advance(timeline: Timeline, now: number): void {
   timeline.advancedAt = now;
-  for (const range of statsRanges) {
+  for (const { range, buckets } of timeline.series) {
     const first = firstNumber(range, now);
-    const buckets = timeline.buckets[range];
     for (const number of buckets.keys()) if (number < first) buckets.delete(number);
   }
   timeline.ahead.forEach((by, at) => {
@@ -127,11 +140,12 @@ export function readTimelines(
   const { bucketMs, count } = scales[range];
   const first = firstNumber(range, now);
   const current = timelines.reduce((sum, { queued }) => sum + queued, 0);
+  const chosen = timelines.flatMap(({ series }) => series.filter((each) => each.range === range));
   const total = emptyBucket();
   const views: BucketView[] = [];
   for (let number = first + count - 1; number >= first; number -= 1) {
     const sum = emptyBucket();
-    for (const { buckets } of timelines) addBucket(sum, buckets[range].get(number));
+    for (const { buckets } of chosen) addBucket(sum, buckets.get(number));
     views.push({ at: rfc3339(number * bucketMs), ...toView(sum, current - total.queueGrowth) });
     addBucket(total, sum);
   }
