@@ -1,6 +1,7 @@
 import { isUnfinished } from "../group/advance.ts";
 import { isGroup } from "../group/plan.ts";
 import { limits } from "../limits.ts";
+import type { ClosedValue } from "../register/value.ts";
 import { finishedAt } from "../task/leaves-at.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { hasFailed, ownState, type TaskState } from "../task/state.ts";
@@ -33,33 +34,41 @@ function count(entry: Entry, record: TaskRecord, since: number): void {
 }
 
 function countTask(entry: Entry, record: TaskRecord): void {
-  const { value, spec } = record.decided;
+  const { value } = record.decided;
+  countEvent(entry, "submitted", record.createdAt);
+  countWait(entry, record);
+  if (value.phase === "CLOSED") countEnd(entry, record, value);
+}
+
+function countWait(entry: Entry, record: TaskRecord): void {
   const due = dueAt(record);
   const first = record.started[1];
   const starts = first === undefined ? Object.values(record.started) : [first];
   const startedAt = starts[0]?.at;
-  const endedAt = value.phase === "CLOSED" ? finishedAt(record) : undefined;
-  countEvent(entry, "submitted", record.createdAt);
-
-  // The time of a removal is not recorded.
-  const leftAt = startedAt ?? endedAt ?? (record.removed || record.forced ? due : Infinity);
+  const leftAt = startedAt ?? abandonedAt(record);
   if (leftAt > due) countQueued(entry, 1, due);
   if (leftAt > due && leftAt < Infinity) countQueued(entry, -1, leftAt);
 
-  // With dependencies, the wait would measure how long other tasks ran.
   const isFirstKept = starts.length < limits.attemptsKeptMax;
-  if (startedAt !== undefined && spec.after === undefined && isFirstKept) {
+  // With dependencies, the wait would measure how long other tasks ran.
+  if (startedAt !== undefined && isFirstKept && record.decided.spec.after === undefined) {
     countDuration(entry, "waited", startedAt, startedAt - due);
   }
+}
 
-  if (value.phase !== "CLOSED" || endedAt === undefined) return;
+/** When a task that never started left the queue. A removal has no time, so it counts as 0. */
+function abandonedAt(record: TaskRecord): number {
+  if (record.decided.value.phase === "CLOSED") return finishedAt(record);
+  return record.removed || record.forced ? 0 : Infinity;
+}
+
+function countEnd(entry: Entry, record: TaskRecord, { n, owner }: ClosedValue): void {
   const state = ownState(record);
-  const outcome = record.late[value.n] ?? value.outcome;
-  const at = outcome?.at ?? endedAt;
+  const at = record.late[n]?.at ?? finishedAt(record);
   countEvent(entry, endKindOf(state), at);
-  const last = record.started[value.n];
+  const last = record.started[n];
   // A task that ended between two attempts has no owner, and a lost one has no known end.
-  const hasRun = value.owner !== undefined && state !== "LOST" && state !== "SKIPPED";
+  const hasRun = owner !== undefined && state !== "LOST" && state !== "SKIPPED";
   if (last !== undefined && hasRun) countDuration(entry, "ran", at, at - last.at);
 }
 

@@ -92,6 +92,10 @@ function Ranges({ current }: { readonly current: StatsRange }) {
   );
 }
 
+function tasks(states: string): string {
+  return withQuery(link("tasks"), { states });
+}
+
 function Headlines({
   stats: { total, range },
   health,
@@ -102,7 +106,6 @@ function Headlines({
   const slots = health.nodes.filter(isUp).reduce((sum, node) => sum + node.slots.total, 0);
   const { current } = health;
   const { waited, ran } = total;
-  const tasks = (states: string) => withQuery(link("tasks"), { states });
   const tiles = [
     [
       "Running",
