@@ -1,4 +1,5 @@
 import { BlanketError } from "../core/errors.ts";
+import type { PreviewView, UpcomingView } from "../core/schedule/upcoming.ts";
 import type {
   BackfillView,
   DefinitionView,
@@ -49,6 +50,21 @@ export interface BackfillOptions {
   readonly to?: Amount;
   /** Also run the ticks that have run before. */
   readonly again?: boolean;
+  /** Report the ticks, but run none. */
+  readonly dryRun?: boolean;
+}
+
+export interface PreviewOptions extends Pick<NewSchedule, "when" | "timezone"> {
+  readonly name?: string;
+  readonly startAt?: Amount;
+  readonly endAt?: Amount;
+  readonly count?: number;
+}
+
+export interface UpcomingOptions {
+  readonly within?: Amount;
+  readonly step?: Amount;
+  readonly limit?: number;
 }
 
 export interface ScheduleRequests {
@@ -65,10 +81,19 @@ export interface ScheduleRequests {
   /** Starts a run now. Returns one task, or one for each of the schedule's nodes. */
   runSchedule(name: string): Promise<readonly TaskView[]>;
   backfillSchedule(name: string, options: BackfillOptions): Promise<BackfillView>;
+  /** An expression in words, with its next ticks. Stores nothing. */
+  previewSchedule(options: PreviewOptions): Promise<PreviewView>;
+  upcomingTicks(options?: UpcomingOptions): Promise<UpcomingView>;
 }
 
 const pathOf = (name: string): string => `/schedule/${encodeURIComponent(name)}`;
 const jsonOf = (data: object) => ({ kind: "text", text: JSON.stringify(data) }) as const;
+const queryOf = (options: object): string =>
+  Object.entries(options)
+    .flatMap(([name, value]) =>
+      value === undefined ? [] : `${name}=${encodeURIComponent(String(value))}`,
+    )
+    .join("&");
 
 /** A node that has schedules has a route for each of these paths. */
 const routedPath = /^\/schedule\/(?:\w[\w.-]{0,99}(?:[/?].*)?)?$/;
@@ -96,7 +121,15 @@ export function scheduleRequests(http: Http): ScheduleRequests {
       ask<readonly TaskView[]>({ method: "POST", path: `${pathOf(name)}/run` }).then((tasks) =>
         tasks.map(withGroupFields),
       ),
-    backfillSchedule: (name, options) =>
-      ask({ method: "POST", path: `${pathOf(name)}/backfill`, body: jsonOf(options) }),
+    backfillSchedule: (name, { dryRun = false, ...range }) =>
+      ask({
+        method: "POST",
+        path: `${pathOf(name)}/backfill${dryRun ? "?dryRun=true" : ""}`,
+        body: jsonOf(range),
+      }),
+    previewSchedule: (options) =>
+      ask({ method: "GET", path: `/calendar/preview?${queryOf(options)}` }),
+    upcomingTicks: (options = {}) =>
+      ask({ method: "GET", path: `/calendar/upcoming?${queryOf(options)}` }),
   };
 }

@@ -268,6 +268,8 @@ export const limits = {
   whenCharactersMax: 1_000,
   /** Times that `schedule next` lists. A day has 86,400 seconds. */
   ticksListedMax: 100_000,
+  /** Ticks in a preview, and steps and schedules in a calendar. They block the event loop. */
+  calendarItemsMax: 200,
   /** A crontab to import. Debian's cron reads at most 10,000 lines. */
   crontabBytesMax: 1024 * 1024,
   /** The shortest interval of a schedule. Each tick is a synced write on a majority of voters. */

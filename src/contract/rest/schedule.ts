@@ -12,7 +12,13 @@ import {
   scheduleDefaults,
   type TaskTemplate,
 } from "../../core/schedule/schedule.ts";
-import { type BackfillBody, ScheduleFields } from "../routes/schedules.ts";
+import type { PreviewRequest, UpcomingRequest } from "../../core/schedule/upcoming.ts";
+import {
+  type BackfillBody,
+  type previewSchedule,
+  ScheduleFields,
+  type upcomingTicks,
+} from "../routes/schedules.ts";
 import { isTable, relaxChoices } from "../schema/relax.ts";
 import { invalid } from "../schema/text-checks.ts";
 import { parseSubmission, withoutNulls } from "./submission.ts";
@@ -137,6 +143,29 @@ export function parseBackfill({
   again = false,
 }: Static<typeof BackfillBody>): BackfillRequest {
   return { from: timeOf("from", from), to: to === undefined ? Infinity : timeOf("to", to), again };
+}
+
+/** @throws FIELD_INVALID */
+export function parsePreview({
+  name = "",
+  count = 5,
+  ...fields
+}: Static<typeof previewSchedule.query>): PreviewRequest {
+  return { ...parseDefinition(fields), name, count };
+}
+
+/** @throws FIELD_INVALID */
+export function parseUpcoming({
+  within = "24h",
+  step,
+  limit = 50,
+}: Static<typeof upcomingTicks.query>): UpcomingRequest {
+  const withinMs = durationOf("within", within);
+  if (withinMs === 0) throw invalid("within", "within is 0; give a duration such as 24h.");
+  const stepMs = step === undefined ? Math.ceil(withinMs / 96) : durationOf("step", step);
+  if (withinMs <= stepMs * limits.calendarItemsMax) return { withinMs, stepMs, limit };
+  const message = `${within} has more than ${limits.calendarItemsMax} steps of ${step}; give a longer step.`;
+  throw invalid("step", message);
 }
 
 /** JSON Merge Patch (RFC 7396). @throws BODY_MALFORMED if the patch is not an object */

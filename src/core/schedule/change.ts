@@ -70,7 +70,14 @@ function withMovedCursor(before: Schedule, after: Schedule, facts: ChangeFacts):
   return { ...recorded, cursor: timetable.nominal(from) };
 }
 
-function hasSameTiming(a: ScheduleDefinition, b: ScheduleDefinition): boolean {
+type TimingFields = Pick<ScheduleDefinition, "when" | "timezone" | "startAt">;
+
+/** The time from which `@every` counts, for a timing that is set at `now`. */
+export function anchorOf({ startAt }: TimingFields, now: number): number {
+  return startAt ?? now - (now % 1_000);
+}
+
+export function hasSameTiming(a: TimingFields, b: TimingFields): boolean {
   return a.when === b.when && a.timezone === b.timezone && a.startAt === b.startAt;
 }
 
@@ -79,7 +86,7 @@ function newTiming(
   from: number,
   facts: ChangeFacts,
 ): Pick<Schedule, "anchor" | "cursor" | "backfilled"> {
-  const anchor = definition.startAt ?? from - (from % 1_000);
+  const anchor = anchorOf(definition, from);
   const timetable = facts.timetable(timingOf(facts.name, { definition, anchor }));
   if (definition.when !== atBoot && ticksOf({ definition }, timetable)(from) === undefined) {
     throw neverDue(definition, timetable.next(from) === undefined);

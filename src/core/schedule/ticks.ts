@@ -1,4 +1,4 @@
-import type { Schedule } from "./schedule.ts";
+import type { Schedule, ScheduleDefinition } from "./schedule.ts";
 import type { Timetable, Timing } from "./timetable.ts";
 
 /** Returns the first tick strictly after a time. */
@@ -13,7 +13,7 @@ export function timingOf(
 
 /** The timetable's ticks between the schedule's start and end times. */
 export function ticksOf(
-  { definition }: Pick<Schedule, "definition">,
+  { definition }: { readonly definition: Pick<ScheduleDefinition, "startAt" | "endAt"> },
   timetable: Timetable,
 ): NextTick {
   const { startAt = -Infinity, endAt = Infinity } = definition;

@@ -6,6 +6,7 @@ import { namedId } from "../../core/named/named.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import {
   type Backfill,
+  type BackfillRequest,
   type ScheduleSettings,
   withBackfill,
   withSettings,
@@ -13,7 +14,13 @@ import {
 import { runSpec } from "../../core/schedule/runs.ts";
 import type { Schedule } from "../../core/schedule/schedule.ts";
 import { timingOf } from "../../core/schedule/ticks.ts";
-import { type ScheduleView, toDefinitionView, toScheduleView } from "../../core/schedule/view.ts";
+import { previewOf, upcomingOf } from "../../core/schedule/upcoming.ts";
+import {
+  type BackfillView,
+  type ScheduleView,
+  toDefinitionView,
+  toScheduleView,
+} from "../../core/schedule/view.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { SavedSchedule, ScheduleControl } from "../../ports/control/schedules.ts";
@@ -50,6 +57,10 @@ const readsMax = 16;
 
 export function createScheduleApi(deps: ScheduleApiDeps): ScheduleControl {
   const { named, namedRecords } = deps;
+  const calendarFacts = () => ({
+    now: deps.scheduleClock.now(),
+    timetable: deps.ports.calendar.timetable,
+  });
   return {
     async schedules() {
       assertLoaded(deps);
@@ -73,26 +84,37 @@ export function createScheduleApi(deps: ScheduleApiDeps): ScheduleControl {
       return show(deps, name, existing(deps, name, before));
     },
     runSchedule: (name, by) => runNow(deps, name, by),
-    async backfillSchedule(name, request) {
-      let result: Omit<Backfill, "schedule"> = { queued: [], alreadyRun: 0 };
-      await namedRecords.update("schedule", name, async (value) => {
-        const before = existing(deps, name, value);
-        await syncRuns(deps, name);
-        const timetable = deps.ports.calendar.timetable(timingOf(name, before));
-        const ran = new Set(
-          deps.runHistory.runs(name).flatMap(({ details }) => details?.schedule?.at ?? []),
-        );
-        const backfill = withBackfill(before, request, {
-          now: deps.scheduleClock.changeTime(),
-          timetable,
-          ran,
-        });
-        result = backfill;
-        return backfill.schedule;
-      });
-      return { queued: result.queued.map(rfc3339), alreadyRun: result.alreadyRun };
+    backfillSchedule: (name, request, isDryRun = false) => backfill(deps, name, request, isDryRun),
+    previewSchedule: (request) =>
+      previewOf(request, named.get("schedule", request.name), calendarFacts()),
+    upcomingTicks(request) {
+      assertLoaded(deps);
+      return upcomingOf(named.all("schedule"), request, calendarFacts());
     },
   };
+}
+
+async function backfill(
+  deps: ScheduleApiDeps,
+  name: string,
+  request: BackfillRequest,
+  isDryRun: boolean,
+): Promise<BackfillView> {
+  let result: Omit<Backfill, "schedule"> = { queued: [], alreadyRun: 0 };
+  async function change(value: Schedule | undefined): Promise<Schedule> {
+    const before = existing(deps, name, value);
+    await syncRuns(deps, name);
+    const timetable = deps.ports.calendar.timetable(timingOf(name, before));
+    const ran = new Set(
+      deps.runHistory.runs(name).flatMap(({ details }) => details?.schedule?.at ?? []),
+    );
+    const now = deps.scheduleClock.changeTime();
+    const { schedule, ...counted } = withBackfill(before, request, { now, timetable, ran });
+    result = counted;
+    return schedule;
+  }
+  await (isDryRun ? change(find(deps, name)) : deps.namedRecords.update("schedule", name, change));
+  return { queued: result.queued.map(rfc3339), alreadyRun: result.alreadyRun };
 }
 
 /** The outbox is deleted with the schedule, so its runs must exist first. */

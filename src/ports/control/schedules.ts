@@ -1,5 +1,11 @@
 import type { BackfillRequest, ScheduleSettings } from "../../core/schedule/change.ts";
 import type { ScheduleDefinition } from "../../core/schedule/schedule.ts";
+import type {
+  PreviewRequest,
+  PreviewView,
+  UpcomingRequest,
+  UpcomingView,
+} from "../../core/schedule/upcoming.ts";
 import type { BackfillView, ScheduleView } from "../../core/schedule/view.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 
@@ -39,5 +45,12 @@ export interface ScheduleControl {
   /** Starts one run now, or one for each of the schedule's nodes. */
   runSchedule(name: string, by: string): Promise<readonly TaskView[]>;
   /** @throws FIELD_INVALID, QUEUE_FULL */
-  backfillSchedule(name: string, request: BackfillRequest): Promise<BackfillView>;
+  backfillSchedule(
+    name: string,
+    request: BackfillRequest,
+    isDryRun?: boolean,
+  ): Promise<BackfillView>;
+  /** Stores nothing, and needs no schedule of that name. @throws FIELD_INVALID */
+  previewSchedule(request: PreviewRequest): PreviewView;
+  upcomingTicks(request: UpcomingRequest): UpcomingView;
 }

@@ -49,6 +49,16 @@ export const namedCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/schedule/backups", "SCHEDULE_UNKNOWN"],
     boundary: ["/schedule/backup?all=true", "QUERY_INVALID"],
   },
+  "GET /calendar/preview": {
+    right: ["/calendar/preview?when=30+2+*+*+*&timezone=Europe/Berlin", 200],
+    wrong: ["/calendar/preview?when=61+*+*+*+*", "FIELD_INVALID"],
+    boundary: ["/calendar/preview?when=@daily&count=201", "QUERY_INVALID"],
+  },
+  "GET /calendar/upcoming": {
+    right: ["/calendar/upcoming", 200],
+    wrong: ["/calendar/upcoming?within=soon", "FIELD_INVALID"],
+    boundary: ["/calendar/upcoming?within=201s&step=1s", "FIELD_INVALID"],
+  },
   "PATCH /schedule/{name}": {
     right: ["/schedule/backup", 200, { paused: true }],
     wrong: ["/schedule/backup", "FIELD_INVALID", { timezone: "Berlin" }],

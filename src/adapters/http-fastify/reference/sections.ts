@@ -9,7 +9,7 @@ const patterns: Readonly<Record<string, RegExp>> = {
   "Logs and results": /^GET \/(?:results\/|task\/\{id\}\/(?:log|archive))/,
   Uploads: / \/(?:blob\/|task\/\{id\}\/files\/)/,
   "Progress and checkpoints": / \/task\/\{id\}\/(?:progress|checkpoint)$/,
-  Schedules: / \/schedule/,
+  Schedules: / \/(?:schedule|calendar)/,
   "Task types": / \/task_type/,
   "Events and statistics": / \/(?:events|stats)/,
   Nodes: / \/(?:node|cluster)\//,

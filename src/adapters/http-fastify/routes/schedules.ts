@@ -4,7 +4,9 @@ import {
   checkScheduleName,
   mergePatch,
   parseBackfill,
+  parsePreview,
   parseSchedule,
+  parseUpcoming,
   withNotifyInTask,
 } from "../../../contract/rest/schedule.ts";
 import {
@@ -13,9 +15,11 @@ import {
   editSchedule,
   getSchedule,
   listSchedules,
+  previewSchedule,
   removeSchedule,
   runSchedule,
   setSchedule,
+  upcomingTicks,
 } from "../../../contract/routes/schedules.ts";
 import type { ScheduleSettings } from "../../../core/schedule/change.ts";
 import { toDefinitionView } from "../../../core/schedule/view.ts";
@@ -67,6 +71,9 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
   const checkBackfill = createBodyCheck(BackfillBody);
   serve(app, backfillSchedule, (request) => {
     const body = readJsonBody(request, '{"from": "2026-11-01", "to": "2026-11-07"}') ?? {};
-    return control.backfillSchedule(request.params.name, parseBackfill(checkBackfill(body)));
+    const range = parseBackfill(checkBackfill(body));
+    return control.backfillSchedule(request.params.name, range, request.query.dryRun);
   });
+  serve(app, previewSchedule, (request) => control.previewSchedule(parsePreview(request.query)));
+  serve(app, upcomingTicks, (request) => control.upcomingTicks(parseUpcoming(request.query)));
 }

@@ -180,10 +180,15 @@ test("a backfill runs each past tick once, also when the runs are gone", async (
     keepRuns: 2,
   });
   await set({}, true);
-  const backfill = (fromHours: number, again = false) =>
+  const backfill = (fromHours: number, again = false, isDryRun = false) =>
     at((control) =>
-      control.backfillSchedule("job", { from: start - fromHours * hour, to: start - hour, again }),
+      control.backfillSchedule(
+        "job",
+        { from: start - fromHours * hour, to: start - hour, again },
+        isDryRun,
+      ),
     );
+  expect((await backfill(3, false, true)).queued).toHaveLength(3);
   expect((await backfill(3)).queued).toHaveLength(3);
   await cluster.pass(second);
   expect(await ticks()).toEqual([-10_800, -7_200, -3_600]);
