@@ -7,6 +7,7 @@ import { atBoot } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { posixShellOf } from "../../core/task-type/executor.ts";
 import { quoteWord } from "../../core/task-type/template.ts";
+import { originLabel } from "../../present/schedule.ts";
 
 export interface ImportOptions {
   /** The name of the importing node. */
@@ -26,9 +27,6 @@ export interface NamedEntry {
 }
 
 type Existing = Pick<ScheduleView, "name" | "when" | "task">;
-
-/** The label that marks an imported job, and tells the files apart. */
-const originLabel = "crontab";
 
 /**
  * Names each entry. An entry keeps the schedule of an earlier import if its command is the same,
@@ -140,14 +138,6 @@ function taskOf(entry: CrontabEntry, options: ImportOptions): ScheduleTask {
     timeout: 0,
     onLost: "skip",
   };
-}
-
-/** The command that `taskOf` wrapped; undefined for any other task. */
-export function importedCommand({ labels, environment }: ScheduleView["task"]): string | undefined {
-  if (labels?.[originLabel] === undefined) return undefined;
-  const wrapped = environment["DEFAULT_COMMAND"] ?? "";
-  const [, quoted] = /"\$SHELL" -c '((?:[^']|'\\'')*)'/.exec(wrapped) ?? [];
-  return quoted?.replaceAll(String.raw`'\''`, "'").replace(/^trap wait EXIT; /, "");
 }
 
 /** Another node, or this one after a change of its configuration, may have another user. */

@@ -1,18 +1,14 @@
 // Phrases that the commands for schedules share.
 
 import { formatDuration } from "../../core/duration.ts";
-import { atBoot } from "../../core/schedule/schedule.ts";
 import type { RunSummary, ScheduleView, SkippedView } from "../../core/schedule/view.ts";
 import { hasFailed } from "../../core/task/state.ts";
+import { dependsOnZone } from "../../present/schedule.ts";
 import { age } from "../../present/times.ts";
 import { countText } from "../present/count.ts";
 import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
 import { wallText } from "./ticks.ts";
-
-export function dependsOnZone({ when }: ScheduleView): boolean {
-  return when !== atBoot && !/^@every\b/i.test(when);
-}
 
 /** Such as `at 02:30 every day (Europe/Berlin)`. */
 export function timingText(schedule: ScheduleView): string {

@@ -1,11 +1,10 @@
 import type { RunSummary, ScheduleView } from "../../core/schedule/view.ts";
 import { hasFailed, isFinal } from "../../core/task/state.ts";
-import { commandText } from "../../present/task-name.ts";
+import { dependsOnZone, templateText } from "../../present/schedule.ts";
 import { age, shortDuration } from "../../present/times.ts";
 import { colourOf } from "../present/colour.ts";
 import { renderTable, type Cell, type ListScreen } from "../present/table.ts";
-import { importedCommand } from "./crontab-schedules.ts";
-import { dependsOnZone, lastRunOf } from "./describe.ts";
+import { lastRunOf } from "./describe.ts";
 
 const headings = ["NAME", "WHEN", "STATE", "LAST", "NEXT", "RECENT", "TAKES", "TASK"];
 
@@ -26,18 +25,13 @@ export function scheduleCells(schedule: ScheduleView, now: number): readonly (Ce
     tick === undefined ? "-" : `in ${shortDuration(untilMs)}`,
     recentRuns.map(markOf).toReversed().join("") || "-",
     typicalDuration === null ? "-" : shortDuration(typicalDuration * 1_000),
-    taskCell(task),
+    templateText(task),
   ];
 }
 
 function stateCell({ state, reason }: ScheduleView): Cell {
   if (state === "ACTIVE" && reason !== null) return { text: "ACTIVE,stuck", colour: "red" };
   return { text: state, colour: state === "PAUSED" || state === "HELD" ? "yellow" : undefined };
-}
-
-function taskCell(task: ScheduleView["task"]): string {
-  const imported = importedCommand(task);
-  return commandText(task.type, imported ? { DEFAULT_COMMAND: imported } : task.environment);
 }
 
 function lastCell(run: RunSummary | undefined, now: number): Cell {

@@ -2,11 +2,12 @@
 import { expect, test } from "vitest";
 
 import { scheduleFindings } from "../../../src/cli/doctor/examine-schedules.ts";
-import { importedCommand, scheduleOf } from "../../../src/cli/schedule/crontab-schedules.ts";
+import { scheduleOf } from "../../../src/cli/schedule/crontab-schedules.ts";
 import { lastRunOf } from "../../../src/cli/schedule/describe.ts";
 import { readPolicies } from "../../../src/cli/schedule/policy-flags.ts";
 import { explainSchedule } from "../../../src/cli/schedule/why.ts";
 import { scheduleDefaults } from "../../../src/core/schedule/schedule.ts";
+import { importedCommand } from "../../../src/present/schedule.ts";
 import { startVirtualCluster } from "../../support/virtual-cluster.ts";
 
 test("why and doctor name the missing quorum", async () => {

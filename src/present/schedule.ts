@@ -1,0 +1,24 @@
+import { atBoot } from "../core/schedule/schedule.ts";
+import type { ScheduleView, TemplateView } from "../core/schedule/view.ts";
+import { commandText } from "./task-name.ts";
+
+/** The label that marks an imported job, and tells the files apart. */
+export const originLabel = "crontab";
+
+export function dependsOnZone({ when }: Pick<ScheduleView, "when">): boolean {
+  return when !== atBoot && !/^@every\b/i.test(when);
+}
+
+/** The task of a schedule in one line. */
+export function templateText(task: TemplateView): string {
+  const imported = importedCommand(task);
+  return commandText(task.type, imported ? { DEFAULT_COMMAND: imported } : task.environment);
+}
+
+/** The command that `schedule import` wrapped; undefined for any other task. */
+export function importedCommand({ labels, environment }: TemplateView): string | undefined {
+  if (labels?.[originLabel] === undefined) return undefined;
+  const wrapped = environment["DEFAULT_COMMAND"] ?? "";
+  const [, quoted] = /"\$SHELL" -c '((?:[^']|'\\'')*)'/.exec(wrapped) ?? [];
+  return quoted?.replaceAll(String.raw`'\''`, "'").replace(/^trap wait EXIT; /, "");
+}
