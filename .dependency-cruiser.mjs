@@ -36,6 +36,7 @@ const layers = {
       "@dagrejs/dagre",
       "@tanstack/virtual-core",
       "@codemirror/.+",
+      "@lezer/highlight",
     ],
   },
   cli: {

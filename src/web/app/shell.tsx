@@ -5,6 +5,7 @@ import { connection } from "../api/events.ts";
 import { setToken, token } from "../api/token.ts";
 import { apiUrl, link } from "../api/urls.ts";
 import logo from "../logo.svg";
+import { discardDrafts } from "../ui/draft.ts";
 import { Icon, type IconName } from "../ui/icon.tsx";
 import { caller, can, isRestricted } from "./caller.ts";
 import { theme, toggleTheme } from "./theme.ts";
@@ -107,7 +108,10 @@ function Footer() {
         <button
           type="button"
           class="button quiet icon"
-          onClick={() => setToken(undefined)}
+          onClick={() => {
+            discardDrafts();
+            setToken(undefined);
+          }}
           title={`Sign out ${caller.value?.name ?? ""}`}
           aria-label="Sign out"
         >

@@ -1,0 +1,101 @@
+import type { AppliedType } from "../../../core/task-type/applied.ts";
+import type { TypeProblem } from "../../../core/task-type/task-type.ts";
+import { messageOf } from "../../api/request.ts";
+import type { Check } from "../../api/use-check.ts";
+import { Badge, type Tone } from "../../ui/badge.tsx";
+import { Card } from "../../ui/page.tsx";
+
+interface ReviewProps {
+  readonly check: Check<AppliedType>;
+  readonly problems: readonly TypeProblem[];
+  readonly onProblem: (problem: TypeProblem) => void;
+}
+
+/** The problems of a draft, or else what applying it would change. */
+export function Review({ check, problems, onProblem }: ReviewProps) {
+  return (
+    <Card
+      title={problems.length > 0 ? "Problems" : "Changes"}
+      actions={
+        <span role="status">
+          <Verdict isCurrent={check.isCurrent} count={problems.length} />
+        </span>
+      }
+    >
+      {problems.length === 0 && check.data && <Changes plan={check.data} />}
+      {problems.map((problem, index) => (
+        <div key={index} class="types-problem">
+          {problem.line !== undefined && (
+            <button
+              type="button"
+              class="button"
+              title="Go to this line"
+              onClick={() => onProblem(problem)}
+            >
+              {problem.line}:{problem.column ?? 1}
+            </button>
+          )}
+          <span>{problem.message}</span>
+        </div>
+      ))}
+    </Card>
+  );
+}
+
+function Verdict({ isCurrent, count }: { readonly isCurrent: boolean; readonly count: number }) {
+  if (!isCurrent)
+    return (
+      <Badge tone="neutral" icon="spinner">
+        Checking
+      </Badge>
+    );
+  if (count === 0)
+    return (
+      <Badge tone="success" icon="check">
+        Valid
+      </Badge>
+    );
+  return (
+    <Badge tone="danger" icon="alert">
+      {count === 1 ? "1 problem" : `${count} problems`}
+    </Badge>
+  );
+}
+
+const tones: Readonly<Record<string, Tone>> = { "+": "success", "-": "danger", "~": "active" };
+const signs = { created: "+", changed: "~", removed: "-" } as const;
+
+function Changes({ plan: { result, diff, schedules, warnings } }: { readonly plan: AppliedType }) {
+  const lines = [
+    ...diff,
+    ...schedules.flatMap((each) =>
+      each.result === "unchanged"
+        ? []
+        : `${signs[each.result]} schedule ${each.name} is ${each.result}`,
+    ),
+  ];
+  return (
+    <div class="stack">
+      {lines.length === 0 ? (
+        <p class="muted">
+          {result === "unchanged"
+            ? "The cluster has this text already."
+            : "Only comments or formatting change."}
+        </p>
+      ) : (
+        <div class="types-diff" role="group" aria-label="Differences" tabIndex={0}>
+          {lines.map((line, index) => (
+            <code key={index} data-tone={tones[line.charAt(0)] ?? "neutral"}>
+              {line}
+            </code>
+          ))}
+        </div>
+      )}
+      {warnings.map((warning) => (
+        <p key={warning} class="notice" data-tone="warning">
+          {messageOf(warning)}
+        </p>
+      ))}
+    </div>
+  );
+}

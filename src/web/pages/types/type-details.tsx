@@ -1,0 +1,235 @@
+import { useLocation } from "preact-iso";
+
+import type { ScheduleView } from "../../../core/schedule/view.ts";
+import type { RemovedType } from "../../../core/task-type/applied.ts";
+import { placedProblem } from "../../../core/task-type/task-type.ts";
+import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
+import { request } from "../../api/request.ts";
+import { link, withQuery } from "../../api/urls.ts";
+import { onNodes, useQuery } from "../../api/use-query.ts";
+import { can, isRestricted } from "../../app/caller.ts";
+import { Action } from "../../ui/action.tsx";
+import { CopyButton } from "../../ui/copy.tsx";
+import { Icon } from "../../ui/icon.tsx";
+import { ask } from "../../ui/overlays.tsx";
+import { Card, Facts, Page } from "../../ui/page.tsx";
+import { Loaded } from "../../ui/states.tsx";
+import { WorkflowGraph } from "../group/graph.tsx";
+import { Code } from "./code.tsx";
+import { documentOf, stepsOf, textOf, tomlOf, variablesOf } from "./document.ts";
+import { differingNodes, TypeBadge, typePath, typesTrail } from "./parts.tsx";
+
+interface TypeProps {
+  readonly type: TaskTypeView;
+}
+
+export function TypeDetails({ name }: { readonly name: string }) {
+  const query = useQuery<TaskTypeView>(typePath(name), { on: onNodes });
+  const { data } = query;
+  return (
+    <Page
+      title={name}
+      trail={typesTrail}
+      badge={data && <TypeBadge type={data} />}
+      subtitle={textOf(data?.description)}
+      actions={data && <Actions type={data} />}
+    >
+      <Loaded query={query}>{(type) => <Content type={type} />}</Loaded>
+    </Page>
+  );
+}
+
+function Content({ type }: TypeProps) {
+  const [document, steps] = [documentOf(type), stepsOf(type)];
+  const [documentation, toml] = [textOf(document["documentation"]).trim(), tomlOf(document)];
+  return (
+    <>
+      <Notices type={type} />
+      {type.valid && steps.length > 0 && (
+        <Card title="Steps" isFlush>
+          <WorkflowGraph steps={steps} />
+        </Card>
+      )}
+      <div class="types-split">
+        <div class="stack">
+          {documentation && (
+            <Card title="Documentation">
+              <p class="types-lines">{documentation}</p>
+            </Card>
+          )}
+          <Variables type={type} />
+          {toml && (
+            <Card
+              title="TOML"
+              isFlush
+              actions={
+                <>
+                  <small class="muted">Without comments and secret values</small>
+                  <CopyButton text={toml} label="Copy the TOML" />
+                </>
+              }
+            >
+              <Code label="TOML" text={toml.trimEnd()} />
+            </Card>
+          )}
+        </div>
+        <About type={type} />
+      </div>
+    </>
+  );
+}
+
+function Actions({ type }: TypeProps) {
+  const { route } = useLocation();
+  const { name, source, overridesCluster, valid } = type;
+
+  async function remove(): Promise<string | undefined> {
+    const plan = await request<RemovedType>(`${typePath(name)}?dryRun=true`, { method: "DELETE" });
+    const schedules = plan.schedules.map((schedule) => schedule.name).join(", ");
+    const text = [
+      "Only nodes with their own file of this name can run it afterwards",
+      ...(schedules === "" ? [] : [`This also deletes its schedules: ${schedules}`]),
+      ...plan.warnings,
+    ].join(". ");
+    const title = `Remove ${name} from the cluster?`;
+    if (!(await ask({ title, text: `${text}.`, verb: "Remove", isDangerous: true })))
+      return undefined;
+    await request(typePath(name), { method: "DELETE" });
+    route(link("types"));
+    return `Removed ${name} from the cluster.`;
+  }
+
+  return (
+    <>
+      {valid && can("submit") && (
+        <a class="button primary" href={withQuery(link("submit"), { type: name })}>
+          <Icon name="play" />
+          Run
+        </a>
+      )}
+      <a class="button" href={withQuery(link("tasks"), { types: name })}>
+        <Icon name="list" />
+        Tasks
+      </a>
+      {can("admin") && (
+        <a class="button" href={link("types", name, "edit")}>
+          <Icon name="edit" />
+          Edit
+        </a>
+      )}
+      {(source === "cluster" || overridesCluster) && (
+        <Action label="Remove" icon="trash" scope="admin" run={remove} />
+      )}
+    </>
+  );
+}
+
+function Notices({ type }: TypeProps) {
+  const differing = differingNodes(type);
+  return (
+    <>
+      {type.problems.length > 0 && (
+        <p class="notice types-lines" data-tone="danger">
+          {type.problems.map((problem) => placedProblem(type.configFile, problem)).join("\n")}
+        </p>
+      )}
+      {type.overridesCluster && (
+        <p class="notice" data-tone="warning">
+          This page shows the file <code>{type.configFile}</code>, which overrides the cluster type
+          of the same name on its node. Delete the file to use the cluster type there.
+        </p>
+      )}
+      {differing.length > 0 && (
+        <p class="notice" data-tone="warning">
+          The type is different on {differing.join(", ")}. A node's own file overrides the cluster
+          type, and a task uses the version of the node that runs it.
+        </p>
+      )}
+    </>
+  );
+}
+
+function Variables({ type }: TypeProps) {
+  const variables = variablesOf(type);
+  if (variables.length === 0) return null;
+  return (
+    <Card title="Variables" isFlush>
+      <table class="table types-variables">
+        <thead>
+          <tr>
+            <th>Name</th>
+            <th class="wide-only">Type</th>
+            <th>Default</th>
+          </tr>
+        </thead>
+        <tbody>
+          {variables.map(({ name, presence, kind, value, description }, index) => (
+            <tr key={index}>
+              <td>
+                <code>{name}</code>
+                <p class="muted">{description}</p>
+              </td>
+              <td class="muted wide-only">{kind}</td>
+              <td>
+                {presence === "default" ? (
+                  <code class="types-lines">{value || '""'}</code>
+                ) : (
+                  <span class="tag">{presence === "required" ? "Required" : "Optional"}</span>
+                )}
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </Card>
+  );
+}
+
+function links(page: string, names: readonly string[]) {
+  if (isRestricted() || names.length === 0) return names.join(", ");
+  return names.map((name, index) => [
+    index > 0 && ", ",
+    <a key={name} href={link(page, name)}>
+      {name}
+    </a>,
+  ]);
+}
+
+function About({ type }: TypeProps) {
+  const all = useQuery<readonly ScheduleView[]>(isRestricted() ? undefined : "/schedule/", {
+    everyMs: 30_000,
+  });
+  const schedules = (all.data ?? []).filter(({ task }) => task.type === type.name);
+  const { timeout, tags, secrets, executor } = documentOf(type);
+  const isCluster = type.source === "cluster";
+  return (
+    <Card title="About">
+      <Facts
+        rows={[
+          [
+            "Source",
+            isCluster ? "Stored in the cluster" : type.configFile && <code>{type.configFile}</code>,
+          ],
+          [
+            "Version",
+            type.versionHash && (
+              <code title={type.versionHash}>{type.versionHash.slice(0, 12)}</code>
+            ),
+          ],
+          ["Nodes", links("nodes", Object.keys(type.nodes).toSorted())],
+          [
+            "Schedules",
+            links(
+              "schedules",
+              schedules.map(({ name }) => name),
+            ),
+          ],
+          ["Executor", textOf(executor)],
+          ["Timeout", typeof timeout === "number" && timeout > 0 ? `${timeout}s` : textOf(timeout)],
+          ["Tags", textOf(tags)],
+          ["Secrets", textOf(secrets)],
+        ]}
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,68 @@
+import { createHash } from "node:crypto";
+
+import { expect } from "vitest";
+
+import type { Definitions } from "../../../src/core/task-type/applied.ts";
+import { expectAccessible, test } from "../../support/browser.ts";
+
+const smoke = { tags: ["smoke"] };
+
+test(
+  "a new type is checked as it is typed, and survives a reload",
+  smoke,
+  async ({ open, node }) => {
+    const page = await open("types?new");
+    const apply = page.getByRole("button", { name: "Apply to the cluster" });
+    // `fill` selects the text without the editor's knowledge.
+    const replaceText = async (text: string) => {
+      await page.getByRole("textbox", { name: "TOML" }).press("Control+a");
+      await page.keyboard.insertText(text);
+    };
+    await page.getByLabel("Name", { exact: true }).fill("ui-new");
+    await replaceText('command = "true"\ntimout = 5');
+    await page.locator(".cm-lintRange-error", { hasText: "timout" }).waitFor();
+    expect(await apply.isDisabled()).toBe(true);
+    await expectAccessible(page);
+
+    await page.reload();
+    await page.getByRole("button", { name: "2:1" }).waitFor();
+    await replaceText('[steps.first]\ncommand = "true"');
+    await page.getByText('+ steps.first.command = "true"').waitFor();
+    await apply.click();
+    await page.getByText("first", { exact: true }).waitFor();
+    await page.getByRole("button", { name: "Remove" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
+    await page.getByRole("link", { name: "Run echo_task" }).waitFor();
+    expect((await node.request("DELETE", "/task_type/ui-new?dryRun=true")).status).toBe(404);
+    await expectAccessible(page);
+  },
+);
+
+test(
+  "an edit keeps included files and secret values",
+  smoke,
+  async ({ open, nodes: [node, other] }) => {
+    const sha256 = createHash("sha256").update("echo ok").digest("hex");
+    await fetch(`${other.url}/blob/${sha256}`, { method: "PUT", body: "echo ok" });
+    const uploads = [{ path: "run.sh", sha256 }];
+    const toml = `command = "sh run.sh"\nfiles_to_include = [["run.sh"]]\n[[environment.default]]\nname = "API_TOKEN"\nvalue = "hunter2"\n`;
+    expect((await other.request("PUT", "/task_type/ui-kept", { toml, uploads })).status).toBe(201);
+    const stored = async () => {
+      const { types } = (await (
+        await node.request("GET", "/export/definitions")
+      ).json()) as Definitions;
+      return types.find(({ name }) => name === "ui-kept");
+    };
+    await expect.poll(stored, { timeout: 20_000 }).toBeDefined();
+
+    const page = await open("types/ui-kept/edit");
+    await page.getByRole("textbox", { name: "TOML" }).press("Control+Home");
+    await page.keyboard.type("priority = 5\n");
+    await page.getByText("+ priority = 5").waitFor();
+    await page.getByRole("button", { name: "Apply to the cluster" }).click();
+    await page.getByText('value = "***"').waitFor();
+    await expectAccessible(page);
+    expect(await stored()).toMatchObject({ toml: `priority = 5\n${toml}`, uploads });
+    await node.request("DELETE", "/task_type/ui-kept");
+  },
+);
