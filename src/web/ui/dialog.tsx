@@ -11,11 +11,13 @@ interface DialogProps {
   /** The text of the main button. */
   readonly verb: string;
   readonly isDangerous?: boolean | undefined;
+  readonly isDisabled?: boolean | undefined;
   readonly children?: ComponentChildren;
 }
 
 /** A modal form. */
-export function Dialog({ title, onClose, onSubmit, verb, isDangerous, children }: DialogProps) {
+export function Dialog(props: DialogProps) {
+  const { title, onClose, onSubmit, verb, isDangerous, isDisabled, children } = props;
   const dialog = useRef<HTMLDialogElement>(null);
   const titleId = useId();
   useLayoutEffect(() => {
@@ -39,7 +41,9 @@ export function Dialog({ title, onClose, onSubmit, verb, isDangerous, children }
           <button type="button" class="button" onClick={onClose}>
             Close
           </button>
-          <button class={isDangerous ? "button danger" : "button primary"}>{verb}</button>
+          <button class={isDangerous ? "button danger" : "button primary"} disabled={isDisabled}>
+            {verb}
+          </button>
         </div>
       </form>
     </dialog>

@@ -1,0 +1,70 @@
+import { useLocation } from "preact-iso";
+import { useState } from "preact/hooks";
+
+import type { ScheduleView } from "../../../core/schedule/view.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { request } from "../../api/request.ts";
+import { link } from "../../api/urls.ts";
+import { can } from "../../app/caller.ts";
+import { Action } from "../../ui/action.tsx";
+import { Icon } from "../../ui/icon.tsx";
+import { BackfillDialog } from "./backfill.tsx";
+import { counted, schedulePath } from "./parts.tsx";
+
+export function ScheduleActions({ schedule }: { readonly schedule: ScheduleView }) {
+  const { route } = useLocation();
+  const [isBackfilling, setBackfilling] = useState(false);
+  if (!can("submit")) return null;
+  const { name, paused, queued, source } = schedule;
+  const path = schedulePath(name);
+
+  async function runNow(): Promise<string> {
+    const runs = await request<readonly TaskView[]>(`${path}/run`, { method: "POST" });
+    return `Submitted ${counted(runs.length, "run")} of ${name}.`;
+  }
+  async function togglePause(): Promise<string> {
+    await request(path, { method: "PATCH", body: { paused: !paused } });
+    return `${paused ? "Resumed" : "Paused"} ${name}.`;
+  }
+  async function remove(): Promise<string> {
+    await request(path, { method: "DELETE" });
+    route(link("schedules"));
+    return `Deleted ${name}.`;
+  }
+
+  const pausing = {
+    title: `Pause ${name}?`,
+    text: `This drops ${counted(queued, "queued tick")}. Existing runs continue.`,
+    verb: "Pause",
+  };
+  const deleting = {
+    title: `Delete ${name}?`,
+    text: `It starts no more runs. Its past runs remain.${source === null ? "" : ` Applying ${source} again brings it back.`}`,
+    verb: "Delete",
+    isDangerous: true,
+  };
+  return (
+    <>
+      <Action label="Run now" icon="play" look="primary" scope="submit" run={runNow} />
+      <Action
+        label={paused ? "Resume" : "Pause"}
+        icon={paused ? "play" : "pause"}
+        scope="submit"
+        run={togglePause}
+        {...(!paused && queued > 0 && { confirm: pausing })}
+      />
+      <button type="button" class="button" onClick={() => setBackfilling(true)}>
+        <Icon name="retry" />
+        Backfill
+      </button>
+      <a class="button" href={link("schedules", name, "edit")}>
+        <Icon name="edit" />
+        Edit
+      </a>
+      <Action label="Delete" icon="trash" scope="submit" confirm={deleting} run={remove} />
+      {isBackfilling && (
+        <BackfillDialog schedule={schedule} onClose={() => setBackfilling(false)} />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,220 @@
+import { formatDuration } from "../../../core/duration.ts";
+import type { ScheduleView, SkippedView } from "../../../core/schedule/view.ts";
+import type { TaskView } from "../../../core/task/task-view.ts";
+import { dependsOnZone, templateText } from "../../../present/schedule.ts";
+import { link, withQuery } from "../../api/urls.ts";
+import { useQuery } from "../../api/use-query.ts";
+import { Badge } from "../../ui/badge.tsx";
+import { Card, Facts, Page } from "../../ui/page.tsx";
+import { Empty, Loaded } from "../../ui/states.tsx";
+import { RelativeTime } from "../../ui/time.tsx";
+import { ScheduleActions } from "./actions.tsx";
+import { onRuns } from "./on-runs.ts";
+import {
+  capitalized,
+  counted,
+  ScheduleBadge,
+  schedulePath,
+  schedulesTrail,
+  SourceNotice,
+} from "./parts.tsx";
+import { catchUpLabels, overlapLabels } from "./policies.ts";
+import { DurationTrend, RunTable } from "./runs.tsx";
+import { localZone, tickText } from "./times.ts";
+
+const runsShown = { chart: 60, table: 10 };
+
+export function ScheduleDetails({ name }: { readonly name: string }) {
+  const query = useQuery<ScheduleView>(schedulePath(name), { on: onRuns });
+  const { data } = query;
+  const zone = data && dependsOnZone(data) ? ` (${data.timezone})` : "";
+  return (
+    <Page
+      title={name}
+      trail={schedulesTrail}
+      badge={data && <ScheduleBadge schedule={data} />}
+      subtitle={data && capitalized(data.description) + zone}
+      actions={data && <ScheduleActions schedule={data} />}
+    >
+      <Loaded query={query}>
+        {(schedule) => (
+          <>
+            <Problems schedule={schedule} />
+            <SourceNotice source={schedule.source} />
+            <div class="schedules-split">
+              <div class="stack">
+                <Runs name={name} />
+                {schedule.skipped.length > 0 && <Skipped skipped={schedule.skipped} />}
+              </div>
+              <div class="stack">
+                <Timing schedule={schedule} />
+                <Template task={schedule.task} />
+                <Policies schedule={schedule} />
+              </div>
+            </div>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function Problems({ schedule }: { readonly schedule: ScheduleView }) {
+  const { state, reason, notifications } = schedule;
+  const problems = [
+    ...(reason !== null && (state === "ACTIVE" || state === "HELD") ? [capitalized(reason)] : []),
+    ...notifications.flatMap(({ channel, error }) =>
+      error ? `A message about missed ticks did not reach ${channel}: ${error}` : [],
+    ),
+  ];
+  return (
+    <>
+      {problems.map((problem) => (
+        <p key={problem} class="notice" data-tone="danger">
+          {problem}
+        </p>
+      ))}
+    </>
+  );
+}
+
+function Runs({ name }: { readonly name: string }) {
+  const query = useQuery<readonly TaskView[]>(
+    withQuery("/task/", { schedule: name, reverseSort: true, limit: runsShown.chart }),
+    { on: onRuns },
+  );
+  return (
+    <>
+      <DurationTrend runs={query.data ?? []} />
+      <Card
+        title="Runs"
+        isFlush
+        actions={<a href={withQuery(link("tasks"), { schedule: name })}>All runs</a>}
+      >
+        <Loaded query={query}>
+          {(runs) =>
+            runs.length === 0 ? (
+              <Empty icon="clock" title="No runs yet">
+                <p>Each tick adds a run here.</p>
+              </Empty>
+            ) : (
+              <RunTable runs={runs.slice(0, runsShown.table)} />
+            )
+          }
+        </Loaded>
+      </Card>
+    </>
+  );
+}
+
+function Skipped({ skipped }: { readonly skipped: readonly SkippedView[] }) {
+  return (
+    <Card title="Ticks that did not run" isFlush>
+      <table class="table">
+        <tbody>
+          {skipped.map(({ kind, from, to, count, isEstimate, reason }, index) => (
+            <tr key={index}>
+              <td class="schedules-fit">
+                <Badge
+                  tone={kind === "missed" ? "warning" : "neutral"}
+                  icon={kind === "missed" ? "alert" : "skip"}
+                >
+                  {capitalized(kind)}
+                </Badge>
+              </td>
+              <td>
+                <div>{capitalized(reason)}</div>
+                <small class="muted">
+                  {count === 1
+                    ? tickText(from)
+                    : `${isEstimate ? "At least " : ""}${counted(count, "tick")} from ${tickText(from)} to ${tickText(to)}`}
+                </small>
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </Card>
+  );
+}
+
+function Timing({ schedule }: { readonly schedule: ScheduleView }) {
+  const { when, next, queued, startAt, endAt, lastSuccessAt, updatedAt, updatedBy } = schedule;
+  const ticks = next.map((at) => (
+    <div key={at}>
+      {tickText(at)}{" "}
+      <span class="muted">
+        <RelativeTime at={at} />
+      </span>
+    </div>
+  ));
+  return (
+    <Card title="Timing" actions={<small class="muted">Times in {localZone()}</small>}>
+      <Facts
+        rows={[
+          ["Expression", <code>{when}</code>],
+          ["Next runs", ticks.length > 0 && ticks],
+          ["Queued", queued > 0 && counted(queued, "tick")],
+          ["Start", startAt && tickText(startAt)],
+          ["End", endAt && tickText(endAt)],
+          ["Last success", lastSuccessAt && <RelativeTime at={lastSuccessAt} />],
+          [
+            "Changed",
+            <>
+              <RelativeTime at={updatedAt} /> by {updatedBy}
+            </>,
+          ],
+        ]}
+      />
+    </Card>
+  );
+}
+
+const seconds = (count: number): string => formatDuration(count * 1_000);
+
+function lines(values: Readonly<Record<string, string>>) {
+  const pairs = Object.entries(values).map((pair) => pair.join("="));
+  return pairs.length > 0 && <code class="schedules-lines">{pairs.join("\n")}</code>;
+}
+
+function Template({ task }: { readonly task: ScheduleView["task"] }) {
+  const { type, environment, tags, labels = {}, uploads = [], timeout, cwd, notify } = task;
+  const { DEFAULT_COMMAND: command, ...variables } = environment;
+  const isCommand = type === "bash_task" && command !== undefined;
+  return (
+    <Card title="Task">
+      <Facts
+        rows={[
+          ["Type", <a href={link("types", type)}>{type}</a>],
+          ["Command", isCommand && <code>{templateText(task)}</code>],
+          ["Variables", lines(isCommand ? variables : environment)],
+          ["Files", [...new Set(uploads.map(({ path }) => path))].join(", ")],
+          ["Tags", tags.join(", ")],
+          ["Labels", lines(labels)],
+          ["Directory", cwd],
+          ["Timeout", timeout !== undefined && (timeout === 0 ? "None" : seconds(timeout))],
+          ["Notifies", notify?.to.join(", ")],
+        ]}
+      />
+    </Card>
+  );
+}
+
+function Policies({ schedule }: { readonly schedule: ScheduleView }) {
+  const { overlap, catchUp, catchUpWindow, jitter, nodes, keepRuns, voters } = schedule;
+  const window = catchUpWindow === 0 ? "however late" : `within ${seconds(catchUpWindow)}`;
+  return (
+    <Card title="Policies">
+      <Facts
+        rows={[
+          ["Overlap", overlapLabels[overlap]],
+          ["Missed ticks", catchUpLabels[catchUp] + (catchUp === "none" ? "" : `, ${window}`)],
+          ["Jitter", jitter > 0 && `Up to ${seconds(jitter)}`],
+          ["Runs on", nodes !== null && (nodes === "all" ? "Every node" : counted(nodes, "node"))],
+          ["Keeps", counted(keepRuns, "run")],
+          ["Voters", voters.join(", ")],
+        ]}
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,202 @@
+import { useLocation } from "preact-iso";
+import { useState } from "preact/hooks";
+
+import { BlanketError } from "../../../core/errors.ts";
+import type { ScheduleView } from "../../../core/schedule/view.ts";
+import { messageOf, request } from "../../api/request.ts";
+import { link } from "../../api/urls.ts";
+import { fieldOf } from "../../api/use-check.ts";
+import { useQuery } from "../../api/use-query.ts";
+import { can } from "../../app/caller.ts";
+import { useDraft } from "../../ui/draft.ts";
+import { toast } from "../../ui/overlays.tsx";
+import { Card, Page } from "../../ui/page.tsx";
+import { Empty, Loaded } from "../../ui/states.tsx";
+import { Choice, Field } from "./field.tsx";
+import {
+  bodyOf,
+  emptyForm,
+  formOf,
+  type FormProps,
+  patchOf,
+  problemOf,
+  type ScheduleForm,
+} from "./form.ts";
+import { schedulePath, schedulesTrail, SourceNotice } from "./parts.tsx";
+import { catchUpLabels, overlapLabels } from "./policies.ts";
+import { TaskFields } from "./task-fields.tsx";
+import { localZone } from "./times.ts";
+import { Preview, TimingFields, usePreview } from "./timing-fields.tsx";
+
+export function NewSchedule() {
+  return (
+    <Page title="New schedule" trail={schedulesTrail}>
+      {can("submit") ? <Editor initial={emptyForm(localZone())} /> : <Forbidden />}
+    </Page>
+  );
+}
+
+export function EditSchedule({ name }: { readonly name: string }) {
+  const query = useQuery<ScheduleView>(schedulePath(name));
+  return (
+    <Page
+      title={`Edit ${name}`}
+      trail={[...schedulesTrail, { label: name, href: link("schedules", name) }]}
+    >
+      <Loaded query={query}>
+        {(stored) => (
+          <>
+            <SourceNotice source={stored.source} />
+            {can("submit") ? (
+              <Editor initial={formOf(name, stored)} stored={stored} />
+            ) : (
+              <Forbidden />
+            )}
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function Forbidden() {
+  return (
+    <Empty icon="alert" title="Your token cannot change schedules">
+      <p>That needs the submit scope.</p>
+    </Empty>
+  );
+}
+
+interface Edit {
+  /** The form as it was before the first keystroke. */
+  readonly base: ScheduleForm;
+  readonly form: ScheduleForm;
+}
+
+type SavedSchedule = ScheduleView & {
+  readonly result: string;
+  readonly warnings: readonly string[];
+};
+
+async function save({ base, form }: Edit, isNew: boolean): Promise<SavedSchedule> {
+  const problem = problemOf(base, form);
+  if (problem !== undefined) throw new Error(problem);
+  // A URL cannot carry these names to the node, which checks all others.
+  if (/^\.{0,2}$/.test(form.name.trim())) throw new Error("Start the name with a letter or digit.");
+  const path = schedulePath(form.name.trim());
+  if (!isNew) return request(path, { method: "PATCH", body: patchOf(base, form) });
+  try {
+    return await request(`${path}?replace=false`, { method: "PUT", body: bodyOf(form) });
+  } catch (error) {
+    if (!(error instanceof BlanketError && error.code === "SCHEDULE_EXISTS")) throw error;
+    const message = `The schedule ${form.name} already exists. Choose another name, or edit that one.`;
+    throw new BlanketError(error.code, message, { field: "name" }, error);
+  }
+}
+
+function Editor({
+  initial,
+  stored,
+}: {
+  readonly initial: ScheduleForm;
+  readonly stored?: ScheduleView;
+}) {
+  const { route } = useLocation();
+  const draft = useDraft<Edit>(`schedules/${initial.name}`);
+  const [{ isBusy, error }, setSaving] = useState<{ isBusy?: true; error?: unknown }>({});
+  const { base, form } = draft.value ?? { base: initial, form: initial };
+  const change: FormProps["change"] = (fields) => draft.set({ base, form: { ...form, ...fields } });
+  const preview = usePreview(form, stored);
+
+  async function onSubmit(event: Event): Promise<void> {
+    event.preventDefault();
+    setSaving({ isBusy: true });
+    try {
+      const { name, result, warnings } = await save({ base, form }, stored === undefined);
+      toast(result === "unchanged" ? `Nothing changed in ${name}.` : `Saved ${name}.`);
+      for (const warning of warnings) toast(messageOf(warning), "danger");
+      draft.set(undefined);
+      route(link("schedules", name));
+    } catch (failure) {
+      setSaving({ error: failure });
+    }
+  }
+
+  const fields = { form, change, invalid: fieldOf(preview.error) ?? fieldOf(error) };
+  return (
+    <form class="schedules-split schedules-editor" onSubmit={(event) => void onSubmit(event)}>
+      <TimingFields {...fields} isNew={stored === undefined} />
+      <Preview form={form} preview={preview} />
+      <TaskFields {...fields} />
+      <PolicyFields {...fields} />
+      <div class="row schedules-save">
+        {error !== undefined && (
+          <p class="notice" data-tone="danger" role="alert">
+            {messageOf(error)}
+          </p>
+        )}
+
+        <button class="button primary" disabled={isBusy}>
+          {stored ? "Save changes" : "Create schedule"}
+        </button>
+        <a
+          class="button"
+          href={stored ? link("schedules", stored.name) : link("schedules")}
+          onClick={() => draft.set(undefined)}
+        >
+          {draft.value ? "Discard changes" : "Cancel"}
+        </a>
+      </div>
+    </form>
+  );
+}
+
+function PolicyFields({ form, change, invalid }: FormProps & { readonly invalid: unknown }) {
+  const bind = (
+    field: "catchUpWindow" | "jitter" | "nodes" | "keepRuns" | "startAt" | "endAt",
+  ) => ({
+    value: form[field],
+    isInvalid: invalid === field,
+    onValue: (value: string) => change({ [field]: value }),
+  });
+  const zone = `In ${localZone()}.`;
+  return (
+    <Card title="Policies">
+      <div class="schedules-fields">
+        <Choice
+          label="If the previous run has not ended"
+          value={form.overlap}
+          options={overlapLabels}
+          onValue={(overlap) => change({ overlap })}
+        />
+        <Choice
+          label="If ticks were missed"
+          value={form.catchUp}
+          options={catchUpLabels}
+          onValue={(catchUp) => change({ catchUp })}
+        />
+        <Field
+          label="Catch-up window"
+          placeholder="1h"
+          hint="Older ticks do not run. 0 means no limit."
+          {...bind("catchUpWindow")}
+        />
+        <Field
+          label="Jitter"
+          placeholder="None"
+          hint="A random delay, such as 30s."
+          {...bind("jitter")}
+        />
+        <Field
+          label="Nodes"
+          placeholder="Any one"
+          hint='A number or "all": one run on each.'
+          {...bind("nodes")}
+        />
+        <Field label="Runs to keep" placeholder="100" {...bind("keepRuns")} />
+        <Field label="Start" type="datetime-local" hint={zone} {...bind("startAt")} />
+        <Field label="End" type="datetime-local" hint={zone} {...bind("endAt")} />
+      </div>
+    </Card>
+  );
+}

@@ -1,0 +1,103 @@
+import type { ScheduleView } from "../../../core/schedule/view.ts";
+import { dependsOnZone, templateText } from "../../../present/schedule.ts";
+import { shortDuration } from "../../../present/times.ts";
+import { link } from "../../api/urls.ts";
+import { useQuery } from "../../api/use-query.ts";
+import { can } from "../../app/caller.ts";
+import { Command } from "../../ui/copy.tsx";
+import { Icon } from "../../ui/icon.tsx";
+import { Card, Page } from "../../ui/page.tsx";
+import { Empty, Loaded } from "../../ui/states.tsx";
+import { RelativeTime } from "../../ui/time.tsx";
+import { onRuns } from "./on-runs.ts";
+import { capitalized, OutcomeStrip, ScheduleBadge } from "./parts.tsx";
+import { Timeline } from "./timeline.tsx";
+
+export function ScheduleList() {
+  const query = useQuery<readonly ScheduleView[]>("/schedule/", { on: onRuns });
+  const add = can("submit") && (
+    <a class="button primary" href={`${link("schedules")}?new`}>
+      <Icon name="plus" />
+      New schedule
+    </a>
+  );
+  return (
+    <Page title="Schedules" actions={add}>
+      <Loaded query={query}>
+        {(schedules) =>
+          schedules.length === 0 ? (
+            <Card>
+              <Empty icon="clock" title="No schedules yet">
+                <p>A schedule submits a task at set times. Add one, or import your crontab:</p>
+                <Command text="crontab -l | blanket schedule import -" />
+              </Empty>
+            </Card>
+          ) : (
+            <>
+              <Timeline />
+              <Card isFlush>
+                <table class="table schedules-table">
+                  <thead>
+                    <tr>
+                      <th>Schedule</th>
+                      <th class="wide-only">When</th>
+                      <th>State</th>
+                      <th class="wide-only">Recent runs</th>
+                      <th class="number wide-only">Takes</th>
+                      <th class="number">Next run</th>
+                    </tr>
+                  </thead>
+                  <tbody>
+                    {schedules.map((schedule) => (
+                      <Row key={schedule.name} schedule={schedule} />
+                    ))}
+                  </tbody>
+                </table>
+              </Card>
+            </>
+          )
+        }
+      </Loaded>
+    </Page>
+  );
+}
+
+function Row({ schedule }: { readonly schedule: ScheduleView }) {
+  const { name, when, timezone, next, reason, recentRuns, typicalDuration } = schedule;
+  const [words, task] = [capitalized(schedule.description), templateText(schedule.task)];
+  return (
+    <tr>
+      <td class="schedules-text">
+        <a class="truncate" href={link("schedules", name)}>
+          {name}
+        </a>
+        <code class="muted truncate wide-only" title={task}>
+          {task}
+        </code>
+        <small class="muted truncate schedules-narrow">{words}</small>
+      </td>
+      <td class="schedules-text wide-only">
+        <span class="truncate" title={words}>
+          {words}
+        </span>
+        <small class="muted truncate">
+          <code>{when}</code>
+          {dependsOnZone(schedule) && <span class="schedules-zone">{timezone}</span>}
+        </small>
+      </td>
+      <td title={reason === null ? undefined : capitalized(reason)}>
+        <ScheduleBadge schedule={schedule} />
+        <div class="schedules-narrow">
+          <OutcomeStrip runs={recentRuns} />
+        </div>
+      </td>
+      <td class="wide-only">
+        <OutcomeStrip runs={recentRuns} />
+      </td>
+      <td class="number muted wide-only">
+        {typicalDuration === null ? "–" : shortDuration(typicalDuration * 1_000)}
+      </td>
+      <td class="number">{next[0] === undefined ? "–" : <RelativeTime at={next[0]} />}</td>
+    </tr>
+  );
+}

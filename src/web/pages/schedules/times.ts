@@ -1,0 +1,41 @@
+const clock = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" } as const;
+
+/** Such as "14:30", in the browser's zone. */
+export function clockText(time: number): string {
+  return new Date(time).toLocaleTimeString(undefined, clock);
+}
+
+/** Such as "Mon, Jan 4, 02:30". Seconds and the year appear only if they matter. */
+export function tickText(at: string, timeZone?: string): string {
+  const date = new Date(at);
+  const options = {
+    ...clock,
+    weekday: "short",
+    month: "short",
+    day: "numeric",
+    second: date.getSeconds() === 0 ? undefined : "2-digit",
+    year: date.getFullYear() === new Date().getFullYear() ? undefined : "numeric",
+  } as const;
+  try {
+    return date.toLocaleString(undefined, { ...options, timeZone });
+  } catch {
+    // The node may know a zone that the browser does not.
+    return date.toLocaleString(undefined, { ...options, timeZoneName: "short" });
+  }
+}
+
+export function localZone(): string {
+  return new Intl.DateTimeFormat().resolvedOptions().timeZone;
+}
+
+/** The value of a `datetime-local` input, which is in the browser's zone. */
+export function toInputTime(at: string | number): string {
+  const date = new Date(at);
+  return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+}
+
+/** RFC 3339. A value that is not a date is returned as it is, so that the node reports it. */
+export function fromInputTime(value: string): string {
+  const date = new Date(value);
+  return Number.isNaN(date.getTime()) ? value : date.toISOString();
+}

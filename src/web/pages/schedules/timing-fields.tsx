@@ -1,0 +1,128 @@
+import { atBoot } from "../../../core/schedule/schedule.ts";
+import type { PreviewView } from "../../../core/schedule/upcoming.ts";
+import type { ScheduleView } from "../../../core/schedule/view.ts";
+import { messageOf, request } from "../../api/request.ts";
+import { withQuery } from "../../api/urls.ts";
+import { type Check, useCheck } from "../../api/use-check.ts";
+import { Card } from "../../ui/page.tsx";
+import { RelativeTime } from "../../ui/time.tsx";
+import { Field } from "./field.tsx";
+import type { FormProps, ScheduleForm } from "./form.ts";
+import { capitalized } from "./parts.tsx";
+import { fromInputTime, tickText, toInputTime } from "./times.ts";
+
+const examples = {
+  "Every 15 minutes": "*/15 * * * *",
+  Hourly: "0 * * * *",
+  Nightly: "30 2 * * *",
+  Weekdays: "0 9 * * mon-fri",
+  Monthly: "0 0 1 * *",
+};
+
+const zones = ["UTC", ...Intl.supportedValuesOf("timeZone")];
+
+export function TimingFields(
+  props: FormProps & { readonly invalid: unknown; readonly isNew: boolean },
+) {
+  const { form, change, invalid, isNew } = props;
+  const bind = (field: "name" | "when" | "timezone") => ({
+    value: form[field],
+    isInvalid: invalid === field,
+    onValue: (value: string) => change({ [field]: value }),
+  });
+  return (
+    <Card title="Timing">
+      <div class="stack">
+        {isNew && <Field label="Name" required placeholder="nightly-backup" {...bind("name")} />}
+        <div class="schedules-fields">
+          <Field
+            label="Expression"
+            required
+            isCode
+            hint="Cron fields, @every 90s, @at TIME or @reboot."
+            {...bind("when")}
+          />
+          <Field label="Time zone" list="schedules-zones" placeholder="UTC" {...bind("timezone")} />
+        </div>
+        <datalist id="schedules-zones">
+          {zones.map((zone) => (
+            <option key={zone} value={zone} />
+          ))}
+        </datalist>
+        <div class="row schedules-chips" role="group" aria-label="Examples">
+          {Object.entries(examples).map(([label, when]) => (
+            <button
+              key={when}
+              type="button"
+              class="button"
+              aria-pressed={form.when === when}
+              onClick={() => change({ when })}
+            >
+              {label}
+            </button>
+          ))}
+        </div>
+      </div>
+    </Card>
+  );
+}
+
+/** An input drops the seconds, but an unchanged time keeps them when it is saved. */
+function exactTime(input: string, stored: string | null | undefined): string {
+  return stored && toInputTime(stored) === input ? stored : fromInputTime(input);
+}
+
+export function usePreview(
+  form: ScheduleForm,
+  stored: ScheduleView | undefined,
+): Check<PreviewView> {
+  const path = withQuery("/calendar/preview", {
+    when: form.when,
+    timezone: form.timezone.trim(),
+    name: form.name.trim(),
+    startAt: exactTime(form.startAt, stored?.startAt),
+    endAt: exactTime(form.endAt, stored?.endAt),
+  });
+  return useCheck(form.when.trim() === "" ? undefined : path, (signal) =>
+    request<PreviewView>(path, { signal }),
+  );
+}
+
+export function Preview({
+  form,
+  preview,
+}: {
+  readonly form: ScheduleForm;
+  readonly preview: Check<PreviewView>;
+}) {
+  const { data, error } = preview;
+  const zone = form.timezone.trim() || "UTC";
+  return (
+    <Card title="Next runs" actions={data && <small class="muted">Times in {zone}</small>}>
+      <div role="status">
+        {error && (
+          <p class="notice" data-tone="danger">
+            {messageOf(error)}
+          </p>
+        )}
+        {data && <p class="schedules-words">{capitalized(data.description)}</p>}
+        {data?.next.length === 0 && form.when.trim().toLowerCase() !== atBoot && (
+          <p class="notice" data-tone="warning">
+            No tick lies ahead. Check the expression and the end time.
+          </p>
+        )}
+        {form.when.trim() === "" && <p class="muted">Type an expression to see its times.</p>}
+      </div>
+      <ol class="schedules-next">
+        {data?.next.map((at) => (
+          <li key={at}>
+            <span class="number">{tickText(at, zone)}</span>
+            <span class="muted">
+              <RelativeTime at={at} />
+            </span>
+          </li>
+        ))}
+      </ol>
+    </Card>
+  );
+}

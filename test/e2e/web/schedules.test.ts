@@ -1,0 +1,59 @@
+import { expect, onTestFinished } from "vitest";
+
+import type { Definitions } from "../../../src/core/task-type/applied.ts";
+import { expectAccessible, test } from "../../support/browser.ts";
+
+const smoke = { tags: ["smoke"] };
+
+test("a schedule is created, run, backfilled, paused and deleted", smoke, async ({ open }) => {
+  const page = await open("schedules?new", { timezoneId: "UTC" });
+  const button = (name: string) => page.getByRole("button", { name, exact: true });
+  await page.getByLabel("Name", { exact: true }).fill("ui-yearly");
+  await page.getByLabel("Expression").fill("61 2 1 1 *");
+  await page.getByRole("status").getByText("61").waitFor();
+  await page.getByLabel("Expression").fill("30 2 1 1 *");
+  await page.getByRole("status").getByText("At 02:30").waitFor();
+  await page.getByRole("textbox", { name: "Command" }).fill("true");
+  await expectAccessible(page);
+  await button("Create schedule").click();
+
+  await button("Backfill").click();
+  await page.getByLabel("From", { exact: true }).fill("2020-01-01T00:00");
+  await page.getByLabel("To", { exact: true }).fill("2021-06-01T00:00");
+  await button("Run 2 ticks").click();
+  const successes = page.getByRole("cell", { name: "Success" });
+  await successes.nth(1).waitFor();
+  await button("Run now").click();
+  await successes.nth(2).waitFor();
+  await button("Pause").click();
+  await button("Resume").waitFor();
+  await expectAccessible(page);
+
+  await button("Delete").click();
+  await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
+  await page.waitForURL("**/ui/schedules");
+});
+
+test(
+  "an edit keeps masked values and fields that the form lacks",
+  smoke,
+  async ({ open, node }) => {
+    const task = { type: "echo_task", environment: { API_TOKEN: "hunter2" }, labels: { a: "b" } };
+    await node.request("PUT", "/schedule/ui-edited", { when: "@every 20h", task });
+    onTestFinished(async () => void (await node.request("DELETE", "/schedule/ui-edited")));
+    const page = await open("schedules");
+    await page.getByRole("img", { name: "1 run, the first" }).first().waitFor();
+    await expectAccessible(page);
+    await page.getByRole("table").getByRole("link", { name: "ui-edited" }).click();
+    await page.getByRole("link", { name: "Edit", exact: true }).click();
+    await page.getByLabel("Timeout").fill("5m");
+    await page.getByRole("button", { name: "Save changes" }).click();
+    await page.waitForURL("**/ui/schedules/ui-edited");
+
+    const stored = (await (await node.request("GET", "/export/definitions")).json()) as Definitions;
+    expect(stored.schedules.find(({ name }) => name === "ui-edited")?.task).toMatchObject({
+      ...task,
+      timeout: 300,
+    });
+  },
+);
