@@ -37,11 +37,14 @@ export async function startTestCluster<const Members extends readonly TestMember
 }
 
 /** Starts another node and has it join those that `node` is one of. */
-export async function joinTestCluster(node: TestNode, member: TestMember): Promise<TestNode> {
+export async function joinTestCluster(
+  node: Pick<TestNode, "url">,
+  member: TestMember,
+): Promise<TestNode> {
   return startMember(member, ["--join", await joinToken(node)]);
 }
 
-async function joinToken({ url }: TestNode): Promise<string> {
+async function joinToken({ url }: Pick<TestNode, "url">): Promise<string> {
   return (await createCli(url).output("token")).trim();
 }
 
