@@ -1,7 +1,9 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
 import { createClient } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
+import { BlanketError, errorKinds } from "../../core/errors.ts";
 import { readTypes } from "../apply/read-types.ts";
 
 /** The path is the same from `src/` and from `dist/`. */
@@ -49,11 +51,28 @@ export async function startDemo(url: string): Promise<void> {
   const client = createClient({ url });
   try {
     for (const { name, toml } of await readTypes([demoTypes])) {
-      await client.applyTaskType(name, { toml, uploads: [] }, { dryRun: false });
+      await patiently(() => client.applyTaskType(name, { toml, uploads: [] }, { dryRun: false }));
     }
-    for (const task of tasks) await client.submit(task);
-    for (const name of schedulesRunAtOnce) await client.runSchedule(name);
+    for (const task of tasks)
+      await patiently(() => client.submit({ ...task, key: `demo-${task.name}` }));
+    for (const name of schedulesRunAtOnce) await patiently(() => client.runSchedule(name));
   } finally {
     client.close();
+  }
+}
+
+const retry = { attemptsMax: 30, delayMs: 500 };
+
+/** A new cluster refuses changes for a moment while it chooses its voters. */
+async function patiently(request: () => Promise<unknown>): Promise<unknown> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await request();
+    } catch (error) {
+      const isBrief = error instanceof BlanketError && errorKinds[error.code] === "unavailable";
+      if (!isBrief || attempt === retry.attemptsMax) throw error;
+    }
+    // Unreferenced, so that it does not delay the exit after Ctrl-C.
+    await sleep(retry.delayMs, undefined, { ref: false });
   }
 }
