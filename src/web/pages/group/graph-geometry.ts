@@ -9,6 +9,8 @@ export interface Point {
 export interface Layout {
   readonly width: number;
   readonly height: number;
+  /** The number of edges that are left out, because the graph is too tangled. */
+  readonly omitted: number;
   /** By step name. */
   readonly centres: ReadonlyMap<string, Point>;
   /** `path` is SVG path data. */

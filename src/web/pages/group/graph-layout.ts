@@ -7,6 +7,13 @@ interface Needing {
   readonly needs: readonly string[];
 }
 
+interface Link {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Dagre adds two nodes for each column that an edge crosses, and slows down with their number. */
+const crossingsMax = 1_000;
 const margin = 24;
 /** Above this many edges, the best ranking and ordering would block the page for seconds. */
 const edgesOptimisedMax = 300;
@@ -16,11 +23,12 @@ export function layOut(steps: readonly Needing[], isVertical: boolean): Layout {
   // Dagre keeps its nodes in plain objects, so a step named `constructor` needs another id.
   const ids = new Map(steps.map(({ name }, number) => [name, `s${number}`]));
   const idOf = (name: string): string => ids.get(name) ?? "";
-  const links = steps.flatMap(({ name: to, needs }) =>
+  const all = steps.flatMap(({ name: to, needs }) =>
     [...new Set(needs)]
       .filter((from) => from !== to && ids.has(from))
       .map((from) => ({ from, to })),
   );
+  const links = affordable(all);
   const isLarge = links.length > edgesOptimisedMax;
   const graph = new Graph().setDefaultEdgeLabel(() => ({}));
   graph.setGraph({
@@ -41,6 +49,7 @@ export function layOut(steps: readonly Needing[], isVertical: boolean): Layout {
   return {
     width: Math.max(0, width),
     height: Math.max(0, height),
+    omitted: all.length - links.length,
     centres: new Map(steps.map(({ name }) => [name, centreOf(name)])),
     edges: links.map(({ from, to }) => {
       const { points } = graph.edge(idOf(from), idOf(to)) as { points: readonly Point[] };
@@ -53,6 +62,29 @@ export function layOut(steps: readonly Needing[], isVertical: boolean): Layout {
       };
     }),
   };
+}
+
+/** Leaves out the longest edges of a tangled graph. Each step keeps one from the column before it. */
+function affordable(links: readonly Link[]): readonly Link[] {
+  const incoming = Map.groupBy(links, ({ to }) => to);
+  const columns = new Map<string, number>();
+  function columnOf(name: string): number {
+    if (!columns.has(name)) {
+      // Set first, because a draft of a type can have a cycle.
+      columns.set(name, 0);
+      const before = incoming.get(name)?.map(({ from }) => columnOf(from)) ?? [];
+      columns.set(name, Math.max(-1, ...before) + 1);
+    }
+    return columns.get(name) ?? 0;
+  }
+  const crossed = ({ from, to }: Link): number => Math.max(0, columnOf(to) - columnOf(from) - 1);
+  let sum = 0;
+  const kept = new Set(
+    links
+      .toSorted((a, b) => crossed(a) - crossed(b))
+      .filter((link) => (sum += crossed(link)) <= crossingsMax),
+  );
+  return links.filter((link) => kept.has(link));
 }
 
 /** Runs straight through each column, so that it misses the cards, and curves between them. */

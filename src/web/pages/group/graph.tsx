@@ -66,6 +66,11 @@ export function WorkflowGraph(props: GraphProps) {
           </Viewport>
         )}
       </Loaded>
+      {Boolean(query.data?.omitted) && (
+        <p class="graph-note muted">
+          The {query.data?.omitted} longest edges are not drawn. A step's tooltip lists its needs.
+        </p>
+      )}
     </div>
   );
 }
@@ -127,7 +132,7 @@ function Cards(props: GraphProps & { readonly layout: Layout }) {
         data-state={step.state}
         data-array={step.isArray || undefined}
         data-tone={step.state ? toneOf(step.state) : "neutral"}
-        title={[step.name, step.reason ?? step.note].filter(Boolean).join(": ")}
+        title={tooltipOf(step)}
         aria-pressed={onSelect && step.name === selected}
         tabIndex={step.name === tabStop ? 0 : -1}
         onClick={() => onSelect?.(step.name)}
@@ -138,6 +143,11 @@ function Cards(props: GraphProps & { readonly layout: Layout }) {
       </button>
     );
   });
+}
+
+function tooltipOf({ name, needs, reason, note }: GraphStep): string {
+  const needed = needs.length > 0 && `needs ${needs.join(", ")}`;
+  return [name, reason ?? note, needed].filter(Boolean).join("\n");
 }
 
 function CardContent({ step }: { readonly step: GraphStep }) {

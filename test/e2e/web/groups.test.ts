@@ -1,0 +1,38 @@
+import { expect } from "vitest";
+
+import { expectAccessible, test } from "../../support/browser.ts";
+
+const steps = {
+  list: { command: "true" },
+  cut: { command: 'test "$BLANKET_INDEX" != 2', each: ["a", "<b>b</b>", "c"], needs: ["list"] },
+  ship: { command: "true", needs: ["cut"] },
+  alert: { command: "echo paged", needs: ["cut"], if: "failure" },
+};
+
+test("a run leads to its failed member", { tags: ["smoke"] }, async ({ open, node }) => {
+  expect((await node.request("PUT", "/task_type/web-flow", { steps })).ok).toBe(true);
+  const { id } = await node.submit({ type: "web-flow" });
+  const page = await open(`tasks/${id}`);
+  const step = (name: string) => page.locator(`[data-step=${name}]`);
+  await page.locator("[data-step=alert][data-state=SUCCESS]").waitFor();
+  expect(await step("alert").innerText()).toContain("on failure");
+  await page.getByRole("region", { name: "Failures" }).getByText("#2 <b>b</b>").waitFor();
+  await expectAccessible(page);
+
+  await step("ship").click();
+  await page.getByRole("region", { name: "Step ship" }).getByText("cut did not succeed").waitFor();
+
+  await page.getByRole("link", { name: "Gantt chart" }).click();
+  await page.getByRole("button", { name: "3 members of cut" }).click();
+  await page.getByRole("link", { name: "#3 c" }).waitFor();
+  await expectAccessible(page);
+
+  await page.getByRole("link", { name: "cut", exact: true }).click();
+  await page.getByRole("link", { name: "1: Success" }).press("ArrowRight");
+  await page.getByRole("tooltip").getByText("<b>b</b>").waitFor();
+  await page.keyboard.press("Enter");
+  const answer = await node.request("GET", `/task/?parent=${id}&states=ERROR`);
+  const [failed] = (await answer.json()) as { id: string }[];
+  await page.waitForURL(`**/tasks/${failed?.id}`);
+  await node.request("DELETE", "/task_type/web-flow");
+});

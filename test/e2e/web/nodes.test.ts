@@ -1,0 +1,49 @@
+import { expect } from "vitest";
+
+import { expectAccessible, test } from "../../support/browser.ts";
+
+test("a node gets a worker and is drained", { tags: ["smoke"] }, async (context) => {
+  const { open, node, onTestFinished } = context;
+  const page = await open("nodes");
+  onTestFinished(async () => void (await node.request("PUT", "/node/otter/uncordon")));
+  const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("region", { name: "otter" }).getByText("busy").waitFor();
+  await page.getByRole("cell", { name: "otter-1" }).waitFor();
+  await expectAccessible(page);
+
+  await click("Add a node");
+  expect(await dialog.getByLabel("Copy the join token").count()).toBe(0);
+  await click("Show the join token");
+  await dialog.getByLabel("Copy the join token").waitFor();
+  await click("Close");
+
+  await page.getByRole("link", { name: "otter", exact: true }).click();
+  await page.getByRole("heading", { name: "Recent tasks" }).waitFor();
+  await click("Launch workers");
+  await dialog.getByLabel("Tags").fill("web-drain");
+  await click("Launch");
+  const worker = page.locator(".nodes-workers tr", { hasText: "web-drain" });
+  await worker.getByRole("button", { name: "Pause" }).click();
+  await worker.getByRole("button", { name: "Resume" }).click();
+  await node.request("PUT", "/task_type/web-drain", { command: "sleep 600", tags: ["web-drain"] });
+  const { id } = await node.submit({ type: "web-drain", name: "last one" });
+  onTestFinished(async () => {
+    await node.request("PUT", `/task/${id}/cancel`);
+    await node.request("DELETE", "/task_type/web-drain");
+  });
+  await worker.getByRole("link", { name: "last one" }).waitFor();
+
+  await click("Drain");
+  await dialog.getByRole("button", { name: "Drain" }).click();
+  await page.getByText("Draining: 1 task still running").waitFor();
+  await expectAccessible(page);
+  await node.request("PUT", `/task/${id}/cancel`);
+  await page.getByText("Drained: it can be stopped").waitFor();
+  await click("Uncordon");
+  await page.getByRole("button", { name: "Cordon", exact: true }).waitFor();
+
+  await worker.getByRole("button", { name: "Stop" }).click();
+  await dialog.getByRole("button", { name: "Stop" }).click();
+  await worker.waitFor({ state: "detached" });
+});

@@ -1,0 +1,27 @@
+import { expect, it } from "vitest";
+
+import type { NodeView } from "../../../src/core/membership/node-view.ts";
+import { nodeProblems } from "../../../src/present/node-problems.ts";
+
+const healthy = {
+  state: "alive",
+  lag: 3,
+  clockOffsetMs: -40,
+  lastSeenAt: "2026-11-24T10:00:00Z",
+  disk: { freeBytes: 5e10, totalBytes: 1e11 },
+};
+
+it.each([
+  [{}, []],
+  [{ disk: { freeBytes: 0, totalBytes: 0 }, clockOffsetMs: null }, []],
+  [{ disk: { freeBytes: 5e9, totalBytes: 1e11 } }, ["disk"]],
+  [{ disk: { freeBytes: 1e8, totalBytes: 2e8 } }, ["disk!"]],
+  [{ keeperProblem: "no", clockOffsetMs: -2_500, lag: 31 }, ["keeper!", "clock", "sync"]],
+  [{ state: "suspect" }, ["contact"]],
+  [{ state: "dead", lag: 900 }, ["contact!"]],
+  [{ state: "dead", missedRotation: true }, ["secret!"]],
+  [{ state: "left", lag: 900 }, []],
+])("a node with %j has the problems %j", (fields, expected) => {
+  const problems = nodeProblems({ ...healthy, ...fields } as NodeView, 0);
+  expect(problems.map(({ kind, isSevere }) => kind + (isSevere ? "!" : ""))).toEqual(expected);
+});
