@@ -16,7 +16,8 @@ test("a run leads to its failed member", { tags: ["smoke"] }, async ({ open, nod
   const step = (name: string) => page.locator(`[data-step=${name}]`);
   await page.locator("[data-step=alert][data-state=SUCCESS]").waitFor();
   expect(await step("alert").innerText()).toContain("on failure");
-  await page.getByRole("region", { name: "Failures" }).getByText("#2 <b>b</b>").waitFor();
+  const failure = page.getByRole("region", { name: "Failures" }).getByRole("listitem");
+  expect(await failure.innerText()).toMatch(/#2 <b>b<\/b>\s+exited with code 1/);
   await expectAccessible(page);
 
   await step("ship").click();

@@ -1,9 +1,8 @@
-import { expect } from "vitest";
+import { expect, onTestFinished } from "vitest";
 
 import { expectAccessible, test } from "../../support/browser.ts";
 
-test("a node gets a worker and is drained", { tags: ["smoke"] }, async (context) => {
-  const { open, node, onTestFinished } = context;
+test("a node gets a worker and is drained", { tags: ["smoke"] }, async ({ open, node }) => {
   const page = await open("nodes");
   onTestFinished(async () => void (await node.request("PUT", "/node/otter/uncordon")));
   const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
@@ -21,7 +20,7 @@ test("a node gets a worker and is drained", { tags: ["smoke"] }, async (context)
   await page.getByRole("link", { name: "otter", exact: true }).click();
   await page.getByRole("heading", { name: "Recent tasks" }).waitFor();
   await click("Launch workers");
-  await dialog.getByLabel("Tags").fill("web-drain");
+  await dialog.getByRole("textbox", { name: "Tags" }).fill("web-drain");
   await click("Launch");
   const worker = page.locator(".nodes-workers tr", { hasText: "web-drain" });
   await worker.getByRole("button", { name: "Pause" }).click();

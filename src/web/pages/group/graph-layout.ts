@@ -14,54 +14,71 @@ interface Link {
 
 /** Dagre adds two nodes for each column that an edge crosses, and slows down with their number. */
 const crossingsMax = 1_000;
-const margin = 24;
 /** Above this many edges, the best ranking and ordering would block the page for seconds. */
 const edgesOptimisedMax = 300;
+/** Up to this many edges, several layouts together take only a few milliseconds. */
+const edgesComparedMax = 40;
 
 /** Places the steps from left to right, or from top to bottom. Unknown needs are left out. */
 export function layOut(steps: readonly Needing[], isVertical: boolean): Layout {
-  // Dagre keeps its nodes in plain objects, so a step named `constructor` needs another id.
-  const ids = new Map(steps.map(({ name }, number) => [name, `s${number}`]));
-  const idOf = (name: string): string => ids.get(name) ?? "";
+  const names = new Set(steps.map(({ name }) => name));
   const all = steps.flatMap(({ name: to, needs }) =>
     [...new Set(needs)]
-      .filter((from) => from !== to && ids.has(from))
+      .filter((from) => from !== to && names.has(from))
       .map((from) => ({ from, to })),
   );
   const links = affordable(all);
+  let best = arrange([...names], links, isVertical);
+  // Dagre's result depends on the order of its input, and often has a crossing that it need not have.
+  if (links.length <= edgesComparedMax) {
+    for (const [order, edges] of [
+      [[...names], links.toReversed()],
+      [[...names].toReversed(), links],
+      [[...names].toReversed(), links.toReversed()],
+    ] as const) {
+      const other = arrange(order, edges, isVertical);
+      if (other.detour < best.detour) best = other;
+    }
+  }
+  return { ...best, omitted: all.length - links.length };
+}
+
+/** `detour` is the distance that all edges together travel across the direction of the graph. */
+function arrange(names: readonly string[], links: readonly Link[], isVertical: boolean) {
+  // Dagre keeps its nodes in plain objects, so a step named `constructor` needs another id.
+  const ids = new Map(names.map((name, number) => [name, `s${number}`]));
+  const idOf = (name: string): string => ids.get(name) ?? "";
   const isLarge = links.length > edgesOptimisedMax;
   const graph = new Graph().setDefaultEdgeLabel(() => ({}));
   graph.setGraph({
     rankdir: isVertical ? "TB" : "LR",
     ranker: isLarge ? "tight-tree" : "network-simplex",
-    nodesep: isVertical ? 14 : 26,
+    nodesep: isVertical ? 14 : 30,
     edgesep: 16,
-    ranksep: 48,
-    marginx: margin,
-    marginy: margin,
+    ranksep: 64,
+    marginx: 24,
+    marginy: 36,
   });
   for (const id of ids.values()) graph.setNode(id, { ...card });
   for (const { from, to } of links) graph.setEdge(idOf(from), idOf(to));
   layout(graph, { disableOptimalOrderHeuristic: isLarge });
 
   const centreOf = (name: string): Point => graph.node(idOf(name)) as Point;
+  const across = isVertical ? "x" : "y";
+  let detour = 0;
+  const edges = links.map(({ from, to }) => {
+    const { points } = graph.edge(idOf(from), idOf(to)) as { points: readonly Point[] };
+    // The inner points alternate between the gaps and the columns that the edge crosses.
+    const crossings = points.slice(1, -1).filter((_, number) => number % 2 === 1);
+    const stops = [centreOf(from), ...crossings, centreOf(to)];
+    for (const [number, stop] of stops.entries()) {
+      detour += Math.abs(stop[across] - (stops[number - 1] ?? stop)[across]);
+    }
+    return { from, to, path: pathThrough(stops, isVertical) };
+  });
   const { width = 0, height = 0 } = graph.graph() as { width?: number; height?: number };
-  return {
-    width: Math.max(0, width),
-    height: Math.max(0, height),
-    omitted: all.length - links.length,
-    centres: new Map(steps.map(({ name }) => [name, centreOf(name)])),
-    edges: links.map(({ from, to }) => {
-      const { points } = graph.edge(idOf(from), idOf(to)) as { points: readonly Point[] };
-      // The inner points alternate between the gaps and the columns that the edge crosses.
-      const crossings = points.slice(1, -1).filter((_, place) => place % 2 === 1);
-      return {
-        from,
-        to,
-        path: pathThrough([centreOf(from), ...crossings, centreOf(to)], isVertical),
-      };
-    }),
-  };
+  const centres = new Map(names.map((name) => [name, centreOf(name)]));
+  return { width: Math.max(0, width), height: Math.max(0, height), centres, edges, detour };
 }
 
 /** Leaves out the longest edges of a tangled graph. Each step keeps one from the column before it. */

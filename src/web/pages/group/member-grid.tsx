@@ -14,6 +14,13 @@ export function memberLabel({ index, item }: Pick<TaskView, "index" | "item">): 
   return item === null || item === String(index) ? `#${index}` : `#${index} ${item}`;
 }
 
+/** A command that fails by itself has an exit code or a signal instead of a reason. */
+export function reasonOf({ reason, exitCode, signal }: TaskView): string | undefined {
+  if (reason !== null) return reason;
+  if (signal !== null) return `killed by ${signal}`;
+  return exitCode ? `exited with code ${exitCode}` : undefined;
+}
+
 const legend: readonly (readonly [keyof GroupCounts, TaskState])[] = [
   ["succeeded", "SUCCESS"],
   ["failed", "ERROR"],
@@ -151,7 +158,7 @@ function Tooltip({ member, cell }: { readonly member: MemberView; readonly cell:
           </span>
         )}
       </span>
-      {task?.reason && <span class="muted">{task.reason}</span>}
+      {task && reasonOf(task) && <span class="muted">{reasonOf(task)}</span>}
     </div>
   );
 }

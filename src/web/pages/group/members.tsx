@@ -8,7 +8,7 @@ import { onTask, type QueryOptions, useQuery } from "../../api/use-query.ts";
 import { StateBadge } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
-import { Legend, MemberGrid, memberLabel } from "./member-grid.tsx";
+import { Legend, MemberGrid, memberLabel, reasonOf } from "./member-grid.tsx";
 
 import "./members.css";
 
@@ -42,7 +42,7 @@ export function Members(props: MembersProps) {
   });
   if (counts.total === 0) return <Empty icon="grid" title="This array has no items" />;
   return (
-    <div class="stack">
+    <div class="stack members">
       <Legend counts={counts} />
       <Loaded query={query}>
         {(view) => (
@@ -140,6 +140,7 @@ function Failures(props: MembersProps) {
     <Loaded query={query}>
       {(tasks) => (
         <section class="members-failures" aria-label="Failures">
+          <h2>Failures</h2>
           <ul>
             {tasks.map((task) => (
               <li key={task.id}>
@@ -147,7 +148,7 @@ function Failures(props: MembersProps) {
                 <a class="truncate" href={link("tasks", task.id)} title={task.item ?? ""}>
                   {memberLabel(task)}
                 </a>
-                <span class="muted">{task.reason}</span>
+                <span class="muted">{reasonOf(task)}</span>
               </li>
             ))}
           </ul>

@@ -7,12 +7,13 @@ import { hasFailed, isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { open } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
-import { useLoader } from "../../api/use-query.ts";
+import { useLoader, useQuery } from "../../api/use-query.ts";
 import { StateBadge, toneOf } from "../../ui/badge.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Card } from "../../ui/page.tsx";
 import { Elapsed } from "../../ui/time.tsx";
 import { type GraphStep, WorkflowGraph } from "./graph.tsx";
+import { reasonOf } from "./member-grid.tsx";
 import { Members } from "./members.tsx";
 
 export interface RunProps {
@@ -64,21 +65,18 @@ function mostTelling(steps: readonly StepView[]): StepView | undefined {
 }
 
 function StepDetails({ run, step }: { readonly run: string; readonly step: StepView }) {
-  const { name, state, reason, task, counts, attempts } = step;
+  const { name, state, task, counts, attempts } = step;
+  const { data: failed } = useQuery<TaskView>(
+    task !== null && hasFailed(state) ? `/task/${task}` : undefined,
+    { everyMs: Infinity },
+  );
+  const reason = failed ? reasonOf(failed) : step.reason;
   return (
     <section class="card stack" aria-label={`Step ${name}`}>
       <div class="row">
         <h2 class="truncate">{name}</h2>
         <StateBadge state={state} />
-        <span class="muted grow step-facts">
-          {step.startedAt && (
-            <span class="number">
-              <Elapsed of={step} />
-            </span>
-          )}
-          {step.node && <span>on {step.node}</span>}
-          {attempts.length > 1 && <span>{attempts.length} attempts</span>}
-        </span>
+        <StepFacts step={step} />
         {task && (
           <a class="button" href={link("tasks", task)}>
             Open task
@@ -94,6 +92,17 @@ function StepDetails({ run, step }: { readonly run: string; readonly step: StepV
       {counts && <Members group={run} step={name} counts={counts} />}
       {task && attempts.length > 0 && <LogEnd task={task} isOver={isFinal(state)} />}
     </section>
+  );
+}
+
+function StepFacts({ step }: { readonly step: StepView }) {
+  const { startedAt, node, attempts } = step;
+  return (
+    <span class="muted grow step-facts">
+      {startedAt && <Elapsed of={step} />}
+      {node && ` on ${node}`}
+      {attempts.length > 1 && `, ${attempts.length} attempts`}
+    </span>
   );
 }
 

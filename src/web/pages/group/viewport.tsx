@@ -15,8 +15,8 @@ interface ViewportProps {
 }
 
 /** Text is hard to read below `legible`, so a larger graph scrolls until the user zooms out. */
-const scales = { min: 0.02, legible: 0.6, max: 1.5, step: 1.25 };
-const heights = { min: 240, max: 560 };
+const scales = { min: 0.02, legible: 0.7, max: 1.5, step: 1.25 };
+const heights = { min: 280, max: 560 };
 
 /** Pans by scrolling or dragging, and zooms with its buttons, a pinch or Ctrl and the wheel. */
 export function Viewport({ width, height, room, start, children }: ViewportProps) {

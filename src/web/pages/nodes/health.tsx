@@ -149,14 +149,34 @@ export function Gauges(props: NodeProps) {
   );
 }
 
-export function Tags({ tags }: { readonly tags: readonly string[] }) {
+interface TagsProps {
+  readonly tags: readonly string[];
+  /**
+   * Shows only a few tags. A node detects dozens, so those that not all of these nodes have come
+   * first.
+   */
+  readonly among?: readonly NodeView[];
+}
+
+const fewTags = 2;
+
+export function Tags({ tags, among }: TagsProps) {
+  const isTelling = (tag: string): boolean =>
+    !tag.startsWith("node:") && among?.some((node) => !node.tags.includes(tag)) === true;
+  const sorted = tags.toSorted((a, b) => Number(isTelling(b)) - Number(isTelling(a)));
+  const rest = among === undefined ? [] : sorted.splice(fewTags);
   return (
-    <span class="row nodes-tags">
-      {tags.map((tag) => (
+    <span class={among ? "row nodes-tags few" : "row nodes-tags"}>
+      {sorted.map((tag) => (
         <span key={tag} class="tag" title={tag}>
           <span class="truncate">{tag}</span>
         </span>
       ))}
+      {rest.length > 0 && (
+        <span class="tag" title={rest.join(", ")}>
+          +{rest.length}
+        </span>
+      )}
     </span>
   );
 }

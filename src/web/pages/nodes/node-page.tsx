@@ -96,7 +96,6 @@ function Details(props: Parameters<typeof Gauges>[0]) {
         <Facts
           rows={[
             ["Version", node.version],
-            ["Tags", node.tags.length > 0 && <Tags key="tags" tags={node.tags} />],
             ["Status", isHere && [syncText(node), clockText(node)].filter(Boolean).join(", ")],
             [
               "Round trip",
@@ -116,6 +115,11 @@ function Details(props: Parameters<typeof Gauges>[0]) {
           ]}
         />
       </Card>
+      {node.tags.length > 0 && (
+        <Card title="Tags">
+          <Tags tags={node.tags} />
+        </Card>
+      )}
       {types.length > 0 && (
         <Card title="Task types">
           <div class="row nodes-tags">

@@ -44,7 +44,7 @@ function Cluster() {
               {all
                 .toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }))
                 .map((node) => (
-                  <NodeCard key={node.id} node={node} workers={workers.data} />
+                  <NodeCard key={node.id} node={node} all={all} workers={workers.data} />
                 ))}
             </div>
             <Workers query={workers} nodes={all} />
@@ -62,6 +62,7 @@ function summaryOf(nodes: readonly NodeView[]): string {
 
 function NodeCard(props: {
   readonly node: NodeView;
+  readonly all: readonly NodeView[];
   readonly workers: readonly WorkerView[] | undefined;
 }) {
   const { node } = props;
@@ -80,11 +81,11 @@ function NodeCard(props: {
             .join(" · ")}
         </p>
       </div>
+      {isPresent(node) && <Gauges {...props} />}
       <Problems node={node} />
       <DrainProgress {...props} />
-      {isPresent(node) && <Gauges {...props} />}
       <div class="row nodes-footer">
-        <Tags tags={node.tags} />
+        <Tags tags={node.tags} among={props.all} />
         <NodeActions node={node} />
       </div>
     </section>

@@ -1,7 +1,6 @@
 import { useState } from "preact/hooks";
 
 import { shortIdDigits } from "../../../core/ids.ts";
-import { limits } from "../../../core/limits.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { WorkerState, WorkerView } from "../../../core/worker.ts";
@@ -15,9 +14,8 @@ import { Icon, type IconName } from "../../ui/icon.tsx";
 import { Card } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { TaskSummary } from "../../ui/task-table.tsx";
-import { FormDialog } from "./form-dialog.tsx";
 import { isPresent, Tags } from "./health.tsx";
-import { counted } from "./maintenance.tsx";
+import { LaunchDialog } from "./launch-dialog.tsx";
 
 interface WorkersProps {
   readonly query: Query<readonly WorkerView[]>;
@@ -49,7 +47,8 @@ export function Workers({ query, nodes, only }: WorkersProps) {
       <Loaded query={query}>
         {(all) => {
           const workers = all.filter(({ node }) => (only ?? node) === node);
-          if (workers.length > 0) return <WorkerTable workers={workers} only={only} />;
+          if (workers.length > 0)
+            return <WorkerTable workers={workers} nodes={nodes} only={only} />;
           return (
             <Empty icon="server" title="No workers">
               <p>
@@ -61,16 +60,23 @@ export function Workers({ query, nodes, only }: WorkersProps) {
           );
         }}
       </Loaded>
-      {isLaunching && <LaunchDialog hosts={hosts} onClose={() => setLaunching(false)} />}
+      {isLaunching && (
+        <LaunchDialog
+          hosts={hosts}
+          workers={query.data ?? []}
+          onClose={() => setLaunching(false)}
+        />
+      )}
     </Card>
   );
 }
 
 function WorkerTable(props: {
   readonly workers: readonly WorkerView[];
+  readonly nodes: readonly NodeView[];
   readonly only: string | undefined;
 }) {
-  const { workers, only } = props;
+  const { workers, nodes, only } = props;
   const [shown, setShown] = useState(rowsPerPage);
   // It only supplies names, so a task beyond the limit is shown by its id.
   const filter = { states: "CLAIMED,RUNNING", members: true, node: only, limit: 4 * rowsPerPage };
@@ -99,6 +105,7 @@ function WorkerTable(props: {
             <WorkerRow
               key={worker.id}
               worker={worker}
+              nodes={nodes}
               task={tasks.get(worker.task ?? "")}
               hasNode={only === undefined}
             />
@@ -120,6 +127,7 @@ function WorkerTable(props: {
 function WorkerRow(props: {
   readonly worker: WorkerView;
   readonly task: TaskView | undefined;
+  readonly nodes: readonly NodeView[];
   readonly hasNode: boolean;
 }) {
   const { worker, task, hasNode } = props;
@@ -145,7 +153,7 @@ function WorkerRow(props: {
         )}
       </td>
       <td class="wide-only">
-        <Tags tags={worker.tags} />
+        <Tags tags={worker.tags} among={props.nodes} />
       </td>
       <td>
         <WorkerActions worker={worker} />
@@ -182,40 +190,4 @@ function WorkerActions({ worker: { id, node, state, kind } }: { readonly worker:
       )}
     </div>
   );
-}
-
-function LaunchDialog(props: {
-  readonly hosts: readonly NodeView[];
-  readonly onClose: () => void;
-}) {
-  return (
-    <FormDialog title="Launch workers" verb="Launch" run={launchWorkers} onClose={props.onClose}>
-      <label class="field">
-        Node
-        <select name="node">
-          {props.hosts.map(({ id, name }) => (
-            <option key={id} value={id}>
-              {name}
-            </option>
-          ))}
-        </select>
-      </label>
-      <label class="field">
-        Number
-        <input name="count" type="number" min={1} max={limits.slotsMax} defaultValue="1" required />
-      </label>
-      <label class="field">
-        Tags
-        <input name="tags" placeholder="gpu, linux" autocapitalize="off" spellcheck={false} />
-        <small>A worker runs only tasks for which it has all the tags. It survives restarts.</small>
-      </label>
-    </FormDialog>
-  );
-}
-
-async function launchWorkers(fields: FormData): Promise<string> {
-  const { node, count, tags = "" } = Object.fromEntries(fields) as Record<string, string>;
-  const body = { node, count: Number(count), tags: tags.split(/[\s,]+/).filter(Boolean) };
-  const added = await request<readonly WorkerView[]>("/worker/", { method: "POST", body });
-  return `Launched ${counted(added.length, "worker")} on ${added[0]?.node}.`;
 }
