@@ -22,7 +22,7 @@ export type CurrentStats = () => CurrentStatsView;
 const reuseMsPerTask = 0.1;
 
 export function createCurrentStats(deps: CurrentStatsDeps): CurrentStats {
-  const { ports, replica, startGate } = deps;
+  const { ports, replica, startGate, members, picker } = deps;
   let last = { at: -Infinity, held: 0 };
 
   const isHeld = ({ record }: Row): boolean =>
@@ -33,6 +33,9 @@ export function createCurrentStats(deps: CurrentStatsDeps): CurrentStats {
 
   function heldOpen(): number {
     const open = replica.rows.bucket("open");
+    // A task in a ready queue becomes HELD only if it loses its quorum.
+    const isIntact = members.areAllAlive() && !members.others().some(members.isStoreless);
+    if (isIntact && open.length === picker.waiting()) return 0;
     const at = ports.clock.monotonic();
     if (at - last.at >= Math.floor(open.length * reuseMsPerTask)) {
       last = { at, held: open.filter(isHeld).length };
