@@ -25,7 +25,8 @@ const topFiles = readdirSync(checkout, { withFileTypes: true })
   .filter((entry) => entry.isFile() && entry.name !== "package-lock.json")
   .map(({ name }) => name);
 const files = [...topFiles, ...folders.flatMap(filesUnder)].toSorted();
-const textOf = (file: string) => readFileSync(join(checkout, file), "utf8");
+const textOf = (file: string) =>
+  file.endsWith(".png") ? "" : readFileSync(join(checkout, file), "utf8");
 const isCode = (file: string) => /\.(?:ts|js|mjs|sh)$|^(?:bin|\.ci)\//.test(file);
 
 function filesUnder(folder: string): readonly string[] {
