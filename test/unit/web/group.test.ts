@@ -34,7 +34,7 @@ describe("the layout of a workflow", () => {
 
   it("draws a draft with a cycle and unknown needs", () => {
     const { edges } = layOut(stepsOf({ a: ["b", "a", "typo"], b: ["a", "a"] }), false);
-    expect(edges.map(({ from, to }) => from + to)).toEqual(["ba", "ab"]);
+    expect(edges.map(({ from, to }) => from + to).toSorted()).toEqual(["ab", "ba"]);
     expect(layOut([], false)).toMatchObject({ width: 0, height: 0 });
   });
 });

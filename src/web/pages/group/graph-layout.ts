@@ -16,8 +16,9 @@ interface Link {
 const crossingsMax = 1_000;
 /** Above this many edges, the best ranking and ordering would block the page for seconds. */
 const edgesOptimisedMax = 300;
-/** Up to this many edges, several layouts together take only a few milliseconds. */
+/** A graph with up to this many edges is laid out several times, and the best result wins. */
 const edgesComparedMax = 40;
+const startsMax = 8;
 
 /** Places the steps from left to right, or from top to bottom. Unknown needs are left out. */
 export function layOut(steps: readonly Needing[], isVertical: boolean): Layout {
@@ -28,19 +29,23 @@ export function layOut(steps: readonly Needing[], isVertical: boolean): Layout {
       .map((from) => ({ from, to })),
   );
   const links = affordable(all);
-  let best = arrange([...names], links, isVertical);
-  // Dagre's result depends on the order of its input, and often has a crossing that it need not have.
-  if (links.length <= edgesComparedMax) {
-    for (const [order, edges] of [
-      [[...names], links.toReversed()],
-      [[...names].toReversed(), links],
-      [[...names].toReversed(), links.toReversed()],
-    ] as const) {
-      const other = arrange(order, edges, isVertical);
-      if (other.detour < best.detour) best = other;
-    }
+  const order = [...names];
+  let best = arrange(order, links, isVertical);
+  // Dagre often leaves a crossing that it avoids if its input is in another order.
+  const starts = links.length <= edgesComparedMax ? Math.min(order.length, startsMax) : 1;
+  for (let start = 1; start < starts; start += 1) {
+    const other = arrange(shuffled(order, start), shuffled(links, start), isVertical);
+    if (other.detour < best.detour) best = other;
   }
   return { ...best, omitted: all.length - links.length };
+}
+
+/** The same seed gives the same order, so a workflow always looks the same. */
+function shuffled<T>(items: readonly T[], seed: number): readonly T[] {
+  return items
+    .map((item, number) => ({ item, key: Math.sin(1_000 * seed * (number + 1)) }))
+    .toSorted((a, b) => a.key - b.key)
+    .map(({ item }) => item);
 }
 
 /** `detour` is the distance that all edges together travel across the direction of the graph. */
@@ -81,7 +86,7 @@ function arrange(names: readonly string[], links: readonly Link[], isVertical: b
   return { width: Math.max(0, width), height: Math.max(0, height), centres, edges, detour };
 }
 
-/** Leaves out the longest edges of a tangled graph. Each step keeps one from the column before it. */
+/** Leaves out the longest edges of a tangled graph. Each step keeps its shortest one. */
 function affordable(links: readonly Link[]): readonly Link[] {
   const incoming = Map.groupBy(links, ({ to }) => to);
   const columns = new Map<string, number>();

@@ -159,7 +159,7 @@ function Failures(props: MembersProps) {
                   Show more
                 </button>
               )}
-              <a href={withQuery(link("tasks"), { parent, states: filter.states })}>
+              <a href={withQuery(link("tasks"), filter)}>
                 All {counts.failed.toLocaleString("en")} failures
               </a>
             </div>

@@ -60,7 +60,7 @@ export function NodePage({ name, nodes, workers }: NodePageProps) {
 function RecentTasks({ node }: { readonly node: string }) {
   const filter = { node, members: true, reverseSort: true, limit: recentTasksMax };
   const query = useQuery<readonly TaskView[]>(withQuery("/task/", filter), { on: onTasks });
-  const all = <a href={withQuery(link("tasks"), { node })}>All its tasks</a>;
+  const all = <a href={withQuery(link("tasks"), { node, members: true })}>All its tasks</a>;
   return (
     <Card title="Recent tasks" actions={all} isFlush>
       <Loaded query={query}>

@@ -141,7 +141,6 @@ function WorkerRow(props: {
       </td>
       <td class="nodes-worker" title={worker.id}>
         {worker.id}
-        {worker.kind !== "node" && <span class="muted wide-only"> {worker.kind}</span>}
       </td>
       {hasNode && <td class="muted wide-only">{worker.node}</td>}
       <td class="nodes-task wide-only">
