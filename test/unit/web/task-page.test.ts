@@ -1,4 +1,4 @@
-/** Goal: the task page offers only valid actions, sends only real edits, and draws a true timeline. */
+/** Goal: the task page offers valid actions, sends only real edits, and draws a true timeline. */
 import { expect, it } from "vitest";
 
 import { allowedActions } from "../../../src/web/pages/task/allowed.ts";

@@ -93,6 +93,8 @@ function Summary({ task }: { readonly task: TaskView }) {
         <CopyButton text={id} label="Copy the id" />
       </span>
       <a href={link("types", type)}>{type}</a>
+      {task.step !== null && <span>step {task.step}</span>}
+      {task.item !== null && <span>item {task.item}</span>}
       {node && <NodeLink name={node} />}
       {task.attempt > 1 && <span>attempt {task.attempt}</span>}
       <Times task={task} />

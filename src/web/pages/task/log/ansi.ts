@@ -7,8 +7,15 @@ const isSgr = /^\x1b\[[\d;]*m$/;
 const reset = /^\x1b\[0*[;m]/;
 
 /** Control sequences, control strings, other escapes (ECMA-48), and single control characters. */
-const controls =
-  /\x1b\[[0-?]*[ -/]*[@-~]?|\x1b[\]PX^_][^\x07\x1b]*(?:\x07|\x1b\\)?|\x1b[ -/]*[0-~]?|[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/g;
+const controls = new RegExp(
+  [
+    /\x1b\[[0-?]*[ -/]*[@-~]?/.source,
+    /\x1b[\]PX^_][^\x07\x1b]*(?:\x07|\x1b\\)?/.source,
+    /\x1b[ -/]*[0-~]?/.source,
+    /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/.source,
+  ].join("|"),
+  "g",
+);
 
 /** Progress bars use "cursor to column 1" as a carriage return. */
 const toLineStart = /^\x1b\[[01]?G$/;
