@@ -3,8 +3,8 @@ import { PassThrough } from "node:stream";
 import { createOmissionList, type Omissions } from "../../archive/omissions.ts";
 import { readTarball } from "../../archive/read-tar.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
-import { countText } from "../present/count.ts";
 import { say } from "../terminal/terminal.ts";
 
 /** Reads the list of omissions from a tarball that is saved without being unpacked. */

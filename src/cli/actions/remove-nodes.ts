@@ -1,7 +1,8 @@
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { Removal, RemovalPreview } from "../../core/membership/removal.ts";
-import { counted, removalLosses } from "../present/removal.ts";
+import { counted } from "../../present/count.ts";
+import { removalLosses } from "../present/removal.ts";
 import { confirm, say } from "../terminal/terminal.ts";
 
 /** Undefined if the node is too old to have a preview. */

@@ -6,9 +6,8 @@ import { unpackArchive, type Unpacked } from "../../archive/unpack.ts";
 import type { Client } from "../../client/client.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { counted, countText } from "../../present/count.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
-import { countText } from "../present/count.ts";
-import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
 import { interruption } from "../terminal/terminal.ts";
 

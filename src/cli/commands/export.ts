@@ -3,6 +3,7 @@ import { Command } from "@oclif/core/command";
 import type { StatusView } from "../../contract/routes/operations.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
+import { countText } from "../../present/count.ts";
 import { countUnfinished, exportDirectory } from "../actions/export-directory.ts";
 import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
@@ -13,7 +14,6 @@ import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readNames } from "../flags/read-flag.ts";
 import { readPastTime } from "../flags/read-time.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { countText } from "../present/count.ts";
 import { print, printChunks, say } from "../terminal/terminal.ts";
 
 const exportFlags = {

@@ -1,5 +1,5 @@
 import type { ChannelView } from "../../core/notify/view.ts";
-import { counted } from "../present/removal.ts";
+import { counted } from "../../present/count.ts";
 import type { Finding } from "./finding.ts";
 
 /** Reports the channels that cannot deliver, since they cannot report that themselves. */

@@ -1,8 +1,8 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { countText } from "../../present/count.ts";
 import { clockOffsetMsMax, lagSecondsMax } from "../../present/node-problems.ts";
 import { age } from "../../present/times.ts";
-import { countText } from "../present/count.ts";
 import type { Finding } from "./finding.ts";
 
 /** Reports the live nodes whose keeper cannot start. */

@@ -1,6 +1,6 @@
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { hasFailed } from "../../core/task/state.ts";
-import { counted } from "../present/removal.ts";
+import { counted } from "../../present/count.ts";
 import type { Finding } from "./finding.ts";
 
 /** Further names are only counted. */

@@ -1,5 +1,5 @@
 import type { RemovalPreview } from "../../core/membership/removal.ts";
-import { counted } from "../present/removal.ts";
+import { counted } from "../../present/count.ts";
 import { shortId } from "../present/short-id.ts";
 import type { Finding } from "./finding.ts";
 

@@ -1,8 +1,8 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
-import { countText } from "../present/count.ts";
 import { sizeText } from "../present/sentence.ts";
 import { say } from "../terminal/terminal.ts";
 import { memberLabel } from "./failures.ts";

@@ -1,7 +1,7 @@
 import { hasFailed, isFinal, taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
-import { countText } from "../present/count.ts";
 import { missingFilesHint } from "../present/missing-files.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";

@@ -1,11 +1,11 @@
 import type { Client } from "../../client/client.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { countText } from "../../present/count.ts";
 import { ranFor } from "../../present/times.ts";
 import { screenFor } from "../flags/output-form.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { colourOf } from "../present/colour.ts";
-import { countText } from "../present/count.ts";
 import { escapedKeepingColour } from "../present/escape.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId, shortIds } from "../present/short-id.ts";

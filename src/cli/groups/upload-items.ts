@@ -10,7 +10,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { readItemFile } from "../../core/group/item-file.ts";
 import { checkUploadPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
-import { countText } from "../present/count.ts";
+import { countText } from "../../present/count.ts";
 import { shareBar } from "../present/progress-bar.ts";
 import { createProgress, type Progress } from "../terminal/progress.ts";
 import { readUnchanged, whyUnreadable, type Seen } from "../uploads/local-file.ts";

@@ -6,7 +6,7 @@ import {
   reachableAddresses,
   showPeerAddress,
 } from "../../contract/config/peer-address.ts";
-import { countText } from "./count.ts";
+import { countText } from "../../present/count.ts";
 import type { Screen } from "./table.ts";
 import { fit } from "./width.ts";
 

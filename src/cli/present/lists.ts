@@ -5,10 +5,10 @@ import { stepNamesOf, type TaskTypeView } from "../../core/task-type/type-view.t
 import { taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { WorkerView } from "../../core/worker.ts";
+import { countText } from "../../present/count.ts";
 import { taskName } from "../../present/task-name.ts";
 import { age } from "../../present/times.ts";
 import { colourOf } from "./colour.ts";
-import { countText } from "./count.ts";
 import { fitNames } from "./fit-names.ts";
 import { shortId, shortIds } from "./short-id.ts";
 import { renderRows, renderTable, type ListScreen } from "./table.ts";

@@ -1,9 +1,5 @@
 import type { EvacuationProgress, RemovalPreview } from "../../core/membership/removal.ts";
-import { countText } from "./count.ts";
-
-export function counted(count: number, noun: string): string {
-  return `${countText(count)} ${noun}${count === 1 ? "" : "s"}`;
-}
+import { counted, countText } from "../../present/count.ts";
 
 /** One phrase for each kind of loss that removing nodes would cause. */
 export function removalLosses(preview: RemovalPreview): readonly string[] {

@@ -2,10 +2,9 @@ import { formatDuration } from "../../core/duration.ts";
 import type { GroupView } from "../../core/group/view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { counted, countText } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { ranFor, shortDuration } from "../../present/times.ts";
-import { countText } from "./count.ts";
-import { counted } from "./removal.ts";
 import { shortId } from "./short-id.ts";
 import { countsText, taskDetail } from "./task-detail.ts";
 

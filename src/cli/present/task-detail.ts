@@ -1,8 +1,8 @@
 import type { GroupCounts } from "../../core/group/view.ts";
 import type { TaskState } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { countText } from "../../present/count.ts";
 import { shortDuration } from "../../present/times.ts";
-import { countText } from "./count.ts";
 
 /** A short detail to show next to the task's state, or "". */
 export function taskDetail(task: TaskView, now: number): string {

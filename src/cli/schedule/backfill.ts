@@ -2,12 +2,12 @@ import { Command } from "@oclif/core/command";
 
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { BackfillView, ScheduleView } from "../../core/schedule/view.ts";
+import { counted } from "../../present/count.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { readTimeFlag } from "../flags/read-time.ts";
-import { counted } from "../present/removal.ts";
 import { print, say } from "../terminal/terminal.ts";
 import { scheduleArgument, usage } from "./arguments.ts";
 import { timeIn } from "./describe.ts";

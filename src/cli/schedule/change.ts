@@ -4,12 +4,12 @@ import { Command } from "@oclif/core/command";
 
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { isFinal } from "../../core/task/state.ts";
+import { counted } from "../../present/count.ts";
 import { forEachId } from "../actions/for-each-id.ts";
 import { asJson } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { counted } from "../present/removal.ts";
 import { outliveReaders, say } from "../terminal/terminal.ts";
 import { schedulesArgument } from "./arguments.ts";
 import { timeIn, timeUntil } from "./describe.ts";

@@ -3,10 +3,9 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { RunSummary, ScheduleView, SkippedView } from "../../core/schedule/view.ts";
 import { hasFailed } from "../../core/task/state.ts";
+import { counted, countText } from "../../present/count.ts";
 import { dependsOnZone } from "../../present/schedule.ts";
 import { age } from "../../present/times.ts";
-import { countText } from "../present/count.ts";
-import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
 import { wallText } from "./ticks.ts";
 

@@ -1,10 +1,10 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { ScheduleView, TemplateView } from "../../core/schedule/view.ts";
+import { counted } from "../../present/count.ts";
 import { harmless } from "../../present/harmless.ts";
 import { age, shortDuration } from "../../present/times.ts";
 import { describeNotification, describeNotify } from "../notify/present.ts";
 import { colourOf, paint } from "../present/colour.ts";
-import { counted } from "../present/removal.ts";
 import { shortId } from "../present/short-id.ts";
 import { renderRows, type ListScreen } from "../present/table.ts";
 import { nextTicks, skippedText, timeIn, timingText } from "./describe.ts";

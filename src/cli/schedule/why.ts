@@ -1,7 +1,7 @@
 import { atBoot } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { hasFailed, isFinal } from "../../core/task/state.ts";
-import { counted } from "../present/removal.ts";
+import { counted } from "../../present/count.ts";
 import { shortId } from "../present/short-id.ts";
 import { lastRunOf, runText, skippedText, timeIn, timeUntil } from "./describe.ts";
 

@@ -1,5 +1,5 @@
+import { countText } from "../../present/count.ts";
 import { age, ranFor, shortDuration } from "../../present/times.ts";
-import { countText } from "../present/count.ts";
 import { nodeState } from "../present/lists.ts";
 import { taskDetail } from "../present/task-detail.ts";
 import { sumSlots } from "../ps/ps-table.ts";

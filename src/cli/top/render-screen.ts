@@ -1,5 +1,5 @@
 import { isFinal } from "../../core/task/state.ts";
-import { countText } from "../present/count.ts";
+import { countText } from "../../present/count.ts";
 import { cellsOf, columnsOf, type Column } from "./columns.ts";
 import { bodyHeight, frameOf } from "./frame.ts";
 import { helpLines } from "./help.ts";

@@ -1,6 +1,6 @@
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { countText } from "../../present/count.ts";
 import { age } from "../../present/times.ts";
-import { countText } from "../present/count.ts";
 import { nodeState } from "../present/lists.ts";
 import { renderTable, type Screen } from "../present/table.ts";
 import { fit } from "../present/width.ts";

@@ -116,8 +116,14 @@ test("both commands agree on the other options", smoke, async ({ node, shell }) 
   const target = { url: `${node.url}/`, needsToken: false };
   const cases = [
     { options: { matrix: "A = 1, 2\nB=x y,z", maxParallel: "2", tags: "unix, a", afterAny: id } },
-    { options: { each: "data", labels: "a=b c\nd=", retries: "2", onLost: "skip" }, uploads: upload("data") },
-    { options: { stdin: "blanket.stdin", cwd: "/tmp", outputs: "*.png\nb", after: id }, uploads: upload("blanket.stdin") },
+    {
+      options: { each: "data", labels: "a=b c\nd=", retries: "2", onLost: "skip" },
+      uploads: upload("data"),
+    },
+    {
+      options: { stdin: "blanket.stdin", cwd: "/tmp", outputs: "*.png\nb", after: id },
+      uploads: upload("blanket.stdin"),
+    },
   ];
   await Promise.all(
     cases.map(async (draft) => {

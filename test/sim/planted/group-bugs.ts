@@ -33,7 +33,8 @@ export const groupBugs: Bugs = {
         file: "src/engine/groups/advancer.ts",
         text: "if (outbox === undefined || memory.delivered === keyOf(outbox)) return true;",
         fault: `if (outbox === undefined || memory.delivered === keyOf(outbox)) return true;
-          if (outbox.origin !== deps.options.nodeId || outbox.boot !== deps.session.boot) return true;`,
+          if (outbox.origin !== deps.options.nodeId) return true;
+          if (outbox.boot !== deps.session.boot) return true;`,
       },
     ],
   },

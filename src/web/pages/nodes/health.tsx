@@ -95,7 +95,9 @@ export function clockText({ evidence, clockOffsetMs }: NodeView): string {
   return `clock ${shortDuration(size)} ${clockOffsetMs > 0 ? "ahead" : "behind"}`;
 }
 
-/** Workers are more current than the slots that a node gossips, and include those that finish up. */
+/**
+ * Workers are more current than the slots that a node gossips, and include those that finish up.
+ */
 function slotsOf({ node, workers }: NodeProps): { busy: number; total: number } {
   const own = workers?.filter((worker) => worker.node === node.name) ?? [];
   const { total, free } = node.slots;

@@ -1,9 +1,9 @@
 import { limits } from "../../../core/limits.ts";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
+import { counted } from "../../../present/count.ts";
 import { request } from "../../api/request.ts";
 import { FormDialog } from "./form-dialog.tsx";
-import { counted } from "./maintenance.tsx";
 
 interface LaunchProps {
   readonly hosts: readonly NodeView[];

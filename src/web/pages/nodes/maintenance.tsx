@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { EvacuationProgress, RemovalPreview } from "../../../core/membership/removal.ts";
+import { counted } from "../../../present/count.ts";
 import { request } from "../../api/request.ts";
 import { withQuery } from "../../api/urls.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
@@ -14,10 +15,6 @@ import { isPresent, type NodeProps } from "./health.tsx";
 
 /** The states of a task that occupies its node. */
 const occupying = "CLAIMED,RUNNING,HELD";
-
-export function counted(count: number, noun: string): string {
-  return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
-}
 
 export function NodeActions({ node }: { readonly node: NodeView }) {
   const [isAsking, setAsking] = useState(false);

@@ -1,5 +1,6 @@
 import type { BucketView, StatsView } from "../../../core/stats/view.ts";
-import { count, duration, ended, plural } from "./numbers.ts";
+import { counted } from "../../../present/count.ts";
+import { count, duration, ended } from "./numbers.ts";
 
 export interface Series {
   readonly label: string;
@@ -38,7 +39,7 @@ export const throughput: ChartSpec = {
   empty: "No task ended in this period",
   caption: ({ bucketSeconds }) => `Tasks that ended, per ${bucketName(bucketSeconds)}`,
   summary: ({ total }) =>
-    `${plural(ended(total), "task")} ended: ${count(total.succeeded)} succeeded and ${count(total.failed)} failed.`,
+    `${counted(ended(total), "task")} ended: ${count(total.succeeded)} succeeded and ${count(total.failed)} failed.`,
 };
 
 export const queueLength: ChartSpec = {
@@ -49,7 +50,7 @@ export const queueLength: ChartSpec = {
   empty: "No backlog in this period",
   caption: ({ bucketSeconds }) => `Tasks due but not started, every ${bucketName(bucketSeconds)}`,
   summary: ({ total, buckets }) =>
-    `${plural(total.queued, "task")} queued now, and at most ${count(Math.max(...buckets.map(({ queued }) => queued)))}.`,
+    `${counted(total.queued, "task")} queued now, and at most ${count(Math.max(...buckets.map(({ queued }) => queued)))}.`,
 };
 
 export const waitingTime: ChartSpec = {

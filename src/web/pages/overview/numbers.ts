@@ -12,10 +12,6 @@ export function shortCount(value: number): string {
   return compact.format(value);
 }
 
-export function plural(value: number, noun: string): string {
-  return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
-}
-
 const units = [
   ["d", 86_400],
   ["h", 3_600],

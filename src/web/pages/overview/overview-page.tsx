@@ -1,6 +1,7 @@
 import { useLocation } from "preact-iso";
 
 import { type StatsRange, statsRanges, type StatsView } from "../../../core/stats/view.ts";
+import { counted } from "../../../present/count.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
 import { can } from "../../app/caller.ts";
@@ -11,7 +12,7 @@ import { isUp, NodeSlots, RunningNow, runningStates } from "./activity.tsx";
 import { Attention } from "./attention.tsx";
 import { queueLength, throughput, waitingTime } from "./chart-data.ts";
 import { Chart } from "./chart.tsx";
-import { count, duration, ended, plural, successRate } from "./numbers.ts";
+import { count, duration, ended, successRate } from "./numbers.ts";
 import { failedStates, problemsOf } from "./problems.ts";
 import { type LiveHealth, useHealth } from "./use-health.ts";
 
@@ -110,7 +111,7 @@ function Headlines({
     [
       "Running",
       current ? count(current.running) : "–",
-      `on ${plural(slots, "slot")}`,
+      `on ${counted(slots, "slot")}`,
       tasks(runningStates.states),
     ],
     [

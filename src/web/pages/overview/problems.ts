@@ -3,9 +3,9 @@ import type { ScheduleView } from "../../../core/schedule/view.ts";
 import type { CurrentStatsView } from "../../../core/stats/view.ts";
 import { hasFailed } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { counted } from "../../../present/count.ts";
 import { taskName } from "../../../present/task-name.ts";
 import { shortDuration } from "../../../present/times.ts";
-import { plural } from "./numbers.ts";
 
 export const failedStates = "ERROR,TIMEDOUT,LOST";
 
@@ -62,7 +62,7 @@ function heldProblems({ current, firstHeld }: Health): readonly Problem[] {
     count === 1 && firstHeld
       ? { action: "Open task", path: ["tasks", firstHeld.id] }
       : { action: "Review", path: ["tasks"], query: { states: "HELD", members: "true" } };
-  const title = `${plural(count, "task")} ${count === 1 ? "is" : "are"} held`;
+  const title = `${counted(count, "task")} ${count === 1 ? "is" : "are"} held`;
   const detail = firstHeld ? describe(firstHeld) : "";
   return [{ key: "held", tone: "danger", icon: "alert", title, detail, ...target }];
 }
@@ -75,7 +75,7 @@ function queueProblems(current: CurrentStatsView | undefined): readonly Problem[
           key: `queue ${type} ${tags.join()}`,
           tone: "warning",
           icon: "hourglass",
-          title: `${plural(waiting, "task")} cannot run`,
+          title: `${counted(waiting, "task")} cannot run`,
           detail: problem.includes(type) ? problem : `${type}: ${problem}`,
           action: "See why",
           path: ["tasks", next],
@@ -148,7 +148,7 @@ function failureProblems(failures: Failures | undefined): readonly Problem[] {
     count === 1
       ? { action: "Open task", path: ["tasks", newest.id] }
       : { action: "Review", path: ["tasks"], query: filter };
-  const title = `${plural(count, "task")} failed in the last hour`;
+  const title = `${counted(count, "task")} failed in the last hour`;
   return [
     { key: "failures", tone: "danger", icon: "close", title, detail: describe(newest), ...target },
   ];

@@ -3,13 +3,14 @@ import { useState } from "preact/hooks";
 
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { counted } from "../../../present/count.ts";
 import { request } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
 import { can } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { BackfillDialog } from "./backfill.tsx";
-import { counted, schedulePath } from "./parts.tsx";
+import { schedulePath } from "./parts.tsx";
 
 export function ScheduleActions({ schedule }: { readonly schedule: ScheduleView }) {
   const { route } = useLocation();

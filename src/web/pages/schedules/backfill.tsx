@@ -1,13 +1,14 @@
 import { useState } from "preact/hooks";
 
 import type { BackfillView, ScheduleView } from "../../../core/schedule/view.ts";
+import { counted } from "../../../present/count.ts";
 import { refreshAll } from "../../api/events.ts";
 import { messageOf, request } from "../../api/request.ts";
 import { useCheck } from "../../api/use-check.ts";
 import { Dialog } from "../../ui/dialog.tsx";
 import { toast } from "../../ui/overlays.tsx";
 import { Field } from "./field.tsx";
-import { counted, schedulePath } from "./parts.tsx";
+import { schedulePath } from "./parts.tsx";
 import { fromInputTime, localZone, tickText, toInputTime } from "./times.ts";
 
 const dayMs = 86_400_000;

@@ -2,6 +2,7 @@
 
 import type { ScheduleView } from "../../../core/schedule/view.ts";
 import { hasFailed } from "../../../core/task/state.ts";
+import { counted } from "../../../present/count.ts";
 import { link } from "../../api/urls.ts";
 import { Badge, toneOf } from "../../ui/badge.tsx";
 import { tickText } from "./times.ts";
@@ -14,10 +15,6 @@ export function schedulePath(name: string): string {
 
 export function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
-}
-
-export function counted(count: number, noun: string): string {
-  return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 export function ScheduleBadge({ schedule }: { readonly schedule: ScheduleView }) {
@@ -55,7 +52,9 @@ export function ScheduleBadge({ schedule }: { readonly schedule: ScheduleView })
 
 const stripLength = 10;
 
-/** The latest runs, newest on the right. A failure is also taller, so colour is not the only cue. */
+/**
+ * The latest runs, newest on the right. A failure is also taller, so colour is not the only cue.
+ */
 export function OutcomeStrip({ runs }: { readonly runs: ScheduleView["recentRuns"] }) {
   const failed = runs.filter(({ state }) => hasFailed(state)).length;
   const label =

@@ -1,11 +1,11 @@
 import { hasFailed } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { counted } from "../../../present/count.ts";
 import { shortDuration } from "../../../present/times.ts";
 import { link } from "../../api/urls.ts";
 import { StateBadge, toneOf } from "../../ui/badge.tsx";
 import { Card } from "../../ui/page.tsx";
 import { Elapsed } from "../../ui/time.tsx";
-import { counted } from "./parts.tsx";
 import { tickText } from "./times.ts";
 
 interface RunsProps {

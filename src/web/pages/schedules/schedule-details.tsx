@@ -1,6 +1,7 @@
 import { formatDuration } from "../../../core/duration.ts";
 import type { ScheduleView, SkippedView } from "../../../core/schedule/view.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { counted } from "../../../present/count.ts";
 import { dependsOnZone, templateText } from "../../../present/schedule.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
@@ -12,7 +13,6 @@ import { ScheduleActions } from "./actions.tsx";
 import { onRuns } from "./on-runs.ts";
 import {
   capitalized,
-  counted,
   ScheduleBadge,
   schedulePath,
   schedulesTrail,

@@ -1,11 +1,11 @@
 import { useState } from "preact/hooks";
 
 import type { UpcomingTicks, UpcomingView } from "../../../core/schedule/upcoming.ts";
+import { counted } from "../../../present/count.ts";
 import { link } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { Card } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
-import { counted } from "./parts.tsx";
 import { hourMarks, spansOf } from "./timeline-layout.ts";
 import { clockText, localZone, tickText } from "./times.ts";
 

@@ -12,7 +12,9 @@ export interface Target {
 
 const lineCharactersMax = 60;
 
-/** The `blanket` command that makes the same task. It reads the uploads from the current directory. */
+/**
+ * The `blanket` command that makes the same task. It reads the uploads from the current directory.
+ */
 export function blanketCommand(submission: Submission, { url }: Target): string {
   const { type, environment, options: given, uploads } = submission;
   const command = environment[commandVariable] ?? "";

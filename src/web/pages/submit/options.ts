@@ -2,7 +2,9 @@
 export interface Option {
   readonly label: string;
   readonly flag: string;
-  /** `list` is separated by commas. `lines` and `pairs` (`NAME=VALUE`) have one item on each line. */
+  /**
+   * `list` is separated by commas. `lines` and `pairs` (`NAME=VALUE`) have one item on each line.
+   */
   readonly kind: "text" | "integer" | "list" | "lines" | "pairs" | "matrix" | "time" | "switch";
   /** The object of the request that has the field, if it is not at the top. */
   readonly inside?: "array" | "notify";

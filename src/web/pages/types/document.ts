@@ -52,6 +52,8 @@ export function variablesOf(type: object): readonly DeclaredVariable[] {
   });
 }
 
+const conditions = ["success", "failure", "always"] as const;
+
 /** The steps of a workflow, for its graph. */
 export function stepsOf({ steps }: Pick<TaskTypeView, "steps">) {
   return Object.entries(isTable(steps) ? steps : {}).map(([name, value]) => {
@@ -63,14 +65,18 @@ export function stepsOf({ steps }: Pick<TaskTypeView, "steps">) {
       type,
       command,
       wait_for: sensor,
+      if: condition,
     } = isTable(value) ? value : {};
     const source = isTable(each) ? [each["step"]] : [];
     const script = textOf(command ?? sensor).split("\n");
     const work = textOf(type) || script.find((line) => !/^\s*(?:$|#|set [-+])/.test(line));
+    const isArray = (each ?? matrix ?? array) !== undefined;
     return {
       name,
+      isArray,
+      if: conditions.find((known) => known === condition) ?? "success",
       needs: [...new Set([needs ?? [], source].flat().map(textOf))],
-      note: `${(each ?? matrix ?? array) === undefined ? "" : "Each item: "}${work ?? ""}`,
+      note: `${isArray ? "Each item: " : ""}${work ?? ""}`,
     };
   });
 }
