@@ -19,7 +19,7 @@ export interface BenchContext {
 export interface Row {
   readonly what: string;
   readonly value: number;
-  readonly unit: "/s" | "ms" | "×" | "MB" | "%" | "s" | "B" | "B/s" | "";
+  readonly unit: "/s" | "ms" | "×" | "kB" | "MB" | "%" | "s" | "B" | "B/s" | "";
   readonly budget?: Budget;
   readonly note?: string;
 }

@@ -18,6 +18,7 @@ import { psStart } from "./ps-start.ts";
 import { runBench } from "./run-bench.ts";
 import { schedules } from "./schedules.ts";
 import { throughput } from "./throughput.ts";
+import { web } from "./web/web.ts";
 
 await runBench([
   throughput,
@@ -34,4 +35,5 @@ await runBench([
   memberRate,
   dependents,
   stepScaling,
+  web,
 ]);
