@@ -26,6 +26,7 @@ const { operations, whole, faultOf } = readDescription(document);
 const refusedHere: Readonly<Record<string, number>> = {
   "POST /task/": 504,
   "GET /task/": 404,
+  "GET /failures": 404,
   "PUT /worker/{id}/resume": 409,
   "DELETE /node/{id}": 409,
   "POST /cluster/evacuation": 409,

@@ -47,6 +47,8 @@ export function draftOf(
   const [values, hidden] = [new Map<string, string>(), new Set<string>()];
   const extras: Extra[] = [];
   for (const [name, shown] of Object.entries(task.defaultEnv)) {
+    // The copy of a member is in no group.
+    if (name === "BLANKET_GROUP" || name === "BLANKET_STEP") continue;
     const variable = type?.variables.find((each) => each.name === name);
     if (isMasked(shown)) hidden.add(name);
     const value = shown === masked ? "" : shown;

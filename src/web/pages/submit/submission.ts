@@ -109,12 +109,16 @@ export function problemsOf(error: unknown, submission: Submission): Problems {
     code === "TASK_UNKNOWN" || code === "ID_AMBIGUOUS"
       ? dependencyIn(message, submission)
       : details["field"];
-  if (typeof field !== "string") return {};
+  return typeof field === "string" ? { [formField(field, message, submission)]: message } : {};
+}
+
+/** The node reports every problem of `array` and `notify` under those names. */
+function formField(field: string, message: string, submission: Submission): string {
   const [outer = ""] = field.split(/[.[/]/);
   const inner = submission.options.filter(({ name }) => options[name].inside === outer);
   const named =
     inner.find(({ name }) => `${field} ${message}`.includes(`${outer}.${name}`)) ?? inner[0];
-  return { [named?.name ?? (outer === "uploads" ? "files" : outer)]: message };
+  return named?.name ?? (outer === "uploads" ? "files" : outer);
 }
 
 function dependencyIn(message: string, { options: given }: Submission): string | undefined {

@@ -27,7 +27,8 @@ export function SubmitForm({ types, typeName, onType, initial }: FormProps) {
   const { isBusy, refusal, submit, forget } = useSubmit();
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => {
-    if (refusals > 0) form.current?.querySelector<HTMLElement>("[aria-invalid=true]")?.focus();
+    const first = refusals === 0 ? "textarea[aria-required=true]" : "[aria-invalid=true]";
+    form.current?.querySelector<HTMLElement>(first)?.focus();
   }, [refusals]);
 
   const view = types.find(({ name }) => name === typeName);
@@ -106,7 +107,9 @@ function TypeField({ types, name, problem, onChange }: TypeFieldProps) {
   const hint = (
     <>
       {typeof view?.description === "string" && `${view.description} · `}
-      <a href={link("types", name)}>View the type</a>
+      <a href={link("types", name)} target="_blank">
+        View the type
+      </a>
     </>
   );
   return (

@@ -67,9 +67,7 @@ export function Uploads({ draft: { uploads }, problems, onChange }: PartProps) {
           {parts.some((part) => "sha256" in part) && (
             <span class="tag wide-only">from the original</span>
           )}
-          <small class="number">
-            {bytes.format(parts.reduce((sum, part) => sum + part.sizeBytes, 0)).replace("BB", "GB")}
-          </small>
+          <small class="number">{sizeOf(parts)}</small>
           <button
             type="button"
             class="button quiet icon"
@@ -85,6 +83,11 @@ export function Uploads({ draft: { uploads }, problems, onChange }: PartProps) {
       <Problem text={problem ?? problems["files"]} />
     </div>
   );
+}
+
+function sizeOf(parts: readonly Upload[]): string {
+  // The compact form of a billion is B.
+  return bytes.format(parts.reduce((sum, part) => sum + part.sizeBytes, 0)).replace("BB", "GB");
 }
 
 function uploadOf(path: string, content: File): Upload {

@@ -81,13 +81,8 @@ function submitOnEnter(event: KeyboardEvent): void {
   (event.target as HTMLTextAreaElement).form?.requestSubmit();
 }
 
-function VariableField({
-  variable,
-  draft,
-  type,
-  problems,
-  onChange,
-}: PartProps & { readonly variable: Variable }) {
+function VariableField(props: PartProps & { readonly variable: Variable }) {
+  const { variable, draft, type, problems, onChange } = props;
   const { name, kind, isRequired, fallback, description } = variable;
   const value = draft.values.get(name) ?? "";
   const input = {
@@ -115,7 +110,6 @@ function VariableField({
             rows={4}
             placeholder="make test"
             aria-required
-            autofocus
           />
         )}
       </Field>

@@ -13,7 +13,7 @@ import { RelativeTime } from "../../ui/time.tsx";
 import { changeTasks } from "./bulk-actions.tsx";
 import { tasksText } from "./bulk.ts";
 import { FilterBar } from "./filter-bar.tsx";
-import { changed, type Filter, queryOf, valueOf } from "./filter.ts";
+import { changed, type Filter, isOn, queryOf, valueOf } from "./filter.ts";
 
 const groupsMax = 100;
 const examplesMax = 10;
@@ -24,7 +24,8 @@ export function Failures({ filter }: { readonly filter: Filter }) {
     on: (event) => "state" in event && hasFailed(event.state),
   });
   // A member is retried only with its group.
-  const canRetry = ["parent", "step", "members"].every((name) => valueOf(filter, name) === "");
+  const canRetry =
+    !isOn(filter, "members") && !valueOf(filter, "parent") && !valueOf(filter, "step");
   return (
     <>
       <FilterBar filter={filter} />

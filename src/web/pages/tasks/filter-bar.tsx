@@ -5,7 +5,7 @@ import { link } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { isRestricted } from "../../app/caller.ts";
 import { Icon } from "../../ui/icon.tsx";
-import { changed, type Filter, presetOf, presets, queryOf, valueOf } from "./filter.ts";
+import { changed, type Filter, isOn, presetOf, presets, queryOf, valueOf } from "./filter.ts";
 import { useKeys } from "./use-keys.ts";
 
 interface FilterBarProps {
@@ -26,30 +26,11 @@ export function FilterBar({ filter, counts }: FilterBarProps) {
     onChange: (value: string) => route(hrefOf(changed(filter, { [name]: value }))),
   });
   const controlled = ["search", "types", ...(isRestricted() ? [] : ["node", "schedule"])];
+  if (counts) controlled.push("members");
   if (counts && presetOf(filter)) controlled.push("states");
   return (
     <div class="tasks-filters">
-      {counts && (
-        <nav class="segments" aria-label="States">
-          {presets.map((preset) => {
-            const count = counts[preset.label];
-            return (
-              <a
-                key={preset.label}
-                href={hrefOf(changed(filter, { states: preset.states }))}
-                aria-current={preset === presetOf(filter) ? "true" : undefined}
-              >
-                {preset.label}
-                {count !== undefined && (
-                  <span class="tasks-count number">
-                    {count < 10_000 ? count.toLocaleString("en") : compact.format(count)}
-                  </span>
-                )}
-              </a>
-            );
-          })}
-        </nav>
-      )}
+      {counts && <Presets filter={filter} counts={counts} />}
       <div class="tasks-controls">
         <Search
           value={valueOf(filter, "search")}
@@ -59,6 +40,17 @@ export function FilterBar({ filter, counts }: FilterBarProps) {
         {!isRestricted() && <Choice label="Node" path="/node/" {...choice("node")} />}
         {!isRestricted() && <Choice label="Schedule" path="/schedule/" {...choice("schedule")} />}
         <LabelInput onAdd={(label) => route(hrefOf([...filter, ["label", label]]))} />
+        {counts && valueOf(filter, "parent") === "" && (
+          <button
+            type="button"
+            class="button"
+            title="Also list the members of arrays and workflows"
+            aria-pressed={isOn(filter, "members")}
+            onClick={() => choice("members").onChange(String(!isOn(filter, "members")))}
+          >
+            Members
+          </button>
+        )}
         {filter
           .filter(([name]) => !controlled.includes(name))
           .map((pair) => (
@@ -78,6 +70,30 @@ export function FilterBar({ filter, counts }: FilterBarProps) {
           ))}
       </div>
     </div>
+  );
+}
+
+function Presets({ filter, counts }: Required<FilterBarProps>) {
+  return (
+    <nav class="segments" aria-label="States">
+      {presets.map((preset) => {
+        const count = counts[preset.label];
+        return (
+          <a
+            key={preset.label}
+            href={link("tasks") + queryOf(changed(filter, { states: preset.states }))}
+            aria-current={preset === presetOf(filter) ? "true" : undefined}
+          >
+            {preset.label}
+            {count !== undefined && (
+              <span class="tasks-count number">
+                {count < 10_000 ? count.toLocaleString("en") : compact.format(count)}
+              </span>
+            )}
+          </a>
+        );
+      })}
+    </nav>
   );
 }
 
@@ -108,7 +124,7 @@ function Search({ value, onChange }: ControlProps) {
         ref={input}
         type="search"
         aria-label="Search tasks"
-        placeholder="Search names, commands, ids"
+        placeholder="Search tasks"
         value={typed ?? value}
         onInput={(event) => setTyped(event.currentTarget.value)}
         onKeyDown={(event) => {

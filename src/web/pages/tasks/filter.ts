@@ -28,6 +28,16 @@ export function valueOf(filter: Filter, name: string): string {
   return filter.find(([each]) => each === name)?.[1] ?? "";
 }
 
+export function isOn(filter: Filter, name: string): boolean {
+  return ["true", "1"].includes(valueOf(filter, name));
+}
+
+/** A group runs on no node, so a list of a node's tasks includes members unless it says not to. */
+export function withNodeMembers(filter: Filter): Filter {
+  const isImplied = valueOf(filter, "node") !== "" && valueOf(filter, "members") === "";
+  return isImplied ? changed(filter, { members: "true" }) : filter;
+}
+
 /** Replaces parameters. An empty value removes one. */
 export function changed(
   filter: Filter,
@@ -63,8 +73,7 @@ export function bulkFilter(filter: Filter): Readonly<Record<string, unknown>> {
   const body: Record<string, unknown> = {};
   for (const [name, value] of filter) {
     if (name === "label") body[name] = filter.flatMap((pair) => (pair[0] === name ? pair[1] : []));
-    else if (name === "members" || name === "retried")
-      body[name] = value === "true" || value === "1";
+    else if (name === "members" || name === "retried") body[name] = isOn(filter, name);
     else body[name] = value;
   }
   return body;

@@ -30,8 +30,7 @@ export function useSelection(query: string): Selection {
     isEmpty: chosen !== "all" && chosen.size === 0,
     has,
     toggle(id, rows, isRange) {
-      // "All except one" would be a surprise, and so would "the loaded rows except one".
-      if (chosen === "all") return setState({ query, chosen: new Set([id]) });
+      if (chosen === "all") return;
       const ids = rows.filter((row) => !row.isRemoved).map((row) => row.id);
       const [here, last] = [ids.indexOf(id), ids.indexOf(lastToggled.current ?? "")];
       const range =

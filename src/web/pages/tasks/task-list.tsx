@@ -10,12 +10,14 @@ import { FilterBar } from "./filter-bar.tsx";
 import type { Filter } from "./filter.ts";
 import { SelectionBar } from "./selection.tsx";
 import { HeaderRow, MoreRow, PendingRow, TaskRow } from "./task-row.tsx";
+import { usePresetCounts } from "./use-counts.ts";
 import { type List, useList } from "./use-list.ts";
 import { linePx, linesMax } from "./use-virtual-lines.ts";
 
 export function TaskList({ filter }: { readonly filter: Filter }) {
   const list = useList(filter, can("submit"));
   const { rows, counts, selection, lines, visible } = list;
+  const presetCounts = usePresetCounts(filter, counts?.matching);
   const shown = Array.from(
     { length: Math.max(0, Math.min(visible.to + 1, lines) - visible.from) },
     (_, index) => visible.from + index,
@@ -27,7 +29,7 @@ export function TaskList({ filter }: { readonly filter: Filter }) {
   }
   return (
     <>
-      <FilterBar filter={filter} counts={counts?.presets ?? {}} />
+      <FilterBar filter={filter} counts={presetCounts} />
       <div class="card flush grow tasks-list" aria-busy={rows.isStale}>
         <div
           role="table"
@@ -102,7 +104,11 @@ function ListLine({ list, line }: { readonly list: List; readonly line: number }
       isMember={fold !== undefined}
       isSelected={isOwn && can("submit") ? selection.has(task.id) : undefined}
       isOpen={isOwn && task.group ? folds.isOpen(task.id) : undefined}
-      onSelect={(isRange) => selection.toggle(task.id, rows.data?.rows ?? [], isRange)}
+      onSelect={
+        selection.chosen === "all"
+          ? undefined
+          : (isRange) => selection.toggle(task.id, rows.data?.rows ?? [], isRange)
+      }
       onFold={() => folds.toggle(task.id)}
     />
   );
@@ -128,7 +134,7 @@ function Footer({ list: { rows, counts, lines } }: { readonly list: List }) {
   return (
     <div class="tasks-footer muted">
       <span class="truncate">
-        {counts !== undefined && (counts.matching > 0 || lines === 0) && tasksText(counts.matching)}
+        {counts !== undefined && tasksText(counts.matching)}
         {lines === linesMax &&
           `. Filter the list to see more than the newest ${linesMax.toLocaleString("en")}.`}
         {isFailing && (

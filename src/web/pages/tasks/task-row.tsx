@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useLocation } from "preact-iso";
+import { useMemo } from "preact/hooks";
 
 import { taskName } from "../../../present/task-name.ts";
 import { link, withQuery } from "../../api/urls.ts";
@@ -21,21 +22,23 @@ interface TaskRowProps extends LineProps {
   readonly isSelected: boolean | undefined;
   /** Undefined if the row cannot be unfolded. */
   readonly isOpen: boolean | undefined;
-  readonly onSelect: (isRange: boolean) => void;
+  /** Undefined while all matching tasks are selected, which allows no exceptions. */
+  readonly onSelect: ((isRange: boolean) => void) | undefined;
   readonly onFold: () => void;
 }
 
-export function TaskRow({
-  task,
-  line,
-  isCurrent,
-  isMember,
-  isSelected,
-  isOpen,
-  onSelect,
-  onFold,
-}: TaskRowProps) {
+export function TaskRow(props: TaskRowProps) {
+  const { task, line, isCurrent, isMember, isSelected, isOpen, onSelect, onFold } = props;
   const { route } = useLocation();
+  // Scrolling renders every row again, and Preact skips the elements that it has seen before.
+  const { name, summary, details } = useMemo(
+    () => ({
+      name: taskName(task),
+      summary: <TaskSummary task={task} />,
+      details: <DetailCells task={task} />,
+    }),
+    [task],
+  );
   function onClick({ target }: MouseEvent): void {
     const isOnControl = (target as Element).closest("a, button, label") !== null;
     if (!isOnControl && !task.isRemoved && getSelection()?.isCollapsed !== false)
@@ -59,36 +62,51 @@ export function TaskRow({
           <label class="tasks-check">
             <input
               type="checkbox"
-              aria-label={`Select ${taskName(task)}`}
+              aria-label={`Select ${name}`}
               checked={isSelected}
-              onClick={(event) => onSelect(event.shiftKey)}
+              disabled={onSelect === undefined}
+              onClick={(event) => onSelect?.(event.shiftKey)}
             />
           </label>
         )}
       </span>
-      <span role="cell">
-        {task.isRemoved ? (
-          <Badge tone="neutral" icon="trash">
-            Removed
-          </Badge>
-        ) : (
-          <StateBadge state={task.state} />
-        )}
-      </span>
+      <StateCell task={task} />
       <span role="cell" class="tasks-name">
         {isOpen !== undefined && (
           <button
             type="button"
             class="tasks-fold"
             aria-expanded={isOpen}
-            aria-label={`Members of ${taskName(task)}`}
+            aria-label={`Members of ${name}`}
             onClick={onFold}
           >
             <Icon name="chevron" />
           </button>
         )}
-        <TaskSummary task={task} />
+        {summary}
       </span>
+      {details}
+    </div>
+  );
+}
+
+function StateCell({ task }: { readonly task: Listed }) {
+  return (
+    <span role="cell">
+      {task.isRemoved ? (
+        <Badge tone="neutral" icon="trash">
+          Removed
+        </Badge>
+      ) : (
+        <StateBadge state={task.state} />
+      )}
+    </span>
+  );
+}
+
+function DetailCells({ task }: { readonly task: Listed }) {
+  return (
+    <>
       <span role="cell" class="tasks-extra muted truncate">
         {task.type}
       </span>
@@ -104,7 +122,7 @@ export function TaskRow({
       <span role="cell" class="muted number">
         <RelativeTime at={task.createdAt} />
       </span>
-    </div>
+    </>
   );
 }
 

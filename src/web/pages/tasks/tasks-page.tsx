@@ -5,7 +5,7 @@ import { Icon } from "../../ui/icon.tsx";
 import { Page } from "../../ui/page.tsx";
 import { BulkReport } from "./bulk-actions.tsx";
 import { Failures } from "./failures.tsx";
-import { changed, queryOf, readFilter } from "./filter.ts";
+import { changed, queryOf, readFilter, withNodeMembers } from "./filter.ts";
 import { TaskList } from "./task-list.tsx";
 
 import "./tasks-page.css";
@@ -15,24 +15,28 @@ export function TasksPage() {
   const filter = readFilter(url);
   const isFailures = query["view"] === "failures";
   const views = (
-    <nav class="segments" aria-label="Views">
+    <nav class="segments tasks-views" aria-label="Views">
       <a href={link("tasks") + queryOf(filter)} aria-current={isFailures ? undefined : "page"}>
         <Icon name="list" />
         List
       </a>
       <a
-        href={link("tasks") + queryOf(changed(filter, { states: "", view: "failures" }))}
+        href={
+          link("tasks") + queryOf(changed(filter, { states: "", members: "", view: "failures" }))
+        }
         aria-current={isFailures ? "page" : undefined}
       >
         <Icon name="alert" />
-        Failures by reason
+        <span>
+          Failures<span class="wide-only"> by reason</span>
+        </span>
       </a>
     </nav>
   );
   return (
     <Page title="Tasks" actions={views} isFull={!isFailures}>
       <BulkReport />
-      {isFailures ? <Failures filter={filter} /> : <TaskList filter={filter} />}
+      {isFailures ? <Failures filter={filter} /> : <TaskList filter={withNodeMembers(filter)} />}
     </Page>
   );
 }

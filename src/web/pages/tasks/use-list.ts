@@ -4,9 +4,10 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Filter, queryOf } from "./filter.ts";
 import { type Fold, lengthOf, type Listed, placeOf } from "./row-window.ts";
 import { type Selection, useSelection } from "./selection.tsx";
+import { type Counts, useCounts } from "./use-counts.ts";
 import { type Folds, useFolds } from "./use-folds.ts";
 import { useKeys, useLineFocus } from "./use-keys.ts";
-import { type Counts, type Rows, useCounts, useRows } from "./use-rows.ts";
+import { type Rows, useRows } from "./use-rows.ts";
 import { linePx, linesMax, useVirtualLines, type VirtualLines } from "./use-virtual-lines.ts";
 
 /** What a line shows: a task, the link under a group's members, or nothing yet. */

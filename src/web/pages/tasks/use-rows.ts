@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { request } from "../../api/request.ts";
 import { onTasks, type Query, useLoader } from "../../api/use-query.ts";
-import { changed, type Filter, presetOf, presets, queryOf, valueOf } from "./filter.ts";
+import { changed, type Filter, queryOf } from "./filter.ts";
 import {
   afterStep,
   nextStep,
@@ -47,7 +47,8 @@ export function useRows(filter: Filter, range: Range, isHeld: boolean): Rows {
   const [loaded, setLoaded] = useState<Loaded>();
   const [restarts, setRestarts] = useState(0);
   const key = `${restarts}${queryOf(filter)}`;
-  const held = isHeld && loaded?.key === key && loaded.before !== undefined ? loaded : undefined;
+  const isStale = loaded?.key !== key;
+  const held = isHeld && !isStale && loaded.before !== undefined ? loaded : undefined;
 
   function update(change: (window: RowWindow) => RowWindow): void {
     setLoaded((last) =>
@@ -81,11 +82,11 @@ export function useRows(filter: Filter, range: Range, isHeld: boolean): Rows {
     update,
   );
   return {
-    data: loaded?.key === key || error === undefined ? loaded?.window : undefined,
+    data: isStale && error ? undefined : loaded?.window,
     error: error ?? stepError,
     refresh,
     before: held?.before,
-    isStale: loaded?.key !== key,
+    isStale,
     restart: () => setRestarts((count) => count + 1),
   };
 }
@@ -133,39 +134,4 @@ function pageOf(step: Step): Changes {
   const page = { limit: step.limit, reverseSort: String(step.kind !== "newer") };
   if (step.kind === "jump") return { ...page, offset: step.offset };
   return { ...page, cursor: `${Date.parse(step.edge.createdAt)}-${step.edge.id}` };
-}
-
-export interface Counts {
-  readonly matching: number;
-  /** The matching tasks that a held list does not show yet. */
-  readonly newer: number;
-  /** By the label of the preset. */
-  readonly presets: Readonly<Record<string, number>>;
-}
-
-/** Loads apart from the rows, because counting the matches of a search reads every task. */
-export function useCounts(filter: Filter, before: string | undefined): Counts | undefined {
-  const query = queryOf(filter);
-  async function load(signal: AbortSignal) {
-    const count = (changes: Changes) =>
-      request<number>(`/task/${queryOf(changed(filter, { ...changes, count: "true" }))}`, {
-        signal,
-      });
-    const matching = await count({});
-    const newer = before === undefined ? 0 : await count({ createdAfter: before });
-    const byPreset: Record<string, number> = {};
-    for (const preset of presets) {
-      if (preset === presetOf(filter)) byPreset[preset.label] = matching;
-      else if (valueOf(filter, "search") === "")
-        byPreset[preset.label] = await count({ states: preset.states });
-    }
-    return { query, before, matching, newer, presets: byPreset };
-  }
-  const { data } = useLoader(`${query} ${before}`, load, {
-    on: (event) => onTasks(event) && event.event !== "task:progress",
-    keepsPrevious: true,
-  });
-  if (data === undefined || (data.query === query && data.before === before)) return data;
-  // The previous numbers stay for a moment, so that the buttons keep their widths.
-  return { ...data, newer: 0, matching: data.query === query ? data.matching : 0 };
 }
