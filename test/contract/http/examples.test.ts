@@ -27,6 +27,8 @@ const refusedHere: Readonly<Record<string, number>> = {
   "POST /task/": 504,
   "GET /task/": 404,
   "GET /failures": 404,
+  // No task here is a workflow run, so the example of `step` is refused.
+  "GET /task/{id}/members": 400,
   "PUT /worker/{id}/resume": 409,
   "DELETE /node/{id}": 409,
   "POST /cluster/evacuation": 409,
