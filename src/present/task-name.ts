@@ -9,17 +9,26 @@ const shellWord = /^(?:'[^']*'?|"[^"]*"?|\\.|[^ '"])*/;
 /** Of a command, only this many characters are shown. */
 const charactersMax = 1_000;
 
-/** The task's name, or else its command, or else its type and variables. Always one line. */
+/** The task's name, or else its place in a group, or else its `commandText`. Always one line. */
 export function taskName(task: TaskView): string {
   // A 0.1.0 node sends no name.
-  return task.name ? harmless(task.name) : commandText(task.type, task.defaultEnv);
+  if (task.name) return harmless(task.name);
+  return task.parent ? memberName(task) : commandText(task.type, task.defaultEnv);
+}
+
+function memberName({ step, type, index, item }: TaskView): string {
+  const place = index === null ? [] : [`#${index}`, item === String(index) ? "" : item];
+  return oneLine([step ?? type, ...place].join(" "));
 }
 
 /** The command, or else the type and its variables. Always one line. */
 export function commandText(type: string, defaultEnv: TaskView["defaultEnv"]): string {
   const command = type === "bash_task" ? defaultEnv["DEFAULT_COMMAND"]?.trim() : undefined;
-  const text =
-    command || [type, ...Object.entries(defaultEnv).map((pair) => pair.join("="))].join(" ");
+  const variables = Object.entries(defaultEnv).filter(([name]) => !name.startsWith("BLANKET_"));
+  return oneLine(command || [type, ...variables.map((pair) => pair.join("="))].join(" "));
+}
+
+function oneLine(text: string): string {
   const start = text.length > charactersMax ? `${text.slice(0, charactersMax)}…` : text;
   return maskSettings(harmless(start).replaceAll(/\s+/g, " ").trim());
 }

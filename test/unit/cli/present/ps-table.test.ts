@@ -142,6 +142,16 @@ describe("a task's name in a list", () => {
     expect(taskName(running(command))).toBe(name);
   });
 
+  test.each([
+    [{ parent: "a", index: 3, item: "RATE=0.1 API_KEY=x" }, "train #3 RATE=0.1 API_KEY=***"],
+    [{ parent: "a", index: 3, item: "3", step: "fit" }, "fit #3"],
+    [{ parent: "a", step: "fit" }, "fit"],
+    [{}, "train EPOCHS=5"],
+  ])("for %j is %j, without Blanket's own variables", (place, name) => {
+    const defaultEnv = { EPOCHS: "5", BLANKET_GROUP: "a" };
+    expect(taskName(shownTask({ type: "train", defaultEnv, ...place }))).toBe(name);
+  });
+
   test("is the command if the node is too old to send a name", () => {
     expect(taskName({ ...running("make"), name: undefined })).toBe("make");
   });
