@@ -74,7 +74,7 @@ test(
     const field = (label: string) => page.getByLabel(label, { exact: true });
     await field("Command").fill(`echo "it's $HOME" \`true\`; cat ./*.txt \\\n  data # é!`);
     await page.getByRole("button", { name: "Add a variable" }).click();
-    await field("Variable name").fill("MY_TOKEN");
+    await page.locator("[aria-label='Variable name']:focus").fill("MY_TOKEN");
     await field("Value of MY_TOKEN").fill("-x;type=y");
     const dataTransfer = await page.evaluateHandle((contents) => {
       const transfer = new DataTransfer();
@@ -92,6 +92,10 @@ test(
     expect(await field("Timeout").getAttribute("aria-invalid")).toBe("true");
     await expectAccessible(page);
     await field("Timeout").fill("90s");
+    await page.getByRole("link", { name: "Types", exact: true }).click();
+    await page.getByRole("link", { name: "echo_task" }).waitFor();
+    await page.goBack();
+    await page.getByText("your earlier input").waitFor();
 
     const commands = await page.locator(".command code").allTextContents();
     await page.getByRole("button", { name: "Submit" }).dblclick();
@@ -99,6 +103,8 @@ test(
     expect(await (await node.request("GET", "/task/?count=1&name=from+the+form")).json()).toBe(1);
     expect(task).toMatchObject({ priority: -5, timeout: 90, files: [{}, {}] });
     expect((await Promise.all(commands.map(shell))).map(given)).toEqual([given(task), given(task)]);
+
+    expect(await page.evaluate("Object.keys(sessionStorage).join()")).not.toContain("submit");
 
     await page.goto(`${node.url}/ui/submit?from=${task.id}`);
     await page.getByRole("button", { name: "Submit" }).click();

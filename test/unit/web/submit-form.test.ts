@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 
 import { parseSubmission } from "../../../src/contract/rest/submission.ts";
-import { draftOf, emptyDraft } from "../../../src/web/pages/submit/draft.ts";
+import { draftOf, emptyDraft, missedVariables } from "../../../src/web/pages/submit/draft.ts";
 import { formType } from "../../../src/web/pages/submit/form-type.ts";
 import { bodyOf, problemsOf, submissionOf } from "../../../src/web/pages/submit/submission.ts";
 import { shownTask } from "../../support/shown.ts";
@@ -38,6 +38,23 @@ describe("a copy of a task", () => {
       priority: 5,
       labels: { a: "b=c" },
     });
+  });
+
+  it("leaves out Blanket's own variables, and names those that the command uses", () => {
+    const defaultEnv = { DB: "x", BLANKET_GROUP: "a", BLANKET_ITEM: "b", BLANKET_INDEX: "2" };
+    expect(submissionOf(copyOf({ defaultEnv, parent: "a" }), type).environment).toEqual({
+      DB: "x",
+    });
+    expect(missedVariables({ defaultEnv, parent: "a" }, { command: "load $BLANKET_ITEM" })).toEqual(
+      ["BLANKET_ITEM=b"],
+    );
+  });
+
+  it("asks for the items of an array", () => {
+    const draft = copyOf({ group: { kind: "array", maxParallel: 2 } });
+    expect(submissionOf(draft, type).problems).toEqual({ range: expect.stringContaining("items") });
+    const options = { ...draft.options, matrix: "A=1,2" };
+    expect(submissionOf({ ...draft, options }, type).problems).toEqual({});
   });
 
   it("never sends a masked value", () => {

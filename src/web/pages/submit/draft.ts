@@ -23,6 +23,8 @@ export interface Draft {
   readonly options: Readonly<Partial<Record<OptionName, string>>>;
   /** The variables whose values the node masked in the task that this draft copies. */
   readonly hidden: ReadonlySet<string>;
+  /** Set for the copy of an array, whose items the node does not report. */
+  readonly needsItems?: boolean;
 }
 
 export const emptyDraft: Draft = {
@@ -47,8 +49,7 @@ export function draftOf(
   const [values, hidden] = [new Map<string, string>(), new Set<string>()];
   const extras: Extra[] = [];
   for (const [name, shown] of Object.entries(task.defaultEnv)) {
-    // The copy of a member is in no group.
-    if (name === "BLANKET_GROUP" || name === "BLANKET_STEP") continue;
+    if (isBlankets(name, task)) continue;
     const variable = type?.variables.find((each) => each.name === name);
     if (isMasked(shown)) hidden.add(name);
     const value = shown === masked ? "" : shown;
@@ -61,7 +62,22 @@ export function draftOf(
   const own = Object.entries(optionsOf(task, type?.tags ?? [])).filter(
     ([name, text]) => text !== "" && text !== type?.defaults[name as OptionName],
   );
-  return { values, extras, uploads, options: Object.fromEntries(own), hidden };
+  const needsItems = task.group?.kind === "array";
+  return { values, extras, uploads, options: Object.fromEntries(own), hidden, needsItems };
+}
+
+/** Outside a group, a variable such as `BLANKET_ITEM` comes from the user. */
+function isBlankets(name: string, { parent, step }: TaskView): boolean {
+  return name.startsWith("BLANKET_") && (parent !== null || step !== null);
+}
+
+/** The `NAME=value` of each variable that a copy lacks, although the command or a value names it. */
+export function missedVariables(task: TaskView, type: object | undefined): string[] {
+  const variables = Object.entries(task.defaultEnv);
+  const used = JSON.stringify([type, variables.map(([, value]) => value)]).match(/BLANKET_\w+/g);
+  return variables
+    .filter(([name]) => isBlankets(name, task) && used?.includes(name))
+    .map((pair) => pair.join("="));
 }
 
 function optionsOf(task: TaskView, typeTags: readonly string[]): Draft["options"] {

@@ -11,9 +11,15 @@ interface SectionProps extends PartProps {
 }
 
 /** Folded, it names the options that are set. A problem unfolds it. */
-export function OptionSection({ title, names, ...part }: SectionProps) {
+export function OptionSection({ title, names: all, ...part }: SectionProps) {
+  // A refused option that is set stays visible, so that the user can clear it.
+  const names = all.filter(
+    (name) => !part.allowed.refusedOptions.includes(name) || part.draft.options[name],
+  );
   const set = names.filter((name) => part.draft.options[name]);
-  const [isOpen, setOpen] = useState(set.length > 0);
+  const [isOpen, setOpen] = useState(
+    set.length > 0 || (part.draft.needsItems === true && names.includes("range")),
+  );
   const hasProblem = names.some((name) => part.problems[name] !== undefined);
   const summary = (set.length > 0 ? set : names)
     .map((name) => options[name].label.toLowerCase())

@@ -19,6 +19,8 @@ export interface Submission {
   readonly problems: Problems;
 }
 
+const itemOptions: readonly OptionName[] = ["range", "each", "matrix", "everyNode"];
+
 export function submissionOf(draft: Draft, type: FormType): Submission {
   const problems: Record<string, string> = {};
   const read = optionNames.flatMap((name) => {
@@ -29,6 +31,13 @@ export function submissionOf(draft: Draft, type: FormType): Submission {
     problems[name] = reading.problem;
     return [];
   });
+  const isSet = (name: OptionName) => Boolean(draft.options[name]?.trim());
+  if (!itemOptions.some(isSet)) {
+    const ask = "Enter the items of the array: a range here, or a file of items, or a matrix.";
+    if (draft.needsItems) problems["range"] = ask;
+    else if (isSet("maxParallel") || isSet("maxFailures"))
+      problems["range"] = `${ask} For a single task, clear the array's limits.`;
+  }
   const environment = environmentOf(draft, type, problems);
   return { type: type.name, environment, options: read, uploads: draft.uploads, problems };
 }

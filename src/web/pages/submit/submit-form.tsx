@@ -2,7 +2,9 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
 import { link } from "../../api/urls.ts";
+import { isRestricted } from "../../app/caller.ts";
 import { Icon } from "../../ui/icon.tsx";
+import { allowedFor } from "./allowed.ts";
 import type { Draft } from "./draft.ts";
 import { Equivalent } from "./equivalent.tsx";
 import { Field } from "./field.tsx";
@@ -11,6 +13,7 @@ import { OptionSection } from "./option-section.tsx";
 import { optionNames, sections } from "./options.ts";
 import { submissionOf } from "./submission.ts";
 import { Uploads } from "./uploads.tsx";
+import { type KeptDraft, useKeptDraft } from "./use-kept-draft.ts";
 import { type Refusal, useSubmit } from "./use-submit.ts";
 import { type PartProps, Variables } from "./variables.tsx";
 
@@ -19,12 +22,15 @@ interface FormProps {
   readonly typeName: string;
   readonly onType: (name: string) => void;
   readonly initial: Draft;
+  /** Must not change while the form is shown. */
+  readonly draftName: string;
 }
 
-export function SubmitForm({ types, typeName, onType, initial }: FormProps) {
-  const [draft, setDraft] = useState(initial);
+export function SubmitForm({ types, typeName, onType, initial, draftName }: FormProps) {
+  const kept = useKeptDraft(draftName, initial);
+  const { draft } = kept;
   const [refusals, setRefusals] = useState(0);
-  const { isBusy, refusal, submit, forget } = useSubmit();
+  const { isBusy, refusal, submit, forget } = useSubmit(() => kept.release());
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => {
     const first = refusals === 0 ? "textarea[aria-required=true]" : "[aria-invalid=true]";
@@ -37,9 +43,10 @@ export function SubmitForm({ types, typeName, onType, initial }: FormProps) {
   const part: PartProps = {
     draft,
     type,
+    allowed: allowedFor(view, isRestricted()),
     problems: refusal?.problems ?? {},
     onChange(change, field) {
-      setDraft((last) => ({ ...last, ...change }));
+      kept.change(change);
       forget(field);
     },
   };
@@ -60,6 +67,7 @@ export function SubmitForm({ types, typeName, onType, initial }: FormProps) {
         onKeyDown={onKeyDown}
       >
         <div class="stack submit-main">
+          {kept.isRestored && <Restored kept={kept} />}
           <TypeField
             types={types}
             name={typeName}
@@ -77,15 +85,35 @@ export function SubmitForm({ types, typeName, onType, initial }: FormProps) {
         ))}
         <div class="stack submit-footer">
           {refusal && <OtherProblems refusal={refusal} part={part} />}
-          <div class="row end">
-            <button class="button primary" aria-busy={isBusy}>
-              <Icon name={isBusy ? "spinner" : "play"} />
-              Submit
-            </button>
-          </div>
+          <SubmitButton isBusy={isBusy} />
         </div>
       </form>
       <Equivalent submission={submission} />
+    </div>
+  );
+}
+
+function SubmitButton({ isBusy }: { readonly isBusy: boolean }) {
+  return (
+    <div class="row end">
+      <button class="button primary" aria-busy={isBusy}>
+        <Icon name={isBusy ? "spinner" : "play"} />
+        Submit
+      </button>
+    </div>
+  );
+}
+
+function Restored({ kept }: { readonly kept: KeptDraft }) {
+  const lost = kept.lostPaths.join(", ");
+  return (
+    <div class="notice row" data-tone={lost === "" ? "neutral" : "warning"}>
+      <span class="grow">
+        The form has your earlier input.{lost !== "" && ` Add these files again: ${lost}.`}
+      </span>
+      <button type="button" class="button" onClick={() => kept.discard()}>
+        Discard the draft
+      </button>
     </div>
   );
 }

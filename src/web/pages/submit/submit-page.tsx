@@ -11,7 +11,7 @@ import { type Query, useLoader, useQuery } from "../../api/use-query.ts";
 import { can } from "../../app/caller.ts";
 import { Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
-import { draftOf, emptyDraft } from "./draft.ts";
+import { draftOf, emptyDraft, missedVariables } from "./draft.ts";
 import { formType } from "./form-type.ts";
 import { SubmitForm } from "./submit-form.tsx";
 
@@ -49,6 +49,7 @@ function Submit({ from }: { readonly from: string }) {
     return (
       <SubmitForm
         types={list}
+        draftName={`submit/${from}`}
         typeName={typeName}
         onType={(type) => route(withQuery(link("submit"), { from, type }), true)}
         initial={source ? draftOf(source.task, view && formType(view), source.uploads) : emptyDraft}
@@ -61,6 +62,7 @@ function Submit({ from }: { readonly from: string }) {
   return (
     <Page title={from === "" ? "Submit a task" : "Run again with changes"} trail={trail}>
       {task && <CopyNotice task={task} />}
+      {task && <MissedNotice task={task} types={types.data ?? []} />}
       <Loaded query={types}>
         {(list) =>
           from === "" ? (
@@ -96,15 +98,30 @@ function useOriginal(id: string): Query<Original> {
 function CopyNotice({ task: { group, parent, step, type } }: { readonly task: TaskView }) {
   const member =
     step === null
-      ? "The original is a member of an array. The copy runs on its own, with its item as a variable."
+      ? "The original is a member of an array. The copy runs on its own, without an item."
       : `The original is the step ${step} of a workflow. The copy runs all of ${type}, not only this step.`;
-  const array = `The original is an array of ${group?.total} members. Its items are not copied: set them under Array.`;
+  const array = `The original is an array of ${group?.total} members. Its items are not copied: enter them under Array.`;
   const text = group?.kind === "array" ? array : parent !== null && member;
   return text ? (
     <p class="notice" data-tone="warning">
       {text}
     </p>
   ) : null;
+}
+
+function MissedNotice(props: { readonly task: TaskView; readonly types: readonly TaskTypeView[] }) {
+  const { task, types } = props;
+  const missed = missedVariables(
+    task,
+    types.find(({ name }) => name === task.type),
+  );
+  if (missed.length === 0) return null;
+  return (
+    <p class="notice" data-tone="warning">
+      The command uses variables that Blanket set for the original, and that the copy does not get:{" "}
+      <code>{missed.join(" ")}</code>. Add them as variables, or use Retry on the original.
+    </p>
+  );
 }
 
 function NoTypes() {

@@ -15,7 +15,24 @@ const bytes = new Intl.NumberFormat("en", {
 });
 const tooMany = `A task takes at most ${limits.uploadFilesMax} files from this page, so none were added. Send a larger directory with blanket submit -f.`;
 
-export function Uploads({ draft: { uploads }, problems, onChange }: PartProps) {
+/** Files that the token may not send stay visible, so that the user can remove them. */
+export function Uploads(props: PartProps) {
+  const { uploadPaths } = props.allowed;
+  if (uploadPaths.length === 0 && props.draft.uploads.length === 0) return null;
+  return (
+    <>
+      <Files {...props} />
+      {!uploadPaths.includes(".") && (
+        <small class="muted">
+          With this token, the type accepts{" "}
+          {uploadPaths.length > 0 ? `only ${uploadPaths.join(", ")}` : "no files"}.
+        </small>
+      )}
+    </>
+  );
+}
+
+function Files({ draft: { uploads }, problems, onChange }: PartProps) {
   const [isOver, setOver] = useState(false);
   const [problem, setProblem] = useState<string>();
 

@@ -5,6 +5,7 @@ import { BlanketError } from "../../../core/errors.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { messageOf, request } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
+import { optionNames, options } from "./options.ts";
 import { type Problems, problemsOf, requestBody, type Submission } from "./submission.ts";
 
 /** Why the last submission failed. */
@@ -25,7 +26,7 @@ export interface Submitter {
   forget(field: string): void;
 }
 
-export function useSubmit(): Submitter {
+export function useSubmit(onSubmitted: () => void): Submitter {
   const { route } = useLocation();
   // A ref, because the second click of a double click can come before the next render.
   const isSent = useRef(false);
@@ -46,6 +47,7 @@ export function useSubmit(): Submitter {
         method: "POST",
         body: requestBody(submission),
       });
+      onSubmitted();
       // The user may have left the page during a long upload.
       if (location.pathname === link("submit")) route(link("tasks", task.id));
       return true;
@@ -58,9 +60,13 @@ export function useSubmit(): Submitter {
   }
 
   function forget(field: string): void {
-    if (refusal?.problems[field] === undefined) return;
-    const { [field]: _fixed, ...problems } = refusal.problems;
-    setRefusal({ problems });
+    // Missing items are reported at the range, but any field of the array can be the fix.
+    const isOfArray = optionNames.some(
+      (name) => name === field && options[name].inside === "array",
+    );
+    const all = Object.entries(refusal?.problems ?? {});
+    const left = all.filter(([name]) => name !== field && !(isOfArray && name === "range"));
+    if (left.length < all.length) setRefusal({ problems: Object.fromEntries(left) });
   }
 
   return { isBusy, refusal, submit, forget };
