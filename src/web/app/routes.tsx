@@ -1,12 +1,12 @@
 import type { ComponentType } from "preact";
-import { lazy, Route, Router, useLocation } from "preact-iso";
+import { lazy, Route, Router, useLocation, useRoute } from "preact-iso";
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
 
 import { connection } from "../api/events.ts";
 import { link, uiRoot } from "../api/urls.ts";
 import { Page } from "../ui/page.tsx";
 import { Empty } from "../ui/states.tsx";
-import { isRestricted } from "./caller.ts";
+import { caller, isRestricted } from "./caller.ts";
 
 /** Each page is its own script, which loads on the first visit. The router ignores a failure. */
 function lazyPage(load: () => Promise<ComponentType>): ComponentType {
@@ -34,9 +34,9 @@ export function Routes() {
     ["tasks", Tasks],
     ["tasks/:id/:tab?", Task],
     ["submit", Submit],
-    ["schedules/:name?/:tab?", Schedules],
-    ["nodes/:name?", Nodes],
-    ["types/:name?/:tab?", Types],
+    ["schedules/:name?/:tab?", isRestricted() ? Unavailable : Schedules],
+    ["nodes/:name?", isRestricted() ? Unavailable : Nodes],
+    ["types/:name?/:tab?", isRestricted() ? TypesWithoutEditor : Types],
   ];
   return (
     <Router onRouteChange={scrollToTop}>
@@ -51,6 +51,22 @@ export function Routes() {
 /** The router scrolls the window, but here only `main` scrolls. */
 function scrollToTop(): void {
   document.querySelector("main")?.scrollTo(0, 0);
+}
+
+function TypesWithoutEditor() {
+  const { params, query } = useRoute();
+  return params["tab"] === "edit" || "new" in query ? <Unavailable /> : <Types />;
+}
+
+function Unavailable() {
+  return (
+    <Page title="Not available">
+      <Empty icon="alert" title="This page is not available with this token">
+        <p>The token is restricted to tasks of these types: {caller.value?.types?.join(", ")}.</p>
+        <a href={link("tasks")}>Go to the tasks</a>
+      </Empty>
+    </Page>
+  );
 }
 
 function Unknown() {

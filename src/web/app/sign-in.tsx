@@ -49,7 +49,10 @@ export function SignIn() {
         </label>
         <button class="button primary">Sign in</button>
         <p class="muted">To create a token, run this on a machine of the cluster:</p>
-        <Command text="blanket token create --scope admin --name web" />
+        <Command text="blanket token create --scope submit --name web" />
+        <p class="muted">
+          To also manage nodes and task types, use <code>--scope admin</code>.
+        </p>
       </form>
     </main>
   );

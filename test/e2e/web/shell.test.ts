@@ -66,6 +66,11 @@ test("asks another machine for a token, and hides what it may not do", async ({ 
   await signIn(page, await createToken(node, restricted));
   await newTask.waitFor();
   expect(await section(page, "Nodes").count()).toBe(0);
+  await newTask.click();
+  await page.getByRole("button", { name: "Submit" }).waitFor();
+  expect(await page.getByText(/Add a variable|Drop files|Working directory/).count()).toBe(0);
+  await page.goto(`${node.url}/ui/schedules?new`);
+  await page.getByText("not available with this token").waitFor();
 
   await page.goto("about:blank");
   await node.request("DELETE", "/token/greeter");
