@@ -1,3 +1,5 @@
+import { useLayoutEffect, useRef } from "preact/hooks";
+
 import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { Icon } from "../../ui/icon.tsx";
@@ -101,7 +103,11 @@ function Variables({
 }: FormProps & { readonly declared: readonly DeclaredVariable[] }) {
   const rows = form.variables;
   const unset = declared.filter(({ name }) => !rows.some((row) => row.name === name));
-  const add = (name: string) => change({ variables: [...rows, { name, value: "" }] });
+  const added = useRef<VariableRow>(undefined);
+  function add(name: string): void {
+    added.current = { name, value: "" };
+    change({ variables: [...rows, added.current] });
+  }
   return (
     <div class="field" role="group" aria-label="Variables">
       Variables
@@ -109,6 +115,7 @@ function Variables({
         <Variable
           key={index}
           row={row}
+          isNew={row === added.current}
           declared={declared.find(({ name }) => name === row.name)}
           onRow={(...next) => change({ variables: rows.toSpliced(index, 1, ...next) })}
         />
@@ -137,18 +144,23 @@ function Variables({
 
 interface VariableProps {
   readonly row: VariableRow;
+  readonly isNew: boolean;
   readonly declared: DeclaredVariable | undefined;
   /** Called without a row to remove it. */
   readonly onRow: (...row: readonly VariableRow[]) => void;
 }
 
-function Variable({ row, declared, onRow }: VariableProps) {
+function Variable({ row, isNew, declared, onRow }: VariableProps) {
+  const box = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (isNew) box.current?.querySelector<HTMLElement>(row.name ? "textarea" : "input")?.focus();
+  }, []);
   const name = row.name || "the variable";
   const hint = isMasked(row.value)
     ? "Hidden. The stored value stays unless you replace it."
     : declared?.description;
   return (
-    <div class="schedules-variable">
+    <div ref={box} class="schedules-variable">
       <input
         class="mono"
         aria-label="Variable name"

@@ -241,7 +241,7 @@ function NameField({
         ) : isInvalid ? (
           `The type needs a name: ${typeNameAdvice}.`
         ) : (
-          "Required. Tasks and schedules refer to the type by this name."
+          `${name === "" ? "Required. " : ""}Tasks and schedules refer to the type by this name.`
         )}
       </small>
     </div>

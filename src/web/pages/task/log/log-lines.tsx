@@ -3,6 +3,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import { type Span, spansOf } from "./ansi.ts";
 import { firstIndex, indexOfKey, type Line } from "./buffer.ts";
+import { rowsOf } from "./wrap.ts";
 
 /** The line height in log.css. */
 const rowPx = 20;
@@ -145,7 +146,7 @@ function topsOf(lines: readonly Line[], columns: number): Uint32Array {
   const tops = new Uint32Array(lines.length + 1);
   let top = 0;
   lines.forEach((line, index) => {
-    top += rowPx * Math.max(1, Math.ceil(line.columns / columns));
+    top += rowPx * rowsOf(line, columns);
     tops[index + 1] = top;
   });
   return tops;
