@@ -93,7 +93,7 @@ test(
     await expectAccessible(page);
     await field("Timeout").fill("90s");
     await page.getByRole("link", { name: "Types", exact: true }).click();
-    await page.getByRole("link", { name: "echo_task" }).waitFor();
+    await page.getByRole("link", { name: "Run echo_task" }).waitFor();
     await page.goBack();
     await page.getByText("your earlier input").waitFor();
 
