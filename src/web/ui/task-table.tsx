@@ -4,7 +4,8 @@ import { hasFailed } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { taskName } from "../../present/task-name.ts";
 import { link } from "../api/urls.ts";
-import { GroupMeter, StateBadge } from "./badge.tsx";
+import { Badge, GroupMeter, StateBadge } from "./badge.tsx";
+import { GroupName } from "./group-name.tsx";
 import { Elapsed, RelativeTime } from "./time.tsx";
 
 import "./task-table.css";
@@ -13,16 +14,28 @@ interface TaskTableProps {
   readonly tasks: readonly TaskView[];
   /** Leaves out the node column, on the page of a node. */
   readonly hidesNode?: boolean;
+  /** Adds the short id and the exact time, for tasks that look alike. */
+  readonly showsIds?: boolean;
 }
 
+const exactTime = new Intl.DateTimeFormat(undefined, {
+  month: "short",
+  day: "numeric",
+  hour: "2-digit",
+  minute: "2-digit",
+  second: "2-digit",
+  hourCycle: "h23",
+});
+
 /** A short list of tasks, for a flush card. The task list has its own virtualised rows. */
-export function TaskTable({ tasks, hidesNode }: TaskTableProps) {
+export function TaskTable({ tasks, hidesNode, showsIds }: TaskTableProps) {
   return (
     <table class="table task-table">
       <thead>
         <tr>
-          <th>State</th>
+          <th class={showsIds ? "wide-only" : undefined}>State</th>
           <th>Task</th>
+          {showsIds && <th>Id</th>}
           {!hidesNode && <th class="wide-only">Node</th>}
           <th class="number wide-only">Ran</th>
           <th class="number">Created</th>
@@ -31,18 +44,23 @@ export function TaskTable({ tasks, hidesNode }: TaskTableProps) {
       <tbody>
         {tasks.map((task) => (
           <tr key={task.id}>
-            <td>
+            <td class={showsIds ? "wide-only" : undefined}>
               <StateBadge state={task.state} />
             </td>
             <td class="task-table-name">
               <TaskSummary task={task} />
             </td>
+            {showsIds && <td class="muted mono">{task.id.slice(0, 8)}</td>}
             {!hidesNode && <td class="muted wide-only">{task.node || "–"}</td>}
             <td class="number muted wide-only">
               <Elapsed of={task} />
             </td>
             <td class="number muted">
-              <RelativeTime at={task.createdAt} />
+              {showsIds ? (
+                exactTime.format(Date.parse(task.createdAt))
+              ) : (
+                <RelativeTime at={task.createdAt} />
+              )}
             </td>
           </tr>
         ))}
@@ -51,16 +69,35 @@ export function TaskTable({ tasks, hidesNode }: TaskTableProps) {
   );
 }
 
+interface TaskSummaryProps {
+  readonly task: TaskView;
+  readonly tabIndex?: number;
+  /** For a member that is shown under its group. */
+  readonly hidesGroup?: boolean;
+}
+
 /** One line: a link to the task, followed by its progress or the reason for its state. */
-export function TaskSummary(props: { readonly task: TaskView; readonly tabIndex?: number }) {
-  const { task, tabIndex } = props;
-  const name = task.name || task.parent === null ? taskName(task) : memberName(task);
+export function TaskSummary({ task, tabIndex, hidesGroup }: TaskSummaryProps) {
+  const name = task.parent === null ? taskName(task) : memberName(task);
   const note = noteOf(task);
   return (
     <span class="task-summary">
+      {task.parent !== null && !hidesGroup && (
+        <>
+          <GroupName id={task.parent} />
+          <span class="task-summary-step" aria-hidden="true">
+            ›
+          </span>
+        </>
+      )}
       <a class="truncate" href={link("tasks", task.id)} title={name} tabIndex={tabIndex}>
         {name}
       </a>
+      {task.retriedBy && (
+        <Badge tone="neutral" icon="retry">
+          Retried
+        </Badge>
+      )}
       {task.group && <GroupMeter counts={task.group} />}
       {note && (
         <span class="muted truncate wide-only" title={note}>
@@ -73,7 +110,8 @@ export function TaskSummary(props: { readonly task: TaskView; readonly tabIndex?
 
 function memberName(task: TaskView): string {
   const item = task.item?.replace(/^\d+$/, "item $&");
-  return [task.step, item].filter(Boolean).join(" ") || taskName(task);
+  const place = [task.step, item].filter(Boolean).join(" ");
+  return [place, (task.name || !place) && taskName(task)].filter(Boolean).join(": ");
 }
 
 function noteOf(task: TaskView): string {

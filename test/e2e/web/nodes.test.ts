@@ -38,7 +38,7 @@ test("a node gets a worker and is drained", { tags: ["smoke"] }, async ({ open, 
   await page.getByText("Draining: 1 task still running").waitFor();
   await expectAccessible(page);
   await node.request("PUT", `/task/${id}/cancel`);
-  await page.getByText("Drained: it can be stopped").waitFor();
+  await page.getByText("Cordoned and idle: it can be stopped").waitFor();
   await click("Uncordon");
   await page.getByRole("button", { name: "Cordon", exact: true }).waitFor();
 

@@ -60,7 +60,7 @@ test("groups unfold, and failures are retried by reason", smoke, async ({ open, 
   const tasks = await Promise.all([
     node.submit(shell("exit 3", "failures")),
     node.submit(shell("exit 3", "failures")),
-    node.submit(shell("exit 4", "failures", { name: "pair", array: { range: "1-2" } })),
+    node.submit(shell("exit 4 # twins", "failures", { name: "pair", array: { range: "1-2" } })),
   ]);
   await Promise.all(tasks.map(({ id }) => node.reaches(id, "ERROR")));
   const page = await open("tasks?label=suite%3Dfailures");
@@ -82,6 +82,17 @@ test("groups unfold, and failures are retried by reason", smoke, async ({ open, 
   await page.keyboard.press("/");
   await page.keyboard.type("exit 4");
   await page.waitForURL(/search=exit\+4/);
+  await poll(() => page.locator("[data-id] a").allInnerTexts()).toEqual(["pair"]);
+
+  // Members do not have the labels of their group.
+  await page.goto(`${node.url}/ui/tasks?search=twins`);
+  await poll(() => page.locator(".task-summary-group").allInnerTexts()).toEqual(["pair", "pair"]);
+  await page.getByRole("checkbox", { name: "Select all matching tasks" }).click();
+  await page.getByRole("button", { name: "Remove", exact: true }).click();
+  const dialog = page.getByRole("dialog", { name: "Remove 1 task?" });
+  await dialog.getByText("2 tasks left out: members").waitFor();
+  await page.keyboard.press("Escape");
+  await page.getByRole("button", { name: "Include members" }).click();
   await poll(() => page.locator("[data-id] a").allInnerTexts()).toEqual(["pair"]);
 
   // The node refuses to remove a member without its group.

@@ -2,7 +2,14 @@ import { describe, expect, it } from "vitest";
 
 import { failureReason, groupFailures } from "../../../src/core/stats/failures.ts";
 import { bulkBody, runBulk } from "../../../src/web/pages/tasks/bulk.ts";
-import { changed, presetOf, queryOf, readFilter } from "../../../src/web/pages/tasks/filter.ts";
+import { chipText } from "../../../src/web/pages/tasks/chip-text.ts";
+import {
+  changed,
+  presetOf,
+  queryOf,
+  readFilter,
+  withImpliedMembers,
+} from "../../../src/web/pages/tasks/filter.ts";
 import {
   afterStep,
   lengthOf,
@@ -20,6 +27,22 @@ describe("the filter", () => {
     );
     expect(queryOf(changed(filter, { search: "a&b" }))).toBe(
       "?label=a%3D1&label=b&states=ERROR,LOST&search=a%26b",
+    );
+  });
+
+  it("includes members in a search, but does not retry or remove them", () => {
+    const filter = withImpliedMembers([["search", "a"]]);
+    expect(queryOf(filter)).toBe("?search=a&members=true");
+    expect(bulkBody("cancel", filter)).toHaveProperty("filter.members", true);
+    expect(bulkBody("retry", filter)).not.toHaveProperty("filter.members");
+    expect(bulkBody("remove", filter)).not.toHaveProperty("filter.members");
+  });
+
+  it("is shown in words", () => {
+    expect(chipText("retried", "false")).toBe("Not retried");
+    expect(chipText("states", "WAITING,BLOCKED,PAUSED")).toBe("Blocked, paused or waiting");
+    expect(chipText("finishedAfter", "1798278180")).toBe(
+      chipText("finishedAfter", "2026-12-26T09:43:00Z"),
     );
   });
 
@@ -97,11 +120,11 @@ describe("a bulk action", () => {
       bulkBody("retry", [
         ["states", "SUCCESS,ERROR"],
         ["label", "a"],
-        ["members", "1"],
+        ["retried", "1"],
       ]),
     ).toEqual({
       action: "retry",
-      filter: { states: "ERROR", label: ["a"], members: true },
+      filter: { states: "ERROR", label: ["a"], retried: true },
     });
     expect(bulkBody("cancel", [["states", "failed"]])).toBeUndefined();
   });

@@ -20,6 +20,8 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
   const [isAsking, setAsking] = useState(false);
   const { id, name, cordoned, leaving } = node;
   if (!isPresent(node) || !can("admin")) return null;
+  // A cordoned node is draining already, so only the evacuation is left to offer.
+  const verb = cordoned ? "Evacuate" : "Drain";
 
   async function toggle(): Promise<string> {
     await request(`/node/${id}/${cordoned ? "uncordon" : "cordon"}`, { method: "PUT" });
@@ -27,9 +29,10 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
   }
 
   async function drain(fields: FormData): Promise<string> {
-    if (!fields.has("evacuate")) await request(`/node/${id}/drain`, { method: "PUT" });
+    const isEvacuation = cordoned || fields.has("evacuate");
+    if (!isEvacuation) await request(`/node/${id}/drain`, { method: "PUT" });
     else await request(withQuery("/cluster/evacuation", { nodes: id }), { method: "POST" });
-    return `Started to ${fields.has("evacuate") ? "evacuate" : "drain"} ${name}.`;
+    return `Started to ${isEvacuation ? "evacuate" : "drain"} ${name}.`;
   }
 
   return (
@@ -37,24 +40,33 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
       <Action label={cordoned ? "Uncordon" : "Cordon"} scope="admin" run={toggle} />
       {!leaving && (
         <button type="button" class="button" onClick={() => setAsking(true)}>
-          Drain
+          {verb}
         </button>
       )}
       {isAsking && (
         <FormDialog
-          title={`Drain ${name}?`}
-          verb="Drain"
+          title={`${verb} ${name}?`}
+          verb={verb}
           run={drain}
           onClose={() => setAsking(false)}
         >
-          <p class="muted">
-            It takes no new tasks, and its running tasks continue until they end. This page shows
-            when you can stop it.
-          </p>
-          <label class="check">
-            <input type="checkbox" name="evacuate" />
-            It will not return: also move its votes, logs and results
-          </label>
+          {cordoned ? (
+            <p class="muted">
+              For a node that will not return: its votes, logs and results move to other nodes. This
+              page shows when you can remove it.
+            </p>
+          ) : (
+            <>
+              <p class="muted">
+                It takes no new tasks, and its running tasks continue until they end. This page
+                shows when you can stop it.
+              </p>
+              <label class="check">
+                <input type="checkbox" name="evacuate" />
+                It will not return: also move its votes, logs and results
+              </label>
+            </>
+          )}
         </FormDialog>
       )}
     </div>
@@ -95,7 +107,12 @@ function Drain({ node, workers }: NodeProps) {
       <Progress isDone={false} text={`Draining: ${counted(running, "task")} still running.`} />
     );
   }
-  return <Progress isDone text={`Drained: it can be stopped.${held ? holdingsText(held) : ""}`} />;
+  return (
+    <Progress
+      isDone
+      text={`Cordoned and idle: it can be stopped.${held ? holdingsText(held) : ""}`}
+    />
+  );
 }
 
 function holdingsText({ stranded, blocked, filesLost }: RemovalPreview): string {

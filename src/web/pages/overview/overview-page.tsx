@@ -55,6 +55,10 @@ export function OverviewPage() {
         {(data) => (
           <>
             <Headlines stats={data} health={health} />
+            <p class="overview-note muted">
+              These numbers count retries and each member of an array or workflow. Their lists add a
+              row for each group, and lack members that are not launched yet.
+            </p>
             <Chart spec={throughput} stats={data} />
             <div class="columns">
               <Chart spec={queueLength} stats={data} />
@@ -93,12 +97,13 @@ function Ranges({ current }: { readonly current: StatsRange }) {
   );
 }
 
-function tasks(states: string): string {
-  return withQuery(link("tasks"), { states });
+/** The numbers count members, so their lists include them. */
+function tasks(states: string, finishedAfter?: string): string {
+  return withQuery(link("tasks"), { states, finishedAfter, members: true });
 }
 
 function Headlines({
-  stats: { total, range },
+  stats: { total, range, buckets },
   health,
 }: {
   readonly stats: StatsView;
@@ -107,6 +112,7 @@ function Headlines({
   const slots = health.nodes.filter(isUp).reduce((sum, node) => sum + node.slots.total, 0);
   const { current } = health;
   const { waited, ran } = total;
+  const from = buckets[0]?.at;
   const tiles = [
     [
       "Running",
@@ -120,8 +126,13 @@ function Headlines({
       current?.unrunnable ? `${count(current.unrunnable)} cannot run` : "due, not yet started",
       tasks("WAITING,BLOCKED,PAUSED"),
     ],
-    ["Ended", count(ended(total)), `in the last ${range}`, link("tasks")],
-    ["Success rate", successRate(total), `${count(total.failed)} failed`, tasks(failedStates)],
+    ["Ended", count(ended(total)), `in the last ${range}`, tasks("ended", from)],
+    [
+      "Success rate",
+      successRate(total),
+      `${count(total.failed)} failed`,
+      tasks(failedStates, from),
+    ],
     ["Median wait", waited ? duration(waited.p50) : "–", waited && `p95 ${duration(waited.p95)}`],
     ["Median run", ran ? duration(ran.p50) : "–", ran && `p95 ${duration(ran.p95)}`],
   ] as const;

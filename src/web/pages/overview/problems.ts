@@ -148,10 +148,13 @@ function failureProblems(failures: Failures | undefined): readonly Problem[] {
     count === 1
       ? { action: "Open task", path: ["tasks", newest.id] }
       : { action: "Review", path: ["tasks"], query: filter };
-  const title = `${counted(count, "task")} failed in the last hour`;
-  return [
-    { key: "failures", tone: "danger", icon: "close", title, detail: describe(newest), ...target },
-  ];
+  const subject =
+    count === 1
+      ? counted(1, newest.group ? "group" : "task")
+      : `${counted(count, "task")} or groups`;
+  const title = `${subject} failed in the last hour and ${count === 1 ? "was" : "were"} not retried`;
+  const detail = (count === 1 ? "" : "Latest: ") + describe(newest);
+  return [{ key: "failures", tone: "danger", icon: "close", title, detail, ...target }];
 }
 
 function describe(task: TaskView): string {

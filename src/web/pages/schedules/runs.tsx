@@ -3,9 +3,10 @@ import type { TaskView } from "../../../core/task/task-view.ts";
 import { counted } from "../../../present/count.ts";
 import { shortDuration } from "../../../present/times.ts";
 import { link } from "../../api/urls.ts";
-import { StateBadge, toneOf } from "../../ui/badge.tsx";
+import { Badge, StateBadge, toneOf } from "../../ui/badge.tsx";
 import { Card } from "../../ui/page.tsx";
 import { Elapsed } from "../../ui/time.tsx";
+import { scaleTop } from "./run-chart.ts";
 import { tickText } from "./times.ts";
 
 interface RunsProps {
@@ -35,6 +36,11 @@ export function RunTable({ runs }: RunsProps) {
             <td class="schedules-text schedules-run">
               <div class="truncate">
                 <a href={link("tasks", run.id)}>{tickOf(run)}</a>
+                {run.retryOf && (
+                  <Badge tone="neutral" icon="retry">
+                    Retry
+                  </Badge>
+                )}
                 {run.state !== "SUCCESS" && run.reason && (
                   <span class="muted" title={run.reason}>
                     {run.reason}
@@ -62,21 +68,24 @@ export function DurationTrend({ runs }: RunsProps) {
   const [first, last] = [timed[0], timed.at(-1)];
   if (first === undefined || last === undefined || first === last) return null;
   const sorted = timed.map(({ ms }) => ms).toSorted((a, b) => a - b);
-  const [median, longest] = [sorted[Math.floor(sorted.length / 2)] ?? 0, sorted.at(-1) || 1];
+  const [median, top] = [sorted[Math.floor(sorted.length / 2)] ?? 0, scaleTop(sorted.at(-1) ?? 0)];
   const failed = timed.filter(({ run }) => hasFailed(run.state)).length;
   const summary = `${counted(timed.length, "run")} · ${failed} failed · median ${shortDuration(median)}`;
   return (
     <Card title="Duration" actions={<small class="muted">{summary}</small>}>
       <div class="schedules-trend">
         <div class="schedules-scale" aria-hidden="true">
-          <span>{shortDuration(longest)}</span>
-          <span>{shortDuration(longest / 2)}</span>
+          <span>{shortDuration(top)}</span>
+          <span>{shortDuration(top / 2)}</span>
           <span>0</span>
         </div>
         <div class="schedules-bars" role="img" aria-label={`Durations of ${summary}`}>
           {timed.map(({ run, ms }) => (
-            <span key={run.id} title={`${tickOf(run)}: ${run.state} after ${shortDuration(ms)}`}>
-              <span data-tone={toneOf(run.state)} style={{ height: `${(100 * ms) / longest}%` }} />
+            <span
+              key={run.id}
+              title={`${tickOf(run)}${run.retryOf ? " (retry)" : ""}: ${run.state} after ${shortDuration(ms)}`}
+            >
+              <span data-tone={toneOf(run.state)} style={{ height: `${(100 * ms) / top}%` }} />
             </span>
           ))}
         </div>

@@ -6,6 +6,7 @@ import { dependsOnZone, templateText } from "../../../present/schedule.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { Badge } from "../../ui/badge.tsx";
+import { byCaller } from "../../ui/by-caller.ts";
 import { Card, Facts, Page } from "../../ui/page.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { RelativeTime } from "../../ui/time.tsx";
@@ -19,6 +20,7 @@ import {
   SourceNotice,
 } from "./parts.tsx";
 import { catchUpLabels, overlapLabels } from "./policies.ts";
+import { byTick } from "./run-chart.ts";
 import { DurationTrend, RunTable } from "./runs.tsx";
 import { localZone, tickText } from "./times.ts";
 
@@ -85,7 +87,7 @@ function Runs({ name }: { readonly name: string }) {
   );
   return (
     <>
-      <DurationTrend runs={query.data ?? []} />
+      <DurationTrend runs={query.data?.toSorted(byTick) ?? []} />
       <Card
         title="Runs"
         isFlush
@@ -98,7 +100,7 @@ function Runs({ name }: { readonly name: string }) {
                 <p>Each tick adds a run here.</p>
               </Empty>
             ) : (
-              <RunTable runs={runs.slice(0, runsShown.table)} />
+              <RunTable runs={runs.toSorted(byTick).slice(0, runsShown.table)} />
             )
           }
         </Loaded>
@@ -161,7 +163,7 @@ function Timing({ schedule }: { readonly schedule: ScheduleView }) {
           [
             "Changed",
             <>
-              <RelativeTime at={updatedAt} /> by {updatedBy}
+              <RelativeTime at={updatedAt} /> {byCaller(updatedBy)}
             </>,
           ],
         ]}
@@ -212,7 +214,12 @@ function Policies({ schedule }: { readonly schedule: ScheduleView }) {
           ["Jitter", jitter > 0 && `Up to ${seconds(jitter)}`],
           ["Runs on", nodes !== null && (nodes === "all" ? "Every node" : counted(nodes, "node"))],
           ["Keeps", counted(keepRuns, "run")],
-          ["Voters", voters.join(", ")],
+          [
+            "Kept on",
+            voters.length > 1
+              ? `${voters.join(", ")} (a majority must be up for it to run)`
+              : voters[0],
+          ],
         ]}
       />
     </Card>

@@ -4,6 +4,7 @@ import type { TaskView } from "../../../core/task/task-view.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { isRestricted } from "../../app/caller.ts";
 import { Badge } from "../../ui/badge.tsx";
+import { byCaller } from "../../ui/by-caller.ts";
 import { CopyButton } from "../../ui/copy.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { Card, Facts } from "../../ui/page.tsx";
@@ -176,7 +177,7 @@ function About({ task }: Props) {
           [
             "Submitted",
             <>
-              {timeOf(task.createdAt)} by {task.submittedBy}
+              {timeOf(task.createdAt)} {byCaller(task.submittedBy)}
             </>,
           ],
           ["Started", timeOf(task.startedAt)],
@@ -187,7 +188,7 @@ function About({ task }: Props) {
           ["Worker", task.workerId && task.workerId + (task.pid ? `, process ${task.pid}` : "")],
           ["Directory", task.attempt > 0 && codeOf(task.resultDir)],
           ["Files on", holders && (holders.join(", ") || "no node: they are gone")],
-          ["Voters", task.voters.join(", ")],
+          ["Record kept on", task.voters.join(", ")],
           ["Checkpoint", codeOf(task.checkpoint)],
         ]}
       />

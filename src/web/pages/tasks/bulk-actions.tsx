@@ -10,6 +10,7 @@ import {
   type Outcome,
   runBulk,
   type SendBulk,
+  skipsMembers,
   tasksText,
   type Verb,
   words,
@@ -39,7 +40,9 @@ export async function changeTasks(
   { filter, selected }: { readonly filter: Filter; readonly selected: number },
   onDone?: () => void,
 ): Promise<string | undefined> {
-  const { label, past, unfit } = words[verb];
+  const { label, past } = words[verb];
+  const members = `members, which are ${past} only with their group, or `;
+  const unfit = (skipsMembers(verb, filter) ? members : "") + words[verb].unfit;
   const body = bulkBody(verb, filter);
   const matched = body === undefined ? 0 : (await send({ ...body, dryRun: true })).matched;
   if (body === undefined || matched === 0) throw new Error(`Nothing to ${verb}: ${unfit}.`);

@@ -1,5 +1,5 @@
 import { actionStates } from "../../../core/task/bulk-action.ts";
-import { bulkFilter, changed, type Filter, statesOf, valueOf } from "./filter.ts";
+import { bulkFilter, changed, type Filter, isOn, statesOf, valueOf } from "./filter.ts";
 
 export type Verb = "cancel" | "retry" | "remove";
 
@@ -46,7 +46,13 @@ export function bulkBody(action: Verb, filter: Filter): object | undefined {
     (state) => asked.length === 0 || asked.includes(state),
   );
   if (states.length === 0) return undefined;
-  return { action, filter: bulkFilter(changed(filter, { states: states.join() })) };
+  const members = skipsMembers(action, filter) ? { members: "" } : {};
+  return { action, filter: bulkFilter(changed(filter, { ...members, states: states.join() })) };
+}
+
+/** A member is retried or removed only with its group. */
+export function skipsMembers(action: Verb, filter: Filter): boolean {
+  return action !== "cancel" && isOn(filter, "members");
 }
 
 /** Repeats the request until it has reached the `matched` tasks, because one request is limited. */

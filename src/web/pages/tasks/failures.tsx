@@ -96,7 +96,7 @@ function Examples({ ids }: { readonly ids: readonly string[] }) {
   const tasks = useQuery<readonly TaskView[]>(path, { keepsPrevious: true });
   return (
     <div class="tasks-failure-examples">
-      <Loaded query={tasks}>{(list) => <TaskTable tasks={list} />}</Loaded>
+      <Loaded query={tasks}>{(list) => <TaskTable tasks={list} showsIds />}</Loaded>
       {ids.length > examplesMax && (
         <p class="tasks-footer muted">
           and {tasksText(ids.length - examplesMax).replace(" ", " older ")}

@@ -5,7 +5,17 @@ import { link } from "../../api/urls.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { isRestricted } from "../../app/caller.ts";
 import { Icon } from "../../ui/icon.tsx";
-import { changed, type Filter, isOn, presetOf, presets, queryOf, valueOf } from "./filter.ts";
+import { chipText } from "./chip-text.ts";
+import {
+  changed,
+  type Filter,
+  isOn,
+  presetOf,
+  presets,
+  queryOf,
+  valueOf,
+  withImpliedMembers,
+} from "./filter.ts";
 import { useKeys } from "./use-keys.ts";
 
 interface FilterBarProps {
@@ -25,6 +35,7 @@ export function FilterBar({ filter, counts }: FilterBarProps) {
     value: valueOf(filter, name),
     onChange: (value: string) => route(hrefOf(changed(filter, { [name]: value }))),
   });
+  const hasMembers = isOn(withImpliedMembers(filter), "members");
   const controlled = ["search", "types", ...(isRestricted() ? [] : ["node", "schedule"])];
   if (counts) controlled.push("members");
   if (counts && presetOf(filter)) controlled.push("states");
@@ -45,10 +56,11 @@ export function FilterBar({ filter, counts }: FilterBarProps) {
             type="button"
             class="button"
             title="Also list the members of arrays and workflows"
-            aria-pressed={isOn(filter, "members")}
-            onClick={() => choice("members").onChange(String(!isOn(filter, "members")))}
+            aria-pressed={hasMembers}
+            onClick={() => choice("members").onChange(String(!hasMembers))}
           >
-            Members
+            {hasMembers && <Icon name="check" />}
+            Include members
           </button>
         )}
         {filter
@@ -58,12 +70,10 @@ export function FilterBar({ filter, counts }: FilterBarProps) {
               key={pair.join()}
               class="tasks-chip"
               href={hrefOf(filter.filter((each) => each !== pair))}
-              aria-label={`Remove the filter ${pair.join(" ")}`}
+              aria-label={`Remove the filter: ${chipText(...pair)}`}
             >
-              <span class="truncate">
-                {pair[0] === "parent"
-                  ? `members of ${pair[1].replace(/^(\w{8})-[\da-f-]{27}$/, "$1")}`
-                  : pair.join(": ")}
+              <span class="truncate" title={chipText(...pair)}>
+                {chipText(...pair)}
               </span>
               <Icon name="close" />
             </a>
@@ -75,7 +85,7 @@ export function FilterBar({ filter, counts }: FilterBarProps) {
 
 function Presets({ filter, counts }: Required<FilterBarProps>) {
   return (
-    <nav class="segments" aria-label="States">
+    <nav class="segments tasks-presets" aria-label="States">
       {presets.map((preset) => {
         const count = counts[preset.label];
         return (
@@ -124,7 +134,8 @@ function Search({ value, onChange }: ControlProps) {
         ref={input}
         type="search"
         aria-label="Search tasks"
-        placeholder="Search tasks"
+        placeholder="Search name, command, id…"
+        title="Searches ids, names, labels, types, keys, tags, commands and variables, but not logs"
         value={typed ?? value}
         onInput={(event) => setTyped(event.currentTarget.value)}
         onKeyDown={(event) => {

@@ -32,9 +32,12 @@ export function isOn(filter: Filter, name: string): boolean {
   return ["true", "1"].includes(valueOf(filter, name));
 }
 
-/** A group runs on no node, so a list of a node's tasks includes members unless it says not to. */
-export function withNodeMembers(filter: Filter): Filter {
-  const isImplied = valueOf(filter, "node") !== "" && valueOf(filter, "members") === "";
+/** A member can match these although its group does not, so they include members by default. */
+const memberFilters = new Set(["search", "types", "node", "nodes"]);
+
+export function withImpliedMembers(filter: Filter): Filter {
+  const isImplied =
+    valueOf(filter, "members") === "" && filter.some(([name]) => memberFilters.has(name));
   return isImplied ? changed(filter, { members: "true" }) : filter;
 }
 

@@ -67,7 +67,7 @@ export function SelectionBar({ selection, filter, before, matching, onDone }: Se
   };
   // A member is retried or removed only with its group.
   const verbs =
-    valueOf(filter, "parent") === ""
+    valueOf(filter, "parent") === "" && valueOf(filter, "step") === ""
       ? (["retry", "cancel", "remove"] as const)
       : (["cancel"] as const);
   return (

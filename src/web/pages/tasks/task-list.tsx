@@ -7,14 +7,15 @@ import { Icon } from "../../ui/icon.tsx";
 import { Empty, Loaded } from "../../ui/states.tsx";
 import { tasksText } from "./bulk.ts";
 import { FilterBar } from "./filter-bar.tsx";
-import type { Filter } from "./filter.ts";
+import { type Filter, withImpliedMembers } from "./filter.ts";
 import { SelectionBar } from "./selection.tsx";
 import { HeaderRow, MoreRow, PendingRow, TaskRow } from "./task-row.tsx";
 import { usePresetCounts } from "./use-counts.ts";
 import { type List, useList } from "./use-list.ts";
 import { linePx, linesMax } from "./use-virtual-lines.ts";
 
-export function TaskList({ filter }: { readonly filter: Filter }) {
+export function TaskList({ filter: asked }: { readonly filter: Filter }) {
+  const filter = withImpliedMembers(asked);
   const list = useList(filter, can("submit"));
   const { rows, counts, selection, lines, visible } = list;
   const presetCounts = usePresetCounts(filter, counts?.matching);
@@ -29,7 +30,7 @@ export function TaskList({ filter }: { readonly filter: Filter }) {
   }
   return (
     <>
-      <FilterBar filter={filter} counts={presetCounts} />
+      <FilterBar filter={asked} counts={presetCounts} />
       <div class="card flush grow tasks-list" aria-busy={rows.isStale}>
         <div
           role="table"

@@ -34,10 +34,10 @@ export function TaskRow(props: TaskRowProps) {
   const { name, summary, details } = useMemo(
     () => ({
       name: taskName(task),
-      summary: <TaskSummary task={task} />,
+      summary: <TaskSummary task={task} hidesGroup={isMember} />,
       details: <DetailCells task={task} />,
     }),
-    [task],
+    [task, isMember],
   );
   function onClick({ target }: MouseEvent): void {
     const isOnControl = (target as Element).closest("a, button, label") !== null;

@@ -5,7 +5,7 @@ import { Icon } from "../../ui/icon.tsx";
 import { Page } from "../../ui/page.tsx";
 import { BulkReport } from "./bulk-actions.tsx";
 import { Failures } from "./failures.tsx";
-import { changed, queryOf, readFilter, withNodeMembers } from "./filter.ts";
+import { changed, queryOf, readFilter } from "./filter.ts";
 import { TaskList } from "./task-list.tsx";
 
 import "./tasks-page.css";
@@ -36,7 +36,7 @@ export function TasksPage() {
   return (
     <Page title="Tasks" actions={views} isFull={!isFailures}>
       <BulkReport />
-      {isFailures ? <Failures filter={filter} /> : <TaskList filter={withNodeMembers(filter)} />}
+      {isFailures ? <Failures filter={filter} /> : <TaskList filter={filter} />}
     </Page>
   );
 }
