@@ -4,9 +4,8 @@ import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
 import { link } from "../../api/urls.ts";
 import { onNodes, onTasks, useQuery } from "../../api/use-query.ts";
-import { isRestricted } from "../../app/caller.ts";
 import { Page } from "../../ui/page.tsx";
-import { Empty, Loaded } from "../../ui/states.tsx";
+import { Loaded } from "../../ui/states.tsx";
 import { AddNode } from "./add-node.tsx";
 import { Gauges, HealthBadge, isPresent, Problems, syncText, Tags, clockText } from "./health.tsx";
 import { DrainProgress, NodeActions } from "./maintenance.tsx";
@@ -16,17 +15,6 @@ import { Workers } from "./workers.tsx";
 import "./nodes.css";
 
 export function NodesPage() {
-  if (!isRestricted()) return <Cluster />;
-  return (
-    <Page title="Nodes">
-      <Empty icon="server" title="This access token cannot see nodes">
-        <p>It is restricted to some task types.</p>
-      </Empty>
-    </Page>
-  );
-}
-
-function Cluster() {
   const { name } = useRoute().params;
   // Load, disk and a cordon by someone else have no event.
   const nodes = useQuery<readonly NodeView[]>("/node/", { on: onNodes, everyMs: 2_000 });

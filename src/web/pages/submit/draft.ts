@@ -1,6 +1,7 @@
 import { masked } from "../../../core/task-type/mask.ts";
 import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { shellWord } from "../../../present/shell-word.ts";
 import { durationText, type FormType } from "./form-type.ts";
 import type { OptionName } from "./options.ts";
 
@@ -71,13 +72,13 @@ function isBlankets(name: string, { parent, step }: TaskView): boolean {
   return name.startsWith("BLANKET_") && (parent !== null || step !== null);
 }
 
-/** The `NAME=value` of each variable that a copy lacks, although the command or a value names it. */
+/** `NAME=value` for each variable that a copy lacks, although the command or a value uses it. */
 export function missedVariables(task: TaskView, type: object | undefined): string[] {
   const variables = Object.entries(task.defaultEnv);
   const used = JSON.stringify([type, variables.map(([, value]) => value)]).match(/BLANKET_\w+/g);
   return variables
     .filter(([name]) => isBlankets(name, task) && used?.includes(name))
-    .map((pair) => pair.join("="));
+    .map(([name, value]) => `${name}=${shellWord(value)}`);
 }
 
 function optionsOf(task: TaskView, typeTags: readonly string[]): Draft["options"] {

@@ -119,7 +119,7 @@ function MissedNotice(props: { readonly task: TaskView; readonly types: readonly
   return (
     <p class="notice" data-tone="warning">
       The command uses variables that Blanket set for the original, and that the copy does not get:{" "}
-      <code>{missed.join(" ")}</code>. Add them as variables, or use Retry on the original.
+      <code>{missed.join(" ")}</code>. Add them as variables, or retry the original's group.
     </p>
   );
 }
