@@ -17,7 +17,8 @@ import { isPresent, type NodeProps } from "./health.tsx";
 const occupying = "CLAIMED,RUNNING,HELD";
 
 export function NodeActions({ node }: { readonly node: NodeView }) {
-  const [isAsking, setAsking] = useState(false);
+  // An open dialog keeps its meaning if someone else cordons the node.
+  const [asked, setAsked] = useState<"Drain" | "Evacuate">();
   const { id, name, cordoned, leaving } = node;
   if (!isPresent(node) || !can("admin")) return null;
   // A cordoned node is draining already, so only the evacuation is left to offer.
@@ -29,7 +30,7 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
   }
 
   async function drain(fields: FormData): Promise<string> {
-    const isEvacuation = cordoned || fields.has("evacuate");
+    const isEvacuation = asked === "Evacuate" || fields.has("evacuate");
     if (!isEvacuation) await request(`/node/${id}/drain`, { method: "PUT" });
     else await request(withQuery("/cluster/evacuation", { nodes: id }), { method: "POST" });
     return `Started to ${isEvacuation ? "evacuate" : "drain"} ${name}.`;
@@ -39,18 +40,18 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
     <div class="row">
       <Action label={cordoned ? "Uncordon" : "Cordon"} scope="admin" run={toggle} />
       {!leaving && (
-        <button type="button" class="button" onClick={() => setAsking(true)}>
+        <button type="button" class="button" onClick={() => setAsked(verb)}>
           {verb}
         </button>
       )}
-      {isAsking && (
+      {asked && (
         <FormDialog
-          title={`${verb} ${name}?`}
-          verb={verb}
+          title={`${asked} ${name}?`}
+          verb={asked}
           run={drain}
-          onClose={() => setAsking(false)}
+          onClose={() => setAsked(undefined)}
         >
-          {cordoned ? (
+          {asked === "Evacuate" ? (
             <p class="muted">
               For a node that will not return: its votes, logs and results move to other nodes. This
               page shows when you can remove it.

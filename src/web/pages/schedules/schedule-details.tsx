@@ -215,10 +215,8 @@ function Policies({ schedule }: { readonly schedule: ScheduleView }) {
           ["Runs on", nodes !== null && (nodes === "all" ? "Every node" : counted(nodes, "node"))],
           ["Keeps", counted(keepRuns, "run")],
           [
-            "Kept on",
-            voters.length > 1
-              ? `${voters.join(", ")} (a majority must be up for it to run)`
-              : voters[0],
+            "Ticks fired by",
+            voters.length > 1 ? `${voters.join(", ")} (a majority must be up)` : voters[0],
           ],
         ]}
       />
