@@ -8,22 +8,44 @@ import { Page } from "../ui/page.tsx";
 import { Empty } from "../ui/states.tsx";
 import { caller, isRestricted } from "./caller.ts";
 
-/** Each page is its own script, which loads on the first visit. The router ignores a failure. */
-function lazyPage(load: () => Promise<ComponentType>): ComponentType {
-  return lazy(() => load().catch(() => Broken));
+/**
+ * Each page is its own script, which loads on the first visit. The page at the current URL starts
+ * to load at once, while the node is asked who the user is. The router ignores a failure.
+ */
+function lazyPage(path: RegExp, load: () => Promise<ComponentType>): ComponentType {
+  const page = lazy(() => load().catch(() => Broken));
+  if (path.test(location.pathname.slice(uiRoot.length))) void page.preload();
+  return page;
 }
 
 const Overview = lazyPage(
+  /^$/,
   async () => (await import("../pages/overview/overview-page.tsx")).OverviewPage,
 );
-const Tasks = lazyPage(async () => (await import("../pages/tasks/tasks-page.tsx")).TasksPage);
-const Task = lazyPage(async () => (await import("../pages/task/task-page.tsx")).TaskPage);
-const Submit = lazyPage(async () => (await import("../pages/submit/submit-page.tsx")).SubmitPage);
+const Tasks = lazyPage(
+  /^tasks\/?$/,
+  async () => (await import("../pages/tasks/tasks-page.tsx")).TasksPage,
+);
+const Task = lazyPage(
+  /^tasks\/./,
+  async () => (await import("../pages/task/task-page.tsx")).TaskPage,
+);
+const Submit = lazyPage(
+  /^submit/,
+  async () => (await import("../pages/submit/submit-page.tsx")).SubmitPage,
+);
 const Schedules = lazyPage(
+  /^schedules/,
   async () => (await import("../pages/schedules/schedules-page.tsx")).SchedulesPage,
 );
-const Nodes = lazyPage(async () => (await import("../pages/nodes/nodes-page.tsx")).NodesPage);
-const Types = lazyPage(async () => (await import("../pages/types/types-page.tsx")).TypesPage);
+const Nodes = lazyPage(
+  /^nodes/,
+  async () => (await import("../pages/nodes/nodes-page.tsx")).NodesPage,
+);
+const Types = lazyPage(
+  /^types/,
+  async () => (await import("../pages/types/types-page.tsx")).TypesPage,
+);
 
 export function Routes() {
   const [error, reset] = useErrorBoundary((cause) => reportError(cause));
