@@ -7,8 +7,8 @@ import { execFileSync } from "node:child_process";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { shellWord } from "../../src/cli/flags/task-flags.ts";
 import { shellLineWithItem } from "../../src/cli/groups/item-placeholder.ts";
+import { shellWord } from "../../src/present/shell-word.ts";
 
 const text = fc
   .array(fc.constantFrom(..."ab *'\"\\$`;()&|#!~\t".split(""), "$(echo x)", "${}"), {

@@ -102,7 +102,10 @@ describe("GET /task/", () => {
 
   it.each([
     ["limt=1", 'unknown query parameter "limt"; did you mean limit?'],
-    ["colour=x", /^unknown query parameter "colour"; valid query parameters are states, types/],
+    [
+      "colour=x",
+      /^unknown query parameter "colour"; valid query parameters are ids, states, types/,
+    ],
     ["limit=abc", 'the query parameter limit must be an integer from 0 to 10000, not "abc".'],
     ["limit=-1", /must be an integer from 0 to 10000/],
     ["limit=10001", /must be an integer from 0 to 10000/],
