@@ -2,8 +2,6 @@
  * Goal: the packed tarball and a git URL each install a Blanket that runs tasks, whatever the
  * version of the system's Node.js, and a project can use the client with its own Node.js.
  * Method: real npm; see support/installation.ts. More cases are in package-more.test.ts.
- *
- * @module-tag smoke
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -46,6 +44,8 @@ const released = {
   "../core/errors": ["BlanketError"],
 };
 
+const smoke = { tags: ["smoke"] };
+
 let site;
 let tarball;
 let project;
@@ -61,35 +61,47 @@ beforeAll(async () => {
 });
 afterAll(() => site.remove());
 
-test("packing removes stale files from dist/, and changes no source", async () => {
+test("packing removes stale files from dist/, and changes no source", smoke, async () => {
   expect(stale.filter((file) => existsSync(join(site.repository, file)))).toEqual([]);
   expect(await site.run(site.repository, "git", "status", "--short")).toBe("");
 });
 
-test.each([
-  ["tarball", () => tarball],
-  ["git URL", () => `git+file://${site.repository}`],
-])("a global installation from a %s runs a task and knows its commit", async (kind, source) => {
-  const program = await site.installGlobally(kind, source());
+async function expectGlobalInstall(kind, source) {
+  const program = await site.installGlobally(kind, source);
   const node = await site.expectToRunTask(program);
   await site.run(site.home, program, "web", "install", "--data", node.dataDirectory);
   expect((await node.request("GET", "/ui/")).status).toBe(200);
   const commit = await site.run(site.repository, "git", "rev-parse", "--short", "HEAD");
   const printed = await site.run(site.home, program, "version", "--json");
   expect(JSON.parse(printed)).toMatchObject({ version, commit });
-});
+}
 
-test("a project that installs the package keeps its own Node.js", async () => {
+test("a global installation from a tarball runs a task and knows its commit", smoke, () =>
+  expectGlobalInstall("tarball", tarball),
+);
+
+// It builds the package once more, so only `npm run test:long` runs it.
+test("so does one from a git URL", () =>
+  expectGlobalInstall("git URL", `git+file://${site.repository}`));
+
+test("a project that installs the package keeps its own Node.js", smoke, async () => {
   await site.expectOwnNode(project);
 });
 
-test("a project runs a node, and the documented client example on its own Node.js", async () => {
-  const node = await site.expectToRunTask(join(project, "node_modules/.bin/blanket"));
-  writeFileSync(join(project, "example.js"), example().replace("http://127.0.0.1:8773", node.url));
-  expect(await site.run(project, "node", "example.js")).toBe("hello\nSUCCESS");
-});
+test(
+  "a project runs a node, and the documented client example on its own Node.js",
+  smoke,
+  async () => {
+    const node = await site.expectToRunTask(join(project, "node_modules/.bin/blanket"));
+    writeFileSync(
+      join(project, "example.js"),
+      example().replace("http://127.0.0.1:8773", node.url),
+    );
+    expect(await site.run(project, "node", "example.js")).toBe("hello\nSUCCESS");
+  },
+);
 
-test("the client has types", async () => {
+test("the client has types", smoke, async () => {
   const wrong = "// @ts-expect-error\nawait client.submit({ type: 1 });\n";
   writeFileSync(join(project, "typed.ts"), example() + wrong);
   const types = ["--types", "node", "--typeRoots", join(checkout, "node_modules/@types")];
@@ -100,7 +112,7 @@ test("the client has types", async () => {
   });
 });
 
-test("the client's files can be imported by their paths in 0.1.0", async () => {
+test("the client's files can be imported by their paths in 0.1.0", smoke, async () => {
   const imports = Object.entries(released).map(
     ([file, names]) => `import { ${names.join()} } from "${name}/dist/client/${file}.js";`,
   );

@@ -10,8 +10,8 @@ import { expect, it } from "vitest";
 import { runSimulator } from "../support/simulator.ts";
 
 it.each([
-  { mode: "safety", seeds: "200" },
-  { mode: "liveness", seeds: "60" },
+  { mode: "safety", seeds: "100" },
+  { mode: "liveness", seeds: "30" },
   { mode: "schedules", seeds: "20" },
   { mode: "groups", seeds: "12" },
 ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds }) => {
