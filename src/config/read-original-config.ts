@@ -1,8 +1,8 @@
 import { statSync } from "node:fs";
 
 import type { ConfigFile } from "../contract/config/config-file.ts";
-import { isTable } from "../contract/schema/relax.ts";
 import { BlanketError } from "../core/errors.ts";
+import { isTable } from "../core/input/is-table.ts";
 import { limits } from "../core/limits.ts";
 import type { ConfigText } from "./read-config-file.ts";
 import { readText } from "./read-text.ts";

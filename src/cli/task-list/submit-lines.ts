@@ -1,10 +1,10 @@
 import type { Client } from "../../client/client.ts";
 import type { ListOutcome } from "../../client/submit-list.ts";
 import type { NewTask } from "../../client/submit.ts";
-import { isTable } from "../../contract/schema/relax.ts";
 import type { JsonPiece } from "../../contract/text/split-json.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskId } from "../../core/ids.ts";
+import { isTable } from "../../core/input/is-table.ts";
 import { listItemOf, referencesOf } from "../../core/input/task-list.ts";
 import { limits } from "../../core/limits.ts";
 import { asJson } from "../actions/submit.ts";

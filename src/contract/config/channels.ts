@@ -1,12 +1,13 @@
 import { Type, type Static } from "typebox";
 import { Compile } from "typebox/compile";
 
+import { isTable } from "../../core/input/is-table.ts";
 import { hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import type { ChannelConfig, MailChannel, WebhookChannel } from "../../core/notify/channel.ts";
 import { describeBadChannelName, isChannelName } from "../../core/notify/rule.ts";
 import { isTypeName } from "../../core/task-type/type-name.ts";
-import { isTable, relax } from "../schema/relax.ts";
+import { relax } from "../schema/relax.ts";
 import { schemaProblems } from "../schema/schema-problems.ts";
 
 // The `[channels.NAME]` tables. No error quotes a URL, a secret or a password.

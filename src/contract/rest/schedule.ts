@@ -3,6 +3,7 @@ import { Compile } from "typebox/compile";
 
 import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { isTable } from "../../core/input/is-table.ts";
 import { limits } from "../../core/limits.ts";
 import { adviseOnTime, parseTime } from "../../core/parse-time.ts";
 import type { BackfillRequest } from "../../core/schedule/change.ts";
@@ -19,7 +20,7 @@ import {
   ScheduleFields,
   type upcomingTicks,
 } from "../routes/schedules.ts";
-import { isTable, relaxChoices } from "../schema/relax.ts";
+import { relaxChoices } from "../schema/relax.ts";
 import { invalid } from "../schema/text-checks.ts";
 import { parseSubmission, withoutNulls } from "./submission.ts";
 import { describeValidationError } from "./validation-error.ts";

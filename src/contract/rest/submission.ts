@@ -1,13 +1,14 @@
 import { Compile } from "typebox/compile";
 
 import { BlanketError } from "../../core/errors.ts";
+import { isTable } from "../../core/input/is-table.ts";
 import { exceedsBytes, hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
 import { environmentError, readEnvironment } from "../../core/task-type/environment.ts";
 import type { Submission } from "../../core/task/submission.ts";
 import { canNeverStart } from "../../core/task/user-fields.ts";
 import { SubmitBody } from "../routes/submit.ts";
-import { isTable, relaxChoices } from "../schema/relax.ts";
+import { relaxChoices } from "../schema/relax.ts";
 import { invalid, parseTags } from "../schema/text-checks.ts";
 import { parseArray, parseDependencies } from "./group-fields.ts";
 import { parseUserFields } from "./user-fields.ts";

@@ -1,3 +1,4 @@
+import { isTable } from "../../core/input/is-table.ts";
 import { parseSize } from "../../core/input/size.ts";
 import { parseSwitch, splitCommas } from "./text-checks.ts";
 
@@ -11,10 +12,6 @@ export interface SchemaNode {
    * A `size` may have a unit, an `address` may be a port number, and a `path` may contain commas.
    */
   readonly holds?: "size" | "address" | "path";
-}
-
-export function isTable(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 export function propertyOf({ properties = {} }: SchemaNode, key: string): SchemaNode | undefined {

@@ -1,8 +1,9 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
+import { isTable } from "../../core/input/is-table.ts";
 import { adviseOnSize } from "../../core/input/size.ts";
 import { limits } from "../../core/limits.ts";
 import type { TypeProblem } from "../../core/task-type/task-type.ts";
-import { isTable, propertyOf, type SchemaNode } from "./relax.ts";
+import { propertyOf, type SchemaNode } from "./relax.ts";
 
 /** A validation error from a compiled TypeBox schema. */
 interface SchemaError {

@@ -1,7 +1,8 @@
 import { Compile } from "typebox/compile";
 
+import { isTable } from "../../core/input/is-table.ts";
 import type { TaskType, TypeProblem } from "../../core/task-type/task-type.ts";
-import { isTable, relax } from "../schema/relax.ts";
+import { relax } from "../schema/relax.ts";
 import { firstProblems, schemaProblems } from "../schema/schema-problems.ts";
 import { readCommand } from "./command.ts";
 import { taskTypeWords } from "./messages.ts";

@@ -1,4 +1,5 @@
 import type { NodeId } from "../ids.ts";
+import { finalOutcome } from "../task/late-outcome.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { isFinal, taskState, type TaskState } from "../task/state.ts";
 import type { TaskEvent } from "./event.ts";
@@ -18,7 +19,7 @@ export function taskEvents(
   const names = namesFor(before, record, state, now);
   if (names.length === 0) return [];
   const { value, spec } = record.decided;
-  const outcome = value.phase === "CLOSED" ? (record.late[value.n] ?? value.outcome) : undefined;
+  const outcome = finalOutcome(record);
   const owner = value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined;
   const facts = {
     id: record.id,

@@ -1,8 +1,7 @@
 import { assert } from "../errors.ts";
 import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
 import { initialValue } from "../register/value.ts";
-import { rfc3339 } from "../rfc3339.ts";
-import { nodeTag } from "../schedule/runs.ts";
+import { nodeTag, scheduleVariables } from "../schedule/runs.ts";
 import type { Environment } from "../task-type/environment.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { featuresOfFiles, specHash, type TaskSpec, withRequirements } from "../task/spec.ts";
@@ -88,12 +87,10 @@ function memberSpec(
 }
 
 /** The variables that the group would get itself if it had a command. */
-function contextOf({ schedule, member }: TaskSpec): Environment {
+function contextOf(spec: TaskSpec): Environment {
+  const { member } = spec;
   return {
-    ...(schedule && {
-      BLANKET_SCHEDULE: schedule.name,
-      BLANKET_SCHEDULED_AT: rfc3339(schedule.at).replace(".000Z", "Z"),
-    }),
+    ...scheduleVariables(spec),
     ...(member?.item !== undefined && {
       BLANKET_ITEM: member.item,
       BLANKET_INDEX: String(member.index),

@@ -1,10 +1,11 @@
 import type { Outcome } from "../register/value.ts";
 import type { FileReference } from "../task/file-reference.ts";
+import { finalOutcome } from "../task/late-outcome.ts";
 import type { TaskRecord } from "../task/record.ts";
 
 /** The packed outputs of a task that has ended, including those of a late outcome. */
-export function outputsOf({ decided: { value }, late }: TaskRecord): Outcome["outputs"] {
-  return value.phase === "CLOSED" ? (late[value.n] ?? value.outcome)?.outputs : undefined;
+export function outputsOf(record: TaskRecord): Outcome["outputs"] {
+  return finalOutcome(record)?.outputs;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { type Hash, type TaskId, taskIdOf } from "../ids.ts";
 import { initialValue, type Value } from "../register/value.ts";
+import { rfc3339 } from "../rfc3339.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { noRetry, specHash, type TaskSpec, withRequirements } from "../task/spec.ts";
 import type { Outbox, PlannedRun, TaskTemplate } from "./schedule.ts";
@@ -31,6 +32,15 @@ export function runSpec(
     ...(notBefore === undefined ? {} : { notBefore }),
   };
   return withRequirements(spec, [...(base.requires ?? []), "schedule"]);
+}
+
+/** The variables that a run's command, and each of its members, gets from its schedule. */
+export function scheduleVariables({ schedule }: TaskSpec): Readonly<Record<string, string>> {
+  if (schedule === undefined) return {};
+  return {
+    BLANKET_SCHEDULE: schedule.name,
+    BLANKET_SCHEDULED_AT: rfc3339(schedule.at).replace(".000Z", "Z"),
+  };
 }
 
 /** The spec of a run whose task type could not be consulted. */

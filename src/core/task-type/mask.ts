@@ -1,3 +1,5 @@
+import { isTable } from "../input/is-table.ts";
+
 type Environment = Readonly<Record<string, string>>;
 
 /** The replacement for a value that looks secret. */
@@ -51,10 +53,6 @@ export function maskTypeDocument(document: Table): Table {
     isTable(step) ? maskKeys(step) : maskTable({ [name]: step })[name],
   ]);
   return { ...maskKeys({ ...document, steps: {} }), steps: Object.fromEntries(shown) };
-}
-
-function isTable(value: unknown): value is Table {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function maskKeys({ secrets, ...document }: Table): Table {
@@ -123,4 +121,9 @@ function wordsOf(name: string): string[] {
     .toLowerCase()
     .split(/[^a-z]+/)
     .filter((word) => word !== "");
+}
+
+/** Whether the node has replaced the value, or the password of a URL in it. */
+export function isMasked(value: string): boolean {
+  return value === masked || value.includes(`:${masked}@`);
 }

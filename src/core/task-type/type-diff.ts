@@ -1,3 +1,4 @@
+import { isTable } from "../input/is-table.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import { maskTypeDocument } from "./mask.ts";
 
@@ -57,10 +58,6 @@ function valuesOf(document: Table): ReadonlyMap<string, Value> {
 
 function withoutName({ name: _name, ...rest }: Table): Table {
   return rest;
-}
-
-function isTable(value: unknown): value is Table {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function isMultiline(value: unknown): boolean {

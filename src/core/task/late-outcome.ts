@@ -36,3 +36,8 @@ function isUnknown(value: Value): boolean {
   const { why, outcome } = value;
   return why === "lost" || why === "skipped" || (why === "done" && outcome?.kind === "lost");
 }
+
+/** The outcome of a closed task. A late one replaces `lost` or `skipped`. */
+export function finalOutcome({ decided: { value }, late }: TaskRecord): Outcome | undefined {
+  return value.phase === "CLOSED" ? (late[value.n] ?? value.outcome) : undefined;
+}

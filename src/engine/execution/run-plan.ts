@@ -1,6 +1,6 @@
 import { createdPath } from "../../core/output/creates.ts";
 import { resultFileName } from "../../core/output/result.ts";
-import { rfc3339 } from "../../core/rfc3339.ts";
+import { scheduleVariables } from "../../core/schedule/runs.ts";
 import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
 import { checkRunVariables, runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
@@ -92,10 +92,7 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
         // An external worker has its own directory, and uploads the file from there.
         BLANKET_OUTPUT: run.isExternal ? resultFileName : `${directory}/${resultFileName}`,
         ...(record.checkpoint && { BLANKET_CHECKPOINT: record.checkpoint.text }),
-        ...(spec.schedule && {
-          BLANKET_SCHEDULE: spec.schedule.name,
-          BLANKET_SCHEDULED_AT: rfc3339(spec.schedule.at).replace(".000Z", "Z"),
-        }),
+        ...scheduleVariables(spec),
         BLANKET_APP_TASK_ID: record.id,
         BLANKET_APP_RESULTS_DIRECTORY: options.resultsDirectory,
         BLANKET_APP_TASK_RESULTS_DIRECTORY: directory,

@@ -6,6 +6,7 @@ import { limits } from "../../core/limits.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { formatFileList, type FileReference } from "../../core/task/file-reference.ts";
+import { finalOutcome } from "../../core/task/late-outcome.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { storeText } from "../files/blob-text.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
@@ -53,7 +54,7 @@ function below(directory: string, files: readonly FileReference[]): readonly Fil
 
 /** The data of an ended task, or of all members of a group. @throws NODE_SYNCING, NODE_AWAY */
 export async function inputsFrom(deps: InputsDeps, record: TaskRecord): Promise<Inputs> {
-  const { value, spec } = record.decided;
+  const { spec } = record.decided;
   if (isGroup(spec)) {
     const all: Inputs[] = [];
     for (const [number, step] of spec.progress ? (await deps.plans.of(spec)).entries() : []) {
@@ -62,7 +63,7 @@ export async function inputsFrom(deps: InputsDeps, record: TaskRecord): Promise<
     return joinInputs(all);
   }
   const outputs = outputsOf(record);
-  const outcome = value.phase === "CLOSED" ? (record.late[value.n] ?? value.outcome) : undefined;
+  const outcome = finalOutcome(record);
   return {
     files: outputs
       ? [{ path: ".", sha256: outputs.sha256, sizeBytes: outputs.sizeBytes, unpack: true }]

@@ -2,8 +2,9 @@
 
 import { sameData } from "../../../core/compare.ts";
 import { formatDuration } from "../../../core/duration.ts";
+import { isTable } from "../../../core/input/is-table.ts";
 import type { DefinitionView } from "../../../core/schedule/view.ts";
-import { masked } from "../../../core/task-type/mask.ts";
+import { isMasked, masked } from "../../../core/task-type/mask.ts";
 import { fromInputTime, toInputTime } from "./times.ts";
 
 export interface VariableRow {
@@ -137,15 +138,6 @@ function difference(before: Table, after: Table): Table {
     return [[key, isTable(from) && isTable(to) ? difference(from, to) : to] as const];
   });
   return Object.fromEntries(changes);
-}
-
-function isTable(value: unknown): value is Table {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
-/** Whether the node has replaced the value, or the password of a URL in it. */
-export function isMasked(value: string): boolean {
-  return value === masked || value.includes(`:${masked}@`);
 }
 
 /** A mistake that the node cannot see in the request. */

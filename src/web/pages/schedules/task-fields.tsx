@@ -1,12 +1,13 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
 
+import { isMasked } from "../../../core/task-type/mask.ts";
 import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
 import { useQuery } from "../../api/use-query.ts";
 import { Icon } from "../../ui/icon.tsx";
 import { Card } from "../../ui/page.tsx";
 import { type DeclaredVariable, textOf, variablesOf } from "../types/document.ts";
 import { Choice, Field } from "./field.tsx";
-import { type FormProps, isMasked, type VariableRow } from "./form.ts";
+import { type FormProps, type VariableRow } from "./form.ts";
 
 const kinds = [
   ["command", "Command"],

@@ -1,4 +1,4 @@
-import { masked } from "../../../core/task-type/mask.ts";
+import { isMasked, masked } from "../../../core/task-type/mask.ts";
 import type { FileReference } from "../../../core/task/file-reference.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { shellWord } from "../../../present/shell-word.ts";
@@ -35,11 +35,6 @@ export const emptyDraft: Draft = {
   options: {},
   hidden: new Set(),
 };
-
-/** Whether the value is `***`, or has a URL whose password is. */
-export function isMasked(value: string): boolean {
-  return value === masked || value.includes(`:${masked}@`);
-}
 
 /** Copies a task, without its times and key, and without what its type supplies anyway. */
 export function draftOf(

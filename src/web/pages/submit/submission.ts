@@ -1,5 +1,6 @@
 import { BlanketError } from "../../../core/errors.ts";
-import { type Draft, isMasked, type Upload } from "./draft.ts";
+import { isMasked } from "../../../core/task-type/mask.ts";
+import { type Draft, type Upload } from "./draft.ts";
 import { type FormType, isCommand } from "./form-type.ts";
 import { optionNames, options, type OptionName, readOption } from "./options.ts";
 

@@ -1,13 +1,10 @@
 // Reads the keys of a type's file. The file may be invalid, so any key can have any value.
 
+import { isTable } from "../../../core/input/is-table.ts";
 import { masked } from "../../../core/task-type/mask.ts";
 import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
 
 type Table = Readonly<Record<string, unknown>>;
-
-function isTable(value: unknown): value is Table {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
 
 export function textOf(value: unknown): string {
   if (Array.isArray(value)) return value.map(textOf).join(", ");
