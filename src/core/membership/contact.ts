@@ -1,9 +1,10 @@
 import type { NodeId } from "../ids.ts";
+import { withEntry } from "./layered-map.ts";
 import type { Contact, Membership } from "./state.ts";
 
 export function withContact(state: Membership, peer: NodeId, fields: Partial<Contact>): Membership {
   const contact = state.contacts.get(peer) ?? { isConnected: false, missed: 0 };
-  return { ...state, contacts: new Map(state.contacts).set(peer, { ...contact, ...fields }) };
+  return { ...state, contacts: withEntry(state.contacts, peer, { ...contact, ...fields }) };
 }
 
 /** Whether a control stream to the peer is open. */

@@ -1,6 +1,7 @@
 import { sameData } from "../compare.ts";
 import type { NodeId } from "../ids.ts";
 import { broadcastUpdates, enqueueGossip } from "./gossip.ts";
+import { changedKeys } from "./layered-map.ts";
 import type { Known, Membership, MembershipEffect, MembershipStep } from "./state.ts";
 
 /**
@@ -16,7 +17,9 @@ export function deriveEffects(
   const { self, known, end } = after;
   // Fast path: most steps change no member.
   if (known === before.known && end === undefined) return [after, []];
-  const ids = [...known].flatMap(([id, one]) => (isNew(before.known.get(id), one) ? [id] : []));
+  const ids = changedKeys(before.known, known).filter((id) =>
+    isNew(before.known.get(id), known.get(id)),
+  );
   const toBroadcast = isSecondHand ? ids.filter((id) => id === self) : ids;
   const effects = [
     ...broadcastUpdates(after, toBroadcast),
@@ -26,10 +29,9 @@ export function deriveEffects(
   return [ids.length === 0 ? after : enqueueGossip(after, ids), effects];
 }
 
-function isNew(before: Known | undefined, after: Known): boolean {
-  return (
-    before !== after && (isChanged(before, after) || before?.suspicion?.by !== after.suspicion?.by)
-  );
+function isNew(before: Known | undefined, after: Known | undefined): boolean {
+  if (after === undefined) return false;
+  return isChanged(before, after) || before?.suspicion?.by !== after.suspicion?.by;
 }
 
 function isChanged(before: Known | undefined, after: Known): boolean {

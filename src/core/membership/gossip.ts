@@ -3,7 +3,6 @@ import { limits } from "../limits.ts";
 import type { MemberUpdate } from "./messages.ts";
 import { compareAssertions } from "./precedence.ts";
 import type { Membership, MembershipEffect } from "./state.ts";
-import { countAlive } from "./suspicion.ts";
 
 /** An update is piggybacked on this many times log N messages. Same value as in memberlist. */
 const retransmitFactor = 4;
@@ -66,7 +65,7 @@ export function gossip(
 
 /** Queues these members for gossip, with a retransmit count that suits the cluster size. */
 export function enqueueGossip(state: Membership, ids: readonly NodeId[]): Membership {
-  const retransmits = retransmitFactor * Math.ceil(Math.log10(countAlive(state) + 1));
+  const retransmits = retransmitFactor * Math.ceil(Math.log10(state.aliveCount + 1));
   const gossipQueue = new Map(state.gossipQueue);
   for (const id of ids) gossipQueue.set(id, retransmits);
   return { ...state, gossipQueue };

@@ -38,6 +38,8 @@ export function startMembership({ member, nonce, seed }: MembershipStart, now: n
     nonce,
     seed,
     known: new Map(),
+    aliveCount: 0,
+    suspected: [],
     contacts: new Map(),
     gossipQueue: new Map(),
     probeOrder: [],

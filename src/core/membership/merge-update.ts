@@ -1,5 +1,6 @@
 import { assert } from "../errors.ts";
 import type { NodeId } from "../ids.ts";
+import { withKnown } from "./known.ts";
 import type { Member } from "./member.ts";
 import type { MemberUpdate } from "./messages.ts";
 import { compareAssertions, isAlive, type MemberAssertion } from "./precedence.ts";
@@ -52,10 +53,6 @@ export function adopt(
     ...(by.length === 0 ? {} : { suspicion: { since: now, by } }),
     bytes: JSON.stringify(member).length,
   });
-}
-
-export function withKnown(state: Membership, known: Known): Membership {
-  return { ...state, known: new Map(state.known).set(known.member.id, known) };
 }
 
 export function ownMember({ known, self }: Membership): Member {

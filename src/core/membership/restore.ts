@@ -1,4 +1,5 @@
 import { isConnected } from "./contact.ts";
+import { withKnown } from "./known.ts";
 import type { MemberUpdate } from "./messages.ts";
 import type { Known, Membership, MembershipStep } from "./state.ts";
 
@@ -16,19 +17,20 @@ export function restore(
   now: number,
 ): MembershipStep {
   const others = rumours.filter(({ member }) => !state.known.has(member.id));
-  const known = new Map(state.known);
-  for (const update of others) known.set(update.member.id, fromAddressBook(state, update, now));
+  let next = state;
+  for (const update of others) next = withKnown(next, fromAddressBook(state, update, now));
   const toDial = others.filter(({ status }) => status !== "retired");
   return [
-    { ...state, known, searchEndsAt: now + searchMs },
+    { ...next, searchEndsAt: now + searchMs },
     toDial.map(({ member: { id, addresses } }) => ({ kind: "seek", id, addresses })),
   ];
 }
 
 /** Stops dialling members that left and have not returned, unless this node has no peers. */
 export function endSearch(state: Membership, now: number): MembershipStep {
+  if (now < state.searchEndsAt) return [state, []];
   const isIsolated = [...state.contacts.values()].every((contact) => !contact.isConnected);
-  if (now < state.searchEndsAt || isIsolated) return [state, []];
+  if (isIsolated) return [state, []];
   const departed = [...state.known.values()].filter(({ member, status }) => {
     return status === "left" && !isConnected(state, member.id);
   });

@@ -104,6 +104,10 @@ export interface Membership {
   readonly end?: "left" | DisownedReason;
   /** Includes this node. */
   readonly known: ReadonlyMap<NodeId, Known>;
+  /** The number of live members in `known`, including suspects. */
+  readonly aliveCount: number;
+  /** The members in `known` that are declared dead unless they are heard from in time. */
+  readonly suspected: readonly NodeId[];
   readonly contacts: ReadonlyMap<NodeId, Contact>;
   /** Remaining retransmits of each member's update, least recently sent first. */
   readonly gossipQueue: ReadonlyMap<NodeId, number>;

@@ -1,3 +1,4 @@
+import { withKnown } from "./known.ts";
 import { isAlive } from "./precedence.ts";
 import type { Known, Membership, MembershipStep } from "./state.ts";
 
@@ -14,39 +15,31 @@ const restartGraceMs = 30_000;
 
 /** Declares dead the members that did not refute a suspicion in time. */
 export function endSuspicions(state: Membership, now: number): MembershipStep {
-  const size = countAlive(state);
-  const ended = [...state.known.values()].filter((known) => suspicionEnd(known, size) <= now);
-  if (ended.length === 0) return [state, []];
-  const known = new Map(state.known);
-  for (const one of ended) {
-    known.set(one.member.id, { ...one, status: "dead", since: isAlive(one) ? now : one.since });
+  let next = state;
+  for (const one of suspects(state)) {
+    if (suspicionEnd(one, state.aliveCount) > now) continue;
+    next = withKnown(next, { ...one, status: "dead", since: isAlive(one) ? now : one.since });
   }
-  return [{ ...state, known }, []];
+  return [next, []];
 }
 
 export function prolongSuspicions(state: Membership, byMs: number): Membership {
-  const known = new Map(state.known);
-  for (const [id, one] of known) {
+  let next = state;
+  for (const one of suspects(state)) {
     if (one.suspicion === undefined) continue;
     const since = one.suspicion.since + byMs;
-    known.set(id, { ...one, suspicion: { ...one.suspicion, since } });
+    next = withKnown(next, { ...one, suspicion: { ...one.suspicion, since } });
   }
-  return { ...state, known };
+  return next;
 }
 
 /** The earliest suspicion deadline; infinity if there is none. */
 export function nextSuspicionEnd(state: Membership): number {
-  const size = countAlive(state);
-  let next = Number.POSITIVE_INFINITY;
-  for (const known of state.known.values()) next = Math.min(next, suspicionEnd(known, size));
-  return next;
+  return Math.min(...suspects(state).map((one) => suspicionEnd(one, state.aliveCount)));
 }
 
-/** Includes this node and suspects. */
-export function countAlive({ known }: Membership): number {
-  let count = 0;
-  for (const one of known.values()) if (isAlive(one)) count += 1;
-  return count;
+function suspects({ known, suspected }: Membership): readonly Known[] {
+  return suspected.map((id) => known.get(id)).filter((one) => one !== undefined);
 }
 
 function suspicionEnd({ status, suspicion }: Known, size: number): number {

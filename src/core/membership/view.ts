@@ -1,6 +1,8 @@
+import type { NodeId } from "../ids.ts";
 import { evidenceOf, type Evidence } from "./evidence.ts";
+import { changedKeys } from "./layered-map.ts";
 import type { Member, MemberStatus, Vitals } from "./member.ts";
-import type { Membership } from "./state.ts";
+import type { Known, Membership } from "./state.ts";
 
 /** This node's view of one member. Times are monotonic milliseconds. */
 export interface SeenMember {
@@ -20,19 +22,42 @@ export interface SeenMember {
 }
 
 /** All known members, including this node, in no particular order. */
-export function seenMembers({ self, known, contacts }: Membership): readonly SeenMember[] {
-  return [...known.values()].map((one) => {
-    const { member, status, since } = one;
-    const contact = contacts.get(member.id);
-    return {
-      member,
-      status: status === "unheard" ? "dead" : status,
-      evidence: member.id === self ? "self" : evidenceOf(one, contact),
-      statusSince: since,
-      lastHeardAt: contact?.lastHeardAt,
-      vitals: contact?.vitals,
-      rttMs: contact?.rttMs,
-      isConnected: contact?.isConnected === true,
-    };
+export function seenMembers(state: Membership): readonly SeenMember[] {
+  return [...state.known.values()].map((known) => seenMember(state, known));
+}
+
+/** The members whose view differs from that in an earlier state; all if there is none. */
+export function seenChanges(
+  before: Membership | undefined,
+  after: Membership,
+): readonly SeenMember[] {
+  if (before === undefined) return seenMembers(after);
+  const ids = new Set([
+    ...changedKeys(before.known, after.known),
+    ...changedKeys(before.contacts, after.contacts),
+  ]);
+  return seenByIds(after, ids);
+}
+
+/** Skips unknown ids. */
+export function seenByIds(state: Membership, ids: Iterable<NodeId>): readonly SeenMember[] {
+  return [...ids].flatMap((id) => {
+    const known = state.known.get(id);
+    return known === undefined ? [] : [seenMember(state, known)];
   });
+}
+
+function seenMember({ self, contacts }: Membership, known: Known): SeenMember {
+  const { member, status, since } = known;
+  const contact = contacts.get(member.id);
+  return {
+    member,
+    status: status === "unheard" ? "dead" : status,
+    evidence: member.id === self ? "self" : evidenceOf(known, contact),
+    statusSince: since,
+    lastHeardAt: contact?.lastHeardAt,
+    vitals: contact?.vitals,
+    rttMs: contact?.rttMs,
+    isConnected: contact?.isConnected === true,
+  };
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import type { MemberUpdate } from "../../core/membership/messages.ts";
 import type { Membership } from "../../core/membership/state.ts";
-import { seenMembers } from "../../core/membership/view.ts";
+import { seenByIds } from "../../core/membership/view.ts";
 import type { Store } from "../../ports/store.ts";
 
 /** The stored list of members: their addresses, and which of them were permanently removed. */
@@ -20,7 +20,7 @@ export function createAddressBook(store: Store): AddressBook {
     async keep(state, ids) {
       const due = new Set([...unsaved, ...ids]);
       unsaved.clear();
-      const known = seenMembers(state).filter(({ member }) => due.has(member.id));
+      const known = seenByIds(state, due);
       const operations = known.map(({ member, status }) => {
         return { kind: "put", table: "member", key: member.id, value: { member, status } } as const;
       });

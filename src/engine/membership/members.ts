@@ -4,7 +4,7 @@ import type { Hash, NodeId, TaskId } from "../../core/ids.ts";
 import { shortNodeId } from "../../core/membership/member.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
 import type { Membership } from "../../core/membership/state.ts";
-import { seenMembers, type SeenMember } from "../../core/membership/view.ts";
+import type { SeenMember } from "../../core/membership/view.ts";
 import { hasTags, type Needs } from "../../core/placement/eligible.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
@@ -16,6 +16,7 @@ import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import { clockOffsetMs, clusterTime } from "./cluster-time.ts";
+import { createMemberView, type MemberView } from "./member-view.ts";
 import { storeRecords } from "./record-rpc.ts";
 import type { Rpc } from "./rpc.ts";
 
@@ -107,11 +108,7 @@ export interface MembersDeps extends Pick<Members, "rpc" | "version" | "onChange
 interface State {
   readonly deps: MembersDeps;
   readonly startedAt: number;
-  /** A cache of the members in `cachedFrom`. */
-  byId: ReadonlyMap<NodeId, SeenMember>;
-  /** Without those that have left or were removed, of which there can be thousands. */
-  present: readonly SeenMember[];
-  cachedFrom: Membership | undefined;
+  readonly view: MemberView;
 }
 
 export function createMembers(deps: MembersDeps): Members {
@@ -119,9 +116,7 @@ export function createMembers(deps: MembersDeps): Members {
   const state: State = {
     deps,
     startedAt: clock.monotonic(),
-    byId: new Map(),
-    present: [],
-    cachedFrom: undefined,
+    view: createMemberView(() => deps.membership()),
   };
   return {
     rpc,
@@ -170,19 +165,11 @@ function all(state: State): readonly SeenMember[] {
 }
 
 function present(state: State): readonly SeenMember[] {
-  known(state);
-  return state.present;
+  return state.view.present();
 }
 
 function known(state: State): ReadonlyMap<NodeId, SeenMember> {
-  const now = state.deps.membership();
-  if (now !== undefined && now !== state.cachedFrom) {
-    const seen = seenMembers(now);
-    state.byId = new Map(seen.map((each) => [each.member.id, each]));
-    state.present = seen.filter(({ status }) => status !== "left" && status !== "retired");
-    state.cachedFrom = now;
-  }
-  return state.byId;
+  return state.view.byId();
 }
 
 function isNodeAlive(state: State, id: NodeId): boolean {
