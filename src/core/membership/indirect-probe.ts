@@ -1,10 +1,11 @@
 import type { NodeId } from "../ids.ts";
 import { isConnected } from "./contact.ts";
 import { gossip } from "./gossip.ts";
+import { directProbeMs } from "./round-trip.ts";
 import type { IndirectProbe, Membership, MembershipEffect, MembershipStep } from "./state.ts";
 
 /** Shorter than the requester's wait of at least 500 ms, so that a nack arrives in time. */
-const indirectProbeMs = 400;
+const indirectProbeMsMin = 400;
 
 /** Handles SWIM's ping-req (`ping-for`): probes a member on behalf of another node. */
 export function probeIndirectly(
@@ -13,7 +14,8 @@ export function probeIndirectly(
   { number, target }: Pick<IndirectProbe, "number" | "target">,
   now: number,
 ): MembershipStep {
-  const probe = { target, number, endsAt: now + indirectProbeMs };
+  const timeoutMs = Math.max(indirectProbeMsMin, directProbeMs(state, target));
+  const probe = { target, number, endsAt: now + timeoutMs };
   if (!isConnected(state, target)) return [state, [report(requester, probe, "unheard")]];
   const indirectProbes = new Map(state.indirectProbes).set(requester, probe);
   // Direct probes are numbered from 1, so the pong to number 0 cannot be mistaken for one.

@@ -10,6 +10,7 @@ import {
   answerMs,
   requestIndirectProbes,
   nextAsk,
+  periodEnd,
   periodMs,
   pingNext,
   renewStale,
@@ -72,7 +73,7 @@ export function stepMembership(
 /** When the next `tick` is due, in monotonic milliseconds; undefined once membership has ended. */
 export function nextTickAt(state: Membership): number | undefined {
   if (state.end !== undefined) return undefined;
-  const { endsAt } = state.period;
+  const endsAt = periodEnd(state);
   return Math.min(endsAt, nextAsk(state), nextIndirectProbeEnd(state), nextSuspicionEnd(state));
 }
 
@@ -141,7 +142,8 @@ function setStatus(
 }
 
 function tick(state: Membership, now: number): MembershipStep {
-  const lateMs = now - state.period.endsAt;
+  const { endsAt, ping } = state.period;
+  const lateMs = now - Math.max(endsAt, ping?.failsAt ?? endsAt);
   // If this process was stalled (stopped or swapped out), do not count that time against peers.
   let next = lateMs > answerMs ? compensateForStall(state, lateMs) : state;
   const effects: MembershipEffect[] = [];

@@ -4,12 +4,13 @@ import { gossip } from "./gossip.ts";
 import { adopt, adjustLocalHealth } from "./merge-update.ts";
 import { isAlive } from "./precedence.ts";
 import { shuffleProbeOrder } from "./probe-order.ts";
+import { directProbeMs, indirectProbeMs } from "./round-trip.ts";
 import { shuffled } from "./shuffled.ts";
 import type { Contact, Membership, MembershipEffect, MembershipStep, Ping } from "./state.ts";
 
 /** SWIM's protocol period. A node sends one probe per period, whatever the cluster size. */
 export const periodMs = 1_000;
-/** Timeout of a direct probe, after which indirect probes start. */
+/** Minimum timeout of a direct probe, after which indirect probes start. */
 export const answerMs = 500;
 /** The number of members asked to probe indirectly (SWIM's k). */
 const helpersMax = 3;
@@ -23,22 +24,34 @@ const partitionedStrain = 2;
  * @see Das, Gupta, Motivala, "SWIM", 2002
  */
 export function pingNext(state: Membership, now: number): MembershipStep {
-  if (now < state.period.endsAt) return [state, []];
+  if (now < periodEnd(state)) return [state, []];
   const evaluated = evaluateProbe(state, now);
   const number = state.period.number + 1;
   const [target, ...probeOrder] = shuffleProbeOrder(evaluated);
   const endsAt = now + periodMs * (1 + evaluated.localHealth);
   if (target === undefined) return [{ ...evaluated, probeOrder, period: { number, endsAt } }, []];
-  const hasStream = isConnected(evaluated, target);
-  const askAt = hasStream ? now + answerMs * (1 + evaluated.localHealth) : now;
-  const ping = { target, sentAt: now, askAt, isHelped: false, isHeard: false, told: [] };
-  if (!hasStream) return [{ ...evaluated, probeOrder, period: { number, endsAt, ping } }, []];
+  const ping = startProbe(evaluated, target, now);
+  const period = { number, endsAt, ping, previous: state.period.ping };
+  if (!isConnected(evaluated, target)) return [{ ...evaluated, probeOrder, period }, []];
   const [next, rumours] = gossip(evaluated, target, roundRobinUpdate(evaluated, target, number));
   const told = rumours.flatMap(({ member }) => evaluated.known.get(member.id) ?? []);
   return [
-    { ...next, probeOrder, period: { number, endsAt, ping: { ...ping, told } } },
+    { ...next, probeOrder, period: { ...period, ping: { ...ping, told } } },
     [{ kind: "send", to: target, message: { kind: "ping", number, rumours } }],
   ];
+}
+
+/** Only an unanswered probe prolongs its period, so distant members are probed as often as any. */
+export function periodEnd(state: Membership): number {
+  const { endsAt, ping } = state.period;
+  return ping === undefined || isAcked(state, ping) ? endsAt : Math.max(endsAt, ping.failsAt);
+}
+
+function startProbe(state: Membership, target: NodeId, now: number): Ping {
+  const timeoutMs = Math.max(answerMs * (1 + state.localHealth), directProbeMs(state, target));
+  const askAt = isConnected(state, target) ? now + timeoutMs : now;
+  const failsAt = askAt + indirectProbeMs(state, [target]);
+  return { target, sentAt: now, askAt, failsAt, isHelped: false, isHeard: false, told: [] };
 }
 
 /** Requests indirect probes (SWIM's ping-req) once the direct probe has timed out. */
@@ -50,9 +63,10 @@ export function requestIndirectProbes(state: Membership, now: number): Membershi
     (id) => id !== target && isConnected(state, id) && isAlive(state.known.get(id)),
   );
   const asked = shuffled(helpers, state.seed - number).slice(0, helpersMax);
+  const failsAt = now + indirectProbeMs(state, [target, ...asked]);
   const message = { kind: "ping-for", number, target } as const;
   return [
-    { ...state, period: { ...state.period, ping: { ...ping, askAt: undefined } } },
+    { ...state, period: { ...state.period, ping: { ...ping, askAt: undefined, failsAt } } },
     asked.map((to) => ({ kind: "send", to, message })),
   ];
 }

@@ -69,6 +69,8 @@ export interface Contact {
   readonly lastHeardAt?: number;
   readonly vitals?: Vitals;
   readonly rttMs?: number;
+  /** The round trip without outliers, on which probe timeouts are based. */
+  readonly usualRttMs?: number;
   /** The piggybacked entries that the peer has acknowledged on this stream, by member. */
   readonly confirmed?: ReadonlyMap<NodeId, Known>;
 }
@@ -79,6 +81,8 @@ export interface Ping {
   readonly sentAt: number;
   /** When to request indirect probes; undefined once they have been requested. */
   readonly askAt: number | undefined;
+  /** Without an ack, the period lasts at least until then. */
+  readonly failsAt: number;
   /** An indirect prober sent an ack or a nack, so this node is not the partitioned one. */
   readonly isHelped: boolean;
   /** An indirect probe reached the target. */
@@ -114,7 +118,13 @@ export interface Membership {
   /** The remaining probe targets of this round. */
   readonly probeOrder: readonly NodeId[];
   /** The current protocol period. Probes are numbered from 1. */
-  readonly period: { readonly number: number; readonly endsAt: number; readonly ping?: Ping };
+  readonly period: {
+    readonly number: number;
+    readonly endsAt: number;
+    readonly ping?: Ping;
+    /** The probe of the period before, whose pong may still arrive over a slow link. */
+    readonly previous?: Ping | undefined;
+  };
   /** Keyed by the requesting node. */
   readonly indirectProbes: ReadonlyMap<NodeId, IndirectProbe>;
   /** When to stop dialling members that left before this node started; infinity afterwards. */

@@ -5,6 +5,7 @@ import { reportHeard, probeIndirectly } from "./indirect-probe.ts";
 import type { Vitals } from "./member.ts";
 import { mergeUpdate } from "./merge-update.ts";
 import type { MemberMessage, MemberUpdate } from "./messages.ts";
+import { measured } from "./round-trip.ts";
 import type { Membership, MembershipStep } from "./state.ts";
 
 type Hello = Extract<MemberMessage, { kind: "hello" }>;
@@ -90,11 +91,12 @@ function mergeUpdates(
 
 function notePong(state: Membership, from: NodeId, number: number, now: number): Membership {
   const { period, contacts } = state;
-  if (period.ping?.target !== from || period.number !== number) return state;
-  const { sentAt, told } = period.ping;
+  const ping = [period.ping, period.previous][period.number - number];
+  if (ping?.target !== from) return state;
+  const { sentAt, told } = ping;
   const confirmed = new Map(contacts.get(from)?.confirmed);
   for (const known of told) confirmed.set(known.member.id, known);
-  return withContact(state, from, { rttMs: now - sentAt, confirmed });
+  return withContact(state, from, { ...measured(contacts.get(from), now - sentAt), confirmed });
 }
 
 function noteIndirectResult(

@@ -15,6 +15,8 @@ export interface Surroundings {
   loss: number;
   /** Milliseconds that a message takes at most. */
   delayMs: number;
+  /** Further milliseconds that a message takes, such as for distance and retransmissions. */
+  transitMs?: (from: NodeId, to: NodeId) => number;
   /** Side of a partition that a node is on; 0 where nothing is said. */
   sides: ReadonlyMap<NodeId, number>;
   /** Messages so far. */
@@ -130,7 +132,8 @@ export function createNetwork(surroundings: Surroundings): Network {
       surroundings.sent += 1;
       if (chance.holds(surroundings.loss)) return;
       const stream = `${connection}/${to}`;
-      const soonest = timeline.now() + 0.2 + chance.float() * surroundings.delayMs;
+      const transitMs = surroundings.transitMs?.(node.id, to) ?? 0.2;
+      const soonest = timeline.now() + transitMs + chance.float() * surroundings.delayMs;
       const arrival = Math.max(soonest, lastArrivals.get(stream) ?? 0);
       lastArrivals.set(stream, arrival);
       later(target, arrival - timeline.now(), () => {
