@@ -2,10 +2,19 @@ import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { MemberUpdate } from "./messages.ts";
 import { compareAssertions } from "./precedence.ts";
+import { sampleOf, scatteredText } from "./shuffled.ts";
 import type { Membership, MembershipEffect } from "./state.ts";
 
 /** An update is piggybacked on this many times log N messages. Same value as in memberlist. */
 const retransmitFactor = 4;
+/** A joining node learns of every member at once, and need not pass all of that on. */
+const gossipQueueMax = 64;
+/** The peers that get an update which many nodes send, or which is one of many. */
+const sampledPeers = 16;
+/** Up to this many live members, every hello carries the member list. */
+const alwaysListedMax = 32;
+/** In a larger cluster, the average number of peers whose hello does. */
+const listedPeers = 4;
 
 /** The current updates for these members, split into batches that each fit in one message. */
 export function updatesOf(
@@ -29,15 +38,38 @@ export function updatesOf(
   return lists;
 }
 
-/** Sends the updates for these members to every connected peer. */
+/**
+ * Sends the updates for these members to every connected peer, or to a sample where that would cost
+ * N² in all: every node detects a death by itself, and a partitioned node suspects every member.
+ */
 export function broadcastUpdates(
   state: Membership,
   ids: readonly NodeId[],
 ): readonly MembershipEffect[] {
-  const lists = updatesOf(state, ids);
-  if (lists.length === 0) return [];
-  const peers = [...state.contacts].filter(([, { isConnected }]) => isConnected);
-  return peers.flatMap(([to]) => sendUpdates(to, lists));
+  if (ids.length === 0) return [];
+  const isForAll = (id: NodeId): boolean =>
+    id === state.self || (ids.length <= sampledPeers && state.known.get(id)?.status !== "dead");
+  const peers = [...state.contacts].filter(([, { isConnected }]) => isConnected).map(([id]) => id);
+  const sample = new Set(sampleOf(peers, sampledPeers, state.seed + state.period.number));
+  const [all, urgent] = [updatesOf(state, ids), updatesOf(state, ids.filter(isForAll))];
+  return peers.flatMap((to) => sendUpdates(to, sample.has(to) ? all : urgent));
+}
+
+/** The member list for a peer, in batches. */
+export function memberList(state: Membership, to: NodeId): readonly (readonly MemberUpdate[])[] {
+  // The peer's own entry goes first: it may need to refute it, or to stop because of it.
+  const others = new Set([to, ...state.known.keys()]);
+  others.delete(state.self);
+  return updatesOf(state, others);
+}
+
+/**
+ * Whether the hello to this peer carries the member list. In a large cluster only a few do, because
+ * a node that starts would otherwise send and receive N lists of N members.
+ */
+export function isListDue({ aliveCount, seed }: Membership, to: NodeId): boolean {
+  if (aliveCount <= alwaysListedMax) return true;
+  return scatteredText(to, seed) % aliveCount < listedPeers;
 }
 
 /** Sends one `rumours` (gossip) message per batch. */
@@ -68,7 +100,8 @@ export function enqueueGossip(state: Membership, ids: readonly NodeId[]): Member
   const retransmits = retransmitFactor * Math.ceil(Math.log10(state.aliveCount + 1));
   const gossipQueue = new Map(state.gossipQueue);
   for (const id of ids) gossipQueue.set(id, retransmits);
-  return { ...state, gossipQueue };
+  if (gossipQueue.size <= gossipQueueMax) return { ...state, gossipQueue };
+  return { ...state, gossipQueue: new Map([...gossipQueue].slice(-gossipQueueMax)) };
 }
 
 /** The members for which this node has newer state than the given updates. */

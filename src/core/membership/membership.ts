@@ -2,7 +2,7 @@ import { sameData } from "../compare.ts";
 import type { NodeId } from "../ids.ts";
 import { withContact } from "./contact.ts";
 import { deriveEffects } from "./effects.ts";
-import { updatesOf, sendUpdates } from "./gossip.ts";
+import { isListDue, memberList, updatesOf, sendUpdates } from "./gossip.ts";
 import { nextIndirectProbeEnd, reportUnheard } from "./indirect-probe.ts";
 import { placeholderMember, type Member } from "./member.ts";
 import { adopt, renewSelf, ownMember } from "./merge-update.ts";
@@ -102,14 +102,12 @@ function handleInput(state: Membership, input: StepInput, now: number): Membersh
 }
 
 function sendHello(state: Membership, to: NodeId): MembershipStep {
-  const { self, nonce, known } = state;
-  // The peer's own entry goes first: it may need to refute it, or to stop because of it.
-  const others = new Set([to, ...known.keys()]);
-  others.delete(self);
-  const [rumours = [], ...more] = updatesOf(state, others);
+  const { nonce } = state;
+  const isListed = isListDue(state, to);
+  const [rumours = [], ...more] = isListed ? memberList(state, to) : updatesOf(state, [to]);
   const message = { kind: "hello", nonce, member: ownMember(state), rumours } as const;
   return [
-    withContact(state, to, { isConnected: true, missed: 0, confirmed: new Map() }),
+    withContact(state, to, { isConnected: true, isListed, missed: 0, confirmed: new Map() }),
     [{ kind: "send", to, message }, ...sendUpdates(to, more)],
   ];
 }

@@ -15,7 +15,7 @@ export interface MemberUpdate {
 
 /** The SWIM messages. Each `rumours` field holds gossip updates. */
 export type MemberMessage =
-  /** Sent first by both ends of a new control stream, with the sender's full member list. */
+  /** Sent first by both ends of a new control stream, with the receiver's entry or all entries. */
   | {
       readonly kind: "hello";
       /** Random for each start, to distinguish two processes that share an identity. */

@@ -61,6 +61,8 @@ export interface Known extends MemberAssertion {
 /** The state of this node's direct connection to a peer. */
 export interface Contact {
   readonly isConnected: boolean;
+  /** This node's hello on this stream carried the member list. */
+  readonly isListed?: boolean;
   /** Consecutive pings that the peer did not acknowledge directly. */
   readonly missed: number;
   /** The peer's process, from its last hello. */

@@ -1,6 +1,6 @@
 import type { NodeId } from "../ids.ts";
 import { withContact } from "./contact.ts";
-import { gossip, outdated, updatesOf, sendUpdates } from "./gossip.ts";
+import { gossip, memberList, outdated, updatesOf, sendUpdates } from "./gossip.ts";
 import { reportHeard, probeIndirectly } from "./indirect-probe.ts";
 import type { Vitals } from "./member.ts";
 import { mergeUpdate } from "./merge-update.ts";
@@ -59,7 +59,10 @@ function handleMessage(
   }
 }
 
-/** Sends no corrections, because this node's own hello already carries its member list. */
+/**
+ * Sends no corrections, because this node's own hello carries the peer's entry. A peer that does not
+ * know this node is joining or has restarted, so it gets the member list if the hello lacked it.
+ */
 function handleHello(state: Membership, from: NodeId, hello: Hello, now: number): MembershipStep {
   const { nonce, member, rumours } = hello;
   const last = state.contacts.get(from)?.life;
@@ -67,7 +70,10 @@ function handleHello(state: Membership, from: NodeId, hello: Hello, now: number)
     return [state, [{ kind: "send", to: from, message: { kind: "disowned", nonce } }]];
   }
   const met = withContact(state, from, { life: { boot: member.boot, nonce } });
-  return [mergeUpdates(met, [{ status: "alive", member }, ...rumours], now), []];
+  const next = mergeUpdates(met, [{ status: "alive", member }, ...rumours], now);
+  const needsList =
+    state.contacts.get(from)?.isListed === false && rumours[0]?.member.id !== state.self;
+  return [next, needsList ? sendUpdates(from, memberList(next, from)) : []];
 }
 
 /** Merges the updates and replies to stale ones with newer state, so both sides converge. */

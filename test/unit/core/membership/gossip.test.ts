@@ -87,3 +87,46 @@ describe("a message", () => {
     expect(ada.sent("hello")[0]?.message.rumours[0]?.member.id).toBe("n19");
   });
 });
+
+describe("in a large cluster", () => {
+  const crowd = Array.from({ length: 200 }, (_, index) => memberOf(`n${index}`));
+
+  /** Ada has joined through ben, and has connected to every member. */
+  function joined(): LoneMember {
+    const ada = createLoneMember();
+    ada.meet(
+      ben,
+      crowd.map((member) => ({ status: "alive", member })),
+    );
+    for (const member of crowd) ada.meet(member, [{ status: "alive", member: memberOf("ada") }]);
+    return ada;
+  }
+
+  it("only a few peers get the member list, and each gets its own entry", () => {
+    const ada = joined();
+    const hellos = ada.sent("hello").slice(1);
+    expect(hellos.every(({ to, message }) => message.rumours[0]?.member.id === to)).toBe(true);
+    expect(hellos.filter(({ message }) => message.rumours.length > 1).length).toBeLessThan(12);
+    expect(ada.sent("rumours").length).toBeLessThan(12);
+    expect(pong(ada).length).toBeLessThanOrEqual(64);
+  });
+
+  it("a peer that does not know this node gets the member list", () => {
+    const ada = joined();
+    ada.clear();
+    ada.meet(cyd);
+    const sent = [...ada.sent("hello"), ...ada.sent("rumours")];
+    const ids = sent.flatMap(({ message }) => message.rumours).map(({ member }) => member.id);
+    expect(ids).toEqual(expect.arrayContaining(crowd.map(({ id }) => id)));
+  });
+
+  it("a death goes to a sample of the peers, and a removal to all", () => {
+    const ada = joined();
+    ada.clear();
+    ada.give({ kind: "disconnected", peer: ben.id, isRefused: true });
+    expect(ada.sent("rumours")).toHaveLength(16);
+    ada.clear();
+    ada.give({ kind: "retire", id: ben.id });
+    expect(ada.sent("rumours")).toHaveLength(crowd.length);
+  });
+});
