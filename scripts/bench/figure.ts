@@ -3,6 +3,8 @@ export interface Figure {
   /** The name that `--only` takes. */
   readonly id: string;
   readonly title: string;
+  /** It runs only if `--only` names it. */
+  readonly isOptIn?: boolean;
   measure(context: BenchContext): Promise<readonly Row[]>;
   /** The reason, if this machine cannot run the benchmark. */
   lacking?(): string | undefined;
@@ -11,6 +13,10 @@ export interface Figure {
 export interface BenchContext {
   /** Fewer tasks and rounds: to see that it works, not to compare. */
   readonly quick: boolean;
+  /** Another checkout, already built, to compare with. */
+  readonly against?: string | undefined;
+  /** Cluster sizes that replace a benchmark's own. */
+  readonly sizes?: readonly number[] | undefined;
   /** Reports progress on stderr. */
   say(sentence: string): void;
 }

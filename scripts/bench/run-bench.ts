@@ -1,5 +1,5 @@
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 
 import type { BenchContext, Figure } from "./figure.ts";
@@ -14,7 +14,7 @@ export async function runBench(figures: readonly Figure[]): Promise<void> {
   const flags = readFlags();
   const run =
     flags.from === undefined
-      ? await measureAll(chosen(figures, flags.only), flags.quick)
+      ? await measureAll(chosen(figures, flags.only), contextOf(flags))
       : readRun(flags.from);
   console.log(flags.markdown ? markdownTable(run) : plainTable(run));
   if (run.figures.some(({ error }) => error !== undefined)) process.exitCode = 1;
@@ -28,19 +28,39 @@ function readFlags() {
         only: { type: "string", default: "" },
         markdown: { type: "boolean", default: false },
         from: { type: "string" },
+        against: { type: "string" },
+        sizes: { type: "string" },
       },
     }).values;
   } catch (error) {
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
-    process.exit(2);
+    return exitWithUsage(error instanceof Error ? error.message : String(error));
   }
 }
 
-async function measureAll(figures: readonly Figure[], quick: boolean): Promise<BenchRun> {
-  const context: BenchContext = {
-    quick,
+function exitWithUsage(message: string): never {
+  process.stderr.write(`${message}\n`);
+  process.exit(2);
+}
+
+function contextOf(flags: ReturnType<typeof readFlags>): BenchContext {
+  const sizes = flags.sizes?.split(",").map(Number);
+  if (sizes?.some((size) => !Number.isInteger(size) || size < 4) === true) {
+    exitWithUsage(`--sizes must list whole numbers of at least 4, not "${flags.sizes}".`);
+  }
+  const against = flags.against === undefined ? undefined : resolve(flags.against);
+  if (against !== undefined && !existsSync(join(against, "dist"))) {
+    exitWithUsage(`--against: ${against} has no build. Run \`npm run build\` there.`);
+  }
+  return {
+    quick: flags.quick,
+    against,
+    sizes,
     say: (sentence) => void process.stderr.write(`  ${sentence}\n`),
   };
+}
+
+async function measureAll(figures: readonly Figure[], context: BenchContext): Promise<BenchRun> {
+  const { quick } = context;
   const machine = describeMachine();
   const measured: Measured[] = [];
   for (const figure of figures) {
@@ -71,13 +91,12 @@ async function measureOne(
 }
 
 function chosen(figures: readonly Figure[], only: string): readonly Figure[] {
-  if (only === "") return figures;
+  if (only === "") return figures.filter(({ isOptIn }) => isOptIn !== true);
   const ids = only.split(",");
   const unknown = ids.filter((id) => !figures.some((figure) => figure.id === id));
   if (unknown.length > 0) {
     const known = figures.map(({ id }) => id).join(", ");
-    process.stderr.write(`Unknown benchmark ${unknown.join(", ")}; choose from ${known}.\n`);
-    process.exit(2);
+    exitWithUsage(`Unknown benchmark ${unknown.join(", ")}; choose from ${known}.`);
   }
   return figures.filter(({ id }) => ids.includes(id));
 }

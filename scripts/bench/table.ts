@@ -68,7 +68,7 @@ function cellsOf(row: Row): readonly [string, string, string, string] {
 }
 
 /** About three significant digits. */
-function rounded(value: number): string {
+export function rounded(value: number): string {
   if (Math.abs(value) >= 100) return Math.round(value).toLocaleString("en");
   return value.toFixed(Math.abs(value) >= 10 ? 1 : 2);
 }

@@ -155,7 +155,7 @@ describe("the simulation finds", () => {
 
   it.each(flaws)("%s", (_what, step) => {
     const isMended = (seed: number) => {
-      const world = createWorld(seed, 5, step);
+      const world = createWorld(seed, 5, { step });
       liveThroughChaos(world, minute);
       return world.until(world.isAgreed, 15_000) < 15_000;
     };

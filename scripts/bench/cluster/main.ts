@@ -2,6 +2,7 @@
  * Benchmarks clusters of real nodes, all on this machine.
  *
  *     npm run bench:cluster -- [--quick] [--only throughput,five] [--markdown] [--from FILE]
+ *                              [--against DIRECTORY] [--sizes 10,50]
  */
 import { runBench } from "../run-bench.ts";
 import { badNode } from "./bad-node.ts";
@@ -10,6 +11,8 @@ import { cutCable } from "./cut-cable.ts";
 import { evacuation } from "./evacuation.ts";
 import { pools } from "./pools.ts";
 import { reconcile } from "./reconcile.ts";
+import { members } from "./scale/members.ts";
+import { manyNodes } from "./scale/nodes.ts";
 import { sharedAccepted } from "./shared-accepted.ts";
 import { sharedLatency } from "./shared-latency.ts";
 import { sharedWork } from "./shared-work.ts";
@@ -26,4 +29,6 @@ await runBench([
   reconcile,
   evacuation,
   badNode,
+  members,
+  manyNodes,
 ]);

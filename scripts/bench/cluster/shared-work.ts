@@ -16,8 +16,58 @@ export const sharedWork: Figure = {
   id: "throughput",
   title: "Throughput: no-op tasks, three nodes with 2 slots each, three voters per task",
   measure: (context) =>
-    withNode(slots, (alone) => withCluster(size, slots, (nodes) => measure(context, alone, nodes))),
+    withCluster(size, slots, (nodes) =>
+      context.against === undefined
+        ? withNode(slots, (alone) => measure(context, alone, nodes))
+        : withCluster(size, slots, (other) => compare(context, nodes, other), context.against),
+    ),
 };
+
+/** Alternates between two builds, because the speed of the machine drifts. */
+async function compare(
+  { quick, say }: BenchContext,
+  ownNodes: readonly TestNode[],
+  otherNodes: readonly TestNode[],
+): Promise<readonly Row[]> {
+  const tasks = (quick ? 100 : 700) * size;
+  const [own, other] = [createSeries(ownNodes, tasks), createSeries(otherNodes, tasks)];
+  await own.warmUp();
+  await other.warmUp();
+  for (let index = 0; index < (quick ? 2 : 8); index += 1) {
+    for (const series of index % 2 === 0 ? [own, other] : [other, own]) await series.round();
+    say(
+      `round ${index + 1}: ${own.rates[index]?.toFixed(0)}/s, other ${other.rates[index]?.toFixed(0)}/s`,
+    );
+  }
+  const ratios = own.rates.map((rate, index) => rate / Number(other.rates[index]));
+  return [
+    { what: "this build", value: median(own.rates), unit: "/s" },
+    { what: "other build", value: median(other.rates), unit: "/s" },
+    {
+      what: "this build / other build",
+      value: median(ratios),
+      unit: "×",
+      budget: { atLeast: 0.9 },
+    },
+    { what: "daemon CPU per task, this build", value: median(own.cpu), unit: "ms" },
+    { what: "daemon CPU per task, other build", value: median(other.cpu), unit: "ms" },
+  ];
+}
+
+/** The rounds of one cluster: tasks per second, and CPU per task on all its daemons. */
+function createSeries(nodes: readonly TestNode[], tasks: number) {
+  const members = nodes.map((node) => liveNode(node.url, node.process));
+  const daemons = members.map(({ pid }) => pid);
+  const runBatch = createBatches(members, tasks);
+  const rates: number[] = [];
+  const cpu: number[] = [];
+  async function round(): Promise<void> {
+    const before = total(daemons);
+    rates.push((tasks * 1000) / (await timed(runBatch)));
+    cpu.push((total(daemons) - before) / tasks);
+  }
+  return { warmUp: runBatch, round, rates, cpu };
+}
 
 async function measure(
   { quick, say }: BenchContext,

@@ -1,28 +1,41 @@
 import { join } from "node:path";
 
-import { mortalLauncher, startTestCluster } from "../../../test/support/cluster.ts";
+import {
+  joinTestCluster,
+  mortalLauncher,
+  startTestCluster,
+} from "../../../test/support/cluster.ts";
 import type { TestNode } from "../../../test/support/node.ts";
 import { inDirectory, ownSettings } from "../bench-node.ts";
 
 /**
  * Starts that many real nodes on loopback, lets `act` measure them, and ends them: those that are
- * in `nodes` by then.
+ * in `nodes` by then. `checkout` selects another build than this one.
  */
 export async function withCluster<T>(
   size: number,
   slots: number,
-  act: (nodes: TestNode[]) => Promise<T>,
+  act: (nodes: TestNode[], growTo: (size: number) => Promise<void>) => Promise<T>,
+  checkout?: string,
 ): Promise<T> {
   return inDirectory(async (directory) => {
     const args = ["--listen", "127.0.0.1:0", ...nodeArgs(directory, slots)];
-    const members = Array.from({ length: size }, (_, index) => ({
-      name: `n${index + 1}`,
-      args,
-      program: mortalLauncher,
-    }));
-    const nodes = [...(await startTestCluster(members))];
+    const program =
+      checkout === undefined
+        ? mortalLauncher
+        : [...mortalLauncher.slice(0, -1), join(checkout, "bin/blanket")];
+    const member = (index: number) => ({ name: `n${index + 1}`, args, program });
+    const nodes = [
+      ...(await startTestCluster(Array.from({ length: size }, (_, index) => member(index)))),
+    ];
+    // One at a time: nodes that start together starve each other's handshakes of CPU.
+    async function growTo(larger: number): Promise<void> {
+      while (nodes.length < larger) {
+        nodes.push(await joinTestCluster(nodes[0] as TestNode, member(nodes.length)));
+      }
+    }
     try {
-      return await act(nodes);
+      return await act(nodes, growTo);
     } finally {
       await Promise.all(nodes.map((node) => node.dispose()));
     }

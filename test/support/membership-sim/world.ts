@@ -1,4 +1,5 @@
 import type { NodeId } from "../../../src/core/ids.ts";
+import type { Member } from "../../../src/core/membership/member.ts";
 import {
   nextTickAt,
   startMembership,
@@ -34,15 +35,25 @@ export interface MembershipWorld {
   isAgreed(): boolean;
 }
 
-/** `size` machines, all started; the first one is the seed of the others. */
+export interface WorldOptions {
+  readonly step?: typeof stepMembership;
+  /** How many machines start at once; default: all. */
+  readonly started?: number;
+  readonly idPrefix?: string;
+  /** The description that a node starts with. */
+  readonly describe?: (id: NodeId, fields: { readonly boot: number }) => Member;
+}
+
+/** `size` machines; the first one is the seed of the others. */
 export function createWorld(
   seed: number,
   size: number,
-  step: typeof stepMembership = stepMembership,
+  options: WorldOptions = {},
 ): MembershipWorld {
+  const { step = stepMembership, started = size, idPrefix = "n", describe = memberOf } = options;
   const chance = createChance(seed);
   const timeline = createTimeline();
-  const names = Array.from({ length: size }, (_, index) => `n${index + 100}` as NodeId);
+  const names = Array.from({ length: size }, (_, index) => `${idPrefix}${index + 100}` as NodeId);
   const nodes = new Map(names.map((name) => [name, createNode(name)]));
   const surroundings: Surroundings = {
     timeline,
@@ -108,7 +119,7 @@ export function createWorld(
     node.boot += 1;
     node.isDark = false;
     node.disowned = undefined;
-    const member = memberOf(node.id, { boot: node.boot });
+    const member = describe(node.id, { boot: node.boot });
     const nonce = `${node.id}/${chance.below(1e9)}`;
     node.state = startMembership({ member, nonce, seed: chance.below(2 ** 31) }, timeline.now());
     feed(node, { kind: "restore", rumours: [...node.book.values()] });
@@ -129,7 +140,7 @@ export function createWorld(
     });
   }
 
-  for (const node of all) start(node);
+  for (const node of all.slice(0, started)) start(node);
 
   return {
     chance,
