@@ -218,6 +218,7 @@ async function openPorts(
     { clock, log, metrics, random },
     {
       privateKey,
+      clusterId: cluster.id,
       secret: cluster.secret,
       listen: config.listen,
       advertise: config.advertise,

@@ -34,6 +34,9 @@ export type CounterName =
   | "handshakes_refused_total"
   | "frames_refused_total"
   | "frames_newer_total"
+  | "gossip_messages_total"
+  | "gossip_copies_published_total"
+  | "gossip_resets_total"
   | "broadcast_frames_missed_total";
 export type HistogramName =
   | "store_batch_seconds"

@@ -1,7 +1,10 @@
 import type { NodeId } from "../core/ids.ts";
-import type { PeerMessage } from "../core/peer/message.ts";
+import type { BroadcastFrame, PeerMessage } from "../core/peer/message.ts";
 
-/** Callbacks for one peer arrive in order: `connected`, its messages, then `disconnected`. */
+/**
+ * Callbacks for one peer arrive in order: `connected`, its messages, then `disconnected`. Only its
+ * broadcast frames can arrive at any time and in any order.
+ */
 export interface NetworkListener {
   /** A control stream to this peer is open. */
   connected(peer: NodeId): void;
@@ -68,6 +71,8 @@ export interface Network {
   abandon(peer: NodeId): void;
   /** Returns false, and drops the message, if no stream is open or its queue is full. */
   send(to: NodeId, message: PeerMessage): boolean;
+  /** Delivers the frame to these members, directly or through others. It may be lost. */
+  broadcast(members: readonly NodeId[], frame: BroadcastFrame): void;
   /**
    * Sends a request on its own stream. The request and response headers are MessagePack values of
    * at most 64 KiB. The body throws if the peer disconnects. The stream stays open until the body

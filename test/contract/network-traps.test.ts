@@ -63,6 +63,7 @@ async function bareNode(
       secrets: createHandshakeSecrets(hexOf(testSecret)),
       listen: ["/ip4/127.0.0.1/tcp/0"],
       mdns: false,
+      clusterId: "test",
       controlProtocol: "/blanket/ctl/1",
     },
     {
@@ -73,6 +74,7 @@ async function bareNode(
       refused: () => undefined,
       dialled: () => undefined,
       found: () => undefined,
+      gossip: { message: () => false, dropped: () => undefined },
     },
   );
   await node.start();
@@ -280,6 +282,7 @@ describe("a control stream", () => {
 
   it("takes one write to the socket for a message, not one for each of its parts", async () => {
     const { peer, bare } = await linkedWithBare();
+    await eventually("gossip is set up", () => bare.node.topic.subscribers().size === 1);
     const writes = vi.spyOn(Socket.prototype, "write");
     ends.push(() => writes.mockRestore());
     for (let number = 1; number <= 20; number += 1) {

@@ -189,6 +189,9 @@ export function createMemoryNetworks(
         });
         return true;
       },
+      broadcast(members, frame) {
+        for (const to of members) this.send(to, frame);
+      },
       async request(to, head, signal) {
         const wire = self.wires.get(to);
         if (wire === undefined) throw unreachable();

@@ -12,6 +12,7 @@ export function createSilentNetwork(): Network {
     useSecrets: () => undefined,
     abandon: () => undefined,
     send: () => false,
+    broadcast: () => undefined,
     request: () => Promise.reject(new Error("nobody is there")),
     status: () => ({
       addresses: [],

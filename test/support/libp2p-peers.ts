@@ -50,6 +50,7 @@ export function libp2pPeer(
     {
       privateKey,
       secret: testSecret,
+      clusterId: "test",
       listen: ["/ip4/127.0.0.1/tcp/0"],
       advertise: [],
       mdns: false,

@@ -45,6 +45,18 @@ export const counters: Readonly<
     help: "Peer messages or message parts ignored because they need a newer version.",
     labelNames: [],
   },
+  gossip_messages_total: {
+    help: "Gossip messages: published, delivered, or dropped as duplicate, malformed, oversized or foreign.",
+    labelNames: ["result"],
+  },
+  gossip_copies_published_total: {
+    help: "Copies that this node sent of the gossip messages that it published.",
+    labelNames: [],
+  },
+  gossip_resets_total: {
+    help: "Times the gossip streams to a peer were reopened.",
+    labelNames: [],
+  },
   broadcast_frames_missed_total: {
     help: "Broadcast frames from peers that never arrived. Anti-entropy recovers the changes.",
     labelNames: [],

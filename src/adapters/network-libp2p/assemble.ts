@@ -3,12 +3,15 @@ import { decodeFrame } from "../../contract/wire/frames.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
+import type { Metrics } from "../../ports/metrics.ts";
 import type { BulkHandler, NetworkListener } from "../../ports/network.ts";
 import type { Random } from "../../ports/random.ts";
 import { answerInBulk } from "./bulk-streams.ts";
 import { diagnoseDisconnect } from "./diagnose-disconnect.ts";
 import { raceDials } from "./dial-race.ts";
 import { createDialer, type Dialer } from "./dialer.ts";
+import { createTopicListener } from "./gossip/receive.ts";
+import { createWatchdog, type Watchdog } from "./gossip/watchdog.ts";
 import type { Libp2pNode, NodeOptions } from "./libp2p-node.ts";
 import { createPeerLinks, type PeerLinks, peerOf } from "./peer-links.ts";
 import type { Refusals } from "./refusals.ts";
@@ -17,11 +20,13 @@ export interface Parts {
   readonly node: Libp2pNode;
   readonly links: PeerLinks;
   readonly dialer: Dialer;
+  readonly watchdog: Watchdog;
 }
 
 export interface PartsDeps {
   readonly clock: Clock;
   readonly log: Log;
+  readonly metrics: Metrics;
   readonly random: Random;
   readonly refusals: Refusals;
   /** Returns the current listener, which can be replaced after assembly. */
@@ -53,11 +58,13 @@ export async function assemble(
       },
       refused: (address) => refusals.handshake(address),
       dialled: refusals.dialled,
+      gossip: createTopicListener(deps),
       found(peer, addresses) {
         if (links.get(peer) === undefined) dialFound(clock, node, peer, addresses);
       },
     },
   );
+  const watchdog = createWatchdog({ ...deps, topic: node.topic });
   const links = createPeerLinks({
     clock,
     openControl: node.openControl,
@@ -66,6 +73,8 @@ export async function assemble(
       connected(peer) {
         listener().connected(peer);
         dialer.found(peer);
+        const link = links.get(peer);
+        if (link !== undefined) watchdog.watch(peer, link.connection);
       },
       frame: (peer, bytes) => receive(deps, peer, bytes),
       tooLong: (peer) => refusals.frame(peer, "it exceeds the size limit"),
@@ -90,7 +99,7 @@ export async function assemble(
     isLinked: (peer) => links.get(peer) !== undefined,
   });
 
-  return { node, links, dialer };
+  return { node, links, dialer, watchdog };
 }
 
 /** Dials without retrying, because mDNS announces a live peer again every few seconds. */

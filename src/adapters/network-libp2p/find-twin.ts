@@ -33,7 +33,14 @@ export async function findTwin(
   const { createLibp2pNode } = await import("./libp2p-node.ts");
   const secrets = createHandshakeSecrets("");
   secrets.set(valid, []);
-  const options = { privateKey, secrets, listen: [], mdns: false, controlProtocol: "/unused" };
+  const options = {
+    privateKey,
+    secrets,
+    listen: [],
+    mdns: false,
+    clusterId: "",
+    controlProtocol: "/unused",
+  };
   const node = await createLibp2pNode(options, identifyOnly);
   await node.start();
   const signal = AbortSignal.timeout(handshakeMs);
@@ -51,4 +58,5 @@ const identifyOnly: NodeListener = {
   refused() {},
   dialled() {},
   found() {},
+  gossip: { message: () => false, dropped() {} },
 };

@@ -7,6 +7,8 @@ import { createLibp2p, type Libp2p } from "libp2p";
 
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { gossipsubTopic } from "./gossip/gossipsub-topic.ts";
+import type { Topic, TopicListener } from "./gossip/topic.ts";
 import { isWrongSecret, type HandshakeSecrets } from "./handshake-secrets.ts";
 import { listenFault } from "./listen-fault.ts";
 import { localDiscovery } from "./local-discovery.ts";
@@ -28,11 +30,13 @@ export interface NodeListener {
   dialled(address: string, isRejected: boolean): void;
   /** mDNS found a node of this cluster, which may already be linked. */
   found(peer: NodeId, addresses: readonly string[]): void;
+  readonly gossip: TopicListener;
 }
 
 /** The part of libp2p that Blanket uses. Import this file lazily: it loads all of libp2p. */
 export interface Libp2pNode {
   readonly id: NodeId;
+  readonly topic: Topic;
   /** @throws PORT_TAKEN, CONFIG_INVALID */
   start(): Promise<void>;
   stop(): Promise<void>;
@@ -55,6 +59,7 @@ export interface NodeOptions {
   readonly secrets: HandshakeSecrets;
   readonly listen: readonly string[];
   readonly mdns: boolean;
+  readonly clusterId: string;
   /** Includes the wire protocol version. */
   readonly controlProtocol: string;
 }
@@ -64,12 +69,13 @@ const bulkProtocol = "/blanket/bulk/1";
 const openTimeoutMs = 5_000;
 
 export async function createLibp2pNode(
-  { privateKey, secrets, listen, mdns, controlProtocol }: NodeOptions,
+  { privateKey, secrets, listen, mdns, clusterId, controlProtocol }: NodeOptions,
   listener: NodeListener,
 ): Promise<Libp2pNode> {
   const discovery = mdns
     ? await localDiscovery(secrets.active, (peer, at) => listener.found(peer as NodeId, at))
     : undefined;
+  const gossip = gossipsubTopic(`blanket/${clusterId}`, listener.gossip);
   const node = await createLibp2p({
     start: false,
     privateKey: privateKeyFromProtobuf(privateKey),
@@ -81,6 +87,7 @@ export async function createLibp2pNode(
     connectionGater: { denyOutboundEncryptedConnection: (peer) => letGoOfLinked(listener, peer) },
     connectionMonitor: { enabled: false },
     peerDiscovery: discovery === undefined ? [] : [discovery.create],
+    services: gossip.services,
     logger: silentLogger,
   });
   const listeners = new Set<Listener>();
@@ -94,6 +101,7 @@ export async function createLibp2pNode(
 
   return {
     id,
+    topic: gossip.on(node),
     async start() {
       await node.handle(controlProtocol, (stream, connection) => {
         listener.control(connection, updateWindowRarely(stream));
@@ -111,6 +119,7 @@ export async function createLibp2pNode(
       } catch (error) {
         throw await listenFault(listen, error);
       }
+      gossip.subscribe(node);
     },
     stop: async () => node.stop(),
     listening: () => [...listeners].flatMap((each) => each.getAddrs().map(String)),

@@ -2,7 +2,6 @@ import { encodeFrame } from "../../contract/wire/frames.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import type { PeerMessage } from "../../core/peer/message.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
@@ -10,6 +9,7 @@ import type { BulkHandler, Network, NetworkListener } from "../../ports/network.
 import type { Random } from "../../ports/random.ts";
 import { assemble, type Parts } from "./assemble.ts";
 import { askInBulk } from "./bulk-streams.ts";
+import { publishFrame } from "./gossip/publish.ts";
 import { createHandshakeSecrets } from "./handshake-secrets.ts";
 import { createRefusals } from "./refusals.ts";
 
@@ -23,6 +23,8 @@ export interface Libp2pDeps {
 export interface Libp2pOptions {
   /** The contents of `node.key`, in libp2p's protobuf format. */
   readonly privateKey: Uint8Array;
+  /** Names the gossip topic. */
+  readonly clusterId: string;
   /** The cluster secret, 32 random bytes, until `useSecrets` replaces it. */
   readonly secret: Uint8Array;
   /** Multiaddrs. */
@@ -37,11 +39,19 @@ export interface Libp2pOptions {
 export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): Network {
   const refusals = createRefusals(deps);
   const secrets = createHandshakeSecrets(hexOf(options.secret));
-  const encode = rememberLast(encodeFrame);
   let listener = silentListener;
   let bulk: BulkHandler = answerNothing;
   let starting: Promise<void> | undefined;
   let parts: Parts | undefined;
+  let publishing: Promise<void> | undefined;
+
+  function send(to: NodeId, frame: Uint8Array): boolean {
+    const link = parts?.links.get(to);
+    if (link === undefined) return false;
+    if (frame.length <= limits.frameBytesMax) return link.stream.send(frame);
+    refusals.frame(to, "it is too large to send");
+    return false;
+  }
 
   async function begin(): Promise<void> {
     const partsDeps = { ...deps, refusals, listener: () => listener, bulk };
@@ -67,11 +77,13 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
     },
     async stop() {
       await starting?.catch(() => undefined);
+      await publishing;
       const stopping = parts;
       starting = undefined;
       parts = undefined;
       listener = silentListener;
       stopping?.dialer.stop();
+      stopping?.watchdog.stop();
       await stopping?.links.close();
       await stopping?.node.stop();
     },
@@ -86,13 +98,16 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
       parts?.dialer.abandon(peer);
       parts?.links.drop(peer);
     },
-    send(to, message) {
-      const link = parts?.links.get(to);
-      if (link === undefined) return false;
-      const frame = encode(message);
-      if (frame.length <= limits.frameBytesMax) return link.stream.send(frame);
-      refusals.frame(to, "it is too large to send");
-      return false;
+    send: (to, message) => send(to, encodeFrame(message)),
+    broadcast(members, message) {
+      if (parts === undefined) return;
+      const frame = encodeFrame(message);
+      const { id: self, topic } = parts.node;
+      if (frame.length > limits.frameBytesMax)
+        return refusals.frame(self, "it is too large to send");
+      publishing = publishFrame({ ...deps, self, topic, sendDirectly: send }, members, frame).catch(
+        (error: unknown) => deps.log.warn("failed to publish a broadcast", { error }),
+      );
     },
     request: (to, head, signal) => ask(parts, to, head, signal),
     status: () => ({
@@ -112,17 +127,6 @@ const silentListener: NetworkListener = {
 
 function answerNothing(): Promise<never> {
   return Promise.reject(new Error("no bulk request handler is registered"));
-}
-
-/** A broadcast sends the same message to each peer in turn, so encode it only once. */
-function rememberLast(encode: (message: PeerMessage) => Uint8Array) {
-  let last: PeerMessage | undefined;
-  let frame: Uint8Array;
-  return (message: PeerMessage): Uint8Array => {
-    if (message !== last) frame = encode(message);
-    last = message;
-    return frame;
-  };
 }
 
 function addressesOf({ advertise }: Libp2pOptions, parts: Parts | undefined): readonly string[] {

@@ -40,7 +40,12 @@ export const peerMessage = Type.Union([
   // Membership message, with the sender's status (`vitals`).
   Type.Object({ kind: Type.Literal("member"), message: memberMessage, vitals }),
   // Broadcast of deltas; `number` is the frame's sequence number.
-  Type.Object({ kind: Type.Literal("news"), number: count, deltas: listOf(delta) }),
+  Type.Object({
+    kind: Type.Literal("news"),
+    boot: Type.Optional(count),
+    number: count,
+    deltas: listOf(delta),
+  }),
   // RPC request; `call` is the correlation id.
   Type.Object({ kind: Type.Literal("question"), call: count, question }),
   // RPC response.

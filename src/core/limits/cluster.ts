@@ -61,6 +61,8 @@ export const clusterLimits = {
   frameBytesMax: 128 * 1024,
   /** The send buffer for one peer. Further messages are dropped, and that is reported. */
   peerUnsentBytesMax: 4 * 1024 * 1024,
+  /** The same for gossip, whose stream is reset instead. A list of 10,000 new tasks must fit. */
+  gossipUnsentBytesMax: 16 * 1024 * 1024,
   /** The header of a bulk request or response between nodes. */
   bulkHeadBytesMax: 64 * 1024,
   /** Concurrent bulk requests per peer, in each direction. */

@@ -135,7 +135,7 @@ function createListener(deps: ClusterDeps): NetworkListener {
           membership.step({ ...message, kind: "message", from });
           return antiEntropy.onDigest(from, message.vitals);
         case "news":
-          return broadcast.receive(from, message.number, message.deltas);
+          return broadcast.receive(from, message);
         case "answer":
           return members.rpc.onResponse(from, message.call, message.answer);
         case "question":

@@ -1,18 +1,22 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { applyDelta, deltaBetween } from "../../core/peer/delta-between.ts";
 import type { Delta } from "../../core/peer/delta.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import type { BroadcastFrame } from "../../core/peer/message.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { frameSize } from "../base/frame-size.ts";
-import type { EnginePorts } from "../base/ports.ts";
-import { errorMessage } from "../base/session.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { errorMessage, type Session } from "../base/session.ts";
 import type { Members } from "../membership/members.ts";
-import { fetchRecords } from "../membership/record-rpc.ts";
+import { fetchRecords, storeRecords } from "../membership/record-rpc.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { RecordChange, Replica } from "../replica/replica.ts";
+import { createFrameOrder } from "./frame-order.ts";
 import type { Merger } from "./merge-records.ts";
 
 interface BroadcastDeps {
   readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly session: Session;
   readonly replica: Replica;
   readonly pendingSubmissions: PendingSubmissions;
   readonly members: Members;
@@ -28,8 +32,8 @@ export interface Broadcast {
   onPublished(change: RecordChange): void;
   /** Queues an attempt's progress, which nodes keep only in memory. */
   progress(delta: ProgressDelta): void;
-  /** Handles a peer's frame. Duplicate and out-of-order frames are ignored. */
-  receive(from: NodeId, number: number, deltas: readonly Delta[]): void;
+  /** Handles a peer's frame. Frames may arrive twice or out of order. */
+  receive(from: NodeId, frame: BroadcastFrame): void;
   /** Forgets the peer's last frame number, because its numbering may restart. */
   forget(peer: NodeId): void;
   /** Number of the peer's frames that were missed since this node started. */
@@ -58,8 +62,8 @@ interface State {
   readonly callbacks: BroadcastCallbacks;
   readonly changes: Map<TaskId, Change>;
   readonly progress: Map<TaskId, ProgressDelta>;
-  /** The last frame number received from each peer. */
-  readonly numbers: Map<NodeId, number>;
+  /** New tasks to send directly to the node that should run them. */
+  readonly forRunners: Map<NodeId, TaskRecord[]>;
   /** Number of missed frames for each peer. */
   readonly gaps: Map<NodeId, number>;
   number: number;
@@ -67,8 +71,13 @@ interface State {
   flushedAt: number;
 }
 
-/** The first change is sent at once. Changes that follow within this interval are batched. */
-const batchIntervalMs = 10;
+/**
+ * The first change is sent at once. Changes that follow within one tick share a frame. The tick
+ * grows with the cluster, so that a node receives at most 500 frames a second from all peers.
+ */
+const tickMs = { min: 10, perPeer: 2 };
+/** A task's first frame has reached all nodes after this time. */
+const spreadMs = 1_000;
 
 export function createBroadcast(deps: BroadcastDeps, callbacks: BroadcastCallbacks): Broadcast {
   const state: State = {
@@ -76,18 +85,28 @@ export function createBroadcast(deps: BroadcastDeps, callbacks: BroadcastCallbac
     callbacks,
     changes: new Map(),
     progress: new Map(),
-    numbers: new Map(),
+    forRunners: new Map(),
     gaps: new Map(),
     number: 0,
     cancel: undefined,
     flushedAt: Number.NEGATIVE_INFINITY,
   };
+  const order = createFrameOrder(deps.ports.clock, {
+    frame: (from, { deltas }, isLate) =>
+      apply(state, from, isLate ? deltas.filter(({ kind }) => kind !== "progress") : deltas),
+    missed(from, count) {
+      state.gaps.set(from, (state.gaps.get(from) ?? 0) + count);
+      deps.ports.metrics.count("broadcast_frames_missed_total", [], count);
+      callbacks.missed(from);
+    },
+  });
   return {
     onPublished({ record, before, source }) {
       if (source === "peer" || deps.members.isAlone()) return;
+      if (before === undefined) tellRunner(state, record);
       const queued = state.changes.get(record.id);
       state.changes.set(record.id, {
-        before: queued === undefined ? before : queued.before,
+        before: queued === undefined ? knownToPeers(deps, before) : queued.before,
         record,
       });
       scheduleFlush(state);
@@ -97,8 +116,11 @@ export function createBroadcast(deps: BroadcastDeps, callbacks: BroadcastCallbac
       state.progress.set(delta.id, delta);
       scheduleFlush(state);
     },
-    receive: (from, number, deltas) => receive(state, from, number, deltas),
-    forget: (peer) => void state.numbers.delete(peer),
+    receive(from, frame) {
+      if (!deps.members.isRetired(from)) order.receive(from, frame);
+      else deps.ports.metrics.count("gossip_messages_total", ["foreign"]);
+    },
+    forget: order.forget,
     gaps: (peer) => state.gaps.get(peer) ?? 0,
     stop() {
       state.cancel?.();
@@ -108,10 +130,35 @@ export function createBroadcast(deps: BroadcastDeps, callbacks: BroadcastCallbac
   };
 }
 
+/**
+ * The claim of a new task can overtake the origin's frame. It is then sent with the whole record,
+ * which all receivers would otherwise fetch from this node.
+ */
+function knownToPeers({ ports, options }: BroadcastDeps, record: TaskRecord | undefined) {
+  if (record?.decided.value.phase !== "OPEN" || record.origin === options.nodeId) return record;
+  return ports.clock.now() - record.createdAt < spreadMs ? undefined : record;
+}
+
+/** A voter learns of a new task from its Create. Any other runner must not wait for gossip. */
+function tellRunner({ deps, forRunners }: State, record: TaskRecord): void {
+  const { fast: runner, origin, decided } = record;
+  if (origin !== deps.options.nodeId || decided.value.phase !== "OPEN") return;
+  if (runner === undefined || votersOf(record).includes(runner)) return;
+  const waiting = forRunners.get(runner);
+  if (waiting !== undefined) return void waiting.push(record);
+  const records = [record];
+  forRunners.set(runner, records);
+  deps.ports.clock.after(0, () => {
+    forRunners.delete(runner);
+    void storeRecords(deps.members.rpc, runner, records);
+  });
+}
+
 function scheduleFlush(state: State): void {
-  const { clock } = state.deps.ports;
-  const sinceMs = clock.monotonic() - state.flushedAt;
-  state.cancel ??= clock.after(Math.max(0, batchIntervalMs - sinceMs), () => {
+  if (state.cancel !== undefined) return;
+  const { ports, members } = state.deps;
+  const dueAt = state.flushedAt + Math.max(tickMs.min, tickMs.perPeer * members.others().length);
+  state.cancel = ports.clock.after(Math.max(0, dueAt - ports.clock.monotonic()), () => {
     state.cancel = undefined;
     flush(state);
   });
@@ -119,7 +166,7 @@ function scheduleFlush(state: State): void {
 
 /** Sends the queued changes. Unreachable peers catch up through anti-entropy. */
 function flush(state: State): void {
-  const { members, ports } = state.deps;
+  const { members, ports, session } = state.deps;
   state.flushedAt = ports.clock.monotonic();
   const queued = [...deltasOf(state.changes.values()), ...state.progress.values()];
   state.changes.clear();
@@ -127,8 +174,8 @@ function flush(state: State): void {
   while (queued.length > 0) {
     const deltas = queued.splice(0, frameSize(queued));
     state.number += 1;
-    const message = { kind: "news", number: state.number, deltas } as const;
-    for (const peer of members.others()) ports.network.send(peer, message);
+    const frame = { kind: "news", boot: session.boot, number: state.number, deltas } as const;
+    ports.network.broadcast(members.others(), frame);
   }
 }
 
@@ -141,16 +188,7 @@ function deltasOf(changes: Iterable<Change>): readonly Delta[] {
   return deltas;
 }
 
-function receive(state: State, from: NodeId, number: number, deltas: readonly Delta[]): void {
-  const last = state.numbers.get(from);
-  if (last !== undefined && number <= last) return;
-  state.numbers.set(from, number);
-  if (last !== undefined && number > last + 1) {
-    const count = number - last - 1;
-    state.gaps.set(from, (state.gaps.get(from) ?? 0) + count);
-    state.deps.ports.metrics.count("broadcast_frames_missed_total", [], count);
-    state.callbacks.missed(from);
-  }
+function apply(state: State, from: NodeId, deltas: readonly Delta[]): void {
   applyDeltas(state, from, deltas).catch((error: unknown) => {
     state.deps.ports.log.warn("failed to apply a broadcast", {
       from,

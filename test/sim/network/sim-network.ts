@@ -154,6 +154,9 @@ function portOf(state: State, station: Station, address: () => string): Network 
       const heard = end && station.voice(message);
       return heard === undefined ? end !== undefined : (end?.lane.send(heard) ?? false);
     },
+    broadcast(members, frame) {
+      for (const to of members) this.send(to, frame);
+    },
     request: (to, head, signal) => requestBulk(state.deps, station, to, head, signal),
     status: () => ({
       addresses: [address()],
