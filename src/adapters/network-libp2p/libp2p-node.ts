@@ -10,6 +10,7 @@ import { limits } from "../../core/limits.ts";
 import { gossipsubTopic } from "./gossip/gossipsub-topic.ts";
 import type { Topic, TopicListener } from "./gossip/topic.ts";
 import { isWrongSecret, type HandshakeSecrets } from "./handshake-secrets.ts";
+import { socketTimeouts } from "./keep-alive/silence.ts";
 import { listenFault } from "./listen-fault.ts";
 import { localDiscovery } from "./local-discovery.ts";
 import { updateWindowRarely } from "./rare-window-updates.ts";
@@ -80,7 +81,9 @@ export async function createLibp2pNode(
     start: false,
     privateKey: privateKeyFromProtobuf(privateKey),
     addresses: { listen: [...listen] },
-    transports: [tcp({ maxConnections: limits.peerConnectionsMax, backlog: 128 })],
+    transports: [
+      tcp({ maxConnections: limits.peerConnectionsMax, backlog: 128, ...socketTimeouts }),
+    ],
     connectionEncrypters: [watchedNoise(secrets, (address) => listener.refused(address))],
     streamMuxers: [yamux(streamSettings)],
     connectionManager: connectionSettings,
@@ -196,8 +199,8 @@ class LinkedAlready extends Error {
 }
 
 const streamSettings = {
-  // Prevents an idle connection from being closed after two minutes.
-  keepAliveInterval: 15_000,
+  // Link pings keep connections open. yamux needs its first ping to measure the round trip.
+  keepAliveInterval: 3_600_000,
   maxInboundStreams: 4 * limits.bulkStreamsMax,
   maxOutboundStreams: 4 * limits.bulkStreamsMax,
   // Bounds the data buffered for a paused reader. libp2p resets a stream at 4 MiB.

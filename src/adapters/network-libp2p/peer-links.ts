@@ -4,6 +4,7 @@ import type { NodeId } from "../../core/ids.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { type ControlStream, createControlStream } from "./control-stream.ts";
+import { silenceMs } from "./keep-alive/silence.ts";
 
 export interface LinkListener {
   connected(peer: NodeId): void;
@@ -59,8 +60,7 @@ interface Chosen {
   readonly stream: Promise<ControlStream | undefined>;
 }
 
-/** A link that is idle for `silenceMs` is pinged, and must reply within `answerMs`. */
-const silenceMs = 10_000;
+/** An idle link is pinged after `silenceMs`, and must reply within `answerMs`. */
 const answerMs = 5_000;
 /** Ping timeout when another connection is waiting to replace this one. */
 const rivalAnswerMs = 1_000;
@@ -209,13 +209,14 @@ function controlMissing(state: LinkState, peer: NodeId, connection: Connection):
 /** Without pings, a connection to a vanished peer would stay open for many minutes. */
 function watch(state: LinkState, peer: NodeId, link: Link): void {
   const { clock, links } = state;
-  clock.after(silenceMs, () => {
+  const leftMs = (): number =>
+    link.stream.heardAt() + silenceMs(links.size, state.self < peer) - clock.monotonic();
+  clock.after(Math.max(0, leftMs()), () => {
     if (links.get(peer) === link) void askIfSilent();
   });
 
   async function askIfSilent(): Promise<void> {
-    const isSilent = clock.monotonic() - link.stream.heardAt() >= silenceMs;
-    if (isSilent && !(await link.stream.answers(answerMs))) {
+    if (leftMs() <= 0 && !(await link.stream.answers(answerMs))) {
       link.connection.abort(new Error("the peer did not respond to a ping"));
     } else {
       watch(state, peer, link);
