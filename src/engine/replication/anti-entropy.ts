@@ -82,6 +82,8 @@ interface State {
   readonly syncedRoots: Map<NodeId, string>;
   /** Syncs that are scheduled or running. `again` is running, with another to follow. */
   readonly syncs: Map<NodeId, "planned" | "running" | "again">;
+  /** The root digest in the most recent probe from any peer. */
+  latestRoot: string | undefined;
   /** The RPC timeout until the first sync completes. */
   joinTimeoutMs: number;
   cancelRound: (() => void) | undefined;
@@ -98,6 +100,7 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
     syncedRoots: new Map(),
     syncs: new Map(),
     joinTimeoutMs: limits.answerMsMax,
+    latestRoot: undefined,
     cancelRound: undefined,
     isStopped: false,
   };
@@ -106,6 +109,7 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
     start: () => scheduleRound(state),
     scheduleSync: (peer) => soon(state, peer),
     onDigest(peer, { root, tokens, told }) {
+      state.latestRoot = root;
       if (tokens !== undefined && tokens !== deps.tokens.digest()) soon(state, peer);
       // A difference that survives a complete sync cannot be fixed by another: the record is too
       // large to send in full, or only one of the nodes could delete it.
@@ -130,7 +134,7 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
   };
 }
 
-/** Periodically syncs with a random peer, regardless of digests. */
+/** Periodically syncs with a random peer, unless the digests show that nothing differs. */
 function scheduleRound(state: State): void {
   const { members, ports, session } = state.deps;
   const { clock, random } = ports;
@@ -138,10 +142,20 @@ function scheduleRound(state: State): void {
   state.cancelRound = clock.after(intervalMs * (0.5 + random.float()), () => {
     const others = members.others();
     const peer = others[Math.floor(random.float() * others.length)];
-    if (peer !== undefined) soon(state, peer);
-    else if (members.isAlone() && isNoMemberAhead(state.deps)) state.onCaughtUp();
+    if (peer !== undefined && !isInSync(state, peer)) soon(state, peer);
+    if (members.isAlone() && isNoMemberAhead(state.deps)) state.onCaughtUp();
     scheduleRound(state);
   });
+}
+
+/**
+ * In a large cluster, a peer's last probe may be minutes old. The most recent probe from any peer
+ * is about a second old, and shows whether this node has missed something since.
+ */
+function isInSync({ deps, latestRoot }: State, peer: NodeId): boolean {
+  const root = deps.trie.root();
+  const isEqual = latestRoot === root && deps.members.find(peer)?.vitals?.root === root;
+  return isEqual && !deps.session.isSyncing;
 }
 
 function soon(state: State, peer: NodeId): void {
