@@ -5,6 +5,9 @@
 /** A task requires it from its first checkpoint with files. */
 export const checkpointFilesFeature = "checkpoint-files";
 
+/** The node compares member lists by digest, and reads probes in their compact form. */
+export const compactProbesFeature = "compact-probes";
+
 /** Append only: a name that was released must keep its meaning. */
 export const supportedFeatures: readonly string[] = [
   "cwd",
@@ -31,6 +34,7 @@ export const supportedFeatures: readonly string[] = [
   "usage",
   "drivers",
   "temporary",
+  compactProbesFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -114,12 +114,15 @@ export const memberUpdate = Type.Object({
 // Gossip: piggybacked membership updates.
 const rumours = Type.Immutable(Type.Array(memberUpdate));
 
+// Digest of the sender's member list.
+const digest = Type.Optional(count);
+
 /** SWIM membership messages. Kinds and field names are wire format: do not rename them. */
 export const memberMessage = Type.Union([
   Type.Object({ kind: Type.Literal("hello"), nonce: text, member, rumours }),
-  Type.Object({ kind: Type.Literal("ping"), number: count, rumours }),
+  Type.Object({ kind: Type.Literal("ping"), number: count, rumours, digest }),
   // Ack.
-  Type.Object({ kind: Type.Literal("pong"), number: count, rumours }),
+  Type.Object({ kind: Type.Literal("pong"), number: count, rumours, digest }),
   // Indirect probe request (SWIM's ping-req).
   Type.Object({ kind: Type.Literal("ping-for"), number: count, target: nodeId }),
   // Indirect ack.

@@ -3,6 +3,7 @@ import { Compile } from "typebox/compile";
 import { assert } from "../../core/errors.ts";
 import type { PeerMessage } from "../../core/peer/message.ts";
 import { pack, unpack } from "../records/message-pack.ts";
+import { fromCompactProbe, toCompactProbe } from "./compact-probe.ts";
 import { knownKinds, peerMessage } from "./frame-schemas.ts";
 
 export type DecodedFrame =
@@ -26,12 +27,13 @@ export type DecodedFrame =
  */
 export function encodeFrame(message: PeerMessage): Uint8Array {
   assert(isMessage(message), `a frame of kind ${message.kind} does not match its schema`);
-  return pack(message);
+  return pack(toCompactProbe(message) ?? message);
 }
 
 /** Never throws. */
 export function decodeFrame(bytes: Uint8Array): DecodedFrame {
-  const frame = unpack(bytes);
+  const unpacked = unpack(bytes);
+  const frame = Array.isArray(unpacked) ? fromCompactProbe(unpacked) : unpacked;
   if (isMessage(frame)) return { kind: "message", value: frame, unknownDeltas: 0 };
   if (!hasKind(frame)) return { kind: "malformed" };
   return partlyKnown(frame);

@@ -11,3 +11,8 @@ export function withContact(state: Membership, peer: NodeId, fields: Partial<Con
 export function isConnected({ contacts }: Membership, peer: NodeId): boolean {
   return contacts.get(peer)?.isConnected === true;
 }
+
+/** The `digest` field of a ping or pong to this peer. */
+export function digestFor(state: Membership, peer: NodeId): { readonly digest?: number } {
+  return state.contacts.get(peer)?.isCompact === true ? { digest: state.digest } : {};
+}

@@ -104,6 +104,12 @@ export function enqueueGossip(state: Membership, ids: readonly NodeId[]): Member
   return { ...state, gossipQueue: new Map([...gossipQueue].slice(-gossipQueueMax)) };
 }
 
+/** The one member whose turn it is to be piggybacked in probe `number`. */
+export function inRotation({ known }: Membership, number: number): readonly NodeId[] {
+  const index = number % known.size;
+  return [...known.keys()].slice(index, index + 1);
+}
+
 /** The members for which this node has newer state than the given updates. */
 export function outdated(state: Membership, rumours: readonly MemberUpdate[]): readonly NodeId[] {
   return rumours.flatMap((update) => {

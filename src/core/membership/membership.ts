@@ -41,6 +41,7 @@ export function startMembership({ member, nonce, seed }: MembershipStart, now: n
     known: new Map(),
     aliveCount: 0,
     suspected: [],
+    digest: 0,
     contacts: new Map(),
     gossipQueue: new Map(),
     probeOrder: [],
@@ -107,7 +108,13 @@ function sendHello(state: Membership, to: NodeId): MembershipStep {
   const [rumours = [], ...more] = isListed ? memberList(state, to) : updatesOf(state, [to]);
   const message = { kind: "hello", nonce, member: ownMember(state), rumours } as const;
   return [
-    withContact(state, to, { isConnected: true, isListed, missed: 0, confirmed: new Map() }),
+    withContact(state, to, {
+      isConnected: true,
+      isListed,
+      isCompact: false,
+      missed: 0,
+      confirmed: new Map(),
+    }),
     [{ kind: "send", to, message }, ...sendUpdates(to, more)],
   ];
 }

@@ -28,6 +28,8 @@ export type MemberMessage =
       /** A pong (SWIM's ack) echoes the number of its ping. */
       readonly number: number;
       readonly rumours: readonly MemberUpdate[];
+      /** Of the sender's member list. Present only if the receiver reads compact probes. */
+      readonly digest?: number;
     }
   /** An indirect probe of `target`: the ping-req, its ack (`heard`) and its nack (`unheard`). */
   | {

@@ -1,6 +1,6 @@
 import type { NodeId } from "../ids.ts";
-import { isConnected, withContact } from "./contact.ts";
-import { gossip } from "./gossip.ts";
+import { digestFor, isConnected, withContact } from "./contact.ts";
+import { gossip, inRotation } from "./gossip.ts";
 import { adopt, adjustLocalHealth } from "./merge-update.ts";
 import { isAlive } from "./precedence.ts";
 import { shuffleProbeOrder } from "./probe-order.ts";
@@ -35,9 +35,10 @@ export function pingNext(state: Membership, now: number): MembershipStep {
   if (!isConnected(evaluated, target)) return [{ ...evaluated, probeOrder, period }, []];
   const [next, rumours] = gossip(evaluated, target, roundRobinUpdate(evaluated, target, number));
   const told = rumours.flatMap(({ member }) => evaluated.known.get(member.id) ?? []);
+  const message = { kind: "ping", number, rumours, ...digestFor(next, target) } as const;
   return [
     { ...next, probeOrder, period: { ...period, ping: { ...ping, told } } },
-    [{ kind: "send", to: target, message: { kind: "ping", number, rumours } }],
+    [{ kind: "send", to: target, message }],
   ];
 }
 
@@ -99,13 +100,15 @@ export function renewStale(state: Membership): MembershipStep {
 }
 
 /**
- * Picks one extra member to piggyback, round-robin, unless the target has already acknowledged that
- * entry. This makes all nodes converge even if gossip was lost.
+ * A peer that cannot compare digests gets one extra member with each ping, unless it has already
+ * acknowledged that entry. This makes all nodes converge even if gossip was lost.
  */
-function roundRobinUpdate({ known, contacts }: Membership, target: NodeId, number: number) {
-  const [id, next] = [...known][number % known.size] ?? [];
-  const isConfirmed = id === undefined || contacts.get(target)?.confirmed?.get(id) === next;
-  return isConfirmed ? [] : [id];
+function roundRobinUpdate(state: Membership, target: NodeId, number: number): readonly NodeId[] {
+  const contact = state.contacts.get(target);
+  if (contact?.isCompact === true) return [];
+  return inRotation(state, number).filter(
+    (id) => contact?.confirmed?.get(id) !== state.known.get(id),
+  );
 }
 
 /** Applies the result of the last period's probe to its target and to local health. */

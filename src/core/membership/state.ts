@@ -73,6 +73,8 @@ export interface Contact {
   readonly rttMs?: number;
   /** The round trip without outliers, on which probe timeouts are based. */
   readonly usualRttMs?: number;
+  /** Its hello on this stream announced `compactProbesFeature`. */
+  readonly isCompact?: boolean;
   /** The piggybacked entries that the peer has acknowledged on this stream, by member. */
   readonly confirmed?: ReadonlyMap<NodeId, Known>;
 }
@@ -114,6 +116,8 @@ export interface Membership {
   readonly aliveCount: number;
   /** The members in `known` that are declared dead unless they are heard from in time. */
   readonly suspected: readonly NodeId[];
+  /** The XOR of a hash of each entry in `known`. Equal on nodes that agree about all members. */
+  readonly digest: number;
   readonly contacts: ReadonlyMap<NodeId, Contact>;
   /** Remaining retransmits of each member's update, least recently sent first. */
   readonly gossipQueue: ReadonlyMap<NodeId, number>;

@@ -1,6 +1,7 @@
+import { compactProbesFeature } from "../features.ts";
 import type { NodeId } from "../ids.ts";
-import { withContact } from "./contact.ts";
-import { gossip, memberList, outdated, updatesOf, sendUpdates } from "./gossip.ts";
+import { digestFor, withContact } from "./contact.ts";
+import { gossip, inRotation, memberList, outdated, updatesOf, sendUpdates } from "./gossip.ts";
 import { reportHeard, probeIndirectly } from "./indirect-probe.ts";
 import type { Vitals } from "./member.ts";
 import { mergeUpdate } from "./merge-update.ts";
@@ -9,6 +10,7 @@ import { measured } from "./round-trip.ts";
 import type { Membership, MembershipStep } from "./state.ts";
 
 type Hello = Extract<MemberMessage, { kind: "hello" }>;
+type Probe = Extract<MemberMessage, { kind: "ping" | "pong" }>;
 
 /** Handles a membership message. Any message also proves that its sender is alive. */
 export function takeMessage(
@@ -33,13 +35,8 @@ function handleMessage(
   switch (message.kind) {
     case "hello":
       return handleHello(state, from, message, now);
-    case "ping": {
-      const { number } = message;
-      const corrected = outdated(state, message.rumours);
-      const heard = mergeUpdates(state, message.rumours, now);
-      const [next, rumours] = gossip(heard, from, corrected);
-      return [next, [{ kind: "send", to: from, message: { kind: "pong", number, rumours } }]];
-    }
+    case "ping":
+      return answerPing(state, from, message, now);
     case "pong":
       return mergeAndCorrect(
         notePong(state, from, message.number, now),
@@ -59,6 +56,17 @@ function handleMessage(
   }
 }
 
+/** While two member lists differ, each pong carries one more member, so lost gossip is repaired. */
+function answerPing(state: Membership, from: NodeId, ping: Probe, now: number): MembershipStep {
+  const { number, digest } = ping;
+  const corrected = outdated(state, ping.rumours);
+  const heard = mergeUpdates(state, ping.rumours, now);
+  const repair = digest === undefined || digest === heard.digest ? [] : inRotation(heard, number);
+  const [next, rumours] = gossip(heard, from, [...corrected, ...repair]);
+  const message = { kind: "pong", number, rumours, ...digestFor(next, from) } as const;
+  return [next, [{ kind: "send", to: from, message }]];
+}
+
 /**
  * Sends no corrections, because this node's own hello carries the peer's entry. A peer that does not
  * know this node is joining or has restarted, so it gets the member list if the hello lacked it.
@@ -69,7 +77,8 @@ function handleHello(state: Membership, from: NodeId, hello: Hello, now: number)
   if (last?.boot === member.boot && last.nonce !== nonce) {
     return [state, [{ kind: "send", to: from, message: { kind: "disowned", nonce } }]];
   }
-  const met = withContact(state, from, { life: { boot: member.boot, nonce } });
+  const isCompact = member.features?.includes(compactProbesFeature) === true;
+  const met = withContact(state, from, { isCompact, life: { boot: member.boot, nonce } });
   const next = mergeUpdates(met, [{ status: "alive", member }, ...rumours], now);
   const needsList =
     state.contacts.get(from)?.isListed === false && rumours[0]?.member.id !== state.self;

@@ -1,3 +1,4 @@
+import { compactProbesFeature } from "../../../src/core/features.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
 import type { Member } from "../../../src/core/membership/member.ts";
 import {
@@ -44,13 +45,24 @@ export interface WorldOptions {
   readonly describe?: (id: NodeId, fields: { readonly boot: number }) => Member;
 }
 
+/** One start in three is of a version that cannot compare member lists by digest. */
+function ofMixedVersions(id: NodeId, { boot }: { readonly boot: number }): Member {
+  const isOld = (Number(id.slice(1)) + boot) % 3 === 0;
+  return memberOf(id, { boot, features: isOld ? [] : [compactProbesFeature] });
+}
+
 /** `size` machines; the first one is the seed of the others. */
 export function createWorld(
   seed: number,
   size: number,
   options: WorldOptions = {},
 ): MembershipWorld {
-  const { step = stepMembership, started = size, idPrefix = "n", describe = memberOf } = options;
+  const {
+    step = stepMembership,
+    started = size,
+    idPrefix = "n",
+    describe = ofMixedVersions,
+  } = options;
   const chance = createChance(seed);
   const timeline = createTimeline();
   const names = Array.from({ length: size }, (_, index) => `${idPrefix}${index + 100}` as NodeId);
