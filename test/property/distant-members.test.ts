@@ -14,7 +14,7 @@ const minute = 60_000;
 
 function distantCluster(seed: number, size: number, rttMs: number) {
   const counts = { pings: 0, suspicions: 0, deaths: 0, reconnects: 0 };
-  const world = createWorld(seed, size, (state, input, now) => {
+  const step: typeof stepMembership = (state, input, now) => {
     const [next, effects] = stepMembership(state, input, now);
     for (const effect of effects) {
       const status = effect.kind === "changed" ? next.known.get(effect.id)?.status : undefined;
@@ -24,7 +24,8 @@ function distantCluster(seed: number, size: number, rttMs: number) {
       if (effect.kind === "send" && effect.message.kind === "ping") counts.pings += 1;
     }
     return [next, effects];
-  });
+  };
+  const world = createWorld(seed, size, { step });
   world.surroundings.transitMs = () => {
     let transitMs = rttMs / 2;
     // Linux retransmits a lone segment after two round trips and 200 ms, and then backs off.
