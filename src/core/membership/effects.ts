@@ -1,6 +1,6 @@
 import { sameData } from "../compare.ts";
 import type { NodeId } from "../ids.ts";
-import { broadcastUpdates, enqueueGossip } from "./gossip.ts";
+import { broadcastUpdates, enqueueGossip, isForwarded } from "./gossip.ts";
 import { changedKeys } from "./layered-map.ts";
 import type { Known, Membership, MembershipEffect, MembershipStep } from "./state.ts";
 
@@ -20,7 +20,9 @@ export function deriveEffects(
   const ids = changedKeys(before.known, known).filter((id) =>
     isNew(before.known.get(id), known.get(id)),
   );
-  const toBroadcast = isSecondHand ? ids.filter((id) => id === self) : ids;
+  const toBroadcast = isSecondHand
+    ? ids.filter((id) => id === self || isForwarded(before, after, id))
+    : ids;
   const effects = [
     ...broadcastUpdates(after, toBroadcast),
     ...ids.flatMap((id) => effectsOf(id, before.known.get(id), after)),

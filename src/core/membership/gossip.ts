@@ -1,7 +1,7 @@
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { MemberUpdate } from "./messages.ts";
-import { compareAssertions } from "./precedence.ts";
+import { compareAssertions, isAlive } from "./precedence.ts";
 import { sampleOf, scatteredText } from "./shuffled.ts";
 import type { Membership, MembershipEffect } from "./state.ts";
 
@@ -53,6 +53,16 @@ export function broadcastUpdates(
   const sample = new Set(sampleOf(peers, sampledPeers, state.seed + state.period.number));
   const [all, urgent] = [updatesOf(state, ids), updatesOf(state, ids.filter(isForAll))];
   return peers.flatMap((to) => sendUpdates(to, sample.has(to) ? all : urgent));
+}
+
+/**
+ * Whether an update from a peer is sent on. A proven death is, if the peer told only a sample: some
+ * nodes cannot see the refused connection themselves.
+ */
+export function isForwarded(before: Membership, after: Membership, id: NodeId): boolean {
+  const known = after.known.get(id);
+  const isProven = known?.status === "dead" && known.suspicion === undefined;
+  return isProven && isAlive(before.known.get(id)) && after.aliveCount > sampledPeers + 1;
 }
 
 /** The member list for a peer, in batches. */

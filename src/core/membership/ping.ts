@@ -1,6 +1,7 @@
 import type { NodeId } from "../ids.ts";
 import { digestFor, isConnected, withContact } from "./contact.ts";
 import { gossip, inRotation } from "./gossip.ts";
+import type { Member } from "./member.ts";
 import { adopt, adjustLocalHealth } from "./merge-update.ts";
 import { isAlive } from "./precedence.ts";
 import { shuffleProbeOrder } from "./probe-order.ts";
@@ -84,10 +85,11 @@ export function nextAsk(state: Membership): number {
  * refused until the old connection is closed.
  */
 export function renewStale(state: Membership): MembershipStep {
-  const stale = [...state.known.values()].flatMap((known) => {
-    const contact = state.contacts.get(known.member.id);
-    const isStale = (contact?.missed ?? 0) >= (isAlive(known) ? missedMax : 1);
-    return contact?.isConnected === true && isStale ? [known.member] : [];
+  const stale: Member[] = [];
+  state.contacts.forEach((contact, id) => {
+    const known = contact.isConnected && contact.missed > 0 ? state.known.get(id) : undefined;
+    if (known === undefined) return;
+    if (contact.missed >= (isAlive(known) ? missedMax : 1)) stale.push(known.member);
   });
   if (stale.length === 0) return [state, []];
   let next = state;

@@ -4,10 +4,10 @@ import { isAlive } from "./precedence.ts";
 import { scattered, shuffled } from "./shuffled.ts";
 import type { Membership } from "./state.ts";
 
-/** The remaining probe targets of this round or, if there are none, all targets reshuffled. */
+/** The rest of this round from its next target on or, if there is none, all targets reshuffled. */
 export function shuffleProbeOrder(state: Membership): readonly NodeId[] {
-  const left = state.probeOrder.filter((id) => isProbeTarget(state, id));
-  if (left.length > 0) return left;
+  const next = state.probeOrder.findIndex((id) => isProbeTarget(state, id));
+  if (next >= 0) return state.probeOrder.slice(next);
   const all = [...new Set([...state.known.keys(), ...state.contacts.keys()])];
   return shuffled(
     all.filter((id) => isProbeTarget(state, id)),

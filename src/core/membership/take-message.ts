@@ -68,8 +68,8 @@ function answerPing(state: Membership, from: NodeId, ping: Probe, now: number): 
 }
 
 /**
- * Sends no corrections, because this node's own hello carries the peer's entry. A peer that does not
- * know this node is joining or has restarted, so it gets the member list if the hello lacked it.
+ * Sends no corrections, because this node's own hello carries the peer's entry. A peer that has
+ * just started and does not know this node gets the member list, if the hello lacked it.
  */
 function handleHello(state: Membership, from: NodeId, hello: Hello, now: number): MembershipStep {
   const { nonce, member, rumours } = hello;
@@ -80,8 +80,9 @@ function handleHello(state: Membership, from: NodeId, hello: Hello, now: number)
   const isCompact = member.features?.includes(compactProbesFeature) === true;
   const met = withContact(state, from, { isCompact, life: { boot: member.boot, nonce } });
   const next = mergeUpdates(met, [{ status: "alive", member }, ...rumours], now);
-  const needsList =
-    state.contacts.get(from)?.isListed === false && rumours[0]?.member.id !== state.self;
+  const isNewProcess = state.known.get(from)?.member.boot !== member.boot;
+  const isStarting = isNewProcess && rumours[0]?.member.id !== state.self;
+  const needsList = isStarting && state.contacts.get(from)?.isListed === false;
   return [next, needsList ? sendUpdates(from, memberList(next, from)) : []];
 }
 

@@ -32,13 +32,13 @@ export function createMeter(): Meter {
   return {
     step(state, input, now) {
       if (accountsOf === undefined) return stepMembership(state, input, now);
-      const start = process.threadCpuUsage();
+      const start = process.cpuUsage();
       const [next, effects] = stepMembership(state, input, now);
       nextTickAt(next);
       const frames = effects
         .filter((effect) => effect.kind === "send")
         .map(({ message }) => encodeFrame({ kind: "member", message, vitals }).length);
-      const { user, system } = process.threadCpuUsage(start);
+      const { user, system } = process.cpuUsage(start);
       for (const cost of accountsOf(state.self)) {
         cost.messages += frames.length;
         cost.bytes += frames.reduce((sum, size) => sum + frameHeader(size).length + size, 0);

@@ -98,7 +98,7 @@ describe("in a large cluster", () => {
       ben,
       crowd.map((member) => ({ status: "alive", member })),
     );
-    for (const member of crowd) ada.meet(member, [{ status: "alive", member: memberOf("ada") }]);
+    for (const member of crowd) ada.meet(member);
     return ada;
   }
 
@@ -118,6 +118,15 @@ describe("in a large cluster", () => {
     const sent = [...ada.sent("hello"), ...ada.sent("rumours")];
     const ids = sent.flatMap(({ message }) => message.rumours).map(({ member }) => member.id);
     expect(ids).toEqual(expect.arrayContaining(crowd.map(({ id }) => id)));
+  });
+
+  it("a proven death is forwarded once", () => {
+    const ada = joined();
+    ada.clear();
+    for (const from of ["n1", "n2"]) {
+      ada.hear(from, { kind: "rumours", rumours: [{ status: "dead", member: ben }] });
+    }
+    expect(ada.sent("rumours")).toHaveLength(16);
   });
 
   it("a death goes to a sample of the peers, and a removal to all", () => {
