@@ -54,12 +54,15 @@ export interface Network {
   stop(): Promise<void>;
   /** The multiaddrs at which peers can dial this node, without its peer id. */
   addresses(): readonly string[];
-  /** The host at the other end of the connection to this peer; undefined if there is none. */
+  /** The host at the other end of the direct connection to this peer; undefined without one. */
   remoteHost(peer: NodeId): string | undefined;
+  /** The member that relays the connection to this peer; undefined if it is direct or absent. */
+  relayOf(peer: NodeId): NodeId | undefined;
   /**
    * Dials these addresses until a stream is open, and redials whenever it closes, until `abandon`.
    * Without a peer id (a seed), any member that responds is accepted. New addresses for the same
-   * peer replace earlier ones.
+   * peer replace earlier ones. A peer given by id counts as a member: it may use this node as a
+   * relay, and is dialled through other members if its addresses fail.
    */
   keepConnected(peer: NodeId | undefined, addresses: readonly string[]): void;
   /**

@@ -68,6 +68,7 @@ async function bareNode(
     },
     {
       isLinked: () => false,
+      isDirectMember: () => false,
       connection: onConnection,
       control: (_connection, stream) => void streams.push(stream),
       bulk: () => undefined,

@@ -166,6 +166,7 @@ export function createMemoryNetworks(
         attempt(self, target);
       },
       remoteHost: () => undefined,
+      relayOf: () => undefined,
       useSecrets: () => undefined,
       abandon(peer) {
         for (const [key, target] of self.targets) {

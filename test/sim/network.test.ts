@@ -9,7 +9,7 @@ import type { PeerMessage } from "../../src/core/peer/message.ts";
 import type { Network } from "../../src/ports/network.ts";
 import { createChance } from "../support/chance.ts";
 import { createTimeline } from "../support/timeline.ts";
-import { ada, ben } from "../support/values.ts";
+import { ada, ben, cyd, dan } from "../support/values.ts";
 import { createSimProcess, type SimProcess } from "./host/sim-process.ts";
 import { createSimNetwork } from "./network/sim-network.ts";
 import { createWeather } from "./network/weather.ts";
@@ -211,5 +211,34 @@ describe("a bulk request", () => {
     pair.ben.process.kill();
     pair.net.detach(ben);
     await expect(during(pair, answerTo(pair, signal))).rejects.toMatchObject(unreachable);
+  });
+});
+
+describe("a pair that cannot connect directly", () => {
+  it("needs a live common peer, moves to another, and never proves a death", () => {
+    const pair = createPair();
+    const { net, pass } = pair;
+    const addRelay = (id: NodeId): void => {
+      const { network } = pair.start(id);
+      for (const peer of [ada, ben]) network.keepConnected(peer, [net.addressOf(peer)]);
+      pass(30_000);
+    };
+    net.separate(ada, ben, true);
+    pass(30_000);
+    expect(sendAll(pair.ada, ben, 1)).toEqual([false]);
+
+    addRelay(cyd);
+    addRelay(dan);
+    expect(pair.ada.network.relayOf(ben)).toBe(cyd);
+    net.detach(cyd);
+    pass(15_000);
+    expect(pair.ada.network.relayOf(ben)).toBe(dan);
+    sendAll(pair.ada, ben, 2);
+    pass(1_000);
+    expect(pair.ben.heard.at(-1)).toBe("2");
+
+    net.detach(ben);
+    pass(15_000);
+    expect(pair.ada.heard.at(-1)).toBe(`${ben} lost`);
   });
 });

@@ -7,20 +7,28 @@ import type { Metrics } from "../../ports/metrics.ts";
 import type { BulkHandler, NetworkListener } from "../../ports/network.ts";
 import type { Random } from "../../ports/random.ts";
 import { answerInBulk } from "./bulk-streams.ts";
-import { diagnoseDisconnect } from "./diagnose-disconnect.ts";
+import {
+  createKnownListeners,
+  diagnoseDisconnect,
+  type KnownListeners,
+} from "./diagnose-disconnect.ts";
 import { raceDials } from "./dial-race.ts";
 import { createDialer, type Dialer } from "./dialer.ts";
 import { createTopicListener } from "./gossip/receive.ts";
 import { createWatchdog, type Watchdog } from "./gossip/watchdog.ts";
 import type { Libp2pNode, NodeOptions } from "./libp2p-node.ts";
-import { createPeerLinks, type PeerLinks, peerOf } from "./peer-links.ts";
+import { createPeerLinks, type LinkListener, type PeerLinks, peerOf } from "./peer-links.ts";
 import type { Refusals } from "./refusals.ts";
+import { isDirect, relayOf } from "./relay/circuit-address.ts";
+import { createRelays, type Relays } from "./relay/relays.ts";
 
 export interface Parts {
   readonly node: Libp2pNode;
   readonly links: PeerLinks;
   readonly dialer: Dialer;
   readonly watchdog: Watchdog;
+  readonly relays: Relays;
+  readonly listeners: KnownListeners;
 }
 
 export interface PartsDeps {
@@ -41,13 +49,17 @@ export async function assemble(
   deps: PartsDeps,
   options: Omit<NodeOptions, "controlProtocol">,
 ): Promise<Parts> {
-  const { clock, log, random, refusals, listener, bulk } = deps;
+  const { clock, log, random, refusals, bulk } = deps;
   // Imported lazily because libp2p has 550 modules.
   const { createLibp2pNode } = await import("./libp2p-node.ts");
   const node = await createLibp2pNode(
     { ...options, controlProtocol },
     {
-      isLinked: (peer) => links.get(peer) !== undefined,
+      isLinked(peer, isDialDirect) {
+        const connection = links.get(peer)?.connection;
+        return isDialDirect ? isDirect(connection) : connection !== undefined;
+      },
+      isDirectMember: (peer) => relays.isDirectMember(peer),
       connection: (connection) => links.opened(connection),
       control: (connection, stream) => links.accepted(connection, stream),
       bulk(connection, stream) {
@@ -60,7 +72,7 @@ export async function assemble(
       dialled: refusals.dialled,
       gossip: createTopicListener(deps),
       found(peer, addresses) {
-        if (links.get(peer) === undefined) dialFound(clock, node, peer, addresses);
+        if (!isDirect(links.get(peer)?.connection)) dialFound(clock, node, peer, addresses);
       },
     },
   );
@@ -69,37 +81,51 @@ export async function assemble(
     clock,
     openControl: node.openControl,
     self: node.id,
-    listener: {
-      connected(peer) {
-        listener().connected(peer);
-        dialer.found(peer);
-        const link = links.get(peer);
-        if (link !== undefined) watchdog.watch(peer, link.connection);
-      },
-      frame: (peer, bytes) => receive(deps, peer, bytes),
-      tooLong: (peer) => refusals.frame(peer, "it exceeds the size limit"),
-      unopened: (peer, error) => refusals.stream(peer, error),
-      disconnected: (peer) => listener().disconnected(peer, false),
-      lost(peer, connection) {
-        const after = {
-          clock,
-          isBack: () => links.get(peer) !== undefined,
-          lost: (isThere: boolean) => dialer.lost(peer, isThere),
-          dead: () => listener().disconnected(peer, true),
-        };
-        void diagnoseDisconnect(after, connection, dialer.addressesOf(peer));
-      },
-    },
+    listener: linkListener(deps, () => parts),
   });
-  const dialer = createDialer({
+  const dialer: Dialer = createDialer({
     clock,
     random,
     self: node.id,
     dial: node.dial,
+    dialRelayed: (peer, signal) => relays.dial(peer, signal),
     isLinked: (peer) => links.get(peer) !== undefined,
+    isRelayed: (peer) => relayOf(links.get(peer)?.connection) !== undefined,
   });
+  const relays = createRelays({ clock, random, links, isMember: dialer.isMember, dial: node.dial });
+  const parts: Parts = { node, links, dialer, watchdog, relays, listeners: createKnownListeners() };
+  return parts;
+}
 
-  return { node, links, dialer, watchdog };
+function linkListener(deps: PartsDeps, parts: () => Parts): LinkListener {
+  const { clock, refusals, listener } = deps;
+  return {
+    connected(peer) {
+      const { node, links, dialer, watchdog, relays, listeners } = parts();
+      const connection = links.get(peer)?.connection;
+      const relay = relayOf(connection);
+      if (relay !== undefined) relays.used(relay);
+      else if (connection !== undefined) node.relayTo(connection);
+      listeners.verify(connection, dialer.addressesOf(peer));
+      listener().connected(peer);
+      dialer.found(peer);
+      if (connection !== undefined) watchdog.watch(peer, connection);
+    },
+    frame: (peer, bytes) => receive(deps, peer, bytes),
+    tooLong: (peer) => refusals.frame(peer, "it exceeds the size limit"),
+    unopened: (peer, error) => refusals.stream(peer, error),
+    disconnected: (peer) => listener().disconnected(peer, false),
+    lost(peer, connection) {
+      const { links, dialer, listeners } = parts();
+      const after = {
+        clock,
+        isBack: () => links.get(peer) !== undefined,
+        lost: (isThere: boolean) => dialer.lost(peer, isThere, connection.direction === "outbound"),
+        dead: () => listener().disconnected(peer, true),
+      };
+      void diagnoseDisconnect(after, listeners.behind(connection));
+    },
+  };
 }
 
 /** Dials without retrying, because mDNS announces a live peer again every few seconds. */

@@ -10,11 +10,16 @@ export interface Dialer {
   keepConnected(peer: NodeId | undefined, addresses: readonly string[]): void;
   abandon(peer: NodeId): void;
   addressesOf(peer: NodeId): readonly string[];
+  /** Whether the peer is wanted by its id. That is true of members, until they leave. */
+  isMember(peer: NodeId): boolean;
   /** For each seed, the node last reached at its address, or null if none has been. */
   seeds(): readonly (NodeId | null)[];
   found(peer: NodeId): void;
-  /** Reports a lost link. `isThere` means that the peer may be redialed without backoff. */
-  lost(peer: NodeId, isThere: boolean): void;
+  /**
+   * Reports a lost link. `isThere` means that the peer may be redialed without backoff, and
+   * `wasDialled` that this node had opened the connection.
+   */
+  lost(peer: NodeId, isThere: boolean, wasDialled: boolean): void;
   stop(): void;
 }
 
@@ -24,11 +29,17 @@ interface DialerDeps {
   readonly self: string;
   /** Returns the id of the node at the address, possibly our own. A link may or may not follow. */
   readonly dial: (address: string, signal: AbortSignal) => Promise<NodeId>;
+  /** Returns undefined if no relay reached the peer. */
+  readonly dialRelayed: (peer: NodeId, signal: AbortSignal) => Promise<NodeId | undefined>;
   readonly isLinked: (peer: NodeId) => boolean;
+  /** Whether the peer's current link leads through a relay. */
+  readonly isRelayed: (peer: NodeId) => boolean;
 }
 
 interface DialerState extends DialerDeps {
   readonly targets: Map<string, Target>;
+  /** Peers whose last link was relayed. It outlasts `abandon`, which also resets stale links. */
+  readonly behindRelay: Set<NodeId>;
 }
 
 /** A peer or seed that is dialed until it is linked, and again when the link is lost. */
@@ -40,23 +51,30 @@ interface Target {
   addresses: readonly string[];
   /** Failed dials since the last link. */
   failures: number;
+  /** Direct dials since the current link, which is relayed, was made. */
+  upgrades: number;
   dialling: AbortController | undefined;
   stopWaiting: () => void;
 }
 
-/** After a disconnect, the node with the higher id waits this long for the other one to dial. */
+/**
+ * After a disconnect, the node with the higher id waits this long for the other one to dial, if
+ * that one had opened the direct connection. Otherwise the other node may be unable to.
+ */
 const patienceMs = 10_000;
 /** Redial if a successful dial has not produced a link within this time. */
 const linkDueMs = 10_000;
 /** When one missing peer returns, a partition may have healed: redial the rest at this pace. */
 const healingEveryMs = 200;
+/** A relayed peer is dialled directly this many times less often than a missing one. */
+const upgradeSlowdown = 4;
 
 /**
  * Retries forever, with backoff and jitter, so that an isolated node or a partitioned cluster
  * reconnects by itself without a storm of dials.
  */
 export function createDialer(deps: DialerDeps): Dialer {
-  const state: DialerState = { ...deps, targets: new Map() };
+  const state: DialerState = { ...deps, targets: new Map(), behindRelay: new Set() };
   const { targets, self } = state;
   return {
     keepConnected: (peer, addresses) => {
@@ -70,14 +88,16 @@ export function createDialer(deps: DialerDeps): Dialer {
       }
     },
     addressesOf: (peer) => targetsFor(state, peer).flatMap(({ addresses }) => addresses),
+    isMember: (peer) => targets.has(peer),
     seeds: () =>
       [...targets.values()]
         .filter(({ peer }) => peer === undefined)
         .map(({ answeredBy }) => answeredBy ?? null),
     found: (peer) => found(state, peer),
-    lost(peer, isThere) {
+    lost(peer, isThere, wasDialled) {
+      const isOurTurn = self < peer || wasDialled || state.behindRelay.has(peer);
       for (const target of targetsFor(state, peer)) {
-        if (isThere) attemptAfter(self < peer ? 0 : patienceMs, state, target);
+        if (isThere) attemptAfter(isOurTurn ? 0 : patienceMs, state, target);
         else retry(state, target);
       }
     },
@@ -104,6 +124,7 @@ function keepConnected(
     answeredBy: known?.answeredBy,
     addresses,
     failures: 0,
+    upgrades: 0,
     dialling: undefined,
     stopWaiting: () => undefined,
   };
@@ -124,6 +145,14 @@ function isMissing({ targets, isLinked }: DialerState, { peer, answeredBy }: Tar
   return !isLinked(meant) && (peer !== undefined || !targets.has(meant));
 }
 
+function isRelayed(state: DialerState, { peer }: Target): boolean {
+  return peer !== undefined && state.isRelayed(peer);
+}
+
+function lacksDirectLink(state: DialerState, target: Target): boolean {
+  return isMissing(state, target) || isRelayed(state, target);
+}
+
 function rest(target: Target): void {
   target.stopWaiting();
   target.dialling?.abort();
@@ -136,21 +165,50 @@ function attemptAfter(delayMs: number, state: DialerState, target: Target): void
 }
 
 async function attempt(state: DialerState, target: Target): Promise<void> {
-  if (!isMissing(state, target)) return;
+  if (!lacksDirectLink(state, target)) return;
   const dialling = new AbortController();
   target.dialling = dialling;
-  const answered = await raceDials(
-    state.clock,
-    target.addresses,
-    (address, signal) => reach(state, target, address, signal),
-    dialling.signal,
-  );
+  const answered = await dialAnyRoute(state, target, dialling);
   if (target.dialling !== dialling) return;
   target.dialling = undefined;
-  if (target.addresses.length === 0) return void state.targets.delete(target.key);
+  // A member stays: behind another NAT, it can have the same private address as this node.
+  const isOwnSeed = target.peer === undefined && target.addresses.length === 0;
+  if (isOwnSeed) return void state.targets.delete(target.key);
+  if (isRelayed(state, target)) return upgradeLater(state, target);
   if (answered === undefined) return retry(state, target);
   target.answeredBy = answered;
   attemptAfter(linkDueMs, state, target);
+}
+
+/**
+ * Relays are tried after the direct dials have failed, so a cluster that needs none opens no
+ * circuits. A peer that needed one before does not wait for that.
+ */
+async function dialAnyRoute(
+  state: DialerState,
+  target: Target,
+  dialling: AbortController,
+): Promise<NodeId | undefined> {
+  const { peer, addresses } = target;
+  const relayed = async (): Promise<NodeId | undefined> => {
+    const isWanted = peer !== undefined && target.dialling === dialling && !state.isLinked(peer);
+    return isWanted ? state.dialRelayed(peer, dialling.signal) : undefined;
+  };
+  const early = peer !== undefined && state.behindRelay.has(peer) ? relayed() : undefined;
+  const direct = await raceDials(
+    state.clock,
+    addresses,
+    (address, signal) => reach(state, target, address, signal),
+    dialling.signal,
+  );
+  return direct ?? (await early) ?? relayed();
+}
+
+function upgradeLater(state: DialerState, target: Target): void {
+  target.upgrades += 1;
+  const relayed = [...state.behindRelay].filter(state.isRelayed).length;
+  const delayMs = retryDelayMs(target.upgrades, relayed, state.random.float());
+  attemptAfter(upgradeSlowdown * delayMs, state, target);
 }
 
 async function reach(
@@ -160,7 +218,7 @@ async function reach(
   signal: AbortSignal,
 ): Promise<NodeId> {
   const { dial, self } = state;
-  if (!isMissing(state, target)) throw new Error("the peer is already connected");
+  if (!lacksDirectLink(state, target)) throw new Error("the peer is already connected");
   const answered = await dial(address, signal);
   if (answered === self) {
     target.addresses = target.addresses.filter((each) => each !== address);
@@ -180,13 +238,19 @@ function retry(state: DialerState, target: Target): void {
 function found(state: DialerState, peer: NodeId): void {
   const targets = targetsFor(state, peer);
   const wasMissing = targets.some(({ failures }) => failures > 0);
+  const isDirect = !state.isRelayed(peer);
+  if (isDirect) state.behindRelay.delete(peer);
+  else state.behindRelay.add(peer);
   for (const target of targets) {
     // Let a dial in progress finish: the peer would count an aborted one as a failed handshake.
     target.stopWaiting();
     target.dialling = undefined;
     target.failures = 0;
+    target.upgrades = 0;
+    if (isRelayed(state, target)) upgradeLater(state, target);
   }
-  if (wasMissing) retryAll(state);
+  // The peer may be the relay that others are waiting for.
+  if (wasMissing || (isDirect && state.behindRelay.size > 0)) retryAll(state);
 }
 
 function retryAll(state: DialerState): void {

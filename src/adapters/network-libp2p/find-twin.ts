@@ -52,6 +52,7 @@ export async function findTwin(
 /** Treats every peer as linked, so that a dial ends as soon as the handshake has identified it. */
 const identifyOnly: NodeListener = {
   isLinked: () => true,
+  isDirectMember: () => false,
   connection() {},
   control() {},
   bulk() {},

@@ -14,12 +14,16 @@ import { socketTimeouts } from "./keep-alive/silence.ts";
 import { listenFault } from "./listen-fault.ts";
 import { localDiscovery } from "./local-discovery.ts";
 import { updateWindowRarely } from "./rare-window-updates.ts";
+import { relayIn } from "./relay/circuit-address.ts";
+import { type Circuits, createCircuits } from "./relay/circuits.ts";
 import { silentLogger } from "./silent-logger.ts";
 import { watchedNoise } from "./watched-noise.ts";
 
 export interface NodeListener {
   /** If true, a dial that reaches this peer does not open a second connection. */
-  isLinked(peer: NodeId): boolean;
+  isLinked(peer: NodeId, isDialDirect: boolean): boolean;
+  /** Whether the peer may use this node as a relay, or be a relay for it. */
+  isDirectMember(peer: NodeId): boolean;
   connection(connection: Connection): void;
   /** The peer opened a control stream. */
   control(connection: Connection, stream: Stream): void;
@@ -48,6 +52,8 @@ export interface Libp2pNode {
    * @throws libp2p's errors
    */
   dial(address: string, signal: AbortSignal): Promise<NodeId>;
+  /** Lets members reach the peer of this direct connection through this node. */
+  relayTo(connection: Connection): void;
   /** Call after the secrets have changed. Closes the connections that are no longer admitted. */
   applySecrets(): void;
   openControl(connection: Connection): Promise<Stream>;
@@ -77,20 +83,26 @@ export async function createLibp2pNode(
     ? await localDiscovery(secrets.active, (peer, at) => listener.found(peer as NodeId, at))
     : undefined;
   const gossip = gossipsubTopic(`blanket/${clusterId}`, listener.gossip);
+  const circuits = createCircuits((peer) => listener.isDirectMember(peer));
   const node = await createLibp2p({
     start: false,
     privateKey: privateKeyFromProtobuf(privateKey),
     addresses: { listen: [...listen] },
     transports: [
       tcp({ maxConnections: limits.peerConnectionsMax, backlog: 128, ...socketTimeouts }),
+      circuits.transport,
     ],
     connectionEncrypters: [watchedNoise(secrets, (address) => listener.refused(address))],
     streamMuxers: [yamux(streamSettings)],
     connectionManager: connectionSettings,
-    connectionGater: { denyOutboundEncryptedConnection: (peer) => letGoOfLinked(listener, peer) },
+    connectionGater: {
+      ...circuits.gater,
+      denyOutboundEncryptedConnection: (peer, { remoteAddr }) =>
+        letGoOfLinked(listener, peer, String(remoteAddr)),
+    },
     connectionMonitor: { enabled: false },
     peerDiscovery: discovery === undefined ? [] : [discovery.create],
-    services: gossip.services,
+    services: { ...gossip.services, relay: circuits.server },
     logger: silentLogger,
   });
   const listeners = new Set<Listener>();
@@ -126,7 +138,9 @@ export async function createLibp2pNode(
     },
     stop: async () => node.stop(),
     listening: () => [...listeners].flatMap((each) => each.getAddrs().map(String)),
-    dial: (address, signal) => dialWithEachSecret({ node, secrets, listener }, address, signal),
+    dial: (address, signal) =>
+      dialWithEachSecret({ node, circuits, secrets, listener }, address, signal),
+    relayTo: circuits.reserve,
     applySecrets() {
       for (const connection of node.getConnections()) admit(secrets, connection);
       discovery?.refresh();
@@ -146,18 +160,22 @@ function admit(secrets: HandshakeSecrets, connection: Connection): boolean {
   return false;
 }
 
+interface DialDeps {
+  readonly node: Libp2p;
+  readonly circuits: Circuits;
+  readonly secrets: HandshakeSecrets;
+  readonly listener: NodeListener;
+}
+
 async function dialWithEachSecret(
-  {
-    node,
-    secrets,
-    listener,
-  }: { readonly node: Libp2p; readonly secrets: HandshakeSecrets; readonly listener: NodeListener },
+  deps: DialDeps,
   address: string,
   signal: AbortSignal,
 ): Promise<NodeId> {
+  const { secrets, listener } = deps;
   for (let tries = 1; ; tries += 1) {
     try {
-      const peer = await dial(node, address, signal);
+      const peer = await dial(deps, address, signal);
       listener.dialled(address, false);
       return peer;
     } catch (error) {
@@ -168,10 +186,17 @@ async function dialWithEachSecret(
   }
 }
 
-async function dial(node: Libp2p, address: string, signal: AbortSignal): Promise<NodeId> {
+async function dial(
+  { node, circuits }: DialDeps,
+  address: string,
+  signal: AbortSignal,
+): Promise<NodeId> {
   try {
     // Without `force`, libp2p returns an existing connection, which may be dead.
-    const connection = await node.dial(multiaddr(address), { signal, force: true });
+    const connection =
+      relayIn(address) === undefined
+        ? await node.dial(multiaddr(address), { signal, force: true })
+        : await circuits.dial(address, signal);
     return connection.remotePeer.toString() as NodeId;
   } catch (error) {
     if (error instanceof LinkedAlready) return error.peer;
@@ -183,9 +208,9 @@ async function dial(node: Libp2p, address: string, signal: AbortSignal): Promise
 }
 
 /** Aborts a redundant dial before the peer accepts it and replaces the existing link with it. */
-function letGoOfLinked(listener: NodeListener, peerId: PeerId): boolean {
+function letGoOfLinked(listener: NodeListener, peerId: PeerId, address: string): boolean {
   const peer = peerId.toString() as NodeId;
-  if (listener.isLinked(peer)) throw new LinkedAlready(peer);
+  if (listener.isLinked(peer, relayIn(address) === undefined)) throw new LinkedAlready(peer);
   return false;
 }
 
@@ -201,8 +226,9 @@ class LinkedAlready extends Error {
 const streamSettings = {
   // Link pings keep connections open. yamux needs its first ping to measure the round trip.
   keepAliveInterval: 3_600_000,
-  maxInboundStreams: 4 * limits.bulkStreamsMax,
-  maxOutboundStreams: 4 * limits.bulkStreamsMax,
+  // A connection to a relay also has one stream for each circuit.
+  maxInboundStreams: 4 * limits.bulkStreamsMax + limits.peerConnectionsMax,
+  maxOutboundStreams: 4 * limits.bulkStreamsMax + limits.peerConnectionsMax,
   // Bounds the data buffered for a paused reader. libp2p resets a stream at 4 MiB.
   streamOptions: { maxStreamWindowSize: 1024 * 1024 },
 };

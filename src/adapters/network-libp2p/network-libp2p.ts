@@ -12,6 +12,7 @@ import { askInBulk } from "./bulk-streams.ts";
 import { publishFrame } from "./gossip/publish.ts";
 import { createHandshakeSecrets } from "./handshake-secrets.ts";
 import { createRefusals } from "./refusals.ts";
+import { relayOf, remoteHostOf } from "./relay/circuit-address.ts";
 
 export interface Libp2pDeps {
   readonly clock: Clock;
@@ -88,12 +89,13 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
       await stopping?.node.stop();
     },
     addresses: () => addressesOf(options, parts),
-    remoteHost: (peer) => parts?.links.get(peer)?.connection.remoteAddr.toString().split("/")[2],
+    remoteHost: (peer) => remoteHostOf(parts?.links.get(peer)?.connection),
+    relayOf: (peer) => relayOf(parts?.links.get(peer)?.connection),
     useSecrets(valid, members) {
       secrets.set(valid, members);
       parts?.node.applySecrets();
     },
-    keepConnected: (peer, at) => parts?.dialer.keepConnected(peer, at),
+    keepConnected: (peer, at) => keepConnected(parts, peer, at),
     abandon(peer) {
       parts?.dialer.abandon(peer);
       parts?.links.drop(peer);
@@ -127,6 +129,16 @@ const silentListener: NetworkListener = {
 
 function answerNothing(): Promise<never> {
   return Promise.reject(new Error("no bulk request handler is registered"));
+}
+
+function keepConnected(
+  parts: Parts | undefined,
+  peer: NodeId | undefined,
+  at: readonly string[],
+): void {
+  parts?.dialer.keepConnected(peer, at);
+  if (peer === undefined) return;
+  parts?.listeners.verify(parts.links.get(peer)?.connection, parts.dialer.addressesOf(peer));
 }
 
 function addressesOf({ advertise }: Libp2pOptions, parts: Parts | undefined): readonly string[] {

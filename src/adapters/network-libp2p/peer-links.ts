@@ -5,6 +5,7 @@ import { sleep } from "../../core/sleep.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { type ControlStream, createControlStream } from "./control-stream.ts";
 import { silenceMs } from "./keep-alive/silence.ts";
+import { isDirect } from "./relay/circuit-address.ts";
 
 export interface LinkListener {
   connected(peer: NodeId): void;
@@ -79,6 +80,8 @@ const controlDueMs = 10_000;
  *
  * A linked peer never dials again, so a much later connection comes from a second process with the
  * same key (a copied disk). It replaces the first connection, so that the duplicate is detected.
+ *
+ * A direct connection always replaces a relayed one. A relayed one replaces only a dead direct one.
  */
 export function createPeerLinks(deps: LinkDeps): PeerLinks {
   const state: LinkState = { ...deps, links: new Map(), chosen: new Map(), used: new WeakSet() };
@@ -103,11 +106,10 @@ export function createPeerLinks(deps: LinkDeps): PeerLinks {
       links.get(peer)?.connection.abort(reason);
     },
     async close() {
-      const closing = [...links.values()].map(({ connection, stream }) => {
-        stream.flush();
-        return close(connection);
-      });
-      await Promise.all(closing);
+      const all = [...links.values()];
+      // Flush all first: a relayed link writes to the connection of its relay.
+      for (const { stream } of all) stream.flush();
+      await Promise.all(all.map(({ connection }) => close(connection)));
     },
   };
 }
@@ -120,8 +122,13 @@ async function choose(state: LinkState, peer: NodeId, connection: Connection): P
   const { chosen, clock } = state;
   for (let held = chosen.get(peer); held !== undefined; held = chosen.get(peer)) {
     const stream = await held.stream;
+    // The relayed link keeps working until `carry` replaces it.
+    const isUpgrade = isDirect(connection) && !isDirect(held.connection);
+    if (isUpgrade && chosen.get(peer) === held) break;
+    if (isUpgrade) continue;
     const isNew = clock.monotonic() - held.since < rivalsDueMs;
-    if (isNew && (await stream?.answers(rivalAnswerMs))) return close(connection);
+    const isBetter = isDirect(held.connection) && !isDirect(connection);
+    if ((isNew || isBetter) && (await stream?.answers(rivalAnswerMs))) return close(connection);
     held.connection.abort(new Error("replaced by a newer connection"));
     // If two connections arrived at once, the other one may already have replaced `held`.
     if (chosen.get(peer) === held) chosen.delete(peer);

@@ -11,6 +11,7 @@ import { noise } from "@libp2p/noise";
 import type { NodeId } from "../../core/ids.ts";
 import { isWrongSecret, type HandshakeSecrets } from "./handshake-secrets.ts";
 import { keptKeyCrypto } from "./kept-key-crypto.ts";
+import { relayIn } from "./relay/circuit-address.ts";
 import { writeWhole } from "./whole-writes.ts";
 
 /**
@@ -42,13 +43,16 @@ export function watchedNoise(
     ): Promise<SecuredConnection> {
       const address = "remoteAddr" in connection ? String(connection.remoteAddr) : "unknown";
       const secret = direction === "secureInbound" ? secrets.active() : secrets.forAddress(address);
+      const isTcp = relayIn(address) === undefined;
       try {
-        const secured = await encrypterFor(secret)[direction](writeWhole(connection), options);
+        const carrier = isTcp ? writeWhole(connection) : connection;
+        const secured = await encrypterFor(secret)[direction](carrier, options);
         secrets.authenticated(secured.remotePeer.toString() as NodeId, secret);
         return secured;
       } catch (error) {
         if (isWrongSecret(error)) secrets.rejected(address);
-        if (options?.signal?.aborted !== true) onRefused(address);
+        // A relay admits only members, and they abort the circuits that lose a race.
+        if (isTcp && options?.signal?.aborted !== true) onRefused(address);
         throw error;
       }
     }

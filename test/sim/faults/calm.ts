@@ -14,6 +14,9 @@ export function calm(world: World): void {
   const { chance, machines, timeline, weather } = world;
   world.isCalm = true;
   weather.clear();
+  for (const { name: one } of machines) {
+    for (const { name: other } of machines) world.network.separate(one, other, false);
+  }
   for (const machine of machines) {
     machine.restorePower();
     machine.resume();

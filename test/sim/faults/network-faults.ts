@@ -27,6 +27,20 @@ export const networkFaults: readonly Fault[] = [
     },
   },
   {
+    name: "behind NAT",
+    weight: 4,
+    strike({ chance, machines, network }, machine, pass) {
+      const hidden = machines.filter((other) => other === machine || chance.holds(0.5));
+      const separate = (isSeparated: boolean): void => {
+        for (const { name: one } of hidden) {
+          for (const { name: other } of hidden) network.separate(one, other, isSeparated);
+        }
+      };
+      separate(true);
+      pass(2_000, 60_000, () => separate(false));
+    },
+  },
+  {
     name: "slow way",
     weight: 5,
     strike({ chance, machines, weather }, { name: from }, pass) {

@@ -8,6 +8,7 @@ import type { SimProcess } from "../host/sim-process.ts";
 import type { Trace } from "../trace.ts";
 import { requestBulk } from "./bulk.ts";
 import { dial, type DialDeps } from "./dial.ts";
+import { createRoutes } from "./routes.ts";
 import type { Seek, Station } from "./station.ts";
 import { createStreams, type Streams } from "./streams.ts";
 import { plainVoices, type Voices } from "./voice.ts";
@@ -20,6 +21,8 @@ export interface SimNetwork {
   addressOf(machine: string): string;
   /** The machine gets another address; its connections end. */
   move(machine: string): void;
+  /** Whether the two can connect only through a relay. A change ends their connection. */
+  separate(one: string, other: string, isSeparated: boolean): void;
   /** The process is gone: its system closes what it had open, unless it is gone too. */
   detach(machine: string): void;
 }
@@ -55,8 +58,11 @@ export function createSimNetwork({
 }: SimNetworkDeps): SimNetwork {
   const stations = new Map<string, Station>();
   const addresses = new Map<string, string>();
+  const routes = createRoutes(given.weather, given.chance, stations);
   const deps: DialDeps = {
     ...given,
+    weather: routes.weather,
+    routes,
     lookUp(address) {
       const [machine] = [...addresses].find(([, its]) => its === address) ?? [];
       const station = machine === undefined ? undefined : stations.get(machine);
@@ -104,12 +110,22 @@ export function createSimNetwork({
       addresses.set(machine, newAddress());
       for (const end of stations.get(machine)?.ends.values() ?? []) streams.lose(end);
     },
+    separate: (one, other, isSeparated) => separate(state, one, other, isSeparated),
     detach(machine) {
       const station = stations.get(machine);
       if (station !== undefined) close(state, station);
       stations.delete(machine);
     },
   };
+}
+
+function separate(state: State, one: string, other: string, isSeparated: boolean): void {
+  if (!state.deps.routes.setSeparated(one, other, isSeparated)) return;
+  const pair = new Set([one, other]);
+  const ends = [...pair].flatMap((machine) => [
+    ...(state.stations.get(machine)?.ends.values() ?? []),
+  ]);
+  for (const end of ends) if (pair.has(end.peer.machine)) state.streams.lose(end);
 }
 
 function portOf(state: State, station: Station, address: () => string): Network {
@@ -132,6 +148,7 @@ function portOf(state: State, station: Station, address: () => string): Network 
     addresses: () => [address()],
     keepConnected: (peer, addresses) => seekFrom(state, station, peer, addresses),
     remoteHost: () => undefined,
+    relayOf: (peer) => station.ends.get(peer)?.relay?.id,
     useSecrets(secrets, members) {
       station.secrets = secrets;
       for (const peer of members) station.admittedBy.set(peer, secrets[0] ?? "");

@@ -31,6 +31,8 @@ export interface StreamEnd {
   readonly station: Station;
   readonly peer: Station;
   readonly lane: Lane;
+  /** The stream ends when either side loses this station. */
+  readonly relay: Station | undefined;
   isOpen: boolean;
 }
 

@@ -19,12 +19,13 @@ export function createStreams(
   deps: DialDeps,
   lost: (station: Station, peer: NodeId) => void,
 ): Streams {
-  const { timeline, weather, trace } = deps;
+  const { timeline, weather, routes, trace } = deps;
 
   function openEnd(station: Station, peer: Station): StreamEnd {
     const end: StreamEnd = {
       station,
       peer,
+      relay: routes.relayOf(station.machine, peer.machine),
       isOpen: true,
       lane: createLane(deps, {
         from: station.machine,
@@ -69,6 +70,7 @@ export function createStreams(
     if (!end.isOpen) return;
     hangUp(end);
     const { station, peer } = end;
+    for (const circuit of circuitsOver(end)) lose(circuit);
     function tell(isRefused: boolean): void {
       if (station.losses.get(peer.id) !== tellWithoutProof) return;
       station.losses.delete(peer.id);
@@ -111,4 +113,14 @@ function isSameStream(one?: StreamEnd, other?: StreamEnd): other is StreamEnd {
     one.peer === other.station &&
     other.peer === one.station
   );
+}
+
+/** The relayed streams that this side knows to depend on the stream, as an end or as the relay. */
+function circuitsOver({ station, peer }: StreamEnd): readonly StreamEnd[] {
+  const own = [...station.ends.values()].filter(({ relay }) => relay === peer);
+  const relayed = [...station.ends.values()].flatMap((end) => {
+    const far = end.peer.ends.get(peer.id);
+    return far?.relay === station ? [far] : [];
+  });
+  return [...own, ...relayed];
 }

@@ -18,12 +18,17 @@ function open(self: NodeId = ben) {
   const clock = createManualClock();
   const there = new Map<string, NodeId | "silent">();
   const linked = new Set<NodeId>();
+  const relayed = new Set<NodeId>();
+  /** The times at which relays were tried. */
+  const circuits: number[] = [];
   const dials: { readonly address: string; readonly at: number }[] = [];
   const dialer = createDialer({
     clock,
     random: createSeededRandom(1),
     self,
     isLinked: (peer) => linked.has(peer),
+    isRelayed: (peer) => relayed.has(peer),
+    dialRelayed: async () => void circuits.push(clock.monotonic()),
     dial(address) {
       dials.push({ address, at: clock.monotonic() });
       const peer = there.get(address);
@@ -36,13 +41,17 @@ function open(self: NodeId = ben) {
     there,
     dials,
     dialer,
-    link(peer: NodeId) {
+    circuits,
+    link(peer: NodeId, isRelayed = false) {
+      if (isRelayed) relayed.add(peer);
+      else relayed.delete(peer);
       linked.add(peer);
       dialer.found(peer);
     },
-    lose(peer: NodeId, isThere: boolean) {
+    lose(peer: NodeId, isThere: boolean, wasDialled = false) {
       linked.delete(peer);
-      dialer.lost(peer, isThere);
+      relayed.delete(peer);
+      dialer.lost(peer, isThere, wasDialled);
     },
   };
 }
@@ -168,6 +177,15 @@ describe("who was lost", () => {
     }
   });
 
+  it("is dialled at once by the higher id if that node had opened the connection", async () => {
+    const { clock, dials, dialer, link, lose } = open();
+    link(ada);
+    dialer.keepConnected(ada, ["a"]);
+    lose(ada, true, true);
+    await clock.run(second);
+    expect(dials[0]).toEqual({ address: "a", at: 0 });
+  });
+
   it("is one of many dialled slowly, and quickly once one of them is back", async () => {
     const { clock, dials, dialer, link, lose } = open();
     const many = Array.from({ length: 100 }, (_, number) => `node-${number}` as NodeId);
@@ -186,5 +204,42 @@ describe("who was lost", () => {
     link(many[0] ?? dan);
     await clock.run(20 * second);
     expect(new Set(dials.map(({ address }) => address)).size).toBe(99);
+  });
+});
+
+describe("a relay", () => {
+  it("is not tried while a direct dial is pending, unless the last link was relayed", async () => {
+    const { clock, there, circuits, dialer, link, lose } = open();
+    there.set("a", "silent");
+    dialer.keepConnected(ada, ["a"]);
+    await clock.run(second);
+    expect(circuits).toEqual([]);
+    link(ada, true);
+    lose(ada, true);
+    await clock.run(second);
+    expect(circuits).toEqual([second]);
+  });
+
+  it("is tried for a member that has this node's own private address", async () => {
+    const { clock, there, circuits, dialer } = open();
+    there.set("a", ben);
+    dialer.keepConnected(ada, ["a"]);
+    await clock.run(minute);
+    expect(circuits.length).toBeGreaterThan(3);
+    expect(dialer.isMember(ada)).toBe(true);
+  });
+
+  it("does not stop direct dials, which slow down to one a minute", async () => {
+    const { clock, dials, circuits, dialer, link } = open();
+    link(ada, true);
+    dialer.keepConnected(ada, ["a"]);
+    await clock.run(60 * minute);
+    expect(dials.length).toBeGreaterThan(50);
+    expect(dials.length).toBeLessThan(80);
+    expect(circuits).toEqual([]);
+    link(ada);
+    dials.length = 0;
+    await clock.run(10 * minute);
+    expect(dials).toEqual([]);
   });
 });
