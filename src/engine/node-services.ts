@@ -134,6 +134,7 @@ function createMembershipServices(
     version: membership.version,
     onChange: membership.onChange,
     membership: membership.state,
+    isRelayed: (id) => network.relayOf(id) !== undefined,
   });
   const announce: Announce = () => membership.step({ kind: "describe", facts: facts() });
   return { membership, members, announce };

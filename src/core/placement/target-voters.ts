@@ -30,3 +30,12 @@ export function targetVoters(
   );
   return ordered.slice(0, ordered.length >= 3 ? 3 : 1).map(({ id }) => id);
 }
+
+/** A relayed voter is slower, and is lost with its relay. Otherwise keeps the order. */
+export function directFirst(
+  nodes: readonly NodeId[],
+  isRelayed: (node: NodeId) => boolean,
+): readonly NodeId[] {
+  const relayed = new Set(nodes.filter(isRelayed));
+  return [...nodes.filter((node) => !relayed.has(node)), ...relayed];
+}

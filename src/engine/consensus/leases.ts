@@ -32,6 +32,8 @@ export interface Leases {
    */
   adopt(task: LiveTask, attempt: number): number;
   end(id: TaskId, attempt: number): void;
+  /** Renews the leases that this voter grants now, because they may be about to expire. */
+  onConnected(voter: NodeId): void;
   /** As a voter: grants the leases that `from` requests, and returns those that it refuses. */
   grant(from: NodeId, runs: readonly LeasedRun[]): readonly LeasedRun[];
   /** As a voter: whether a lease for this attempt may still be valid. */
@@ -103,6 +105,7 @@ export function createLeases(deps: LeasesDeps): Leases {
       return leaseMs;
     },
     end: (id, attempt) => void state.held.delete(attemptKey(id, attempt)),
+    onConnected: (voter) => void renewWith(state, voter),
     grant: (from, runs) => runs.filter((run) => !grants(state, from, run)),
     mayBeActive(id, attempt) {
       const grantedAt = state.grantedAt.get(attemptKey(id, attempt)) ?? 0;
@@ -143,7 +146,21 @@ async function renewAll(state: State): Promise<void> {
   if (all.length === 0) return;
   state.cancel = clock.after(renewEveryMs, () => void renewAll(state));
   await renew(state, all);
-  for (const lease of all) {
+  extend(state, all);
+}
+
+async function renewWith(state: State, voter: NodeId): Promise<void> {
+  const held = [...state.held.values()].filter(({ task }) =>
+    votersOf(task.working).includes(voter),
+  );
+  if (held.length === 0) return;
+  await requestGrants(state, voter, held);
+  extend(state, held);
+}
+
+function extend(state: State, held: readonly HeldLease[]): void {
+  const { clock } = state.deps.ports;
+  for (const lease of held) {
     const { task, attempt } = lease;
     const leftMs = expiryOf(lease) - clock.monotonic();
     // An expired lease needs no action here: the keeper has its own timer and kills the attempt.

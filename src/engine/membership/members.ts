@@ -8,7 +8,7 @@ import type { SeenMember } from "../../core/membership/view.ts";
 import { hasTags, type Needs } from "../../core/placement/eligible.ts";
 import { memberGroups } from "../../core/placement/node-groups.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
-import { targetVoters, type Candidate } from "../../core/placement/target-voters.ts";
+import { directFirst, targetVoters, type Candidate } from "../../core/placement/target-voters.ts";
 import type { WorkerGroup } from "../../core/placement/why.ts";
 import { quorum } from "../../core/register/value.ts";
 import { fitOf } from "../../core/resources/room.ts";
@@ -103,6 +103,7 @@ export interface MembersDeps extends Pick<Members, "rpc" | "version" | "onChange
   readonly hash: Hash;
   /** The current state; undefined until the membership loop has started. */
   membership(): Membership | undefined;
+  isRelayed(id: NodeId): boolean;
 }
 
 interface State {
@@ -272,7 +273,7 @@ function fitFor(
     .filter((seen) => isFit(state.deps, seen) && supports(required, seen.member.features))
     .map(idOfSeen);
   const chosen = fit.filter((node) => node !== self && !without.has(node));
-  return rendezvousOrder(hash, id, chosen);
+  return directFirst(rendezvousOrder(hash, id, chosen), state.deps.isRelayed);
 }
 
 function isFit({ self, clock }: MembersDeps, seen: SeenMember): boolean {
@@ -296,7 +297,8 @@ function successors(state: State, record: TaskRecord, isHandoff: boolean): reado
   const able = members
     .filter((seen) => canSucceed(self, seen) && supports(spec, seen.member.features))
     .map(idOfSeen);
-  const candidates = rendezvousOrder(hash, record.id, able).map((id): Candidate => {
+  const ordered = directFirst(rendezvousOrder(hash, record.id, able), state.deps.isRelayed);
+  const candidates = ordered.map((id): Candidate => {
     const seen = known(state).get(id);
     const offsetMs = id === self ? 0 : ((seen && clockOffsetMs(clock, seen)) ?? Infinity);
     const isClockClose = Math.abs(offsetMs - correctOffsetMs) <= clockOffsetMsMax;

@@ -4,6 +4,7 @@ import type { NetworkListener, BulkHandler } from "../../ports/network.ts";
 import { createLifecycle, createPeriodic, type Loop } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
+import type { Leases } from "../consensus/leases.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
 import { readAddressBook } from "../membership/address-book.ts";
@@ -23,6 +24,7 @@ interface ClusterDeps {
   readonly membership: MembershipLoop;
   readonly announce: Announce;
   readonly runs: Runs;
+  readonly leases: Leases;
   readonly picker: Picker;
   readonly antiEntropy: AntiEntropy;
   readonly broadcast: Broadcast;
@@ -124,6 +126,7 @@ function createListener(deps: ClusterDeps): NetworkListener {
       broadcast.forget(peer);
       membership.step({ kind: "connected", peer });
       antiEntropy.scheduleSync(peer);
+      deps.leases.onConnected(peer);
     },
     disconnected(peer, isRefused) {
       members.rpc.onDisconnect(peer);
