@@ -66,6 +66,8 @@ export type PoolGaugeName = "pool_limit" | "pool_holders" | "pool_waiting";
 export type PluginGaugeName = "plugin_up" | "plugin_restarts";
 export type PeerGaugeName =
   | "peer_rtt_seconds"
+  | "peer_relayed"
+  | "peer_relayed_connections"
   | "peer_lag_seconds"
   | "peer_last_in_sync_seconds"
   | "peer_missed_frames"

@@ -106,6 +106,8 @@ export const resourceGauges: Readonly<Record<ResourceGaugeName, string>> = {
 
 export const peerGauges: Readonly<Record<PeerGaugeName, string>> = {
   peer_rtt_seconds: "Round-trip time of the last ping to the peer.",
+  peer_relayed: "1 if the connection to the peer leads through a relay, otherwise 0.",
+  peer_relayed_connections: "Connections of this node that the peer relays.",
   peer_lag_seconds: "How long the peer's task records have been out of sync with this node's.",
   peer_last_in_sync_seconds: "Time since the peer's task records last matched this node's.",
   peer_missed_frames: "Broadcast frames from the peer that never arrived.",

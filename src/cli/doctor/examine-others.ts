@@ -1,6 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import { describeFence, describeLowered } from "../../core/health/status.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import { connectionText } from "../../present/connection.ts";
 import { countText } from "../../present/count.ts";
 import { driverProblems, driversText } from "../../present/drivers.ts";
 import { clockOffsetMsMax, lagSecondsMax } from "../../present/node-problems.ts";
@@ -100,11 +101,13 @@ export function recordFindings(nodes: readonly NodeView[], now: number): readonl
 /** Reports the connection to each live peer. */
 export function peerFindings(nodes: readonly NodeView[], now: number): readonly Finding[] {
   const there = nodes.filter(({ state }) => state === "alive");
-  return there.map(({ name, rttMs, equalAt, gaps }) => {
+  return there.map((node) => {
+    const { name, rttMs, equalAt, gaps } = node;
     const trip = rttMs === null ? "no response yet" : `round trip ${rttMs.toFixed(1)}ms`;
     const equal = equalAt === null ? "not in sync yet" : `in sync ${age(equalAt, now)} ago`;
     const missed = `${countText(gaps)} missed ${gaps === 1 ? "broadcast" : "broadcasts"}`;
     const state = rttMs === null || equalAt === null ? "note" : "ok";
-    return { about: "peers", state, text: `${name}: ${trip}, ${equal}, ${missed}` };
+    const facts = [trip, equal, missed, connectionText(node)].filter(Boolean).join(", ");
+    return { about: "peers", state, text: `${name}: ${facts}` };
   });
 }

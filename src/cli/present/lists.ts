@@ -166,12 +166,15 @@ export function renderNodes(nodes: readonly NodeView[], screen: ListScreen): str
     drivers.some(({ jobs }) => screen.isWide === true || jobs !== undefined),
   );
   const ifDrivers = (cell: string) => (hasDrivers ? [cell] : []);
+  const hasRelays = nodes.some(({ relay }) => relay !== undefined);
+  const ifRelays = (cell: string) => (hasRelays ? [cell] : []);
   const rows = nodes.map((node) => [
     node.name,
     { text: nodeState(node), colour: node.state === "alive" ? undefined : ("red" as const) },
     `${node.slots.free} of ${node.slots.total}`,
     ...ifResources(reservedText(node)),
     ...ifDrivers(driversText(node) || "-"),
+    ...ifRelays(node.relay === undefined ? (node.connection ?? "-") : `via ${node.relay}`),
     age(node.lastSeenAt, screen.now),
     node.rttMs === null ? "-" : `${node.rttMs.toFixed(1)}ms`,
     countText(node.lag),
@@ -198,6 +201,7 @@ export function renderNodes(nodes: readonly NodeView[], screen: ListScreen): str
     "FREE SLOTS",
     ...ifResources("RESERVED"),
     ...ifDrivers("DRIVERS"),
+    ...ifRelays("CONNECTION"),
   ];
   const headings = [...first, "SEEN", "RTT", ...agreement, "FREE DISK", ...more, "TAGS"];
   return renderTable(headings, rows, screen);

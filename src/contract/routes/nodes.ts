@@ -98,6 +98,14 @@ export const Node = Type.Object(
       }),
     ),
     autoSlots: Type.Optional(AutoSlots),
+    connection: Type.Optional(
+      Type.Union([Type.Literal("direct"), Type.Literal("relayed")], {
+        description: "How this node is connected to it. Absent if it is not, and for this node.",
+      }),
+    ),
+    relay: Type.Optional(
+      Type.String({ description: "The name of the member that relays the connection." }),
+    ),
     rejectsSecret: Type.Optional(
       Type.Boolean({
         description: "True if it is running, but rejects this node's cluster secret.",

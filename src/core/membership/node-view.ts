@@ -15,6 +15,10 @@ export interface NodeView {
   readonly state: (typeof nodeStates)[number];
   /** The basis for `state`. */
   readonly evidence: Evidence;
+  /** How this node is connected to it. Absent if it is not, and for this node. */
+  readonly connection?: "direct" | "relayed";
+  /** The name of the member that relays the connection. */
+  readonly relay?: string;
   readonly syncing: boolean;
   readonly cordoned: boolean;
   /** Present while the node is being evacuated. */

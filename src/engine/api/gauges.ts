@@ -1,4 +1,5 @@
 import { withheldSlots } from "../../core/health/status.ts";
+import type { NodeId } from "../../core/ids.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import { toRoomView } from "../../core/resources/room.ts";
@@ -69,7 +70,7 @@ export function declareClusterGauges(deps: GaugesDeps): void {
 
 /** Declares the gauges that have one value for each live peer. */
 export function declarePeerGauges({ ports, members, antiEntropy, broadcast }: GaugesDeps): void {
-  const { metrics, clock } = ports;
+  const { metrics, clock, network } = ports;
 
   function declare(name: PeerGaugeName, msOf: (seen: SeenMember) => number | undefined): void {
     metrics.peerGauge(name, () => {
@@ -89,6 +90,15 @@ export function declarePeerGauges({ ports, members, antiEntropy, broadcast }: Ga
   declare("peer_lag_seconds", ({ member }) => sinceMs(antiEntropy.differsSince(member.id)) ?? 0);
   declare("peer_last_in_sync_seconds", ({ member }) => sinceMs(antiEntropy.equalAt(member.id)));
   declare("peer_clock_offset_seconds", (seen) => clockOffsetMs(clock, seen));
+  metrics.peerGauge("peer_relayed", () => {
+    const isRelayed = (id: NodeId) => network.relayOf(id) !== undefined;
+    return new Map(members.others().map((id) => [members.nameOf(id), Number(isRelayed(id))]));
+  });
+  metrics.peerGauge("peer_relayed_connections", () => {
+    const others = members.others();
+    const byRelay = Map.groupBy(others, (id) => network.relayOf(id));
+    return new Map(others.map((id) => [members.nameOf(id), byRelay.get(id)?.length ?? 0]));
+  });
   metrics.peerGauge(
     "peer_missed_frames",
     () => new Map(members.others().map((id) => [members.nameOf(id), broadcast.gaps(id)])),

@@ -20,6 +20,7 @@ import { previewRemoval, removeNode, type RemovalDeps } from "../evacuation/remo
 import type { Workers } from "../execution/workers.ts";
 import { callNode } from "../membership/call-node.ts";
 import { clockOffsetMs } from "../membership/cluster-time.ts";
+import { connectionView } from "../membership/connection-view.ts";
 import { findFormerNode } from "../membership/find-former-node.ts";
 import { findMember, findNode, unknownNode } from "../membership/find-node.ts";
 import type { Members } from "../membership/members.ts";
@@ -274,7 +275,8 @@ function resourcesField({ member, vitals }: SeenMember): Pick<NodeView, "resourc
   return member.capacity ? { resources: toRoomView(roomOfMember(member, vitals)) } : {};
 }
 
-function peerView({ ports, antiEntropy, broadcast }: NodeApiDeps, seen: SeenMember): NodeView {
+function peerView(deps: NodeApiDeps, seen: SeenMember): NodeView {
+  const { ports, members, antiEntropy, broadcast } = deps;
   const { member, status, evidence, statusSince, lastHeardAt, vitals, rttMs } = seen;
   const { clock, network } = ports;
   const now = clock.monotonic();
@@ -287,6 +289,7 @@ function peerView({ ports, antiEntropy, broadcast }: NodeApiDeps, seen: SeenMemb
     name: member.name,
     state: status === "retired" ? "left" : status,
     evidence,
+    ...connectionView(network, members, seen),
     syncing: member.syncing,
     cordoned: member.cordoned,
     ...leavingField(member.leaving, member.cordoned),

@@ -1,6 +1,7 @@
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
+import { connectionText } from "../../../present/connection.ts";
 import { driversText } from "../../../present/drivers.ts";
 import { autoSlotsText, enforcementText } from "../../../present/node-limits.ts";
 import { link, withQuery } from "../../api/urls.ts";
@@ -108,6 +109,7 @@ function Details(props: Parameters<typeof Gauges>[0]) {
               "Round trip",
               isHere && !isSelf && node.rttMs !== null && `${node.rttMs.toFixed(1)}ms`,
             ],
+            ["Connection", connectionText(node)],
             ["Last seen", !isSelf && <RelativeTime key="seen" at={node.lastSeenAt} />],
             ["Auto slots", node.autoSlots && autoSlotsText(node.autoSlots)],
             ["Limits", node.enforcement && enforcementText(node.enforcement)],

@@ -2,6 +2,7 @@ import { useRoute } from "preact-iso";
 
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { WorkerView } from "../../../core/worker.ts";
+import { connectionText } from "../../../present/connection.ts";
 import { link } from "../../api/urls.ts";
 import { onNodes, onTasks, useQuery } from "../../api/use-query.ts";
 import { Page } from "../../ui/page.tsx";
@@ -65,7 +66,11 @@ function NodeCard(props: {
           <HealthBadge node={node} />
         </div>
         <p class="muted nodes-line">
-          {[`v${node.version}`, ...(isPresent(node) ? [syncText(node), clockText(node)] : [])]
+          {[
+            `v${node.version}`,
+            ...(isPresent(node) ? [syncText(node), clockText(node)] : []),
+            connectionText(node),
+          ]
             .filter(Boolean)
             .join(" · ")}
         </p>
