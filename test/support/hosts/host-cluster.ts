@@ -35,26 +35,13 @@ export async function startHostCluster<const Names extends readonly string[]>(
     await Promise.all(nodes.map((node) => node.dispose()));
   }
 
-  async function startOn(host: Host, more: readonly string[] = []): Promise<TestNode> {
-    const port = await freePort();
-    await host.open(port);
-    return startTestNode({
-      ...equip(host),
-      args: [...args, ...more],
-      port,
-      readyWithinMs: 180_000,
-      // The default, which the suites replace by a free port.
-      environment: { BLANKET_LISTEN: "/ip4/0.0.0.0/tcp/8774" },
-    });
-  }
-
   try {
     const [founder, ...others] = hosts;
     if (founder === undefined) throw new Error("a cluster has a first host");
-    const first = await startOn(founder);
+    const first = await startNodeOn(founder, args, equip);
     nodes.push(first);
     const token = (await createCli(first.url).output("token")).trim();
-    const joining = others.map((host) => startOn(host, ["--join", token]));
+    const joining = others.map((host) => startNodeOn(host, [...args, "--join", token], equip));
     nodes.push(...(await Promise.all(joining)));
     await Promise.all(nodes.map(untilVoters));
   } catch (error) {
@@ -75,4 +62,21 @@ export async function startHostCluster<const Names extends readonly string[]>(
       return node;
     },
   };
+}
+
+export async function startNodeOn(
+  host: Host,
+  args: readonly string[],
+  equip = plain,
+): Promise<TestNode> {
+  const port = await freePort();
+  await host.open(port);
+  return startTestNode({
+    ...equip(host),
+    args,
+    port,
+    readyWithinMs: 180_000,
+    // The default, which the suites replace by a free port.
+    environment: { BLANKET_LISTEN: "/ip4/0.0.0.0/tcp/8774" },
+  });
 }
