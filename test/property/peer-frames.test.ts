@@ -10,6 +10,7 @@ import { describe, expect, it } from "vitest";
 
 import type { JsonSchema } from "../../src/contract/openapi/json-schema.ts";
 import { pack } from "../../src/contract/records/message-pack.ts";
+import { decodeEnvelope, encodeEnvelope } from "../../src/contract/wire/envelope.ts";
 import { peerMessage } from "../../src/contract/wire/frame-schemas.ts";
 import { decodeFrame, encodeFrame } from "../../src/contract/wire/frames.ts";
 import type { PeerMessage } from "../../src/core/peer/message.ts";
@@ -43,6 +44,22 @@ describe("bytes of a frame", () => {
     );
     expect(messages).toBeGreaterThan(0);
   });
+});
+
+it("a gossip envelope keeps its content, and is refused if it is cut short", () => {
+  const envelopes = fc.record({
+    from: fc.string(),
+    shouldForward: fc.boolean(),
+    frame: fc.uint8Array().map((bytes) => Buffer.from(bytes)),
+  });
+  fc.assert(
+    fc.property(envelopes, fc.nat(), (envelope, cut) => {
+      const bytes = Buffer.from(encodeEnvelope(envelope));
+      expect(decodeEnvelope(bytes)).toEqual({ ...envelope });
+      expect(decodeEnvelope(bytes.subarray(0, cut % bytes.length))).toBeUndefined();
+    }),
+    { numRuns: runs, seed },
+  );
 });
 
 /** What a message is about, down to its innermost kind. */

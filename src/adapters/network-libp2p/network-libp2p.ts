@@ -2,6 +2,7 @@ import { encodeFrame } from "../../contract/wire/frames.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import type { BroadcastFrame } from "../../core/peer/message.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
@@ -11,7 +12,7 @@ import { assemble, type Parts } from "./assemble.ts";
 import { askInBulk } from "./bulk-streams.ts";
 import { publishFrame } from "./gossip/publish.ts";
 import { createHandshakeSecrets } from "./handshake-secrets.ts";
-import { createRefusals } from "./refusals.ts";
+import { createRefusals, type Refusals } from "./refusals.ts";
 import { relayOf, remoteHostOf } from "./relay/circuit-address.ts";
 
 export interface Libp2pDeps {
@@ -45,14 +46,6 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
   let starting: Promise<void> | undefined;
   let parts: Parts | undefined;
   let publishing: Promise<void> | undefined;
-
-  function send(to: NodeId, frame: Uint8Array): boolean {
-    const link = parts?.links.get(to);
-    if (link === undefined) return false;
-    if (frame.length <= limits.frameBytesMax) return link.stream.send(frame);
-    refusals.frame(to, "it is too large to send");
-    return false;
-  }
 
   async function begin(): Promise<void> {
     const partsDeps = { ...deps, refusals, listener: () => listener, bulk };
@@ -100,16 +93,10 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
       parts?.dialer.abandon(peer);
       parts?.links.drop(peer);
     },
-    send: (to, message) => send(to, encodeFrame(message)),
+    send: (to, message) => send(refusals, parts, to, encodeFrame(message)),
     broadcast(members, message) {
-      if (parts === undefined) return;
-      const frame = encodeFrame(message);
-      const { id: self, topic } = parts.node;
-      if (frame.length > limits.frameBytesMax)
-        return refusals.frame(self, "it is too large to send");
-      publishing = publishFrame({ ...deps, self, topic, sendDirectly: send }, members, frame).catch(
-        (error: unknown) => deps.log.warn("failed to publish a broadcast", { error }),
-      );
+      if (parts !== undefined)
+        publishing = broadcast({ ...deps, refusals }, parts, members, message);
     },
     request: (to, head, signal) => ask(parts, to, head, signal),
     status: () => ({
@@ -119,6 +106,36 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
       ...refusals.counts(),
     }),
   };
+}
+
+function send(
+  refusals: Refusals,
+  parts: Parts | undefined,
+  to: NodeId,
+  frame: Uint8Array,
+): boolean {
+  const link = parts?.links.get(to);
+  if (link === undefined) return false;
+  if (frame.length <= limits.frameBytesMax) return link.stream.send(frame);
+  refusals.frame(to, "it is too large to send");
+  return false;
+}
+
+function broadcast(
+  { log, metrics, refusals }: Libp2pDeps & { readonly refusals: Refusals },
+  parts: Parts,
+  members: readonly NodeId[],
+  message: BroadcastFrame,
+): Promise<void> {
+  const frame = encodeFrame(message);
+  const { id: self, topic } = parts.node;
+  if (frame.length > limits.frameBytesMax) {
+    return Promise.resolve(refusals.frame(self, "it is too large to send"));
+  }
+  const sendDirectly = (to: NodeId): boolean => send(refusals, parts, to, frame);
+  return publishFrame({ self, metrics, topic, sendDirectly }, members, frame).catch(
+    (error: unknown) => log.warn("failed to publish a broadcast", { error }),
+  );
 }
 
 const silentListener: NetworkListener = {

@@ -7,8 +7,8 @@ export interface PublishDeps {
   readonly self: NodeId;
   readonly metrics: Metrics;
   readonly topic: Pick<Topic, "publish" | "subscribers">;
-  /** Sends a frame on the peer's control stream. Returns false if that is not possible. */
-  readonly sendDirectly: (to: NodeId, frame: Uint8Array) => boolean;
+  /** Sends the frame on the peer's control stream. Returns false if that is not possible. */
+  readonly sendDirectly: (to: NodeId) => boolean;
 }
 
 /**
@@ -24,7 +24,7 @@ export async function publishFrame(
   frame: Uint8Array,
 ): Promise<void> {
   const subscribers = topic.subscribers();
-  const unreached = members.filter((id) => !subscribers.has(id) && !sendDirectly(id, frame));
+  const unreached = members.filter((id) => !subscribers.has(id) && !sendDirectly(id));
   if (subscribers.size === 0) return;
   const isSmall = subscribers.size <= meshDegree.max;
   const shouldForward = !isSmall || unreached.length > 0;
@@ -34,5 +34,5 @@ export async function publishFrame(
   metrics.count("gossip_copies_published_total", [], recipients.length);
   if (!isSmall) return;
   // A subscriber whose stream has just broken.
-  for (const id of subscribers) if (!recipients.includes(id)) sendDirectly(id, frame);
+  for (const id of subscribers) if (!recipients.includes(id)) sendDirectly(id);
 }

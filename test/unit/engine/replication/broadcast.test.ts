@@ -21,3 +21,21 @@ it.each([{}, { key: "weekly" }])("a task with %j is news to all", async (fields)
   const unaware = machines.filter(({ disk }) => disk().get("task", id) === undefined);
   expect(unaware.map(({ name }) => name)).toEqual([]);
 });
+
+it("the node that should run a task is told directly, even if it does not vote on it", async () => {
+  const voice = (message) => (message.kind === "news" ? undefined : message);
+  const names = ["rabbit", "otter", "badger", "fox", "hare"];
+  const cluster = await startVirtualCluster(
+    Object.fromEntries(names.map((name) => [name, { voice, tags: [name] }])),
+  );
+  await cluster.pass(10_000);
+  // A task has two voters besides its origin, so at least some of these runners do not vote.
+  for (let round = 0; round < 3; round += 1) {
+    for (const name of names.slice(1)) {
+      await cluster.submit("rabbit", 0, { tags: [name] });
+      await cluster.pass(100);
+      expect(cluster.starts(name)).toBe(round + 1);
+    }
+    await cluster.pass(10_000);
+  }
+});
