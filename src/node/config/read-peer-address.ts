@@ -26,13 +26,25 @@ function partsOf(text: string): Readonly<Record<string, string | undefined>> {
   return (asMultiaddr.exec(text) ?? asHostAndPort.exec(text))?.groups ?? {};
 }
 
-/** Port 0 picks a free port. @throws CONFIG_INVALID */
+/** Port 0 picks a free port, and `[::]` stands for both families. @throws CONFIG_INVALID */
 export function readListenAddresses(texts: readonly string[], named: string): readonly string[] {
-  return texts.map((text) => {
+  const addresses = texts.map((text) => {
     const address = parsePeerAddress(text.replace(/^localhost:/, "127.0.0.1:"));
     if (address?.startsWith("/ip") === true) return address;
     throw invalid(named, text, "listen address; use IP:PORT, such as 0.0.0.0:8774");
   });
+  return addresses.flatMap((address) => withIpv4(address, addresses));
+}
+
+/**
+ * libp2p opens IPv6 sockets for IPv6 only, so IPv4 needs a socket of its own. An IPv4 address that
+ * is listed with the same port takes precedence, because the two could not both be bound.
+ */
+function withIpv4(address: string, all: readonly string[]): readonly string[] {
+  const port = /^\/ip6\/[0:]+\/tcp\/(\d+)$/.exec(address)?.[1];
+  if (port === undefined) return [address];
+  const isListed = all.some((other) => other.startsWith("/ip4/") && other.endsWith(`/${port}`));
+  return isListed ? [address] : [`/ip4/0.0.0.0/tcp/${port}`, address];
 }
 
 /** @throws CONFIG_INVALID */
