@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import type { NewTask, SubmittedTask } from "../../client/submit.ts";
+import { warningsBeside } from "../../core/placement/voter-warning.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
@@ -145,10 +146,8 @@ async function finish(client: Client, task: TaskView, tell: Tell): Promise<void>
   if (task.state !== "SUCCESS") await sayFailures(client, task);
 }
 
-/** Skips the warnings if the task's status line already gives the reason. */
 function tellWarnings({ task, warnings }: SubmittedTask): void {
-  if (task.state === "WAITING" && task.reason !== null && !task.group) return;
-  for (const warning of warnings) say(`blanket: warning: ${warning}`);
+  for (const warning of warningsBeside(task, warnings)) say(`blanket: warning: ${warning}`);
 }
 
 export function asJson(value: unknown): string {

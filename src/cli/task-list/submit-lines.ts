@@ -7,6 +7,7 @@ import { isTaskId } from "../../core/ids.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { listItemOf, referencesOf } from "../../core/input/task-list.ts";
 import { limits } from "../../core/limits.ts";
+import { isVoterWarning } from "../../core/placement/voter-warning.ts";
 import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
 import { submittedSentence } from "../present/sentence.ts";
@@ -191,6 +192,17 @@ async function report(
     else text += `${quiet ? task.id : submittedSentence(task, created, Date.now())}\n`;
   }
   await print(text);
+  sayFewVoters(outcomes);
+}
+
+/** One line for a whole batch, because its tasks usually share the cause. */
+function sayFewVoters(outcomes: readonly (ListOutcome | undefined)[]): void {
+  const [first, ...more] = outcomes.flatMap((outcome) =>
+    outcome?.kind === "submitted" ? outcome.warnings.filter(isVoterWarning) : [],
+  );
+  if (first === undefined) return;
+  const others = more.length > 0 ? `; the same applies to ${more.length} more` : "";
+  say(`blanket: warning: ${first}${others}`);
 }
 
 function fail(place: string, { code, message, details }: BlanketError): void {

@@ -10,10 +10,11 @@ import { taskIdOf, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
 import { type Needs, needsOf } from "../../core/placement/eligible.ts";
+import { voterWarnings } from "../../core/placement/voter-warning.ts";
 import { isUnrunnable, whyWaiting } from "../../core/placement/why.ts";
 import { assertPoolKnown, perWarnings } from "../../core/pool/membership.ts";
 import { describePausedType } from "../../core/pool/view.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { type TaskSpec, withRequirements } from "../../core/task/spec.ts";
 import type { QueuedSubmission } from "../../core/task/submission.ts";
 import { withoutTimes } from "../../core/task/user-fields.ts";
@@ -99,7 +100,7 @@ async function submit(
       submission,
       spec,
     });
-    return { ...keyed, warnings: keyed.created ? warningsFor(deps, spec) : [] };
+    return { ...keyed, warnings: keyed.created ? warningsOnNew(deps, spec, keyed.record) : [] };
   }
   return accept(deps, spec);
 }
@@ -108,7 +109,7 @@ async function accept(deps: SubmitterDeps, spec: TaskSpec, retryOf?: TaskId): Pr
   const { creator } = deps;
   const record = await creator.create(spec, retryOf);
   deps.ports.metrics.count("tasks_submitted_total");
-  return { record, created: true, warnings: warningsFor(deps, spec) };
+  return { record, created: true, warnings: warningsOnNew(deps, spec, record) };
 }
 
 async function retry(
@@ -161,6 +162,12 @@ function timesToKeep({ forced, decided }: TaskRecord, now: number): Partial<Task
   if (!forced && decided.value.phase === "CLOSED") return {};
   const { notBefore = 0, expires = 0 } = decided.spec;
   return { ...(notBefore > now && { notBefore }), ...(expires > now && { expires }) };
+}
+
+function warningsOnNew(deps: SubmitterDeps, spec: TaskSpec, record: TaskRecord): readonly string[] {
+  const [first, second] = votersOf(record);
+  const few = first && !second ? voterWarnings(first, deps.members.all()) : [];
+  return [...warningsFor(deps, spec), ...few];
 }
 
 function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {

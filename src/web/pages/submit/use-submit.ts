@@ -2,9 +2,11 @@ import { useLocation } from "preact-iso";
 import { useRef, useState } from "preact/hooks";
 
 import { BlanketError } from "../../../core/errors.ts";
+import { warningsBeside } from "../../../core/placement/voter-warning.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { messageOf, request } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";
+import { toast } from "../../ui/overlays.tsx";
 import { optionNames, options } from "./options.ts";
 import { type Problems, problemsOf, requestBody, type Submission } from "./submission.ts";
 
@@ -43,11 +45,13 @@ export function useSubmit(onSubmitted: () => void): Submitter {
     setBusy(true);
     setRefusal(undefined);
     try {
-      const task = await request<TaskView>("/task/", {
+      const task = await request<TaskView & { readonly warnings: readonly string[] }>("/task/", {
         method: "POST",
         body: requestBody(submission),
       });
       onSubmitted();
+      for (const warning of warningsBeside(task, task.warnings))
+        toast(messageOf(warning), "danger");
       // The user may have left the page during a long upload.
       if (location.pathname === link("submit")) route(link("tasks", task.id));
       return true;
