@@ -130,7 +130,7 @@ function createMembershipServices(
     self,
     clock,
     hash,
-    rpc: createRpc(clock, network),
+    rpc: createRpc(clock, network, membership.state),
     version: membership.version,
     onChange: membership.onChange,
     membership: membership.state,

@@ -1,24 +1,34 @@
 import type { Clock } from "../../ports/clock.ts";
 import { createHedge } from "./hedge.ts";
 
+export interface Hedging<T> {
+  readonly clock: Clock;
+  roundTripMs(targets: readonly T[]): number;
+}
+
 /**
  * Sends `request` to the targets and resolves with those that returned true, as soon as `needed` of
  * them have or all have responded. A failed request counts as false.
  *
- * With a `clock` the requests are hedged: only the first `needed` targets are contacted, and the
+ * With `hedging` the requests are hedged: only the first `needed` targets are contacted, and the
  * rest follow if one of those refuses or is slow.
  */
 export function awaitQuorum<T>(
   targets: readonly T[],
   needed: number,
   request: (target: T) => Promise<boolean>,
-  clock?: Clock,
+  hedging?: Hedging<T>,
 ): Promise<readonly T[]> {
   return new Promise((resolve) => {
     const accepted: T[] = [];
     let outstanding = targets.length;
-    const initialCount = clock === undefined ? outstanding : needed;
-    const hedge = clock && createHedge(clock, () => targets.slice(initialCount).forEach(send));
+    const initialCount = hedging === undefined ? outstanding : needed;
+    const initial = targets.slice(0, initialCount);
+    const hedge =
+      hedging &&
+      createHedge(hedging.clock, hedging.roundTripMs(initial), () =>
+        targets.slice(initialCount).forEach(send),
+      );
 
     function resolveIfDone(): void {
       if (accepted.length < needed && outstanding > 0) return;
@@ -36,7 +46,7 @@ export function awaitQuorum<T>(
       request(target).then(onResponse, () => onResponse(false));
     }
 
-    targets.slice(0, initialCount).forEach(send);
+    initial.forEach(send);
     resolveIfDone();
   });
 }

@@ -1,3 +1,4 @@
+import { timeoutFor } from "../../core/peer/round-trip.ts";
 import type { Clock } from "../../ports/clock.ts";
 
 /** A fallback action that runs at most once, and only if it turns out to be needed. */
@@ -8,15 +9,18 @@ export interface Hedge {
 }
 
 /**
- * How long to wait for the first requests before sending the rest. This exceeds the response time
+ * The shortest wait for the first requests before sending the rest. This exceeds the response time
  * of a busy node, because extra requests would only add load.
  * @see Dean and Barroso, "The Tail at Scale", 2013 (hedged requests)
  */
 const hedgeDelayMs = 200;
 
-/** Runs `action` on `fire` or after the hedge delay, whichever comes first. */
-export function createHedge(clock: Clock, action: () => void): Hedge {
-  const cancelTimer = clock.after(hedgeDelayMs, () => fire());
+/**
+ * Runs `action` on `fire` or after the hedge delay, whichever comes first. `roundTripMs` is that of
+ * the first requests.
+ */
+export function createHedge(clock: Clock, roundTripMs: number, action: () => void): Hedge {
+  const cancelTimer = clock.after(timeoutFor("hedge", hedgeDelayMs, roundTripMs), () => fire());
   let isDone = false;
   function cancel(): void {
     isDone = true;

@@ -1,4 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
+import { timeoutFor } from "../../core/peer/round-trip.ts";
 import type { Reply, Request } from "../../core/register/messages.ts";
 import type {
   ProposalEffect,
@@ -13,6 +14,7 @@ import { createHedge, type Hedge } from "../base/hedge.ts";
 
 export interface BallotDeps {
   readonly clock: Clock;
+  roundTripMs(voters: readonly NodeId[]): number;
   /** Resolves to undefined if the voter does not respond. */
   askVoter(voter: NodeId, request: Request): Promise<Reply | undefined>;
   /** Orders the voters for a hedged request. If absent, all voters are contacted at once. */
@@ -21,7 +23,7 @@ export interface BallotDeps {
 
 type Send = Extract<ProposalEffect, { kind: "send" }>;
 
-/** A ballot times out after this long, and the proposer tries another. */
+/** A ballot times out after this long, or later on a long link, and the proposer tries another. */
 const ballotMsMax = 2_000;
 
 /**
@@ -49,8 +51,10 @@ export function runBallot(deps: BallotDeps, input: ProposalInput): Promise<Propo
       const ranked = sends.toSorted((a, b) => rank(a) - rank(b));
       const needed = quorum(ranked.length);
       hedge?.cancel();
-      hedge = createHedge(deps.clock, () => ranked.slice(needed).forEach(send));
-      ranked.slice(0, needed).forEach(send);
+      const initial = ranked.slice(0, needed);
+      const roundTripMs = deps.roundTripMs(initial.map(({ to }) => to));
+      hedge = createHedge(deps.clock, roundTripMs, () => ranked.slice(needed).forEach(send));
+      initial.forEach(send);
     }
 
     function send({ to, request }: Send): void {
@@ -83,7 +87,8 @@ export function runBallot(deps: BallotDeps, input: ProposalInput): Promise<Propo
       resolve(done.result);
     }
 
-    const cancel = deps.clock.after(ballotMsMax, () => step({ kind: "timeout" }));
+    const timeoutMs = timeoutFor("ballot", ballotMsMax, deps.roundTripMs(input.voters));
+    const cancel = deps.clock.after(timeoutMs, () => step({ kind: "timeout" }));
     perform(first);
   });
 }

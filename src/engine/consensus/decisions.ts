@@ -269,6 +269,7 @@ function ballot(state: State, task: LiveTask, change: ChangeRequest): Promise<Pr
   return runBallot(
     {
       clock,
+      roundTripMs: members.rpc.roundTripMs,
       askVoter: (voter, request) => state.askVoter(voter, request, undefined, limits.answerMsMax),
       // Contact all voters of a `rerun` task: only a voter that knows the claim can grant a lease.
       ...(decided.spec.onLost === "rerun" ? {} : { quickestFirst: members.quickestFirst }),

@@ -20,7 +20,7 @@ export type CreateResult =
 interface ReplicateCreateDeps {
   readonly self: NodeId;
   readonly clock: Clock;
-  readonly members: Pick<Members, "quickestFirst">;
+  readonly members: Pick<Members, "quickestFirst" | "rpc">;
   readonly decisions: Pick<Decisions, "askVoter">;
   readonly commit: Commit;
 }
@@ -52,7 +52,10 @@ export async function replicateCreate(
     return created;
   };
   const ranked = contactOrder(deps, record, others);
-  const holders = await awaitQuorum(ranked, needed, createOnce, hedgeClock(deps, record));
+  const hedging = { clock: deps.clock, roundTripMs: deps.members.rpc.roundTripMs };
+  // Contact all voters of a `rerun` task: only a voter that knows the claim can grant a lease.
+  const isHedged = record.decided.spec.onLost !== "rerun";
+  const holders = await awaitQuorum(ranked, needed, createOnce, isHedged ? hedging : undefined);
   if (holders.length < needed) {
     await localWrite;
     return { kind: "abandoned", silent: others.filter((voter) => !holders.includes(voter)) };
@@ -65,7 +68,7 @@ export async function replicateCreate(
     return deps.commit(voter, record.id);
   };
   for (let tries = 0; tries < commitTries; tries += 1) {
-    const confirmed = await awaitQuorum(holdersFirst, needed, commit, deps.clock);
+    const confirmed = await awaitQuorum(holdersFirst, needed, commit, hedging);
     if (confirmed.length >= needed) return { kind: "counts" };
   }
   return { kind: "unsure" };
@@ -80,12 +83,4 @@ function contactOrder(
   const ranked = members.quickestFirst(voters);
   const runner = ranked.filter((voter) => voter === fast);
   return [...runner, ...ranked.filter((voter) => voter !== fast)];
-}
-
-/**
- * Undefined disables hedging. All voters of a `rerun` task are contacted at once, because only a
- * voter that knows the claim can grant a lease.
- */
-function hedgeClock({ clock }: ReplicateCreateDeps, { decided }: TaskRecord): Clock | undefined {
-  return decided.spec.onLost === "rerun" ? undefined : clock;
 }

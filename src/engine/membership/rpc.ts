@@ -1,12 +1,17 @@
 import type { NodeId } from "../../core/ids.ts";
+import type { Membership } from "../../core/membership/state.ts";
 import type { PeerMessage } from "../../core/peer/message.ts";
+import { timeoutFor } from "../../core/peer/round-trip.ts";
 import type { RpcResponse, RpcRequest } from "../../core/peer/rpc.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Network } from "../../ports/network.ts";
 
 /** Requests to other nodes. Each gets at most one response. */
 export interface Rpc {
-  /** Resolves to undefined if the peer is disconnected or does not respond within `waitMs`. */
+  /**
+   * Resolves to undefined if the peer is disconnected or does not respond in time: within `waitMs`,
+   * or longer if the round trip to the peer is long.
+   */
   call(to: NodeId, request: RpcRequest, waitMs: number): Promise<RpcResponse | undefined>;
   /** Delivers a response. Drops it if the call has already ended. */
   onResponse(from: NodeId, call: number, response: RpcResponse): void;
@@ -14,6 +19,8 @@ export interface Rpc {
   onDisconnect(peer: NodeId): void;
   /** The number of outstanding calls to this peer. */
   openCalls(peer: NodeId): number;
+  /** The longest round trip to any of these nodes; 0 for this node and disconnected ones. */
+  roundTripMs(nodes: readonly NodeId[]): number;
 }
 
 type RequestMessage = Extract<PeerMessage, { readonly kind: "question" }>;
@@ -21,7 +28,11 @@ type RequestMessage = Extract<PeerMessage, { readonly kind: "question" }>;
 /** The resolvers of the outstanding calls to one node, by call number. */
 type Calls = Map<number, (response: RpcResponse | undefined) => void>;
 
-export function createRpc(clock: Clock, network: Pick<Network, "send">): Rpc {
+export function createRpc(
+  clock: Clock,
+  network: Pick<Network, "send">,
+  membership: () => Membership | undefined,
+): Rpc {
   const waiting = new Map<NodeId, Calls>();
   let last: { readonly message: RequestMessage; readonly sentTo: Set<NodeId> } | undefined;
 
@@ -47,7 +58,8 @@ export function createRpc(clock: Clock, network: Pick<Network, "send">): Rpc {
           calls.delete(message.call);
           resolve(response);
         };
-        const cancel = clock.after(waitMs, () => end(undefined));
+        const timeoutMs = timeoutFor("response", waitMs, roundTripTo(membership(), to));
+        const cancel = clock.after(timeoutMs, () => end(undefined));
         calls.set(message.call, end);
       });
     },
@@ -57,5 +69,18 @@ export function createRpc(clock: Clock, network: Pick<Network, "send">): Rpc {
       waiting.delete(peer);
     },
     openCalls: (peer) => waiting.get(peer)?.size ?? 0,
+    roundTripMs: (nodes) => Math.max(0, ...nodes.map((node) => roundTripTo(membership(), node))),
   };
+}
+
+/** A peer that has not been probed yet is assumed to be as far away as the farthest one. */
+function roundTripTo(membership: Membership | undefined, peer: NodeId): number {
+  const contact = membership?.contacts.get(peer);
+  if (membership === undefined || contact?.isConnected !== true) return 0;
+  if (contact.rttMs !== undefined) return contact.rttMs;
+  let longestMs = 0;
+  for (const { isConnected, rttMs = 0 } of membership.contacts.values()) {
+    if (isConnected) longestMs = Math.max(longestMs, rttMs);
+  }
+  return longestMs;
 }

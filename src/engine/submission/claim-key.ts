@@ -122,6 +122,7 @@ function ballot(
   return runBallot(
     {
       clock: ports.clock,
+      roundTripMs: members.rpc.roundTripMs,
       async askVoter(voter, request) {
         const attached = await draftWith(request);
         if (attached === undefined) return undefined;
