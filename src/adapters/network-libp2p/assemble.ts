@@ -17,6 +17,7 @@ import { createDialer, type Dialer } from "./dialer.ts";
 import { createTopicListener } from "./gossip/receive.ts";
 import { createWatchdog, type Watchdog } from "./gossip/watchdog.ts";
 import type { Libp2pNode, NodeOptions } from "./libp2p-node.ts";
+import { createPacing, type Pacing } from "./pacing/pacing.ts";
 import { createPeerLinks, type LinkListener, type PeerLinks, peerOf } from "./peer-links.ts";
 import type { Refusals } from "./refusals.ts";
 import { isDirect, relayOf } from "./relay/circuit-address.ts";
@@ -29,6 +30,7 @@ export interface Parts {
   readonly watchdog: Watchdog;
   readonly relays: Relays;
   readonly listeners: KnownListeners;
+  readonly pacing: Pacing;
 }
 
 export interface PartsDeps {
@@ -50,6 +52,7 @@ export async function assemble(
   options: Omit<NodeOptions, "controlProtocol">,
 ): Promise<Parts> {
   const { clock, log, random, refusals, bulk } = deps;
+  const pacing = createPacing(clock, (peer) => links.get(peer)?.stream);
   // Imported lazily because libp2p has 550 modules.
   const { createLibp2pNode } = await import("./libp2p-node.ts");
   const node = await createLibp2pNode(
@@ -60,11 +63,13 @@ export async function assemble(
         return isDialDirect ? isDirect(connection) : connection !== undefined;
       },
       isDirectMember: (peer) => relays.isDirectMember(peer),
+      roundTripMs: pacing.longestRoundTripMs,
       connection: (connection) => links.opened(connection),
       control: (connection, stream) => links.accepted(connection, stream),
       bulk(connection, stream) {
         const from = peerOf(connection);
-        answerInBulk(from, stream, bulk).catch((error: unknown) => {
+        const { sending } = pacing.windowsOf(connection);
+        answerInBulk(from, stream, bulk, sending).catch((error: unknown) => {
           log.debug("failed to complete a bulk response", { from, error });
         });
       },
@@ -93,7 +98,8 @@ export async function assemble(
     isRelayed: (peer) => relayOf(links.get(peer)?.connection) !== undefined,
   });
   const relays = createRelays({ clock, random, links, isMember: dialer.isMember, dial: node.dial });
-  const parts: Parts = { node, links, dialer, watchdog, relays, listeners: createKnownListeners() };
+  const listeners = createKnownListeners();
+  const parts: Parts = { node, links, dialer, watchdog, relays, listeners, pacing };
   return parts;
 }
 
@@ -101,7 +107,8 @@ function linkListener(deps: PartsDeps, parts: () => Parts): LinkListener {
   const { clock, refusals, listener } = deps;
   return {
     connected(peer) {
-      const { node, links, dialer, watchdog, relays, listeners } = parts();
+      const { node, links, dialer, watchdog, relays, listeners, pacing } = parts();
+      pacing.connected(peer);
       const connection = links.get(peer)?.connection;
       const relay = relayOf(connection);
       if (relay !== undefined) relays.used(relay);

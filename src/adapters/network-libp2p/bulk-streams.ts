@@ -5,6 +5,8 @@ import { frameHeader } from "../../contract/wire/framing.ts";
 import type { NodeId } from "../../core/ids.ts";
 import type { BulkHandler } from "../../ports/network.ts";
 import { createNotifier } from "./notifier.ts";
+import type { ReceiveWindow } from "./pacing/receive-window.ts";
+import type { SendWindow } from "./pacing/send-window.ts";
 import { readBulk } from "./read-bulk.ts";
 
 type BulkAnswer = Awaited<ReturnType<BulkHandler>>;
@@ -14,11 +16,13 @@ export async function askInBulk(
   stream: Stream,
   head: unknown,
   signal: AbortSignal,
+  window: ReceiveWindow,
 ): Promise<BulkAnswer> {
   const abort = () => stream.abort(new Error("the request was aborted"));
   signal.addEventListener("abort", abort);
   stream.addEventListener("close", () => signal.removeEventListener("abort", abort));
   const answer = readBulk(stream);
+  window.limit(stream);
   stream.send(headFrame(head));
   await stream.close({ signal });
   return { head: await answer.head(), body: answer.body };
@@ -29,13 +33,14 @@ export async function answerInBulk(
   from: NodeId,
   stream: Stream,
   handler: BulkHandler,
+  window: SendWindow,
 ): Promise<void> {
   const gone = new AbortController();
   stream.addEventListener("close", () => gone.abort());
   try {
     const { head, body } = await handler(from, await readBulk(stream).head(), gone.signal);
     stream.send(headFrame(head));
-    await pour(body, stream);
+    await pour(body, stream, window);
     await stream.close({ signal: gone.signal });
   } catch (error) {
     stream.abort(new Error("failed to serve the bulk request", { cause: error }));
@@ -46,13 +51,19 @@ export async function answerInBulk(
 /**
  * Avoids libp2p's `onDrain`, which always returns its first promise and so gives no backpressure.
  */
-async function pour(body: AsyncIterable<Uint8Array>, stream: Stream): Promise<void> {
+async function pour(
+  body: AsyncIterable<Uint8Array>,
+  stream: Stream,
+  window: SendWindow,
+): Promise<void> {
   const notifier = createNotifier();
   stream.addEventListener("drain", notifier.ring);
   stream.addEventListener("close", notifier.ring);
   for await (const bytes of body) {
-    stream.send(bytes);
-    while (stream.writableNeedsDrain && stream.status === "open") await notifier.heard();
+    for (let rest = bytes; rest.length > 0;) {
+      rest = await window.send(rest, (part) => stream.send(part));
+      while (stream.writableNeedsDrain && stream.status === "open") await notifier.heard();
+    }
   }
 }
 

@@ -2,8 +2,10 @@ import type { Stream } from "@libp2p/interface";
 
 import { firstFrame, joined } from "../../contract/wire/framing.ts";
 import { limits } from "../../core/limits.ts";
+import { timeoutFor } from "../../core/peer/round-trip.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { createFrameWriter } from "./frame-writer.ts";
+import { createPings } from "./pacing/pings.ts";
 
 /** `ended` is called exactly once, after all other callbacks. */
 export interface ControlListener {
@@ -17,8 +19,12 @@ export interface ControlListener {
 export interface ControlStream {
   /** Returns false if the send buffer is full or the stream has ended. */
   send(frame: Uint8Array): boolean;
-  /** Pings the peer, and resolves to whether any data arrives within `timeoutMs`. */
-  answers(timeoutMs: number): Promise<boolean>;
+  /** Pings the peer, and resolves to whether any data arrives in time: `floorMs` on a short link. */
+  answers(floorMs: number): Promise<boolean>;
+  /** Resolves to the round trip, or to undefined if the stream ends or the reply is overdue. */
+  ping(): Promise<number | undefined>;
+  /** Of the last ping that got a reply. */
+  roundTripMs(): number | undefined;
   /** Monotonic time at which data last arrived. */
   heardAt(): number;
   flush(): void;
@@ -35,6 +41,7 @@ export function createControlStream(
   listener: ControlListener,
 ): ControlStream {
   const writer = createFrameWriter(stream);
+  const pings = createPings(clock, () => stream.status === "open" && writer.write(ask));
   const asking = new Set<(isThere: boolean) => void>();
   let received: Uint8Array = new Uint8Array(0);
   let heardAt = clock.monotonic();
@@ -48,6 +55,7 @@ export function createControlStream(
       received = first.rest;
       if (first.frame.length > here.length) listener.frame(first.frame);
       else if (first.frame.length === ask.length) writer.write(here);
+      else pings.replied();
       first = firstFrame(received, limits.frameBytesMax);
     }
     if (first.kind !== "too-long") return;
@@ -68,20 +76,24 @@ export function createControlStream(
   stream.addEventListener("remoteCloseWrite", () => end("the peer closed the stream"));
   stream.addEventListener("close", () => {
     settle(false);
+    pings.end();
     listener.ended();
   });
 
   return {
     send: (frame) => stream.status === "open" && writer.write(frame),
-    answers(timeoutMs) {
+    answers(floorMs) {
       if (stream.status !== "open") return Promise.resolve(false);
-      writer.write(ask);
+      void pings.send();
+      const timeoutMs = timeoutFor("response", floorMs, pings.lastMs());
       return new Promise((resolve) => {
         asking.add(resolve);
         // If this process was stalled, the reply may be waiting in the socket: read it first.
         clock.after(timeoutMs, () => setImmediate(() => setImmediate(() => resolve(false))));
       });
     },
+    ping: pings.send,
+    roundTripMs: pings.lastMs,
     heardAt: () => heardAt,
     flush: writer.flush,
     end,

@@ -13,6 +13,7 @@ import { isWrongSecret, type HandshakeSecrets } from "./handshake-secrets.ts";
 import { socketTimeouts } from "./keep-alive/silence.ts";
 import { listenFault } from "./listen-fault.ts";
 import { localDiscovery } from "./local-discovery.ts";
+import { scaleDialTimeout } from "./pacing/dial-timeout.ts";
 import { updateWindowRarely } from "./rare-window-updates.ts";
 import { relayIn } from "./relay/circuit-address.ts";
 import { type Circuits, createCircuits } from "./relay/circuits.ts";
@@ -24,6 +25,8 @@ export interface NodeListener {
   isLinked(peer: NodeId, isDialDirect: boolean): boolean;
   /** Whether the peer may use this node as a relay, or be a relay for it. */
   isDirectMember(peer: NodeId): boolean;
+  /** The longest round trip to a peer. A new link is expected to be no longer. */
+  roundTripMs?(): number;
   connection(connection: Connection): void;
   /** The peer opened a control stream. */
   control(connection: Connection, stream: Stream): void;
@@ -105,6 +108,7 @@ export async function createLibp2pNode(
     services: { ...gossip.services, relay: circuits.server },
     logger: silentLogger,
   });
+  scaleDialTimeout(node, () => listener.roundTripMs?.() ?? 0);
   const listeners = new Set<Listener>();
   node.addEventListener("transport:listening", ({ detail }) => listeners.add(detail));
   node.addEventListener("connection:open", ({ detail }) => {
@@ -229,8 +233,7 @@ const streamSettings = {
   // A connection to a relay also has one stream for each circuit.
   maxInboundStreams: 4 * limits.bulkStreamsMax + limits.peerConnectionsMax,
   maxOutboundStreams: 4 * limits.bulkStreamsMax + limits.peerConnectionsMax,
-  // Bounds the data buffered for a paused reader. libp2p resets a stream at 4 MiB.
-  streamOptions: { maxStreamWindowSize: 1024 * 1024 },
+  streamOptions: { maxStreamWindowSize: limits.bulkStreamBytesMax },
 };
 
 /**

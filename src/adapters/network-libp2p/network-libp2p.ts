@@ -181,7 +181,8 @@ async function ask(
   const link = parts?.links.get(to);
   if (parts === undefined || link === undefined) throw unreachable(to);
   try {
-    return await askInBulk(await parts.node.openBulk(link.connection, signal), head, signal);
+    const stream = await parts.node.openBulk(link.connection, signal);
+    return await askInBulk(stream, head, signal, parts.pacing.windowsOf(link.connection).receiving);
   } catch (error) {
     signal.throwIfAborted();
     throw unreachable(to, error);

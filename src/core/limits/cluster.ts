@@ -32,7 +32,7 @@ export const clusterLimits = {
   unstartedAttemptsMax: 10_000,
   /** Quarantined records that are tracked. With more, no anti-entropy round counts as complete. */
   quarantinedMax: 1_000,
-  /** Timeout of an RPC to another node. */
+  /** Timeout of an RPC to a nearby node. `timeoutFor` extends it, and the next, on a long link. */
   answerMsMax: 1_000,
   /** How long task creation waits for its voters before it retries with others. */
   createMsMax: 700,
@@ -65,6 +65,8 @@ export const clusterLimits = {
   gossipUnsentBytesMax: 16 * 1024 * 1024,
   /** The header of a bulk request or response between nodes. */
   bulkHeadBytesMax: 64 * 1024,
+  /** Unread data on one stream, buffered for a paused reader. libp2p resets a stream at 4 MiB. */
+  bulkStreamBytesMax: 1024 * 1024,
   /** Concurrent bulk requests per peer, in each direction. */
   bulkStreamsMax: 64,
   /** Nodes per cluster. Each connects to all others and receives all their broadcasts. */
