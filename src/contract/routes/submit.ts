@@ -62,7 +62,7 @@ const SubmittedTask = Type.Interface(
   [Task],
   {
     warnings: Type.Array(Type.String(), {
-      description: "Reasons why the task may not start soon.",
+      description: "Reasons why the task may not start soon, or has too few voters.",
       examples: [[]],
     }),
   },

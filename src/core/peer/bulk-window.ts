@@ -11,8 +11,19 @@ export const windowBytes = {
 /** How long bulk data may delay a control message on a short link. */
 export const queueMsMin = 60;
 
+/** A lost packet delays replies briefly. Only a queue keeps them late for this many targets. */
+const lateTargets = 3;
+
+export interface BulkWindow {
+  readonly bytes: number;
+  /** Set while replies miss the target: since when, and the largest window that one supports. */
+  readonly late?: { readonly since: number; readonly best: number };
+}
+
 /** A ping that was sent behind bulk data. Its reply proves that the data has arrived. */
 export interface WindowSample {
+  /** When the reply arrived, in monotonic milliseconds. */
+  readonly at: number;
   readonly inFlightBytes: number;
   readonly roundTripMs: number;
 }
@@ -30,12 +41,19 @@ export function targetRoundTripMs(baseMs: number): number {
  * what was in flight, because a short burst can pass a link faster than its sustained rate.
  */
 export function nextWindow(
-  window: number,
-  { inFlightBytes, roundTripMs }: WindowSample,
+  window: BulkWindow,
+  { at, inFlightBytes, roundTripMs }: WindowSample,
   targetMs: number,
-): number {
+): BulkWindow {
   const fitting = inFlightBytes * Math.min(2, targetMs / roundTripMs);
   // A sender that had little to send has learned nothing about the link's limit.
-  const next = roundTripMs > targetMs ? Math.min(window, fitting) : Math.max(window, fitting);
-  return Math.round(Math.min(windowBytes.max, Math.max(windowBytes.min, next)));
+  if (roundTripMs <= targetMs) return { bytes: bounded(Math.max(window.bytes, fitting)) };
+  const since = window.late?.since ?? at;
+  const best = Math.max(fitting, window.late?.best ?? 0);
+  if (at - since < lateTargets * targetMs) return { bytes: window.bytes, late: { since, best } };
+  return { bytes: bounded(Math.min(window.bytes, best)) };
+}
+
+function bounded(bytes: number): number {
+  return Math.round(Math.min(windowBytes.max, Math.max(windowBytes.min, bytes)));
 }

@@ -1,5 +1,5 @@
 /** Bounds every timeout, because one sample can include a stall of either process. */
-const roundTripMsMax = 1_500;
+const roundTripMsMax = 1_000;
 
 /** How many round trips each kind of wait allows. */
 const roundTrips = {

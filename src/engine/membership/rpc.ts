@@ -77,10 +77,10 @@ export function createRpc(
 function roundTripTo(membership: Membership | undefined, peer: NodeId): number {
   const contact = membership?.contacts.get(peer);
   if (membership === undefined || contact?.isConnected !== true) return 0;
-  if (contact.rttMs !== undefined) return contact.rttMs;
+  if (contact.usualRttMs !== undefined) return contact.usualRttMs;
   let longestMs = 0;
-  for (const { isConnected, rttMs = 0 } of membership.contacts.values()) {
-    if (isConnected) longestMs = Math.max(longestMs, rttMs);
+  for (const { isConnected, usualRttMs = 0 } of membership.contacts.values()) {
+    if (isConnected) longestMs = Math.max(longestMs, usualRttMs);
   }
   return longestMs;
 }

@@ -14,10 +14,13 @@ import time
 
 ANY_PROTOCOL = 3
 PACKET_OUTGOING = 4
+SO_RCVBUFFORCE = 33
 
 
 def plug(interface):
     end = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ANY_PROTOCOL))
+    # The default buffer drops most of a burst, which a test would take for loss.
+    end.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 16 << 20)
     end.bind((interface, 0))
     return end
 

@@ -1,7 +1,7 @@
 import type { Stream } from "@libp2p/interface";
 
 import { limits } from "../../../core/limits.ts";
-import { nextWindow, windowBytes } from "../../../core/peer/bulk-window.ts";
+import { type BulkWindow, nextWindow, windowBytes } from "../../../core/peer/bulk-window.ts";
 import { type LinkMeter, quietMs } from "./link-meter.ts";
 
 /**
@@ -25,12 +25,13 @@ const targetFactor = 1.5;
 /** Limits the cost of pings on a fast link. */
 const pingEveryMs = 20;
 const streamBytesMin = 2 * 1024;
+const firstWindow: BulkWindow = { bytes: 2 * windowBytes.first };
 
 export function createReceiveWindow(meter: LinkMeter): ReceiveWindow {
   const { clock } = meter;
   /** When data last arrived, for the streams that share the window. Silent ones drop out. */
   const active = new Map<Stream, number>();
-  let window = 2 * windowBytes.first;
+  let window = firstWindow;
   let pingDueAt = 0;
 
   function dropSilent(): void {
@@ -45,8 +46,9 @@ export function createReceiveWindow(meter: LinkMeter): ReceiveWindow {
     pingDueAt = sentAt + pingEveryMs;
     dropSilent();
     if (roundTripMs === undefined) return;
-    const inFlightBytes = Math.min(window, active.size * limits.bulkStreamBytesMax);
-    window = nextWindow(window, { inFlightBytes, roundTripMs }, targetFactor * meter.targetMs());
+    const inFlightBytes = Math.min(window.bytes, active.size * limits.bulkStreamBytesMax);
+    const sample = { at: clock.monotonic(), inFlightBytes, roundTripMs };
+    window = nextWindow(window, sample, targetFactor * meter.targetMs());
   }
 
   function onData(stream: Stream): void {
@@ -59,12 +61,12 @@ export function createReceiveWindow(meter: LinkMeter): ReceiveWindow {
   return {
     limit(stream) {
       dropSilent();
-      if (active.size === 0) window = 2 * windowBytes.first;
+      if (active.size === 0) window = firstWindow;
       meter.touch();
       const inner = stream as unknown as YamuxStream;
       const update = inner.sendWindowUpdate.bind(stream);
       inner.sendWindowUpdate = () => {
-        const share = Math.max(streamBytesMin, Math.floor(window / Math.max(1, active.size)));
+        const share = Math.max(streamBytesMin, Math.floor(window.bytes / Math.max(1, active.size)));
         inner.recvWindow = inner.maxStreamWindowSize = Math.min(share, limits.bulkStreamBytesMax);
         update();
       };

@@ -1,4 +1,9 @@
-import { nextWindow, queueMsMin, windowBytes } from "../../../core/peer/bulk-window.ts";
+import {
+  type BulkWindow,
+  nextWindow,
+  queueMsMin,
+  windowBytes,
+} from "../../../core/peer/bulk-window.ts";
 import { type LinkMeter, quietMs } from "./link-meter.ts";
 
 /**
@@ -17,7 +22,7 @@ export function createSendWindow(meter: LinkMeter): SendWindow {
   const { clock } = meter;
   /** Streams take turns in this order. */
   const waiting: (() => void)[] = [];
-  let window: number = windowBytes.first;
+  let window: BulkWindow = { bytes: windowBytes.first };
   let inFlightBytes = 0;
   /** The part of `inFlightBytes` that no ping follows yet. */
   let unpingedBytes = 0;
@@ -25,8 +30,8 @@ export function createSendWindow(meter: LinkMeter): SendWindow {
   let recent = { since: -Infinity, bytes: 0 };
 
   function advance(): void {
-    while (waiting.length > 0 && inFlightBytes < window) waiting.shift()?.();
-    if (unpingedBytes >= Math.floor(window / pingsPerWindow)) void confirm();
+    while (waiting.length > 0 && inFlightBytes < window.bytes) waiting.shift()?.();
+    if (unpingedBytes >= Math.floor(window.bytes / pingsPerWindow)) void confirm();
   }
 
   async function confirm(): Promise<void> {
@@ -40,8 +45,12 @@ export function createSendWindow(meter: LinkMeter): SendWindow {
     if (roundTripMs !== undefined) {
       // A fast link confirms data before much is in flight. Without this it would keep a small
       // window, and pay for a ping after every few packets.
-      window = Math.max(window, recent.bytes);
-      window = nextWindow(window, { inFlightBytes: ahead, roundTripMs }, meter.targetMs());
+      if (recent.bytes > window.bytes) window = { bytes: Math.min(recent.bytes, windowBytes.max) };
+      window = nextWindow(
+        window,
+        { at: usedAt, inFlightBytes: ahead, roundTripMs },
+        meter.targetMs(),
+      );
     }
     advance();
   }
@@ -49,7 +58,7 @@ export function createSendWindow(meter: LinkMeter): SendWindow {
   function restartIfQuiet(): void {
     const now = clock.monotonic();
     if (now - usedAt >= quietMs && inFlightBytes === unpingedBytes) {
-      window = windowBytes.first;
+      window = { bytes: windowBytes.first };
       inFlightBytes = unpingedBytes = 0;
     }
     usedAt = now;
@@ -61,7 +70,7 @@ export function createSendWindow(meter: LinkMeter): SendWindow {
       meter.touch();
       const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
       waiting.push(() => {
-        const part = bytes.subarray(0, Math.floor(window / pingsPerWindow));
+        const part = bytes.subarray(0, Math.floor(window.bytes / pingsPerWindow));
         try {
           write(part);
         } catch (error) {

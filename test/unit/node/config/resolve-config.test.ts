@@ -215,10 +215,18 @@ describe("addresses for other nodes", () => {
   test.each([
     ["0.0.0.0:8774", "/ip4/0.0.0.0/tcp/8774"],
     ["localhost:0", "/ip4/127.0.0.1/tcp/0"],
-    ["[::]:08774", "/ip6/::/tcp/8774"],
+    ["[::1]:08774", "/ip6/::1/tcp/8774"],
     ["/ip4/10.0.0.1/tcp/1/p2p/12D3KooW", "/ip4/10.0.0.1/tcp/1"],
   ])("%s is listened at", (text, multiaddr) => {
     expect(resolved({ listen: [text] }).listen).toEqual([multiaddr]);
+  });
+
+  test.each([
+    [["[::]:8774"], "0.0.0.0"],
+    [["0.0.0.0:8774", "[::]:8774"], "0.0.0.0"],
+    [["10.0.0.1:8774", "[::]:8774"], "10.0.0.1"],
+  ])("%j listens on IPv6, and on IPv4 at %s", (listen, host) => {
+    expect(resolved({ listen }).listen).toEqual([`/ip4/${host}/tcp/8774`, "/ip6/::/tcp/8774"]);
   });
 
   test.each([
