@@ -70,6 +70,18 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
   },
   // `npm run test:long` runs all of the rest, and `npm run test:smoke` the tests tagged "smoke".
   {
+    workers: 3,
+    suites: [
+      {
+        name: "heavy",
+        timeoutMs: 600_000,
+        globalSetup: realProcesses.globalSetup,
+        env: { ...realProcesses.env, BLANKET_SEED: seed },
+      },
+      { name: "faults", timeoutMs: 600_000, ...realProcesses },
+    ],
+  },
+  {
     workers: 2,
     suites: [
       {
@@ -78,16 +90,9 @@ const groups: readonly { readonly workers: number; readonly suites: readonly Sui
         timeoutMs: 600_000,
         env: { BLANKET_RUNS: process.env["BLANKET_RUNS"] ?? "2000", BLANKET_SEED: seed },
       },
-      {
-        name: "heavy",
-        timeoutMs: 600_000,
-        globalSetup: realProcesses.globalSetup,
-        env: { ...realProcesses.env, BLANKET_SEED: seed },
-      },
+      { name: "proof", timeoutMs: 1_200_000, ...realProcesses },
     ],
   },
-  { workers: 2, suites: [{ name: "faults", timeoutMs: 600_000, ...realProcesses }] },
-  { workers: 2, suites: [{ name: "proof", timeoutMs: 1_200_000, ...realProcesses }] },
   // `npm run test:systems`, which puts the whole run into a box (test/support/systems/box.ts).
   { workers: 3, suites: [{ name: "systems", timeoutMs: 120_000, ...realProcesses }] },
 ];
