@@ -126,8 +126,8 @@ function evaluateProbe(state: Membership, now: number): Membership {
 
 /** Whether this node looks partitioned: poor local health, and no message since the ping. */
 function isPartitioned({ contacts, localHealth }: Membership, { sentAt }: Ping): boolean {
-  const isSilent = [...contacts.values()].every((contact) => !isHeardSince(contact, sentAt));
-  return localHealth >= partitionedStrain && isSilent;
+  if (localHealth < partitionedStrain) return false;
+  return [...contacts.values()].every((contact) => !isHeardSince(contact, sentAt));
 }
 
 /** A partitioned node suspects all members and marks all streams stale, without probing each. */

@@ -17,6 +17,8 @@ import { createMeter, type Cost, type Meter } from "./meter.ts";
 
 /** Long enough for every retransmit of an update. */
 const gossipMs = 15_000;
+/** Long enough for a node to connect to every member, or to send each an update. */
+const directMs = 200;
 const timeoutMs = 120_000;
 
 export const members: Figure = {
@@ -84,22 +86,22 @@ function eventRows(
   const size = world.nodes.length - 1;
   const { total, own } = meter.measure(origin.id, () => {
     act();
-    world.run(gossipMs);
+    world.run(directMs);
   });
-  const messages = (total.messages - idle.messages) / size;
-  const extra = (key: keyof Cost) => Math.max(0, own[key] - idle[key] / size);
+  const gossip = meter.measure(undefined, () => world.run(gossipMs - directMs)).total;
+  const extra = (key: keyof Cost) => (total[key] + gossip[key] - idle[key]) / size;
   return [
     {
       what: `${what}, traffic sent`,
-      value: (total.bytes - idle.bytes) / size / 1_000,
+      value: extra("bytes") / 1_000,
       unit: "kB",
-      note: `${messages.toFixed(1)} more messages`,
+      note: `${extra("messages").toFixed(1)} more messages`,
     },
     {
       what: `${what}, CPU of the node itself`,
-      value: extra("cpuMs"),
+      value: own.cpuMs,
       unit: "ms",
-      note: `it sends ${(extra("bytes") / 1_000).toFixed(0)} kB`,
+      note: `it sends ${(own.bytes / 1_000).toFixed(0)} kB`,
     },
   ];
 }

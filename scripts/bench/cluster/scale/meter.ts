@@ -24,7 +24,8 @@ const vitals: Vitals = {
   clock: 1_800_000_000_000,
   load: [0.15, 0.25, 0.35],
   disk: { freeBytes: 2e11, totalBytes: 5e11 },
-  root: "0".repeat(32),
+  root: "0".repeat(16),
+  told: { boot: 1, number: 1_000 },
 };
 
 export function createMeter(): Meter {
