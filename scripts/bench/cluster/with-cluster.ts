@@ -28,10 +28,17 @@ export async function withCluster<T>(
     const nodes = [
       ...(await startTestCluster(Array.from({ length: size }, (_, index) => member(index)))),
     ];
-    // One at a time: nodes that start together starve each other's handshakes of CPU.
+    // Two at a time: more would starve each other's handshakes of CPU.
     async function growTo(larger: number): Promise<void> {
       while (nodes.length < larger) {
-        nodes.push(await joinTestCluster(nodes[0] as TestNode, member(nodes.length)));
+        const joins = [nodes.length, nodes.length + 1]
+          .filter((index) => index < larger)
+          .map(async (index) =>
+            nodes.push(await joinTestCluster(nodes[0] as TestNode, member(index))),
+          );
+        // If one fails, the other must be in `nodes` before they are all ended.
+        await Promise.allSettled(joins);
+        await Promise.all(joins);
       }
     }
     try {
