@@ -100,7 +100,7 @@ export function readGroupFields(flags: GroupFlags): GroupFields {
 export function readGang({ gang, nodes }: Pick<GroupFlags, "gang" | "nodes">): number | undefined {
   if (gang !== true) return undefined;
   if (nodes === undefined) throw usage("--gang requires --nodes, as in `--nodes 3 --gang`.");
-  return readWholeNumber("--nodes", nodes, 1, limits.membersMax);
+  return readWholeNumber("--nodes", nodes, 1, limits.fanOutMax);
 }
 
 /** An empty value usually comes from a submission that failed, so the task must not run. */

@@ -71,7 +71,7 @@ export function readPolicies(flags: Flags, timezone: string): Policies {
   const time = (isEnd: boolean) => (flag: string, text: string) =>
     text === "" ? null : rfc3339(readTimeFlag(flag, text, { ...context, isEnd }));
   const nodes = read("nodes", (flag, text) =>
-    text === "" || flags.gang === true ? null : readWholeNumber(flag, text, 1, limits.membersMax),
+    text === "" || flags.gang === true ? null : readWholeNumber(flag, text, 1, limits.fanOutMax),
   );
   const fields = {
     overlap: read("overlap", choiceOf(overlapPolicies)),

@@ -121,7 +121,7 @@ export const groupSubmitProperties = {
   gang: Type.Optional(
     Type.Integer({
       minimum: 1,
-      maximum: limits.membersMax,
+      maximum: limits.fanOutMax,
       description: "Starts one member on each of this many nodes together, or none.",
       examples: [3],
     }),

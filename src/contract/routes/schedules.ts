@@ -39,7 +39,7 @@ const catchUp = Type.Enum([...catchUpPolicies], {
   description: "Which ticks still run after no node could start them on time. Default: latest.",
 });
 const nodes = Type.Union(
-  [Type.Integer({ minimum: 1, maximum: limits.membersMax }), Type.Literal("all")],
+  [Type.Integer({ minimum: 1, maximum: limits.fanOutMax }), Type.Literal("all")],
   {
     description: "Each tick makes one run on each of this many eligible nodes, or on all of them.",
   },

@@ -57,7 +57,7 @@ export const stepSchema = Type.Object(
     gang: Type.Optional(
       Type.Integer({
         minimum: 1,
-        maximum: limits.membersMax,
+        maximum: limits.fanOutMax,
         description: "The step runs as a gang on this many nodes.",
       }),
     ),

@@ -69,13 +69,15 @@ export const clusterLimits = {
   bulkStreamBytesMax: 1024 * 1024,
   /** Concurrent bulk requests per peer, in each direction. */
   bulkStreamsMax: 64,
-  /** Nodes per cluster. Each connects to all others and receives all their broadcasts. */
-  membersMax: 128,
+  /** Nodes per cluster. Each connects to all others and stores all records (docs/scaling.md). */
+  membersMax: 512,
+  /** The nodes of one gang, or of one tick of a schedule. One record lists them all. */
+  fanOutMax: 128,
   /** The temporary nodes of one node's allocations. It leaves room for the other members. */
   borrowedNodesMax: 100,
   /** Of one node. Their state is gossiped with its description. */
   allocationsMax: 8,
-  /** Concurrent peer connections. A full mesh needs one per member. */
+  /** Concurrent peer connections. A full mesh needs one per member, and two while both dial. */
   peerConnectionsMax: 1_024,
   /** Addresses dialled per peer. Any more are ignored. */
   peerAddressesMax: 8,

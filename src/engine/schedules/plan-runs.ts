@@ -1,5 +1,6 @@
 import { BlanketError, errorKinds } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
 import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { runId, uncheckedSpec } from "../../core/schedule/runs.ts";
@@ -71,7 +72,7 @@ async function plan(
   const checked = await check(deps, schedule);
   const { spec } = checked;
   const pinned = only === undefined ? nodesFor(deps, schedule, spec, ticks[0] ?? now) : [only];
-  const failure = checked.failure ?? (pinned?.length === 0 ? noNode(deps, spec) : undefined);
+  const failure = checked.failure ?? pinningFailure(deps, spec, pinned?.length);
   const nodes =
     failure === undefined ? pinned?.filter((node) => !without.includes(node)) : undefined;
   if (nodes?.length === 0) return undefined;
@@ -106,7 +107,12 @@ async function check(
   }
 }
 
-function noNode(deps: RunPlannerDeps, spec: TaskSpec): string {
+/** Why a tick cannot start its runs on this many nodes; undefined if it can. */
+function pinningFailure(deps: RunPlannerDeps, spec: TaskSpec, count = 1): string | undefined {
+  if (count > limits.fanOutMax) {
+    return `could not start: ${count} nodes are eligible, and a tick can run on at most ${limits.fanOutMax}; select fewer with tags`;
+  }
+  if (count > 0) return undefined;
   return `could not start: ${whyUnrunnable(deps, runNeeds(spec)) ?? "no live node accepts it"}`;
 }
 

@@ -50,8 +50,8 @@ it("is not refused for one that joins after it, when it has learnt what there is
   expect(admissionFault(self, [learnt, seen("a", namesake)])).toBe("name-taken");
 });
 
-it("is refused as the 129th member, not counting those that have left", () => {
-  const others = Array.from({ length: 128 }, (_, index) => seen(`n${index}`));
+it("is refused as the 513th member, not counting those that have left", () => {
+  const others = Array.from({ length: 512 }, (_, index) => seen(`n${index}`));
   expect(admissionFault(self, [own, ...others])).toBe("cluster-full");
   const [first = own, ...rest] = others;
   const left = { ...first, status: "left" } as const;

@@ -1,5 +1,6 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
+import { limits } from "../../../../src/core/limits.ts";
 import { skipTicks } from "../../../../src/core/schedule/step.ts";
 import { definitionOf } from "../../../sim/users/schedules.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
@@ -134,6 +135,16 @@ test("a node that returns under a new identity gets one run of each tick", async
   const pins = (await runs()).map(({ scheduledAt, tags }) => `${scheduledAt} ${tags}`);
   expect(pins.filter((pin) => pin.endsWith("badger")).length).toBeGreaterThan(4);
   expect(pins).toEqual([...new Set(pins)]);
+});
+
+test("a tick for more nodes than its record can list fails, and says why", async () => {
+  const limit = vi.spyOn(limits, "fanOutMax", "get").mockReturnValue(2 as never);
+  onTestFinished(() => limit.mockRestore());
+  const { cluster, set, runs } = await start(trio);
+  await set({ when: "@every 2s", nodes: "all" });
+  await cluster.pass(3 * second);
+  const reason = expect.stringContaining("3 nodes are eligible");
+  expect(await runs()).toMatchObject([{ state: "ERROR", reason }]);
 });
 
 test("ticks count as missed, and the schedule says why, while no node can start its run", async () => {
