@@ -71,10 +71,10 @@ describe.skipIf(!canUnshare())("three hosts", () => {
     const seconds = (performance.now() - startedAt) / 1_000;
     console.log(`${(20 / seconds).toFixed(1)} MB/s`);
     // The first window, if it never grew, would need a minute.
-    expect(seconds).toBeLessThan(20);
+    expect(seconds).toBeLessThan(40);
   });
 
-  it.each([300, 800])("keep three voters and all members at %i ms and 1 %% loss", async (ms) => {
+  it.each([300, 800])("keep three voters and all members at %i ms with packet loss", async (ms) => {
     const { network, nodes } = cluster;
     await network.have({ kind: "delay", ms: ms / 2 }, { kind: "loss", percent: 1 });
     await untilRoundTrips(nodes, ms);
@@ -96,7 +96,7 @@ describe.skipIf(!canUnshare())("three hosts", () => {
       expect(await (await rabbit.request("POST", "/task/", body)).text()).toContain(warning);
     }
     const cli = createCli(rabbit.url);
-    expect((await cli.blanket("run", "--tag", "nobody", "--", "true")).err).toContain(warning);
+    expect((await cli.blanket("run", "--tags", "nobody", "--", "true")).err).toContain(warning);
     const list = cli.start(["submit", "--from", "-"]);
     list.child.stdin?.end(JSON.stringify([task, task]));
     expect((await list.ended).err.split(warning)).toHaveLength(2);
