@@ -126,7 +126,7 @@ async function announcementRows(
   ];
 }
 
-/** Each client waits for its task, so an overloaded machine lowers the rate and builds no backlog. */
+/** Each client waits for its task, so overload lowers the rate and builds no backlog. */
 async function loadRows(nodes: readonly TestNode[], phaseMs: number): Promise<readonly Row[]> {
   const counts = { submitted: 0, succeeded: 0 };
   async function client(index: number): Promise<void> {
