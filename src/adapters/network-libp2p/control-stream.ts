@@ -19,7 +19,7 @@ export interface ControlListener {
 export interface ControlStream {
   /** Returns false if the send buffer is full or the stream has ended. */
   send(frame: Uint8Array): boolean;
-  /** Pings the peer, and resolves to whether any data arrives in time: `floorMs` on a short link. */
+  /** Pings the peer. True if any data arrives in time, which is `floorMs` on a short link. */
   answers(floorMs: number): Promise<boolean>;
   /** Resolves to the round trip, or to undefined if the stream ends or the reply is overdue. */
   ping(): Promise<number | undefined>;
