@@ -42,7 +42,8 @@ export function createKnownListeners(): KnownListeners {
     async behind(connection) {
       if (!isDirect(connection)) return [];
       if (connection.direction === "outbound") return [String(connection.remoteAddr)];
-      return (await Promise.all(probes.get(connection)?.values() ?? [])).flat();
+      const probed = probes.get(connection);
+      return probed === undefined ? [] : (await Promise.all(probed.values())).flat();
     },
   };
 }

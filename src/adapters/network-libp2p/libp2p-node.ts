@@ -122,17 +122,7 @@ export async function createLibp2pNode(
     id,
     topic: gossip.on(node),
     async start() {
-      await node.handle(controlProtocol, (stream, connection) => {
-        listener.control(connection, updateWindowRarely(stream));
-      });
-      await node.handle(
-        bulkProtocol,
-        (stream, connection) => {
-          listener.bulk(connection, stream);
-        },
-        // Allow twice as many inbound, because one end closes a stream slightly before the other.
-        { maxInboundStreams: 2 * limits.bulkStreamsMax, maxOutboundStreams: limits.bulkStreamsMax },
-      );
+      await handleStreams(node, controlProtocol, listener);
       try {
         await node.start();
       } catch (error) {
@@ -155,6 +145,24 @@ export async function createLibp2pNode(
     },
     openBulk: (connection, signal) => connection.newStream(bulkProtocol, { signal }),
   };
+}
+
+async function handleStreams(
+  node: Libp2p,
+  controlProtocol: string,
+  listener: NodeListener,
+): Promise<void> {
+  await node.handle(controlProtocol, (stream, connection) => {
+    listener.control(connection, updateWindowRarely(stream));
+  });
+  await node.handle(
+    bulkProtocol,
+    (stream, connection) => {
+      listener.bulk(connection, stream);
+    },
+    // Allow twice as many inbound, because one end closes a stream slightly before the other.
+    { maxInboundStreams: 2 * limits.bulkStreamsMax, maxOutboundStreams: limits.bulkStreamsMax },
+  );
 }
 
 /** Closes the connection and returns false if it was made with a revoked secret. */

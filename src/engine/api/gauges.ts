@@ -1,5 +1,4 @@
 import { withheldSlots } from "../../core/health/status.ts";
-import type { NodeId } from "../../core/ids.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
 import type { PluginStatus } from "../../core/plugin/plugin.ts";
 import { toRoomView } from "../../core/resources/room.ts";
@@ -90,10 +89,10 @@ export function declarePeerGauges({ ports, members, antiEntropy, broadcast }: Ga
   declare("peer_lag_seconds", ({ member }) => sinceMs(antiEntropy.differsSince(member.id)) ?? 0);
   declare("peer_last_in_sync_seconds", ({ member }) => sinceMs(antiEntropy.equalAt(member.id)));
   declare("peer_clock_offset_seconds", (seen) => clockOffsetMs(clock, seen));
-  metrics.peerGauge("peer_relayed", () => {
-    const isRelayed = (id: NodeId) => network.relayOf(id) !== undefined;
-    return new Map(members.others().map((id) => [members.nameOf(id), Number(isRelayed(id))]));
-  });
+  metrics.peerGauge(
+    "peer_relayed",
+    () => new Map(members.others().map((id) => [members.nameOf(id), network.relayOf(id) ? 1 : 0])),
+  );
   metrics.peerGauge("peer_relayed_connections", () => {
     const others = members.others();
     const byRelay = Map.groupBy(others, (id) => network.relayOf(id));
