@@ -76,9 +76,9 @@ function untilRelay(home: TestNode, relay: string): Promise<unknown> {
 }
 
 /** Prints a numbered line ten times a second until `stop` exists, and then writes a file. */
-function counting(stop: string): readonly string[] {
+function counting(stop: string): Record<string, unknown> {
   const script = `n=0; until [ -e ${stop} ]; do echo $((++n)); sleep 0.1; done; hostname > where`;
-  return ["bash_task", "--tags", "office", "-e", `DEFAULT_COMMAND=${script}`];
+  return { type: "bash_task", tags: ["office"], environment: { DEFAULT_COMMAND: script } };
 }
 
 describe.skipIf(!canUnshare())("two machines behind separate NATs", () => {
@@ -86,7 +86,7 @@ describe.skipIf(!canUnshare())("two machines behind separate NATs", () => {
     const { home } = await startSites();
     const cli = createCli(home.url);
     const place = newDirectory();
-    const id = await cli.submitted(...counting(join(place, "stop")));
+    const { id } = await home.submit(counting(join(place, "stop")));
     const following = cli.start(["logs", "--follow", id]);
     await eventually("the log arrives", () => following.out().includes("3\n"), 60_000);
     writeFileSync(join(place, "stop"), "");
@@ -117,7 +117,7 @@ describe.skipIf(!canUnshare())("two machines behind separate NATs", () => {
     );
     const cli = createCli(home.url);
     const place = newDirectory();
-    const id = await cli.submitted(...counting(join(place, "stop")));
+    const { id } = await home.submit(counting(join(place, "stop")));
     const following = cli.start(["logs", "--follow", id]);
     await eventually("the log arrives", () => following.out().includes("3\n"), 60_000);
 
