@@ -1,3 +1,4 @@
+import type { BlanketError } from "../core/errors.ts";
 import type { EventView } from "../core/events/event.ts";
 import { encodedName } from "../core/file-name.ts";
 import type { MembersQuery, MembersView, StepView } from "../core/group/view.ts";
@@ -57,6 +58,8 @@ export interface ClientOptions {
   readonly ca?: string | undefined;
   /** Idle timeout, 30 s by default. It does not apply to requests that wait for a task. */
   readonly timeoutMs?: number;
+  /** Called before the client waits and repeats a request that the node refused with 429. */
+  readonly onRetry?: ((refusal: BlanketError) => void) | undefined;
 }
 
 /** `progress` is a percentage from 0 to 100. */
@@ -192,6 +195,7 @@ export function createClient(options: ClientOptions): Client {
     proxy: options.proxy,
     ca: options.ca,
     timeoutMs: options.timeoutMs ?? 30_000,
+    onRetry: options.onRetry,
   });
   return {
     url: http.url,

@@ -42,6 +42,7 @@ export interface HttpOptions {
   /** CA certificates (PEM) to trust instead of those built into Node.js. */
   readonly ca?: string | undefined;
   readonly timeoutMs: number;
+  readonly onRetry?: ((refusal: BlanketError) => void) | undefined;
 }
 
 /** `blanket wait -` can poll more tasks than a node accepts connections. */
@@ -93,7 +94,9 @@ export function createHttp(options: HttpOptions): Http {
       );
       const waitMs = shortWaitMs(error);
       if (waitMs === undefined) throw error;
-      await sleep(waitMs, undefined, { signal: request.signal });
+      options.onRetry?.(error);
+      // The jitter keeps clients that were refused together from returning together.
+      await sleep(waitMs * (1 + Math.random() / 4), undefined, { signal: request.signal });
       if (isClosed) throw error;
     }
   }

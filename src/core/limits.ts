@@ -85,6 +85,15 @@ export const limits = {
    */
   submissionsMax: 1_000,
   submittedAtOnceMax: 64,
+  /** Tasks that all REST requests together create concurrently. The others wait for their turn. */
+  creatingMax: 128,
+  /**
+   * Admitted submissions: single tasks, tasks in arrays, and the bodies of both. Further ones get
+   * 429. A cluster stores this many in a few seconds, well within a client's timeout.
+   */
+  backlogSinglesMax: 2_048,
+  backlogListedMax: 8_000,
+  backlogBytesMax: 32 * 1024 * 1024,
   /** Lines of `submit --from` that the CLI keeps in memory to resolve references between them. */
   linkedLinesMax: 100_000,
   /** Tasks per bulk action, and how many change concurrently; some wait for a process to exit. */

@@ -56,6 +56,7 @@ export type GaugeName =
   | "slots_withheld"
   | "types_fenced"
   | "streams_open"
+  | "submissions_backlog"
   | "loop_delay_seconds";
 export type ScheduleGaugeName =
   | "schedule_last_success_timestamp_seconds"

@@ -95,6 +95,7 @@ export const gauges: Readonly<Record<GaugeName, string>> = {
   slots_withheld: "Slots that this node does not offer, because other programs need the machine.",
   types_fenced: "Task types that this node leaves to others, because they fail only here.",
   streams_open: "Open log and event streams.",
+  submissions_backlog: "Tasks of the submissions that this node has admitted and not yet answered.",
   loop_delay_seconds: "Event loop delay, 99th percentile.",
 };
 

@@ -93,7 +93,10 @@ export const submitTask = {
   isForRestricted: true,
   summary: "Submit a task or an array of tasks.",
   query: SubmitQuery,
-  body: Type.Union([SubmitBody, Type.Array(SubmitBody, { maxItems: limits.submissionsMax })]),
+  body: Type.Union([SubmitBody, Type.Array(SubmitBody, { maxItems: limits.submissionsMax })], {
+    description:
+      "An overloaded node returns 429 REQUESTS_TOO_MANY with details.reason OVERLOADED. It has then created nothing, so the request is safe to repeat.",
+  }),
   takesFiles: true,
   headers: Type.Object({
     "Idempotency-Key": Type.Optional(

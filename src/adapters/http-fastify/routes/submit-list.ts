@@ -16,6 +16,7 @@ import { mapConcurrent } from "../../../core/map-concurrent.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
+import type { Pace } from "../admission/pacer.ts";
 import { submitterOf } from "../callers.ts";
 import { refuse } from "../errors.ts";
 import { controlFor } from "../incoming/restriction.ts";
@@ -38,7 +39,7 @@ interface Outcome {
 export async function submitList(
   request: RequestOf<typeof submitTask>,
   reply: FastifyReply,
-  deps: RouteDeps<Control>,
+  deps: RouteDeps<Control> & { readonly pace: Pace },
   bodies: readonly unknown[],
 ): Promise<readonly object[]> {
   refuseForList(request, bodies.length);
@@ -69,7 +70,9 @@ export async function submitList(
         parsed.after && (await Promise.all(parsed.after.map((one) => pinned(index, one))));
       const files = await allUploads(control, bodies[index]);
       const submission = { ...parsed, ...(after && { after }), files };
-      const { task, created, warnings } = await control.submit(submission, submittedBy);
+      const { task, created, warnings } = await deps.pace(() =>
+        control.submit(submission, submittedBy),
+      );
       return { status: submittedStatus(task, created), task: { ...task, warnings } };
     } catch (error) {
       const { status, body: refusal } = refuse(deps, error, request);

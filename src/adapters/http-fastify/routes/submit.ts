@@ -11,6 +11,8 @@ import type { Submission } from "../../../core/task/submission.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
+import { type Backlog, createBacklog } from "../admission/backlog.ts";
+import { createPacer } from "../admission/pacer.ts";
 import { audit } from "../audit.ts";
 import { readJsonBody } from "../body.ts";
 import { submitterOf } from "../callers.ts";
@@ -28,15 +30,22 @@ const example = '{"type": "bash_task"}';
 export function serveSubmit(app: FastifyInstance, deps: Deps): void {
   const { control } = deps;
   const wait = createWait(deps);
+  const backlog = createBacklog();
+  const pace = createPacer(deps.clock);
+  deps.metrics.gauge("submissions_backlog", backlog.tasks);
 
   serve(app, submitTask, async (request, reply) => {
     const waitMs = parseWait(request.query.wait);
+    const bytes = admit(backlog, request);
     const body = request.isMultipart() ? undefined : readJsonBody(request, example);
-    if (Array.isArray(body)) return submitList(request, reply, deps, body);
+    if (Array.isArray(body)) {
+      const size = { bytes, listed: body.length };
+      return backlog.during(size, () => submitList(request, reply, { ...deps, pace }, body));
+    }
+    // An upload counts only once it has arrived, so that slow clients cannot fill the backlog.
     const submission = await readSubmission(request, deps, body);
-    const { task, created, warnings } = await controlFor(request, control).submit(
-      submission,
-      submitterOf(request),
+    const { task, created, warnings } = await backlog.during({ bytes, listed: 0 }, () =>
+      pace(() => controlFor(request, control).submit(submission, submitterOf(request))),
     );
     const status = submittedStatus(task, created);
     reply.header("location", `/task/${task.id}`).code(status);
@@ -46,6 +55,13 @@ export function serveSubmit(app: FastifyInstance, deps: Deps): void {
     const answered = isWaited ? await wait(task, waitMs, reply) : task;
     return { ...answered, warnings };
   });
+}
+
+/** Returns the size of a JSON body. @throws REQUESTS_TOO_MANY */
+function admit(backlog: Backlog, { body }: RequestOf<typeof submitTask>): number {
+  const json = body instanceof Uint8Array ? body : undefined;
+  backlog.assertRoom(json);
+  return json?.length ?? 0;
 }
 
 async function readSubmission(

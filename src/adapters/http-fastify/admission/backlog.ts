@@ -1,0 +1,56 @@
+import { BlanketError } from "../../../core/errors.ts";
+import { limits } from "../../../core/limits.ts";
+
+/** The submissions that this node has admitted, and has not stored or rejected yet. */
+export interface Backlog {
+  /**
+   * Call this before the body is parsed, so that a refusal is cheap. `body` is undefined for a
+   * multipart request, whose files have not been read yet.
+   * @throws REQUESTS_TOO_MANY
+   */
+  assertRoom(body: Uint8Array | undefined): void;
+  /** Counts a request until `work` has ended. `listed` is 0 for a single task. */
+  during<T>(size: { bytes: number; listed: number }, work: () => Promise<T>): Promise<T>;
+  tasks(): number;
+}
+
+export function createBacklog(): Backlog {
+  const total = { singles: 0, listed: 0, bytes: 0 };
+  // Shared, because capturing a stack would be much of the cost of a refusal.
+  const overloaded = new BlanketError(
+    "REQUESTS_TOO_MANY",
+    "the node is overloaded with submissions and did not accept this one; send it again in 1 s.",
+    { reason: "OVERLOADED", retryAfterSeconds: 1 },
+  );
+  return {
+    assertRoom(body) {
+      // Separate limits, so that a flood of arrays does not lock out single tasks, or the reverse.
+      const isFull =
+        body !== undefined && isArray(body)
+          ? total.listed >= limits.backlogListedMax
+          : total.singles >= limits.backlogSinglesMax;
+      if (isFull || total.bytes >= limits.backlogBytesMax) throw overloaded;
+    },
+    async during({ bytes, listed }, work) {
+      const add = (sign: number): void => {
+        total.bytes += sign * bytes;
+        if (listed > 0) total.listed += sign * listed;
+        else total.singles += sign;
+      };
+      add(1);
+      try {
+        return await work();
+      } finally {
+        add(-1);
+      }
+    },
+    tasks: () => total.singles + total.listed,
+  };
+}
+
+const [bracket, brace] = new TextEncoder().encode("[{");
+
+/** Only white space and a byte order mark can precede either byte, in UTF-8 and in UTF-16. */
+function isArray(json: Uint8Array): boolean {
+  return json.find((byte) => byte === bracket || byte === brace) === bracket;
+}

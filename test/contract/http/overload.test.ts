@@ -1,0 +1,107 @@
+/** Admission control, against a product whose submissions end only when the test lets them. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+
+import { createBacklog } from "../../../src/adapters/http-fastify/admission/backlog.ts";
+import { createPacer } from "../../../src/adapters/http-fastify/admission/pacer.ts";
+import { createClient } from "../../../src/client/client.ts";
+import type { BlanketError } from "../../../src/core/errors.ts";
+import { limits } from "../../../src/core/limits.ts";
+import { createManualClock } from "../../doubles/manual-clock.ts";
+import { eventually } from "../../support/eventually.ts";
+import { type Rest, startRest } from "../../support/rest.ts";
+import { shownTask } from "../../support/shown.ts";
+
+const task = { type: "bash_task" };
+const fullList = JSON.stringify(Array.from({ length: limits.submissionsMax }, () => task));
+
+let rest: Rest;
+let started: number;
+let store: PromiseWithResolvers<void>;
+
+beforeEach(async () => {
+  rest = await startRest();
+  started = 0;
+  store = Promise.withResolvers();
+  const submitted = { task: shownTask(), created: true, warnings: [] };
+  rest.control.submit = async () => {
+    started += 1;
+    await store.promise;
+    return submitted;
+  };
+});
+afterEach(() => rest.stop());
+
+const post = (body: string) => rest.ask("POST", "/task/", { body });
+const backlogIs = (tasks: number) =>
+  eventually("it is admitted", () => rest.metrics.gaugeValue("submissions_backlog") === tasks);
+
+it("refuses only arrays once eight are waiting, and the client retries", async () => {
+  const lists = Array.from({ length: 8 }, () => post(fullList));
+  await backlogIs(8_000);
+  expect(started).toBe(limits.creatingMax);
+
+  // Malformed, to show that it is not parsed.
+  const refused = await post(" [not JSON");
+  expect([refused.status, refused.headers["retry-after"]]).toEqual([429, "1"]);
+  expect(refused.json()).toMatchObject({
+    code: "REQUESTS_TOO_MANY",
+    details: { reason: "OVERLOADED", retryAfterSeconds: 1 },
+  });
+  expect((await rest.ask("GET", "/task/")).status).toBe(200);
+  const single = post(JSON.stringify(task));
+  await backlogIs(8_001);
+
+  const refusal = Promise.withResolvers<BlanketError>();
+  const client = createClient({ url: rest.url, onRetry: refusal.resolve });
+  const retried = client.submitAll([task]);
+  expect((await refusal.promise).details).toMatchObject({ reason: "OVERLOADED" });
+  store.resolve();
+  expect((await single).status).toBe(201);
+  for (const list of lists) expect((await list).status).toBe(200);
+  expect(await retried).toMatchObject([{ kind: "submitted" }]);
+  client.close();
+  expect(started).toBe(8_002);
+  await backlogIs(0);
+});
+
+it.each([
+  ["single tasks", limits.backlogSinglesMax, 1, true],
+  ["bytes", 64, limits.backlogBytesMax / 64, false],
+])("bounds %s, and frees the room of those that fail", async (_what, count, bytes, takesArray) => {
+  const backlog = createBacklog();
+  const hasRoom = (body?: Uint8Array): boolean => {
+    try {
+      backlog.assertRoom(body);
+      return true;
+    } catch {
+      return false;
+    }
+  };
+  const requests = Array.from({ length: count }, () => {
+    backlog.assertRoom(undefined);
+    return backlog.during({ bytes, listed: 0 }, () => store.promise);
+  });
+  expect([hasRoom(), hasRoom(Buffer.from('{"tags": []}'))]).toEqual([false, false]);
+  expect(hasRoom(Buffer.from("\uFEFF\n[{}]", "utf16le"))).toBe(takesArray);
+  store.reject(new Error("the disk is full"));
+  await Promise.allSettled(requests);
+  expect([hasRoom(), backlog.tasks()]).toEqual([true, 0]);
+});
+
+it("lets the event loop turn between submissions that need no I/O", async () => {
+  const pace = createPacer(createManualClock());
+  const startedAtTurn = new Promise((resolve) => setImmediate(() => resolve(started)));
+  for (let count = 0; count < 1_000; count += 1) await pace(async () => (started += 1));
+  expect(await startedAtTurn).toBe(limits.creatingMax);
+});
+
+it("does not let slow submissions block the others", async () => {
+  const clock = createManualClock();
+  const pace = createPacer(clock);
+  for (let count = 0; count < limits.creatingMax; count += 1) void pace(() => store.promise);
+  const quick = pace(async () => (started += 1));
+  await clock.run(999);
+  expect(started).toBe(0);
+  await clock.run(1);
+  expect(await quick).toBe(1);
+});
