@@ -24,6 +24,7 @@ export interface BenchContext {
 /** One line of the table. */
 export interface Row {
   readonly what: string;
+  /** NaN if it was not measured. */
   readonly value: number;
   readonly unit: "/s" | "ms" | "×" | "kB" | "MB" | "%" | "s" | "B" | "B/s" | "";
   readonly budget?: Budget;

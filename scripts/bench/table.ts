@@ -64,7 +64,9 @@ function heading({ at, quick, machine }: BenchRun): string {
 function cellsOf(row: Row): readonly [string, string, string, string] {
   const budget = row.budget === undefined ? "" : budgetText(row.budget);
   const outcome = [verdict(row), row.note ?? ""].filter((text) => text !== "").join("; ");
-  return [row.what, `${rounded(row.value)} ${row.unit}`.trimEnd(), budget, outcome];
+  // A saved run has null for NaN.
+  const value = Number.isFinite(row.value) ? `${rounded(row.value)} ${row.unit}` : "not measured";
+  return [row.what, value.trimEnd(), budget, outcome];
 }
 
 /** About three significant digits. */

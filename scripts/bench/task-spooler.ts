@@ -1,33 +1,54 @@
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 import { isInstalled, run } from "./command.ts";
 
-/** A task-spooler of our own, with two slots, beside any other on this machine. */
+/** A task-spooler of our own, beside any other on this machine. A task that fails is an error. */
 export interface TaskSpooler {
-  /** Queues `count` times `true` from a shell and waits for the last: milliseconds. */
+  /** Queues `count` tasks from a shell and waits for all of them: milliseconds. */
   runMany(count: number): Promise<number>;
   /** Queues one and waits for it, `count` times: milliseconds of each. */
   runEach(count: number): Promise<readonly number[]>;
   stop(): Promise<void>;
 }
 
-/** Starts it in `directory`; undefined where Debian's package task-spooler is not installed. */
-export async function startTaskSpooler(directory: string): Promise<TaskSpooler | undefined> {
+/** Starts it in `directory`; undefined if Debian's package task-spooler is not installed. */
+export async function startTaskSpooler(
+  directory: string,
+  { command, slots, outputBytes } = { command: "true", slots: 2, outputBytes: 0 },
+): Promise<TaskSpooler | undefined> {
   if (!isInstalled("tsp")) return undefined;
-  const own = { LC_ALL: "C", TMPDIR: directory, TS_SOCKET: join(directory, "tsp.socket") };
+  const socket = join(directory, "tsp.socket");
+  const own = { LC_ALL: "C", TMPDIR: directory, TS_SOCKET: socket, TS_MAXFINISHED: "1000000" };
   const env = { ...process.env, ...own };
-  const bash = (script: string) => run("bash", ["-c", script], { env, cwd: directory });
-  await bash("tsp -S 2");
+  const bash = (script: string) =>
+    run("bash", ["-ec", script, "bash", command], { env, cwd: directory });
+  async function checkAndClear(count: number): Promise<void> {
+    const succeeded = (await bash("tsp -l")).match(/^\d+ +finished +\S+ts-out\S+ +0 /gm)?.length;
+    const bytes = readdirSync(directory)
+      .filter((name) => name.startsWith("ts-out."))
+      .reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
+    if (succeeded !== count || bytes !== count * outputBytes) {
+      throw new Error(
+        `task-spooler: ${succeeded ?? 0} of ${count} succeeded, with ${bytes} bytes.`,
+      );
+    }
+    await bash("tsp -C; rm -f ts-out.*");
+  }
+  await bash(`tsp -S ${slots}`);
   return {
     async runMany(count) {
-      const queue = `for ((i = 0; i < ${count}; i++)); do tsp sh -c true >/dev/null; done; tsp -w`;
-      const [ms = Number.NaN] = milliseconds(await bash(timedScript(queue)));
-      await bash("tsp -C; rm -f ts-out.*");
+      const queue = `for ((i = 0; i < ${count}; i++)); do tsp sh -c "$1" >/dev/null; done`;
+      // `tsp -w` waits only for the last task. One that needs every slot waits for all.
+      const script = timedScript(`${queue}; tsp -nf -N ${slots} true`);
+      const [ms = Number.NaN] = milliseconds(await bash(script));
+      await checkAndClear(count);
       return ms;
     },
     async runEach(count) {
-      const once = timedScript("tsp -f sh -c true >/dev/null");
-      const text = await bash(`for ((i = 0; i < ${count}; i++)); do ${once}; done; tsp -C`);
+      const once = timedScript('tsp -f sh -c "$1" >/dev/null');
+      const text = await bash(`for ((i = 0; i < ${count}; i++)); do ${once}; done`);
+      await checkAndClear(count);
       return milliseconds(text);
     },
     async stop() {

@@ -1,0 +1,57 @@
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+import { inDirectory } from "../bench-node.ts";
+import { withRedis, withService } from "./service.ts";
+import { versionOf } from "./shell-tools.ts";
+import { cacheDirectory, expectCount, type Round, type Tool, type Workload } from "./tool.ts";
+
+const python = join(cacheDirectory, "python/bin/python");
+
+/** The package on PyPI has no `hq` program. It embeds the server and the worker instead. */
+export const hyperQueue: Tool = {
+  name: "HyperQueue",
+  durability: "queue and outcomes in memory only (no journal)",
+  version: () => packageVersion("hyperqueue"),
+  use: (workload, act) =>
+    inDirectory((directory) => withClient("run_hyperqueue.py", [], directory, workload, act)),
+};
+
+/** One worker with its default pool of processes. Redis is the broker and keeps the results. */
+export const celery: Tool = {
+  name: "Celery",
+  durability: "Redis syncs every write (`appendfsync always`)",
+  version() {
+    const [own, redis] = [packageVersion("celery"), versionOf("redis-server", "--version")];
+    return own === undefined || redis === undefined ? undefined : `${own} on Redis ${redis}`;
+  },
+  use: (workload, act) =>
+    inDirectory((directory) =>
+      withRedis(directory, (port) =>
+        withClient("run_celery.py", [`${port}`], directory, workload, act),
+      ),
+    ),
+};
+
+function packageVersion(name: string): string | undefined {
+  return versionOf(python, "-c", `import importlib.metadata as m; print(m.version("${name}"))`);
+}
+
+/** The script reads a number of tasks from each line, runs them, and answers in JSON. */
+function withClient<T>(
+  script: string,
+  args: readonly string[],
+  directory: string,
+  { command, slots, outputBytes }: Workload,
+  act: (round: Round) => Promise<T>,
+): Promise<T> {
+  const path = fileURLToPath(new URL(script, import.meta.url));
+  const argv = [python, "-u", path, command, `${slots}`, ...args] as const;
+  return withService({ argv, directory, ready: /^ready$/ }, (ask) =>
+    act(async (tasks) => {
+      const answer: { ms: number; bytes: number } = JSON.parse(await ask(`${tasks}`));
+      expectCount(`bytes of output from ${script}`, answer.bytes, tasks * outputBytes);
+      return answer.ms;
+    }),
+  );
+}
