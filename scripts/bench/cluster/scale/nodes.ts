@@ -64,9 +64,7 @@ async function measureSize(
   const idle = await measureUsage(nodes, () => delay(phaseMs));
   const rows = usageRows("idle", idle.mean, nodes);
   say("announcements");
-  rows.push(...(await announcementRows(nodes, idle, quick ? 20 : 100)));
-  say("load");
-  rows.push(...(await loadRows(nodes, phaseMs)));
+  rows.push(...(await announcementRows(nodes, idle, quick ? 20 : 50)));
   say("deaths");
   await untilWhole(nodes, wholeWithinMs);
   const seconds = await timeDeaths(
@@ -75,7 +73,11 @@ async function measureSize(
     (victim) => victim.process.kill("SIGKILL"),
     (victim) => victim.restart(),
   );
-  return [...rows, ...deathRows("SIGKILL detected by all", seconds, { max: 1 })];
+  rows.push(...deathRows("SIGKILL detected by all", seconds, { max: 1 }));
+  // Last, because it can overload the machine so much that nodes lose their connections.
+  say("load");
+  await untilWhole(nodes, wholeWithinMs);
+  return [...rows, ...(await loadRows(nodes, phaseMs))];
 }
 
 function usageRows(when: string, usage: Usage, nodes: readonly TestNode[]): Row[] {
