@@ -1,6 +1,7 @@
 import type { TaskId } from "../core/ids.ts";
 import type { Progress } from "../core/task/to-view.ts";
 import { type Copies, createCopies } from "./copies/copies.ts";
+import { createClaimAhead } from "./dispatch/claim-ahead.ts";
 import { createClaimer } from "./dispatch/claimer.ts";
 import { createCompleter } from "./dispatch/complete.ts";
 import { createLocalWorkers } from "./dispatch/local-workers.ts";
@@ -106,6 +107,7 @@ function createDispatchServices(
     unrecorded,
     memberStates,
     startGate,
+    claimAhead: createClaimAhead(node),
     runs: lifecycle.add(runs),
   };
 

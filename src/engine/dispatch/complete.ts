@@ -19,6 +19,7 @@ import type { Runs } from "../execution/runs.ts";
 import type { Health } from "../health/health.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
+import type { ClaimAhead } from "./claim-ahead.ts";
 import type { Picker } from "./picker.ts";
 
 interface CompleterDeps {
@@ -32,6 +33,7 @@ interface CompleterDeps {
   readonly drivers: Drivers;
   readonly runs: Runs;
   readonly health: Health;
+  readonly claimAhead: ClaimAhead;
   readonly picker: Picker;
 }
 
@@ -159,6 +161,7 @@ function concludeWith(
     createdAt: task.working.createdAt,
   };
   deps.health.endedHere(task.working, attempt, outcome);
+  deps.claimAhead.observe(task.working, attempt, outcome);
   conclude(deps, task, attempt, commandAfter(attemptEnd, members.time(), ports.random.float()));
 }
 

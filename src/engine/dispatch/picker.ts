@@ -22,6 +22,7 @@ import type { Health } from "../health/health.ts";
 import type { Members } from "../membership/members.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
+import type { ClaimAhead } from "./claim-ahead.ts";
 import { createClaimOrder, type ClaimOrder } from "./claim-order.ts";
 import { createHoldBack, type HoldBack } from "./hold-back.ts";
 
@@ -34,6 +35,7 @@ interface PickerDeps {
   readonly workers: Workers;
   readonly health: Health;
   readonly startGate: StartGate;
+  readonly claimAhead: ClaimAhead;
 }
 
 /** Matches claimable tasks with free workers. */
@@ -125,6 +127,7 @@ export function createPicker(deps: PickerDeps, callbacks: PickerCallbacks): Pick
       state.held.clear();
       state.timers.clear();
       state.claimOrder.clear();
+      deps.claimAhead.reset();
       state.holdBack.clear();
       state.cancelTypePoll?.();
       state.cancelTurn?.();
@@ -211,9 +214,11 @@ function withdraw({ waiting, held, queues, timers, claimOrder }: State, id: Task
 
 function pick(state: State): void {
   const { deps, claimOrder } = state;
+  deps.claimAhead.assignSlots();
   if (startsFrom(deps.session) === undefined || !deps.members.mayClaim()) return;
   claimOrder.reset();
   while (pickOnce(state));
+  pickAhead(state);
   const nextMs = claimOrder.nextIn();
   if (nextMs !== undefined) pickAfter(state, nextMs);
 }
@@ -223,12 +228,25 @@ function pickOnce(state: State): boolean {
   let idleFor: TaskId | undefined;
   for (const group of state.deps.workers.groups()) {
     for (const worker of group.free) {
-      if (pickFor(state, group, worker)) continue;
+      if (pickFor(state, group, () => worker)) continue;
       idleFor ??= state.holdBack.task();
       break;
     }
   }
   return idleFor !== undefined && !state.waiting.has(idleFor);
+}
+
+function pickAhead(state: State): void {
+  const { claimAhead, workers } = state.deps;
+  // Slots go to these claims first, which would bypass the resources kept for a waiting task.
+  if (state.queues.hasSized()) return;
+  for (const group of workers.groups()) {
+    const workerFor = ({ id, needs }: WaitingTask): Worker | undefined =>
+      claimAhead.allows(needs, state.queues.sizeOf(needs))
+        ? claimAhead.standIn(group, id)
+        : undefined;
+    while (claimAhead.hasRoom(group) && pickFor(state, group, workerFor));
+  }
 }
 
 function pickAfter(state: State, delayMs: number): void {
@@ -239,8 +257,12 @@ function pickAfter(state: State, delayMs: number): void {
   });
 }
 
-/** Returns whether the worker got a task. Tasks that cannot be claimed now leave their queue. */
-function pickFor(state: State, group: SlotGroup, worker: Worker): boolean {
+/** Returns whether a task was taken. Tasks that cannot be claimed now leave their queue. */
+function pickFor(
+  state: State,
+  group: SlotGroup,
+  workerFor: (task: WaitingTask) => Worker | undefined,
+): boolean {
   const { deps, callbacks, queues, claimOrder, holdBack } = state;
   const accepts = (needs: Needs, task: WaitingTask): boolean =>
     holdBack.allows(group, needs, task) && matches(state, group, needs);
@@ -254,17 +276,27 @@ function pickFor(state: State, group: SlotGroup, worker: Worker): boolean {
     holdBack.update();
     return queues.first(accepts, turnOf);
   }
-  for (let waiting = next(); waiting; waiting = next()) {
+  function take(waiting: WaitingTask, worker: Worker): boolean {
     withdraw(state, waiting.id);
     const task = deps.replica.live(waiting.id);
-    if (task === undefined) continue;
+    if (task === undefined) return false;
     // Check again: timers can fire late, and an edit may just have changed what the task needs.
     const blocker = deps.startGate.blocker(task.working);
     if (blocker !== undefined) waitFor(state, task, blocker);
     else if (declines(deps, task.working)) reconsider(state, task.id);
-    else if (accepts(needsOf(task.working.decided.spec), waiting) && callbacks.take(task, worker))
-      return true;
+    else if (fits(task, waiting, worker) && callbacks.take(task, worker)) return true;
     else state.timers.at(deps.ports.clock.now() + claimRetryMs, task.id);
+    return false;
+  }
+  function fits({ working }: LiveTask, waiting: WaitingTask, { standIn }: Worker): boolean {
+    const needs = needsOf(working.decided.spec);
+    return accepts(needs, waiting) && (standIn === undefined || needs.resources === undefined);
+  }
+  for (let waiting = next(); waiting; waiting = next()) {
+    const worker = workerFor(waiting);
+    if (worker === undefined) break;
+    if (take(waiting, worker)) return true;
+    worker.standIn?.release();
   }
   return false;
 }

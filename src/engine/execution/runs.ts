@@ -75,6 +75,7 @@ export interface Runs {
   all(): readonly Run[];
   /** The attempts that ended since the last call, or while no daemon was running. */
   takeFinished(): readonly Pick<Run, "id" | "attempt">[];
+  /** Omits attempts that were claimed ahead and have no slot yet. */
   count(): number;
   reset(): void;
 }
@@ -139,7 +140,7 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
     ofTask: (id) => [...runs.values()].filter((run) => run.id === id),
     all: () => [...runs.values()],
     takeFinished: () => finished.splice(0),
-    count: () => runs.size,
+    count: () => [...runs.values()].filter((run) => !awaitsSlot(run)).length,
     reset() {
       for (const run of runs.values()) {
         run.stopNotes?.();
@@ -158,6 +159,10 @@ export function isWithKeeper({ launched, traits }: Run): boolean {
 /** Whether the command may be writing to the task's directory on this node. */
 export function writesDirectory({ launched, traits }: Run): boolean {
   return launched && traits.usesDirectory;
+}
+
+function awaitsSlot({ worker }: Run): boolean {
+  return worker?.standIn !== undefined && worker.standIn.slot() === undefined;
 }
 
 function add({ runs, progress }: State, run: Run): void {
@@ -268,7 +273,8 @@ function storeStart({ deps }: State, task: LiveTask, record: TaskRecord): void {
     );
 }
 
-function startedFact({ journal }: Run, node: NodeId, pid: number, at: number): Started {
-  const { worker, typeDigest, timeoutMs, typeEnvironment, image } = journal;
+function startedFact(run: Run, node: NodeId, pid: number, at: number): Started {
+  const { typeDigest, timeoutMs, typeEnvironment, image } = run.journal;
+  const worker = run.worker?.standIn?.slot()?.id ?? run.journal.worker;
   return { at, node, pid, worker, typeDigest, timeoutMs, typeEnvironment, ...(image && { image }) };
 }

@@ -27,6 +27,8 @@ export interface Worker {
   task: TaskId | undefined;
   /** The resources of its task. */
   reserved?: Reservation | undefined;
+  /** Set if this is no real worker, but holds a task that was claimed before a slot was free. */
+  readonly standIn?: { slot(): Worker | undefined; release(): void };
 }
 
 /** A worker that users can list and change. */
@@ -132,12 +134,14 @@ export function createWorkers(nodeName: string, capacity = noCapacity): Workers 
     },
     remove: (worker) => remove(state, worker),
     occupy(worker, task, reserved) {
+      if (worker.standIn !== undefined) return;
       worker.task = task;
       worker.reserved = reserved;
       ledger.take(reserved);
       refresh(state, worker);
     },
     release(worker, task) {
+      if (worker.standIn !== undefined) return worker.standIn.release();
       if (worker.task !== task) return;
       ledger.giveBack(worker.reserved);
       worker.reserved = undefined;
@@ -189,8 +193,10 @@ function driverMethods(
     forAdopted({ worker, driver }) {
       const original = workers.get(worker);
       if (original !== undefined && original.task === undefined) return original;
-      // The driver's maximum may have been lowered, and the attempt must still count against it.
-      const [other] = (driver === undefined ? undefined : groups.get(driver))?.free ?? [];
+      // A task that was claimed ahead may have got another slot than its journal entry names. And a
+      // driver's maximum may have been lowered, but the attempt must still count against it.
+      const group = driver === undefined ? original?.group : groups.get(driver);
+      const [other] = group?.isExternal === false ? group.free : [];
       return other;
     },
     summaryFor(needs) {

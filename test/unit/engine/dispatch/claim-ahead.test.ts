@@ -1,0 +1,77 @@
+import { expect, it, onTestFinished } from "vitest";
+
+import { createEngineWorld } from "../../../support/engine-world.ts";
+import { eventually } from "../../../support/eventually.ts";
+
+/** A node with two slots and a backlog, after 32 tasks that each took `runMs`. */
+async function afterStreak(runMs) {
+  const world = await createEngineWorld();
+  onTestFinished(world.dispose);
+  const { runner, clock } = world;
+  const ids = (await Promise.all(Array.from({ length: 80 }, () => world.submit({})))).map(
+    ({ id }) => id,
+  );
+  const inState = async (state, on = world) =>
+    (await Promise.all(ids.map((id) => on.find(id)))).filter((task) => task.state === state);
+  const twoRun = () => eventually("two run", async () => (await inState("RUNNING")).length === 2);
+  async function endRunning() {
+    const running = runner.running();
+    expect(running).toHaveLength(2);
+    for (const { id } of running) runner.end(id);
+    for (const { id } of running) await world.reaches(id, "SUCCESS");
+    for (const { id } of await eventually(
+      "two start",
+      () => runner.running()[1] && runner.running(),
+    )) {
+      await world.reaches(id, "RUNNING");
+    }
+  }
+  await twoRun();
+  for (let round = 0; round < 16; round += 1) {
+    clock.advance(runMs);
+    await endRunning();
+  }
+  const claimed = async () => (await inState("CLAIMED")).map(({ id }) => id).toSorted();
+  return { world, inState, claimed, endRunning };
+}
+
+it("claims one short task ahead for each slot, and starts it when a slot is free", async () => {
+  const { world, inState, claimed, endRunning } = await afterStreak(5);
+  const ahead = await claimed();
+  expect(ahead).toHaveLength(2);
+  expect((await world.engine.control.status()).queues.running).toBe(2);
+  await endRunning();
+  const running = await inState("RUNNING");
+  expect(running.map(({ id }) => id).toSorted()).toEqual(ahead);
+  expect(new Set(running.map(({ workerId }) => workerId)).size).toBe(2);
+});
+
+it("does not claim ahead if tasks are not short", async () => {
+  expect(await (await afterStreak(40)).claimed()).toEqual([]);
+});
+
+it("releases the claims if long tasks take all slots", async () => {
+  const { world, claimed } = await afterStreak(5);
+  const ahead = await claimed();
+  world.clock.advance(500);
+  for (const id of ahead) await world.reaches(id, "WAITING");
+  expect([ahead.length, await claimed()]).toEqual([2, []]);
+});
+
+it("never starts a task that is cancelled while it waits for a slot", async () => {
+  const { world, claimed, endRunning } = await afterStreak(5);
+  const [id] = await claimed();
+  await world.engine.control.cancel(id);
+  await world.reaches(id, "STOPPED");
+  await endRunning();
+  expect(world.runner.launched.map((run) => run.id)).not.toContain(id);
+});
+
+it("keeps to its slots after a restart, and releases what it had claimed ahead", async () => {
+  const { world, inState, endRunning } = await afterStreak(5);
+  await endRunning();
+  const next = await world.restart();
+  await eventually("none is claimed", async () => (await inState("CLAIMED", next)).length === 0);
+  expect(await inState("RUNNING", next)).toHaveLength(2);
+  expect(world.runner.running()).toHaveLength(2);
+});
