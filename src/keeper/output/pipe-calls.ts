@@ -1,3 +1,4 @@
+import { constants as fileConstants, openSync } from "node:fs";
 import { constants } from "node:os";
 
 import type { Koffi } from "../process/posix-spawner.ts";
@@ -6,6 +7,10 @@ import type { Koffi } from "../process/posix-spawner.ts";
 export interface PipeCalls {
   /** A real pipe: Node only makes socket pairs, on which `/dev/stdout` cannot be opened. */
   pipe(): readonly [readEnd: number, writeEnd: number];
+  /** A new, blocking write end. */
+  openWriteEnd(pipe: number): number;
+  /** Whether the pipe is empty and has no writers. */
+  isEnded(pipe: number): boolean;
   /** A file in memory, which needs no disk space and disappears with its last descriptor. */
   memoryFile(name: string): number;
   seekToEnd(file: number): void;
@@ -28,7 +33,8 @@ export interface PipeWatch {
 }
 
 /** From fcntl.h, sys/mman.h, sys/ioctl.h and unistd.h. */
-const pipeFlags = 0o2_000_000 | 0o4_000; // O_CLOEXEC | O_NONBLOCK
+const closeOnExec = 0o2_000_000;
+const pipeFlags = closeOnExec | fileConstants.O_NONBLOCK;
 const memoryFileCloseOnExec = 1;
 const spliceWithoutWaiting = 2;
 const unreadBytesRequest = 0x54_1b; // FIONREAD
@@ -47,7 +53,11 @@ export function createPipeCalls(koffi: Koffi): PipeCalls {
   const splice = library.func(
     "long splice(int from, void *fromOffset, int to, void *toOffset, size_t bytes, uint flags)",
   );
+  const openAt = library.func("int openat(int directory, const char *name, int flags)");
+  const read = library.func("long read(int fd, void *bytes, size_t count)");
   const numbers = Buffer.alloc(8);
+  const discarded = Buffer.allocUnsafeSlow(4_096);
+  const ownFiles = openSync("/proc/self/fd", fileConstants.O_RDONLY | fileConstants.O_DIRECTORY);
 
   function errorName(): string {
     const errno = koffi.errno();
@@ -65,6 +75,9 @@ export function createPipeCalls(koffi: Koffi): PipeCalls {
       checked(pipe2(numbers, pipeFlags));
       return [numbers.readInt32LE(0), numbers.readInt32LE(4)];
     },
+    openWriteEnd: (pipe) =>
+      checked(openAt(ownFiles, String(pipe), fileConstants.O_WRONLY | closeOnExec)),
+    isEnded: (pipe) => read(pipe, discarded, discarded.length) === 0,
     memoryFile: (name) => checked(memfd(name, memoryFileCloseOnExec)),
     seekToEnd: (file) => void lseek(file, 0, fromEnd),
     unreadBytes: (pipe) =>

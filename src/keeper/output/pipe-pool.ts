@@ -1,4 +1,4 @@
-import { closeSync, constants, ftruncateSync, openSync, readSync, writeSync } from "node:fs";
+import { closeSync, constants, ftruncateSync, openSync, writeSync } from "node:fs";
 
 import { limits } from "../../core/limits.ts";
 import { codeOf } from "../error-code.ts";
@@ -38,11 +38,13 @@ interface Pair extends PipePair {
   readonly pipes: Pipe[];
   noteFile: number | undefined;
   standby: number | undefined;
+  /** The write ends are new, and no other process holds one. */
+  isClean: boolean;
   /** When another process was first seen to hold a write end, in `performance.now()` time. */
   heldSinceMs: number | undefined;
 }
 
-/** A command that is being started holds all of the keeper's descriptors for a moment. */
+/** With some C libraries, a starting command holds all of the keeper's descriptors for a moment. */
 const heldMsMax = 1_000;
 
 export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): PipePool {
@@ -69,15 +71,29 @@ export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): Pi
     closePair(pair);
   }
 
+  /** Returns whether the pair is idle and ready for a run. Retires it if it never will be. */
+  function prepare(pair: Pair): boolean {
+    if (!idle.has(pair)) return false;
+    pair.isClean ||= pair.pipes.every((pipe) => reopen(calls, pipe));
+    pair.heldSinceMs = pair.isClean ? undefined : (pair.heldSinceMs ?? performance.now());
+    if (isUseless(pair)) retire(pair);
+    return pair.isClean && idle.has(pair);
+  }
+
+  function release(pair: Pair): void {
+    if (idle.size >= limits.keeperIdlePipesMax) return retire(pair);
+    pair.isClean = false;
+    idle.add(pair);
+    // After the end is reported, and while the daemon handles it.
+    setImmediate(prepare, pair);
+  }
+
   function create(): Pair {
-    const pair = emptyPair(() => {
-      if (idle.size < limits.keeperIdlePipesMax) idle.add(pair);
-      else retire(pair);
-    });
+    const pair = emptyPair(() => release(pair));
     try {
       pair.noteFile = calls.memoryFile(standbyName);
-      const stray = (pipe: Pipe) => (idle.has(pair) ? retire(pair) : reopen(pipe));
-      while (pair.pipes.length < 2) addPipe(pair, calls.pipe(), createPump, stray);
+      const stray = (pipe: Pipe) => (idle.has(pair) ? retire(pair) : reopen(calls, pipe));
+      while (pair.pipes.length < 2) addPipe(pair, calls, createPump, stray);
       startStandby(pair);
       return pair;
     } catch (error) {
@@ -88,14 +104,7 @@ export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): Pi
 
   return {
     take() {
-      for (const pair of idle) {
-        const isClean = pair.pipes.every(reopen);
-        const isBroken = pair.pipes.some(({ writeEnd }) => writeEnd === undefined);
-        pair.heldSinceMs = isClean ? undefined : (pair.heldSinceMs ?? performance.now());
-        const isStuck = performance.now() - (pair.heldSinceMs ?? Infinity) > heldMsMax;
-        if (isBroken || isStuck || pair.standby === undefined) retire(pair);
-        else if (isClean && idle.delete(pair)) return pair;
-      }
+      for (const pair of idle) if (prepare(pair) && idle.delete(pair)) return pair;
       return create();
     },
     isStandby: (pid) => standbys.has(pid),
@@ -110,11 +119,17 @@ export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): Pi
   };
 }
 
+function isUseless({ pipes, standby, heldSinceMs = Infinity }: Pair): boolean {
+  const isBroken = standby === undefined || pipes.some(({ writeEnd }) => writeEnd === undefined);
+  return isBroken || performance.now() - heldSinceMs > heldMsMax;
+}
+
 function emptyPair(released: () => void): Pair {
   const pair: Pair = {
     pipes: [],
     noteFile: undefined,
     standby: undefined,
+    isClean: true,
     heldSinceMs: undefined,
     note(paths, isMasked) {
       const bytes = writeSync(pair.noteFile ?? -1, standbyNote(paths, isMasked), 0);
@@ -133,15 +148,16 @@ function emptyPair(released: () => void): Pair {
 
 function addPipe(
   { pipes }: Pair,
-  [readEnd, firstWriteEnd]: readonly [number, number],
+  calls: PipeCalls,
   createPump: ReturnType<typeof createPumps>,
   stray: (pipe: Pipe) => unknown,
 ): void {
+  const [readEnd, firstWriteEnd] = calls.pipe();
   // That one is non-blocking, which commands do not expect.
   closeSync(firstWriteEnd);
   const pipe: Pipe = { readEnd, writeEnd: undefined, pump: createPump(readEnd, () => stray(pipe)) };
   pipes.push(pipe);
-  pipe.writeEnd = openWriteEnd(readEnd);
+  pipe.writeEnd = calls.openWriteEnd(readEnd);
 }
 
 function closePair({ pipes, noteFile }: Pair): void {
@@ -153,22 +169,15 @@ function closePair({ pipes, noteFile }: Pair): void {
   if (noteFile !== undefined) closeSync(noteFile);
 }
 
-function openWriteEnd(readEnd: number): number {
-  return openSync(`/proc/self/fd/${readEnd}`, constants.O_WRONLY);
-}
-
-const probe = Buffer.allocUnsafeSlow(4_096);
-
 /**
  * Replaces the write end, because the last command may have made it non-blocking. Returns false if
  * another process still holds one, such as a server that the last command passed its stdout to: its
  * output must not reach the next task's log. A pipe reads as ended only if it has no writers.
  */
-function reopen(pipe: Pipe): boolean {
+function reopen(calls: PipeCalls, pipe: Pipe): boolean {
   if (pipe.writeEnd !== undefined) closeSync(pipe.writeEnd);
   pipe.writeEnd = undefined;
-  let isEnded = false;
-  codeOf(() => (isEnded = readSync(pipe.readEnd, probe) === 0));
-  codeOf(() => (pipe.writeEnd = openWriteEnd(pipe.readEnd)));
+  const isEnded = calls.isEnded(pipe.readEnd);
+  codeOf(() => (pipe.writeEnd = calls.openWriteEnd(pipe.readEnd)));
   return isEnded;
 }

@@ -135,6 +135,7 @@ function fileActions(library: Library): (files: ChildFiles) => Buffer {
     "int posix_spawn_file_actions_addopen(void *actions, int fd, const char *path, int flags, uint mode)",
   );
   const close = library.func("int posix_spawn_file_actions_addclose(void *actions, int fd)");
+  const closeFrom = closeFromOf(library);
   init(actions);
   return (files) => {
     destroy(actions);
@@ -154,8 +155,22 @@ function fileActions(library: Library): (files: ChildFiles) => Buffer {
       else copy(actions, file, to);
     }
     for (const spare of spares) close(actions, spare);
+    closeFrom?.(actions, files.length);
     return actions;
   };
+}
+
+/**
+ * `posix_spawn` returns before the kernel has closed the child's close-on-exec descriptors. Until
+ * then the child holds every idle pipe, and the next start has to create a pair and its standby.
+ * This action closes them earlier. It is in glibc from 2.34, and not in musl.
+ */
+function closeFromOf(library: Library): ((actions: Buffer, file: number) => void) | undefined {
+  try {
+    return library.func("int posix_spawn_file_actions_addclosefrom_np(void *actions, int from)");
+  } catch {
+    return undefined;
+  }
 }
 
 /** Reports each ended child before reaping it, so that its pid cannot be reused yet. */

@@ -79,6 +79,8 @@ function readEnvironment(pid: number): string | undefined {
   return text;
 }
 
+const pageBytes = 4_096;
+
 /** The children of this process, ended ones that wait to be reaped included. */
 export type ChildrenReader = () => readonly number[];
 
@@ -93,13 +95,13 @@ export function createChildrenReader(pid: number): ChildrenReader | undefined {
   } catch {
     return undefined;
   }
-  let buffer = Buffer.allocUnsafe(4_096);
+  let buffer = Buffer.allocUnsafe(pageBytes);
   return () => {
     let size = 0;
-    // However much is asked for, the kernel gives about a page at a time.
-    for (let more = -1; more !== 0; size += more) {
-      if (size === buffer.length) buffer = Buffer.concat([buffer], 2 * size);
-      more = readSync(file, buffer, size, buffer.length - size, size);
+    // The kernel returns about a page at a time, so a much shorter read is the last.
+    for (let more = pageBytes; more > pageBytes / 2; size += more) {
+      if (size + pageBytes > buffer.length) buffer = Buffer.concat([buffer], 2 * buffer.length);
+      more = readSync(file, buffer, size, pageBytes, size);
     }
     return numbersIn(buffer, size);
   };
