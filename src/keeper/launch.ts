@@ -1,4 +1,4 @@
-import { accessSync, constants, mkdirSync, statSync } from "node:fs";
+import { accessSync, constants, existsSync, mkdirSync, statSync } from "node:fs";
 
 import { asUser, shielded, type RunUser } from "../contract/keeper/as-user.ts";
 import { codeOf, errorCode } from "./error-code.ts";
@@ -41,7 +41,7 @@ export function launch(
       "The command or environment contains a NUL byte, which cannot be passed to a program.";
     return done({ kind: "unstartable", exitCode: notRunnable, reason });
   }
-  if (!isDirectory(directory)) {
+  if (!existsSync(directory)) {
     const code = codeOf(() => mkdirSync(directory, { recursive: true }));
     if (code !== undefined) return done(explain(command, code));
   }

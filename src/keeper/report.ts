@@ -15,10 +15,11 @@ export function repeat({ report }: KeeperState, run: Run): void {
   if (end !== undefined) report({ kind: "ended", id, attempt, end });
 }
 
-/** Journals and reports the run's pid. */
+/** Journals and reports the run's pid. Anyone who learns of a running attempt finds its logs. */
 export function introduce({ journal, report }: KeeperState, run: Run): void {
   const { id, attempt, pid, startedAt } = run;
   run.isIntroduced = true;
+  run.output?.createLogs();
   if (startTicksOf(run) !== undefined) journal.append(pidLine(run));
   report({ kind: "started", id, attempt, pid, at: startedAt });
 }

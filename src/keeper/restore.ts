@@ -1,5 +1,5 @@
 import type { Past } from "./journal-lines.ts";
-import { moveLogsIn } from "./output/log-files.ts";
+import { recoverLogs } from "./output/log-files.ts";
 import type { Outputs } from "./output/outputs.ts";
 import { isLive } from "./process/proc-stat.ts";
 import { listProcesses, nonceOf } from "./process/processes.ts";
@@ -25,7 +25,7 @@ export function restoreRuns(
       if (run.directory !== undefined) run.output = outputs.inherit(run.directory);
       liveByNonce.set(run.nonce, run);
     } else {
-      if (run.directory !== undefined) moveLogsIn(run.directory);
+      if (run.directory !== undefined) recoverLogs(run.directory);
       run.phase = "over";
       run.end = { cause: "lost", at: Date.now(), reason: "The machine was rebooted." };
     }

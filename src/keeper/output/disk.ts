@@ -8,22 +8,23 @@ export interface Loss {
   readonly code: string;
 }
 
-/** An open log file. */
+/** A log file. */
 export interface Sink {
-  readonly file: number;
+  /** Opens it on the first call. @throws an error with an errno `code` */
+  readonly file: () => number;
   /** While the disk is full a write waits, unless this is true: then it discards and counts. */
   readonly isHurried: () => boolean;
   loss?: Loss;
 }
 
 /** Starts a write on another thread. A failure counts as 0 bytes. */
-type BackgroundWrite = (done: (bytes: number) => void) => void;
+type BackgroundWrite = (file: number, done: (bytes: number) => void) => void;
 
 /** Runs the writes of all pumps, and notices when the disk is slow. */
 export interface Disk {
   isSlow(): boolean;
   write<T>(call: () => T): T;
-  writeInBackground(start: BackgroundWrite, done: (bytes: number) => void): void;
+  writeInBackground(sink: Sink, start: BackgroundWrite, done: (bytes: number) => void): void;
 }
 
 /** After a write this slow, writes go to other threads, to keep timeouts and leases on time. */
@@ -47,14 +48,19 @@ export function createDisk(): Disk {
     if (now - sinceMs > slowWriteMs) slowUntilMs = now + backgroundMs;
   }
 
-  function writeInBackground(start: BackgroundWrite, done: (bytes: number) => void): void {
+  function writeInBackground(
+    sink: Sink,
+    start: BackgroundWrite,
+    done: (bytes: number) => void,
+  ): void {
+    if (codeOf(sink.file) !== undefined) return done(0);
     if (writing >= backgroundWritesMax) {
-      waiting.push(() => writeInBackground(start, done));
+      waiting.push(() => writeInBackground(sink, start, done));
       return;
     }
     const sinceMs = performance.now();
     writing += 1;
-    start((bytes) => {
+    start(sink.file(), (bytes) => {
       writing -= 1;
       timed(sinceMs);
       waiting.shift()?.();
@@ -88,7 +94,8 @@ export function writeAll(
     if (!disk.isSlow()) return writeNow();
     waits();
     disk.writeInBackground(
-      (ended) => writeLater(sink.file, bytes, written, (error, count) => ended(error ? 0 : count)),
+      sink,
+      (file, ended) => writeLater(file, bytes, written, (error, count) => ended(error ? 0 : count)),
       (count) => {
         written += count;
         // Repeat a failed write on this thread, to get its error.
@@ -99,7 +106,9 @@ export function writeAll(
   }
 
   function writeNow(): void {
-    const code = disk.write(() => codeOf(() => (written += writeSync(sink.file, bytes, written))));
+    const code = disk.write(() =>
+      codeOf(() => (written += writeSync(sink.file(), bytes, written))),
+    );
     if (code === undefined) return next();
     if (isFullDisk(code) && !sink.isHurried()) {
       waits();

@@ -7,7 +7,14 @@ import { codeOf, errorCode } from "../error-code.ts";
 import type { ProcessStat } from "../process/proc-stat.ts";
 import { isStill } from "../process/processes.ts";
 import type { Loss } from "./disk.ts";
-import { logPaths, moveLogsIn, openLogs } from "./log-files.ts";
+import {
+  checkRoomForLogs,
+  completeLogs,
+  logPaths,
+  moveLogsIn,
+  openLog,
+  recoverLogs,
+} from "./log-files.ts";
 import type { PipeCalls } from "./pipe-calls.ts";
 import type { PipePair, PipePool } from "./pipe-pool.ts";
 import { findStandbys, standbyNote } from "./standby.ts";
@@ -16,6 +23,8 @@ import { findStandbys, standbyNote } from "./standby.ts";
 export interface Output {
   /** The descriptors that become the command's 1 and 2. */
   readonly ends: readonly number[];
+  /** Creates the logs now. Otherwise each is created for its first byte, or at the end. */
+  createLogs(): void;
   /** Moves the logs into the directory now, for a daemon that looks nowhere else. */
   reveal(): void;
   /**
@@ -78,43 +87,68 @@ function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Outp
   const isMasked = secrets.length > 0;
   const paths = logPaths(directory, isLive);
   const pair = pipes?.pool.take();
-  let files: readonly number[];
+  const files: (number | undefined)[] = paths.map(() => undefined);
+  const openers = paths.map((path, index) => (): number => {
+    if (files[index] !== undefined) return files[index];
+    const file = (files[index] = openLog(path, pair === undefined));
+    pipes?.calls.seekToEnd(file);
+    return file;
+  });
+  const createLogs = (): void => openers.forEach((opener) => codeOf(opener));
+  let opened: readonly number[] = [];
   try {
     pair?.note(paths, isMasked);
-    files = openLogs(paths, pair === undefined);
+    if (pair !== undefined && isLive && user === undefined) checkRoomForLogs(directory);
+    else opened = openers.map((opener) => opener());
   } catch (error) {
+    closeAll(files);
     pair?.release();
     if (isLive && errorCode(error) !== "ENOENT") remove(paths);
     throw error;
   }
-  if (user !== undefined) handOver(files, pair, user);
-  for (const [index, file] of files.entries()) {
-    pipes?.calls.seekToEnd(file);
-    pair?.pipes[index]?.pump.attach(file, isHurried, isMasked ? createMasker(secrets) : undefined);
+  if (user !== undefined) handOver(opened, pair, user);
+  for (const [index, opener] of openers.entries()) {
+    pair?.pipes[index]?.pump.attach(
+      opener,
+      isHurried,
+      isMasked ? createMasker(secrets) : undefined,
+    );
   }
 
   function release(done: (loss: Loss | undefined) => void): void {
     drain(pair?.pipes ?? [], undefined, (loss) => {
       // A network file system may report a failed write only now.
-      const [code] = files.flatMap((file) => codeOf(() => closeSync(file)) ?? []);
+      const code = closeAll(files);
       pair?.release();
-      done(loss ?? (code === undefined ? undefined : { bytes: 0, code }));
+      done(loss ?? lossOf(code));
     });
   }
 
   return {
-    ends: pair?.pipes.map(({ writeEnd }) => writeEnd ?? -1) ?? files,
+    ends: pair?.pipes.map(({ writeEnd }) => writeEnd ?? -1) ?? opened,
+    createLogs,
     reveal() {
+      createLogs();
       if (isLive && moveLogsIn(directory))
         codeOf(() => pair?.note(logPaths(directory, false), isMasked));
     },
     close: (done) =>
       release((loss) => {
-        if (isLive) moveLogsIn(directory);
-        done(loss);
+        const wasOpened = files.map((file) => file !== undefined);
+        const code = isLive ? completeLogs(directory, wasOpened) : undefined;
+        done(loss ?? lossOf(code));
       }),
     discard: () => release(() => isLive && remove(paths)),
   };
+}
+
+/** Returns the errno name of the first failure. */
+function closeAll(files: readonly (number | undefined)[]): string | undefined {
+  return files.flatMap((file) => codeOf(() => file !== undefined && closeSync(file)) ?? [])[0];
+}
+
+function lossOf(code: string | undefined): Loss | undefined {
+  return code === undefined ? undefined : { bytes: 0, code };
 }
 
 /** Opening /dev/stdout needs permission on the pipe or the file behind it. */
@@ -145,6 +179,7 @@ const standbyCheckMs = 10;
 function inherited(directory: string, standbys: readonly ProcessStat[]): Output {
   return {
     ends: [],
+    createLogs: () => undefined,
     reveal: () => void moveLogsIn(directory),
     close(done) {
       const untilMs = performance.now() + limits.keeperStandbyWaitMs;
@@ -153,7 +188,7 @@ function inherited(directory: string, standbys: readonly ProcessStat[]): Output 
           setTimeout(check, standbyCheckMs);
           return;
         }
-        moveLogsIn(directory);
+        recoverLogs(directory);
         done(undefined);
       })();
     },

@@ -20,7 +20,7 @@ import type { PipeCalls, PipeWatch } from "./pipe-calls.ts";
  */
 export interface Pump {
   /** While the disk is full the pump waits, unless `isHurried()`: then it discards and counts. */
-  attach(file: number, isHurried: () => boolean, masker: Masker | undefined): void;
+  attach(file: Sink["file"], isHurried: () => boolean, masker: Masker | undefined): void;
   /** Writes what the pipe holds now, and detaches. Calls `done` at once if the pipe is empty. */
   drain(done: (loss: Loss | undefined) => void): void;
   close(): void;
@@ -70,7 +70,8 @@ function step(pump: PumpState, job: Job): void {
   if (!disk.isSlow()) return splice(pump, job);
   pause(pump);
   disk.writeInBackground(
-    (done) => calls.spliceInBackground(pipe, job.file, done),
+    job,
+    (file, done) => calls.spliceInBackground(pipe, file, done),
     (bytes) => {
       resume(pump);
       // Repeat a failed write on this thread, to get its error.
@@ -82,7 +83,7 @@ function step(pump: PumpState, job: Job): void {
 
 function splice(pump: PumpState, job: Job): void {
   const { calls, disk, pipe } = pump;
-  const result = disk.write(() => calls.splice(pipe, job.file));
+  const result = disk.write(() => codeOf(job.file) ?? calls.splice(pipe, job.file()));
   if (typeof result === "number") return advance(pump, job, result);
   if (result === "EAGAIN" || result === "EINTR") return advance(pump, job, 0);
   if (!isFullDisk(result) || job.isHurried()) {
@@ -144,7 +145,7 @@ function copyOrDiscard(pipe: number, job: Job, code: string): number {
   let [bytes, written] = [0, 0];
   const failure = codeOf(() => {
     bytes = readSync(pipe, scratch);
-    while (written < bytes) written += writeSync(job.file, scratch, written, bytes - written);
+    while (written < bytes) written += writeSync(job.file(), scratch, written, bytes - written);
   });
   if (written < bytes) countLoss(job, bytes - written, failure ?? code);
   return bytes;

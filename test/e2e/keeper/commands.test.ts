@@ -121,16 +121,21 @@ describe.each(["posix_spawn", "fork"] as const)("commands by %s", (spawner) => {
     const nowhere = await run("nowhere", "true", { directory: join(blocked, "below") });
     expect(nowhere).toMatchObject({ cause: "unstartable", exitCode: 126 });
     expect(nowhere.reason).toMatch(/Cannot use the directory .*file\/below \(ENOTDIR\)/);
-    const directory = keeper.directoryOf("log");
-    mkdirSync(livePath(directory, "blanket.stdout.log"), { recursive: true });
-    const noLog = await run("log", "true");
-    expect(noLog.reason).toMatch(/Cannot write to .*blanket\.stdout\.log \(EISDIR\)/);
     const nul = await run("nul", "", { argv: ["echo", "a\0b"] });
     expect(nul.reason).toMatch(/NUL byte/);
     const long = await run("long", "", { argv: ["true", "x".repeat(200_000)] });
     expect(long.reason).toMatch(/too long \(E2BIG\)/);
     const kinds = daemon.told.map(({ kind }) => kind);
     expect(kinds).not.toContain("started");
+  });
+
+  it("say so if their log cannot be created", async () => {
+    await open();
+    mkdirSync(livePath(keeper.directoryOf("log"), "blanket.stdout.log"), { recursive: true });
+    const { reason } = await run("log", "echo lost");
+    expect(reason).toMatch(
+      /Cannot write to .*blanket\.stdout\.log \(EISDIR\)|Could not write 5 bytes .*\(EISDIR\)/,
+    );
   });
 
   it.skipIf(!canMount())("are not started, and may be later, while the disk is full", async () => {

@@ -208,6 +208,38 @@ it.each(["posix_spawn", "fork"] as const)(
   },
 );
 
+describe("a command that prints nothing has two empty logs", () => {
+  const logs = (id: string) => [keeper.output(id), keeper.output(id, "stderr")];
+
+  it("once it is reported as started or ended, whatever it does to its directory", async () => {
+    await open();
+    launch("waits", untilGo);
+    await daemon.startOf("waits");
+    expect(logs("waits")).toEqual(["", ""]);
+    const scripts = { gone: 'rmdir "$PWD"', own: "echo own > blanket.stderr.log", quiet: "true" };
+    for (const [id, script] of Object.entries(scripts)) {
+      launch(id, script);
+      expect((await daemon.endOf(id)).reason).toBeUndefined();
+      expect(logs(id)).toEqual(["", ""]);
+    }
+    expect(fs.readdirSync(keeper.directoryOf("own"))).toContain("blanket.stderr.log.1");
+    go();
+    await daemon.endOf("waits");
+    expect(results()).toEqual(["gone", "own", "quiet", "waits"]);
+  });
+
+  it("if the keeper and the standby die before they exist", async () => {
+    await open();
+    launch(
+      "early",
+      "kill -STOP $PPID; read standby _ </proc/$PPID/task/$PPID/children; kill -KILL $standby $PPID",
+    );
+    expect(await daemon.endOf("early")).toMatchObject({ cause: "lost" });
+    expect(logs("early")).toEqual(["", ""]);
+    expect(results()).toEqual(["early"]);
+  });
+});
+
 it("a daemon of version 0.1.0 finds the logs of running commands in their directories", async () => {
   await open();
   await launchUntilReady("before", "true");
