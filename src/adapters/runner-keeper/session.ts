@@ -20,7 +20,7 @@ export interface KeeperSession {
   /** The keeper's first message. Rejects if the connection closes before it arrives. */
   readonly hello: Promise<KeeperHello>;
   readonly closed: Promise<void>;
-  /** Lines are batched and written in a microtask. */
+  /** Lines are batched and written in a microtask. An acknowledgement waits for another line. */
   say(line: DaemonLine): void;
   /** Calls `onLine` for each line after the hello, including those already received. */
   listen(onLine: (line: SaidLine | KeeperNotice) => void): void;
@@ -30,6 +30,9 @@ export interface KeeperSession {
   destroy(reason?: Error): void;
 }
 
+/** Nothing waits for an acknowledgement, and sending it alone would wake the keeper once more. */
+const acknowledgementDelayMs = 10;
+
 export function openSession(socket: Socket, log: Log): KeeperSession {
   const hello = Promise.withResolvers<KeeperHello>();
   const closed = Promise.withResolvers<void>();
@@ -37,7 +40,7 @@ export function openSession(socket: Socket, log: Log): KeeperSession {
   hello.promise.catch(() => undefined);
   let early: (SaidLine | KeeperNotice)[] = [];
   let onLine = (line: SaidLine | KeeperNotice): void => void early.push(line);
-  let said = "";
+  const { say, flush } = createWriter(socket);
   let ignored = 0;
 
   function take(text: string): void {
@@ -62,12 +65,6 @@ export function openSession(socket: Socket, log: Log): KeeperSession {
     }
   }
 
-  function flush(): void {
-    const text = said;
-    said = "";
-    if (text !== "") socket.write(text);
-  }
-
   const tooLong = (): void => void socket.destroy();
   const split = createLineSplitter(take, tooLong, limits.keeperLineCharactersMax);
   let cause: Error | undefined;
@@ -83,10 +80,7 @@ export function openSession(socket: Socket, log: Log): KeeperSession {
   return {
     hello: hello.promise,
     closed: closed.promise,
-    say(line) {
-      if (said === "") queueMicrotask(flush);
-      said += encodeLine(line);
-    },
+    say,
     listen(next) {
       onLine = next;
       const lines = early;
@@ -98,5 +92,35 @@ export function openSession(socket: Socket, log: Log): KeeperSession {
       socket.end();
     },
     destroy: (reason) => void socket.destroy(reason),
+  };
+}
+
+function createWriter(socket: Socket): Pick<KeeperSession, "say"> & { flush(): void } {
+  let said = "";
+  let isQueued = false;
+  let timer: NodeJS.Timeout | undefined;
+
+  function flush(): void {
+    const text = said;
+    said = "";
+    isQueued = false;
+    if (text !== "" && socket.writable) socket.write(text);
+  }
+
+  function flushLate(): void {
+    timer = undefined;
+    flush();
+  }
+
+  return {
+    flush,
+    say(line) {
+      said += encodeLine(line);
+      if (line.kind === "acknowledge") timer ??= setTimeout(flushLate, acknowledgementDelayMs);
+      else if (!isQueued) {
+        isQueued = true;
+        queueMicrotask(flush);
+      }
+    },
   };
 }
