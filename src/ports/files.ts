@@ -185,9 +185,10 @@ export interface Files {
   logHole(id: TaskId, stream: LogStream, attempt?: number): Promise<LogHole | undefined>;
   /**
    * Frees the middle of an attempt's logs if their combined size exceeds `bytesMax`.
+   * `hasEnded` says that they will not grow any more.
    * @throws STORE_UNAVAILABLE if the file system cannot punch holes
    */
-  trimLogs(id: TaskId, bytesMax: number, attempt?: number): Promise<void>;
+  trimLogs(id: TaskId, bytesMax: number, attempt?: number, hasEnded?: boolean): Promise<void>;
   /**
    * Records how the current attempt's logs interleave, until the returned function is called. Never
    * fails, because the logs are readable without that record.

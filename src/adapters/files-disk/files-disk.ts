@@ -87,10 +87,10 @@ export function createDiskFiles(
     readLog: async (id, stream, offset, bytesMax, attempt) =>
       readLog(directories.pathOf(id, attempt), stream, offset, bytesMax),
     logHole: async (id, stream, attempt) => readHole(directories.pathOf(id, attempt), stream),
-    async trimLogs(id, bytesMax, attempt) {
+    async trimLogs(id, bytesMax, attempt, hasEnded = false) {
       // Short logs are checked synchronously, so many calls in a row would block the event loop.
       await nextTurn();
-      await trimLogs(directories.pathOf(id, attempt), bytesMax);
+      await trimLogs(directories.pathOf(id, attempt), bytesMax, hasEnded);
     },
     noteLogOrder: (id) => noteOrder(directories.pathOf(id)),
     appendLog: async (id, stream, bytes, attempt) =>

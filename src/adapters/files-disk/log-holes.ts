@@ -61,9 +61,15 @@ function readMark(directory: string, stream: LogStream): LogHole | undefined {
  * the other does not, and always at least half.
  * @throws STORE_UNAVAILABLE if the file system cannot punch holes
  */
-export async function trimLogs(directory: string, bytesMax: number): Promise<void> {
+export async function trimLogs(
+  directory: string,
+  bytesMax: number,
+  hasEnded: boolean,
+): Promise<void> {
   // This runs once for every attempt, so the usual case makes as few system calls as possible.
   const sizes = logStreams.map((stream) => logSize(directory, stream));
+  // A single short log has no hole and no order, and a stale mark matters only if it can grow.
+  if (hasEnded && sizes.includes(0) && Math.max(...sizes) <= bytesMax / 2) return;
   const hasMark = logStreams.some((stream) => readMark(directory, stream) !== undefined);
   if (hasMark || sizes.every((size) => size > 0)) moveNotesIn(directory);
   if (hasMark) for (const stream of logStreams) await dropStaleMark(directory, stream);

@@ -18,7 +18,7 @@ import { limits } from "../../core/limits.ts";
 import { livePath, ownerOfLiveFile } from "../../core/log/live.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import { diskFault, errnoOf } from "./fault.ts";
-import { liveFilesOf, removeLiveFiles, renameLiveFiles } from "./live-files.ts";
+import { exists, liveFilesOf, removeLiveFiles, renameLiveFiles } from "./live-files.ts";
 import { logPlaces } from "./logs.ts";
 import { removeOrMove, removeTree } from "./remove-tree.ts";
 import { usedBelow } from "./used-below.ts";
@@ -57,8 +57,11 @@ function layoutOf(results: string, attempts: string) {
   const earlierPath = (id: TaskId, attempt: number): string => `${results}/${id}@${attempt}`;
 
   function presentAttempt(id: TaskId): number {
+    const mark = `${attempts}/${id}`;
+    // Most tasks have no link, and an lstat is cheaper than an exception.
+    if (!exists(mark)) return 1;
     try {
-      return Number(readlinkSync(join(attempts, id)));
+      return Number(readlinkSync(mark));
     } catch (error) {
       if (errnoOf(error) === "ENOENT") return 1;
       throw diskFault(error, attempts);

@@ -30,7 +30,7 @@ export function createLogLimits({ ports, options, runs }: LogLimitsDeps): Loop {
     const failed = new Set<TaskId>();
     await mapConcurrent(attempts, trimConcurrency, async ({ id, attempt }) => {
       try {
-        await files.trimLogs(id, options.logBytesMax, attempt);
+        await files.trimLogs(id, options.logBytesMax, attempt, !runs.has(id, attempt));
       } catch (error) {
         failed.add(id);
         if (failing.has(id)) return;
