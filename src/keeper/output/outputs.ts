@@ -98,7 +98,7 @@ function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Outp
   let opened: readonly number[] = [];
   try {
     pair?.note(paths, isMasked);
-    if (pair !== undefined && isLive && user === undefined) checkRoomForLogs(directory);
+    if (mayCreateLate(pair, opening, isLive)) checkRoomForLogs(directory);
     else opened = openers.map((opener) => opener());
   } catch (error) {
     closeAll(files);
@@ -140,6 +140,11 @@ function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Outp
       }),
     discard: () => release(() => isLive && remove(paths)),
   };
+}
+
+/** Otherwise the command, a 0.1.0 daemon or the change of owner needs the files at the start. */
+function mayCreateLate(pair: PipePair | undefined, { user }: Opening, isLive: boolean): boolean {
+  return pair !== undefined && isLive && user === undefined;
 }
 
 /** Returns the errno name of the first failure. */

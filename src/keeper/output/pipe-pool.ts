@@ -49,9 +49,7 @@ const heldMsMax = 1_000;
 
 export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): PipePool {
   const createPump = createPumps(calls);
-  const [lifeline] = calls.pipe();
-  // Reopened without O_NONBLOCK. The write end stays open until the keeper exits.
-  const standbyInput = openSync(`/proc/self/fd/${lifeline}`, constants.O_RDONLY);
+  const standbyInput = openLifeline(calls);
   const idle = new Set<Pair>();
   /** A retired standby stays here, without a pair, until it has ended. */
   const standbys = new Map<number, Pair | undefined>();
@@ -117,6 +115,12 @@ export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): Pi
       return standbys.delete(pid);
     },
   };
+}
+
+/** A blocking read end, whose write end stays open until the keeper exits. */
+function openLifeline(calls: PipeCalls): number {
+  const [readEnd] = calls.pipe();
+  return openSync(`/proc/self/fd/${readEnd}`, constants.O_RDONLY);
 }
 
 function isUseless({ pipes, standby, heldSinceMs = Infinity }: Pair): boolean {
