@@ -45,7 +45,7 @@ export function createHostProbe(dataDirectory: string, taskUser = ownUser()): Ho
         memory: { rssBytes: rss, heapUsedBytes: heapUsed },
         loopDelayMs,
         load: loadavg().map(hundredths),
-        disk,
+        ...disk,
         openFilesMax,
         taskUser,
       };
@@ -69,12 +69,13 @@ function beyond(ns: number): number {
 }
 
 /** Zeros where the disk does not answer: the store says so in its own words. */
-function diskOf(path: string): HostStatus["disk"] {
+function diskOf(path: string): Pick<HostStatus, "disk" | "diskUsedBytes"> {
   try {
-    const { bavail, blocks, bsize } = statfsSync(path);
-    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+    const { bavail, bfree, blocks, bsize } = statfsSync(path);
+    const disk = { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+    return { disk, diskUsedBytes: (blocks - bfree) * bsize };
   } catch {
-    return { freeBytes: 0, totalBytes: 0 };
+    return { disk: { freeBytes: 0, totalBytes: 0 } };
   }
 }
 

@@ -34,8 +34,9 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
   const { runs, picker, ports, options, replica, session, members } = deps;
   const runner = ports.runner.status();
   const plugins = [...(ports.plugins?.() ?? [])];
+  const { diskUsedBytes: _used, ...host } = ports.host();
   return {
-    ...ports.host(),
+    ...host,
     node: options.name,
     ready: session.phase === "ready" && !session.isSyncing && runner.problem === undefined,
     syncing: session.isSyncing,

@@ -58,13 +58,13 @@ export function createResultsQuota(
     // During recovery it is not certain which tasks have ended.
     if (!isStoreless && (session.phase !== "ready" || !session.isRecovered)) return;
     const status = host();
-    const { totalBytes, freeBytes } = status.disk;
+    const { disk, diskUsedBytes = disk.totalBytes - disk.freeBytes } = status;
     const bytesMax = options.retention.bytesMax ?? diskShare(status, 1 / 2);
     const typeQuotas = new Map(
       types.all().map(({ name, type }) => [name, type?.retention.bytesMax ?? Infinity]),
     );
     const hasTypeQuota = [...typeQuotas.values()].some(Number.isFinite);
-    if (!hasTypeQuota && totalBytes - freeBytes <= bytesMax) return;
+    if (!hasTypeQuota && diskUsedBytes <= bytesMax) return;
     const unrecorded = isStoreless ? await unrecordedEnds(deps) : new Set<TaskId>();
     const bytesByType = new Map<string, number>();
     let keptBytes = 0;

@@ -12,6 +12,8 @@ export interface HostStatus {
   readonly loopDelayMs: { readonly mean: number; readonly p99: number; readonly max: number };
   readonly load: readonly number[];
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number };
+  /** Less than total minus free, which includes the blocks that the file system reserves. */
+  readonly diskUsedBytes?: number;
   /** The process's file descriptor limit, or 0 if it is unknown. */
   readonly openFilesMax: number;
   /** The Unix user that runs tasks. */
@@ -19,7 +21,7 @@ export interface HostStatus {
 }
 
 /** The node's health, for `/ops/status/`. */
-export interface NodeStatus extends HostStatus {
+export interface NodeStatus extends Omit<HostStatus, "diskUsedBytes"> {
   readonly node: string;
   readonly ready: boolean;
   /** The node has joined but not finished its first sync. */

@@ -39,7 +39,7 @@ it("claims one short task ahead for each slot, and starts it when a slot is free
   const { world, inState, claimed, endRunning } = await afterStreak(5);
   const ahead = await claimed();
   expect(ahead).toHaveLength(2);
-  expect((await world.engine.control.status()).queues.running).toBe(2);
+  expect(world.engine.control.status().queues.running).toBe(2);
   await endRunning();
   const running = await inState("RUNNING");
   expect(running.map(({ id }) => id).toSorted()).toEqual(ahead);

@@ -19,6 +19,8 @@ const dayMs = 24 * hourMs;
 let world: EngineWorld;
 const emptyDisk = { freeBytes: 1_000_000, totalBytes: 1_000_000 };
 let disk = emptyDisk;
+let diskUsedBytes: number | undefined;
+let measured = 0;
 /** Its files can't be deleted. */
 let stuck: TaskId | undefined;
 /** Its files can't be packed. */
@@ -28,14 +30,20 @@ let isArchiveFull = false;
 
 beforeEach(async () => {
   disk = emptyDisk;
+  diskUsedBytes = undefined;
+  measured = 0;
   isArchiveFull = false;
   stuck = unreadable = undefined;
   removals = [];
   world = await createEngineWorld({ retention: { errorMs: 2 * dayMs } }, (ports) => ({
     ...ports,
-    host: () => ({ ...ports.host(), disk }),
+    host: () => ({ ...ports.host(), disk, diskUsedBytes }),
     files: {
       ...ports.files,
+      usedBytes(id) {
+        measured += 1;
+        return ports.files.usedBytes(id);
+      },
       async remove(id) {
         removals.push(id);
         if (id === stuck) throw new Error("it belongs to root");
@@ -256,6 +264,17 @@ it("files of all types together take half of the disk at most", async () => {
   disk = { freeBytes: 80, totalBytes: 200 };
   await pass(0);
   expect(ids.map((id) => world.files.has(id))).toEqual([false, true]);
+});
+
+it("no files are measured if the disk only seems full because of reserved blocks", async () => {
+  await ended("plain", 0, 60);
+  disk = { freeBytes: 80, totalBytes: 400 };
+  diskUsedBytes = 100;
+  await pass(0);
+  expect(measured).toBe(0);
+  diskUsedBytes = 300;
+  await pass(0);
+  expect(measured).toBe(1);
 });
 
 async function fillDisk(): Promise<void> {
