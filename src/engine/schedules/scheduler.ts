@@ -67,9 +67,10 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     state.turns.forget(id);
     arm(state, id);
   });
-  replica.onPublished(({ record: { decided } }) => {
+  replica.onPublished(({ record: { decided }, before }) => {
     const name = decided.spec.schedule?.name;
-    if (name === undefined || decided.value.phase !== "CLOSED") return;
+    // A new run may complete the outbox, which this node would otherwise deliver again.
+    if (name === undefined || (before !== undefined && decided.value.phase !== "CLOSED")) return;
     arm(state, namedId(ports.hash, "schedule", name));
   });
   return {
@@ -97,6 +98,8 @@ function arm(state: State, id: TaskId, delayMs = 0): void {
   timers.forget(id);
   const record = deps.replica.live(id)?.published;
   const inMs = record === undefined ? undefined : deps.advancer.dueInMs(record);
+  // Time spent waiting for work that is now done must not count towards the turn at the next tick.
+  if (inMs !== 0) state.turns.forget(id);
   if (inMs !== undefined) timers.at(deps.ports.clock.now() + Math.max(inMs, delayMs), id);
 }
 
