@@ -7,11 +7,15 @@ import { createConnection, type Socket } from "node:net";
 export interface Connection {
   /** The answer's body; rejects unless the status is one of success. One question at a time. */
   ask(method: string, path: string, body?: string): Promise<Buffer>;
+  /** Like `ask`, but resolves with any answer. */
+  send(method: string, path: string, body?: string): Promise<Answer>;
   close(): void;
 }
 
-interface Answer {
+export interface Answer {
   readonly status: number;
+  /** The status line and the headers. */
+  readonly head: string;
   readonly body: Buffer;
 }
 
@@ -22,11 +26,15 @@ export function connect(url: string): Connection {
   const { hostname, port, host } = new URL(url);
   const socket = createConnection({ host: hostname, port: Number(port), noDelay: true });
   const answers = readAnswers(socket);
+  function send(method: string, path: string, body = ""): Promise<Answer> {
+    const length = body === "" ? "" : `Content-Length: ${Buffer.byteLength(body)}\r\n`;
+    socket.write(`${method} ${path} HTTP/1.1\r\nHost: ${host}\r\n${length}\r\n${body}`);
+    return answers();
+  }
   return {
-    async ask(method, path, body = "") {
-      const length = body === "" ? "" : `Content-Length: ${Buffer.byteLength(body)}\r\n`;
-      socket.write(`${method} ${path} HTTP/1.1\r\nHost: ${host}\r\n${length}\r\n${body}`);
-      const answer = await answers();
+    send,
+    async ask(method, path, body) {
+      const answer = await send(method, path, body);
       if (answer.status >= 200 && answer.status < 300) return answer.body;
       throw new Error(`${method} ${path}: ${answer.status} ${answer.body.toString("utf8")}`);
     },
@@ -63,5 +71,5 @@ function parseAnswer(received: Buffer): Answer | undefined {
   const from = end + headEnd.length;
   if (received.length < from + Number(length)) return undefined;
   const body = received.subarray(from, from + Number(length));
-  return { status: Number(head.split(" ", 2)[1]), body };
+  return { status: Number(head.split(" ", 2)[1]), head, body };
 }

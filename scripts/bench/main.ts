@@ -12,6 +12,7 @@ import { memberRate } from "./groups/member-rate.ts";
 import { stepScaling } from "./groups/step-scaling.ts";
 import { keeperStarts } from "./keeper-starts.ts";
 import { latency } from "./latency.ts";
+import { overload } from "./load/overload.ts";
 import { manyTasks } from "./many-tasks.ts";
 import { memory } from "./memory.ts";
 import { output } from "./output.ts";
@@ -40,6 +41,7 @@ await runBench([
   manyTasks,
   sizedPicks,
   schedules,
+  overload,
   largeArray,
   memberRate,
   dependents,

@@ -34,6 +34,13 @@ export const schedules: Figure = {
         };
         return [await single(context, url), ...(await underLoad(context, url, load))];
       })),
+      ...(await withCluster(3, slots, ([first]) =>
+        underLoad(context, first?.url ?? "", {
+          count: many,
+          when: "@every 5s",
+          label: "three nodes",
+        }),
+      )),
       ...(await idle(context)),
     ];
   },
