@@ -23,6 +23,7 @@ export function createClusterServices(tasks: TaskServices) {
   const antiEntropy = createAntiEntropy(tasks, localStatus.markSynced);
   const broadcast = createBroadcast(tasks, {
     missed: antiEntropy.scheduleSync,
+    isBacklogged: () => isBacklogged(tasks),
     storeFailed(removed) {
       endCancelled(tasks);
       for (const id of removed) {
@@ -62,4 +63,13 @@ export function createClusterServices(tasks: TaskServices) {
     handleBulkRequest: createBulkHandler(tasks),
   });
   return { ...services, cluster };
+}
+
+/** Fewer waiting tasks are gone too soon for larger batches to matter. */
+const backlogMin = 16;
+
+function isBacklogged({ picker, workers }: TaskServices): boolean {
+  return (
+    picker.waiting() >= backlogMin && [...workers.groups()].every(({ free }) => free.size === 0)
+  );
 }

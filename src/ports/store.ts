@@ -12,6 +12,11 @@ export type StoreOperation = {
     | { readonly kind: "delete"; readonly table: T; readonly key: string };
 }[TableName];
 
+export interface WriteOptions {
+  /** The write may wait a few milliseconds to share a batch with a later one. Its order is kept. */
+  readonly canWait?: boolean;
+}
+
 /** One row of a scan. `value` is undefined if the stored bytes are damaged. */
 export interface StoreRow<T extends TableName> {
   readonly key: string;
@@ -36,7 +41,7 @@ export interface Store {
    * a batch, in call order. A rejected batch may or may not be on disk; `reopen` and read to find
    * out.
    */
-  write(operations: readonly StoreOperation[]): Promise<void>;
+  write(operations: readonly StoreOperation[], options?: WriteOptions): Promise<void>;
   get<T extends TableName>(table: T, key: string): Promise<StoreTables[T] | undefined>;
   /** In the order of `keys`. Damaged records count as absent and are reported to `onDamaged`. */
   getMany<T extends TableName>(

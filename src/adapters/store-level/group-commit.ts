@@ -4,7 +4,7 @@ import type { DatabaseOperation } from "./database.ts";
 /** Gathers writes into batches; each is on disk before the next one starts. */
 export interface GroupCommit {
   /** Resolves when the batch with these operations is on disk; rejects as `commit` did. */
-  write(operations: readonly DatabaseOperation[]): Promise<void>;
+  write(operations: readonly DatabaseOperation[], canWait?: boolean): Promise<void>;
   /** Rejects what has not been handed to the database yet. */
   rejectWaiting(reason: unknown): void;
   /** Resolves when nothing waits and nothing is being written, whether that went well or not. */
@@ -16,9 +16,13 @@ export interface GroupCommit {
 interface Call {
   readonly operations: readonly DatabaseOperation[];
   readonly bytes: number;
+  readonly canWait: boolean;
   readonly resolve: () => void;
   readonly reject: (reason: unknown) => void;
 }
+
+/** How long writes that can wait are held for one that cannot. */
+const lingerMs = 8;
 
 /**
  * Batches are started by `setImmediate`: after the loop has served everything that was ready, so
@@ -32,6 +36,7 @@ export function createGroupCommit(
   let waiting: Call[] = [];
   let inFlight = 0;
   let isScheduled = false;
+  let linger: NodeJS.Timeout | undefined;
   let idle: PromiseWithResolvers<void> | undefined;
 
   function schedule(): void {
@@ -41,6 +46,13 @@ export function createGroupCommit(
       idle = undefined;
       return;
     }
+    if (waiting.every((call) => call.canWait)) linger ??= setTimeout(start, lingerMs);
+    else start();
+  }
+
+  function start(): void {
+    clearTimeout(linger);
+    linger = undefined;
     isScheduled = true;
     setImmediate(() => {
       isScheduled = false;
@@ -63,10 +75,10 @@ export function createGroupCommit(
   }
 
   return {
-    write(operations) {
+    write(operations, canWait = false) {
       const { promise, resolve, reject } = Promise.withResolvers<void>();
-      waiting.push({ operations, bytes: bytesOf(operations), resolve, reject });
-      schedule();
+      waiting.push({ operations, bytes: bytesOf(operations), canWait, resolve, reject });
+      if (!canWait || linger === undefined) schedule();
       return promise;
     },
     rejectWaiting(reason) {

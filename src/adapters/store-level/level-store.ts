@@ -53,9 +53,9 @@ export function createLevelStore(deps: LevelStoreDeps, opened: OpenedDatabase): 
   return {
     ...createLifecycle(log, opened, availability, group.settled),
     ...createReader({ database, availability, damages }),
-    async write(operations) {
+    async write(operations, options) {
       availability.assertOpen();
-      await group.write(operations.map(databaseOperation));
+      await group.write(operations.map(databaseOperation), options?.canWait);
     },
     onFailure: availability.onFailure,
     onDamaged: damages.onDamaged,

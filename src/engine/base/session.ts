@@ -96,9 +96,9 @@ export function assertWritable({ session, options }: SessionDeps): void {
 export function gateWrites(store: Store, deps: SessionDeps): Store {
   return {
     ...store,
-    async write(operations) {
+    async write(operations, options) {
       assertWritable(deps);
-      await store.write(operations);
+      await store.write(operations, options);
     },
   };
 }

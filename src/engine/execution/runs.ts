@@ -261,13 +261,14 @@ function started(state: State, id: TaskId, attempt: number, pid: number, at: num
     const record = { ...(before ?? next), started: next.started };
     replica.publish(task, record);
     feed.onPublished({ record, before });
-  } else storeStart(state, task, next);
+  } else storeStart(state, task, next, run.traits.isDurable);
 }
 
-function storeStart({ deps }: State, task: LiveTask, record: TaskRecord): void {
+/** A start that can wait shares a batch with the end of a short attempt. */
+function storeStart({ deps }: State, task: LiveTask, record: TaskRecord, canWait = false): void {
   const { replica, ports } = deps;
   replica
-    .commit(task, record)
+    .commit(task, record, { canWait })
     .catch((error: unknown) =>
       ports.log.warn("could not store the start of an attempt", { task: task.id, error }),
     );

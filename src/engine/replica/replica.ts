@@ -3,7 +3,7 @@ import { limits } from "../../core/limits.ts";
 import { newestAttempts } from "../../core/task/attempts.ts";
 import { traitsOf } from "../../core/task/kind.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import type { Store, StoreOperation } from "../../ports/store.ts";
+import type { Store, StoreOperation, WriteOptions } from "../../ports/store.ts";
 import { resolveId, type TaskReference } from "./resolve-id.ts";
 import { createTaskIndex, type Row, type TaskIndex } from "./task-index.ts";
 import { createWatchers, type Watchers } from "./watchers.ts";
@@ -40,7 +40,7 @@ export type ChangeSource = "local" | "quorum-read" | "peer";
 
 type ReplaceListener = (record: TaskRecord, before: TaskRecord | undefined) => void;
 
-export interface CommitOptions {
+export interface CommitOptions extends WriteOptions {
   /** Further operations to write in the same batch. */
   readonly more?: readonly StoreOperation[];
   /** Defaults to `local`. */
@@ -160,10 +160,10 @@ export function createReplica(store: Store): Replica {
     release: (task) => rest(state, task),
     hold: (id, work) => hold(state, id, work),
     forget: (id) => tasks.delete(id),
-    commit(task, record, { more = [], source = "local" } = {}) {
+    commit(task, record, { more = [], source = "local", canWait = false } = {}) {
       const put: StoreOperation = { kind: "put", table: "task", key: record.id, value: record };
       task.working = record;
-      return settle(state, task, record, store.write([put, ...more]), source);
+      return settle(state, task, record, store.write([put, ...more], { canWait }), source);
     },
     settle: (task, record, written, source = "local") =>
       settle(state, task, record, written, source),

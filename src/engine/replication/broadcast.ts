@@ -46,6 +46,8 @@ export interface BroadcastCallbacks {
   missed(from: NodeId): void;
   /** A received change is in memory, but could not be stored. It removed the tasks `removed`. */
   storeFailed(removed: readonly TaskId[]): void;
+  /** Whether many tasks wait and no worker is free here, so that news can start nothing. */
+  isBacklogged(): boolean;
   progress(delta: ProgressDelta): void;
 }
 
@@ -73,9 +75,10 @@ interface State {
 
 /**
  * The first change is sent at once. Changes that follow within one tick share a frame. The tick
- * grows with the cluster, so that a node receives at most 500 frames a second from all peers.
+ * grows with the cluster, so that a node receives at most 500 frames a second from all peers. It is
+ * longer during a backlog, when the cost of a frame matters more than its delay.
  */
-const tickMs = { min: 10, perPeer: 2 };
+const tickMs = { min: 10, backlogged: 50, perPeer: 2 };
 /** A task's first frame has reached all nodes after this time. */
 const spreadMs = 1_000;
 
@@ -157,7 +160,8 @@ function tellRunner({ deps, forRunners }: State, record: TaskRecord): void {
 function scheduleFlush(state: State): void {
   if (state.cancel !== undefined) return;
   const { ports, members } = state.deps;
-  const dueAt = state.flushedAt + Math.max(tickMs.min, tickMs.perPeer * members.others().length);
+  const minMs = state.callbacks.isBacklogged() ? tickMs.backlogged : tickMs.min;
+  const dueAt = state.flushedAt + Math.max(minMs, tickMs.perPeer * members.others().length);
   state.cancel = ports.clock.after(Math.max(0, dueAt - ports.clock.monotonic()), () => {
     state.cancel = undefined;
     flush(state);
@@ -217,7 +221,8 @@ async function applyDeltas(state: State, from: NodeId, deltas: readonly Delta[])
     }
   }
   const fetched = await fetchRecords(deps.members.rpc, from, unknown);
-  await deps.merger.mergeWithoutWaiting([...records.values(), ...fetched.records]);
+  const canWait = callbacks.isBacklogged();
+  await deps.merger.mergeWithoutWaiting([...records.values(), ...fetched.records], { canWait });
   if (!fetched.isWhole) callbacks.missed(from);
 }
 

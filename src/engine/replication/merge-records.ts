@@ -5,7 +5,7 @@ import { isClaimedBy } from "../../core/register/value.ts";
 import { isNewer } from "../../core/task/extension-fields.ts";
 import { joinRecords } from "../../core/task/join.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import type { StoreOperation } from "../../ports/store.ts";
+import type { StoreOperation, WriteOptions } from "../../ports/store.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { canSettle, type Session } from "../base/session.ts";
 import type { Decisions } from "../consensus/decisions.ts";
@@ -13,7 +13,7 @@ import type { Votes } from "../consensus/votes.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
-import type { ChangeSource, Replica } from "../replica/replica.ts";
+import type { ChangeSource, CommitOptions, Replica } from "../replica/replica.ts";
 import type { ExpiredKeys } from "../retention/expired-keys.ts";
 
 interface MergerDeps {
@@ -47,20 +47,20 @@ export interface Merger {
    * Like `merge`, but skips records that would have to wait for their key's previous task to be
    * deleted. Skipped records are in neither list of the result.
    */
-  mergeWithoutWaiting(records: readonly TaskRecord[]): Promise<MergeResult>;
+  mergeWithoutWaiting(records: readonly TaskRecord[], options?: WriteOptions): Promise<MergeResult>;
 }
 
 export function createMerger(deps: MergerDeps): Merger {
   return {
-    merge: (records, source) => mergeRecords(deps, records, source),
-    mergeWithoutWaiting: (records) => mergeWithoutWaiting(deps, records),
+    merge: (records, source = "peer") => mergeRecords(deps, records, { source }),
+    mergeWithoutWaiting: (records, options) => mergeWithoutWaiting(deps, records, options),
   };
 }
 
 async function mergeRecords(
   deps: MergerDeps,
   received: readonly TaskRecord[],
-  source: ChangeSource = "peer",
+  options: CommitOptions,
 ): Promise<MergeResult> {
   const records = received.filter(deps.quarantine.admits);
   const newer = records.filter(isNewer).length;
@@ -70,17 +70,18 @@ async function mergeRecords(
   const known = records.filter((record) => !gone.has(record));
   for (const record of records)
     if (isAbandonedButClaimed(deps, record)) await closeAbandoned(deps, record);
-  await Promise.all(known.map((record) => merge(deps, record, source)));
+  await Promise.all(known.map((record) => merge(deps, record, options)));
   return { ids: known.map(({ id }) => id), gone: [...gone].map(({ id }) => id) };
 }
 
 async function mergeWithoutWaiting(
   deps: MergerDeps,
   records: readonly TaskRecord[],
+  options?: WriteOptions,
 ): Promise<MergeResult> {
   const ready: TaskRecord[] = [];
   for (const record of records) if (await deps.expiredKeys.canMergeNow(record)) ready.push(record);
-  return mergeRecords(deps, ready);
+  return mergeRecords(deps, ready, { ...options, source: "peer" });
 }
 
 /** Makes the task live, unless it is new to this node or its stored record is damaged. */
@@ -136,14 +137,18 @@ async function closeAbandoned({ replica, decisions }: MergerDeps, record: TaskRe
   if (result.kind !== "decided") replica.forget(record.id);
 }
 
-async function merge(deps: MergerDeps, received: TaskRecord, source: ChangeSource): Promise<void> {
+async function merge(
+  deps: MergerDeps,
+  received: TaskRecord,
+  options: CommitOptions,
+): Promise<void> {
   const { replica, pendingSubmissions, votes } = deps;
   await replica.hold(received.id, async () => {
     // A pending submission is indexed under this id, but is not the key's task.
     if (!pendingSubmissions.has(received.id)) await reviveIfStored(deps, received.id);
-    if (received.decided.value.phase === "CLOSED") return join(deps, received, source, []);
+    if (received.decided.value.phase === "CLOSED") return join(deps, received, options, []);
     return votes.withMissingVote(received, (registerWrites) =>
-      join(deps, received, source, registerWrites),
+      join(deps, received, options, registerWrites),
     );
   });
   // The task may have closed while it was held.
@@ -154,7 +159,7 @@ async function merge(deps: MergerDeps, received: TaskRecord, source: ChangeSourc
 async function join(
   deps: MergerDeps,
   received: TaskRecord,
-  source: ChangeSource,
+  options: CommitOptions,
   registerWrites: readonly StoreOperation[],
 ): Promise<void> {
   const { replica, ports, pendingSubmissions } = deps;
@@ -171,7 +176,7 @@ async function join(
   const more = [...registerWrites, ...draftDeletion(deps, received.id), ...pendingDeletion];
   const isNew = task.published === undefined && task.pending === 0;
   if (record !== task.working || isNew || more.length > 0) {
-    return replica.commit(task, record, { more, source });
+    return replica.commit(task, record, { ...options, more });
   }
   await task.committed;
   replica.release(task);

@@ -3,7 +3,7 @@
  * go one after the other, and neither grows past its bounds.
  * Method: a commit that notes what it is given and ends when the test says so.
  */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 
 import type { DatabaseOperation } from "../../../../src/adapters/store-level/database.ts";
 import { createGroupCommit } from "../../../../src/adapters/store-level/group-commit.ts";
@@ -30,6 +30,25 @@ function createHeldCommit() {
 }
 
 describe("a group commit", () => {
+  it("holds a write that can wait for the next one, in order, but not forever", async () => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { group, batches, end } = createHeldCommit();
+    const first = group.write([put("patient")], true);
+    await nextTurn();
+    expect(batches).toEqual([]);
+    void group.write([put("urgent")]);
+    await nextTurn();
+    const last = group.write([put("alone")], true);
+    end();
+    await first;
+    vi.runAllTimers();
+    await nextTurn();
+    expect(batches).toEqual([["patient", "urgent"], ["alone"]]);
+    end();
+    await last;
+  });
+
   it("gathers what all callbacks of a turn ask for", async () => {
     const { group, batches, end } = createHeldCommit();
     const writes: Promise<void>[] = [group.write([put("at once")])];
