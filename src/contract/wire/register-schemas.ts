@@ -5,6 +5,8 @@ import { ballot, spec, value } from "../records/task-schemas.ts";
 
 const content = Type.Object({ hash: text, spec });
 const place = { id: taskId, epoch: count };
+/** A ballot that is promised together with a vote. */
+const next = Type.Optional(ballot);
 
 /** CASPaxos requests, from a proposer to a voter. */
 export const registerRequest = Type.Union([
@@ -21,6 +23,7 @@ export const registerRequest = Type.Union([
     content,
     // A piggybacked accept at the fast ballot.
     accept: Type.Optional(value),
+    next,
   }),
   Type.Object({
     kind: Type.Literal("prepare"),
@@ -29,7 +32,7 @@ export const registerRequest = Type.Union([
     lostAttempt: Type.Optional(count),
     notBefore: Type.Optional(milliseconds),
   }),
-  Type.Object({ kind: Type.Literal("accept"), ...place, ballot, value, content }),
+  Type.Object({ kind: Type.Literal("accept"), ...place, ballot, value, content, next }),
 ]);
 
 /** CASPaxos responses, from a voter to a proposer. */
@@ -61,5 +64,5 @@ export const registerReply = Type.Union([
     accepted: Type.Optional(value),
     content: Type.Optional(content),
   }),
-  Type.Object({ kind: Type.Literal("accepted"), ballot }),
+  Type.Object({ kind: Type.Literal("accepted"), ballot, next }),
 ]);

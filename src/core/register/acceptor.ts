@@ -88,10 +88,11 @@ function answerCreate(
 
 /** Handles an Accept that is piggybacked on a Create as if it had arrived right after it. */
 function answerPiggybacked(state: RegisterState, request: CreateRequest): Answer | undefined {
-  const { id, epoch, fast, accept, content } = request;
+  const { id, epoch, fast, accept, content, next } = request;
   if (accept === undefined) return undefined;
   const ballot = fast === undefined ? ballotZero : fastBallot(fast);
-  return answerAccept(state, { kind: "accept", id, epoch, ballot, value: accept, content });
+  const vote = { kind: "accept", id, epoch, ballot, value: accept, content } as const;
+  return answerAccept(state, next === undefined ? vote : { ...vote, next });
 }
 
 /** The id does not determine the spec or voters, so a Create that differs is a conflict. */
@@ -168,20 +169,26 @@ function promise(state: RegisterState, ballot: Ballot, context: AcceptorContext)
 function answerAccept(state: RegisterState, request: AcceptRequest): Answer {
   const { ballot, value, content } = request;
   if (ballot.round === 0 && !isFast(state, ballot)) return refuse(request, "notfast");
-  if (compareBallots(ballot, state.promised) < 0) {
+  const next = request.next && compareBallots(request.next, ballot) > 0 ? request.next : undefined;
+  const isRepeat = compareBallots(ballot, state.acceptedBallot) === 0;
+  // The promise that an Accept carried must not refuse a duplicate of that Accept.
+  const highest = isRepeat ? (next ?? ballot) : ballot;
+  if (compareBallots(highest, state.promised) < 0) {
     return refuse(request, "promised", state.promised);
   }
-  if (compareBallots(ballot, state.acceptedBallot) === 0) {
-    // A duplicate Accept is idempotent. A second value for the same ballot is never accepted.
+  if (isRepeat) {
+    // A duplicate Accept is idempotent. A second value for the same ballot is never accepted. Like
+    // a duplicate Prepare, it gets no promise, so no ballot is ever prepared twice.
     return sameData(value, state.accepted)
       ? { reply: { kind: "accepted", ballot } }
       : refuse(request, "conflict");
   }
   const { edited: _before, ...rest } = state;
   const edited = value.rev === 0 ? {} : { edited: content.spec };
+  const promised = next ?? ballot;
   return {
-    reply: { kind: "accepted", ballot },
-    state: { ...rest, promised: ballot, acceptedBallot: ballot, accepted: value, ...edited },
+    reply: { kind: "accepted", ballot, ...(next && { next }) },
+    state: { ...rest, promised, acceptedBallot: ballot, accepted: value, ...edited },
     content,
   };
 }

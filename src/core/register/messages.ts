@@ -20,6 +20,8 @@ export interface CreateRequest {
   readonly content: Content;
   /** A piggybacked Accept at the fast ballot, if the origin is the fast proposer. */
   readonly accept?: Value;
+  /** The `next` of that Accept. */
+  readonly next?: Ballot;
 }
 
 /** Phase 1: requests a promise. All time checks happen here, never at Accept. */
@@ -43,6 +45,8 @@ export interface AcceptRequest {
   readonly value: Value;
   /** The spec that `value` refers to. A voter that stores a value must also store its spec. */
   readonly content: Content;
+  /** Also requests a promise for this higher ballot, without time checks. Older voters ignore it. */
+  readonly next?: Ballot;
 }
 
 /** A voter's reply. Sent only after all the state that it depends on is synced. */
@@ -98,4 +102,6 @@ export interface Promised {
 export interface Accepted {
   readonly kind: "accepted";
   readonly ballot: Ballot;
+  /** Set if the voter promised the request's `next` ballot in the same write. */
+  readonly next?: Ballot;
 }

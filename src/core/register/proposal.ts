@@ -22,8 +22,19 @@ export interface ProposalInput {
   readonly notBefore?: number;
   /** This node has tried no other ballot on this register since it started. */
   readonly fastAllowed: boolean;
+  /** From this node's last decision on this register, in this epoch. */
+  readonly prepared?: PreparedBallot;
   /** Specs that this node has: that of the expected value, and the new one of an edit. */
   readonly contents: readonly Content[];
+}
+
+/**
+ * A ballot that a quorum promised together with its votes for `value`. That is all that a Prepare
+ * would return. It may be given to only one proposal, because a ballot has only one value.
+ */
+export interface PreparedBallot {
+  readonly ballot: Ballot;
+  readonly value: Value;
 }
 
 export type ProposalEvent =
@@ -54,6 +65,7 @@ export type ProposalResult =
       readonly spec: TaskSpec;
       readonly applied: boolean;
       readonly ballot: Ballot;
+      readonly prepared?: PreparedBallot;
       readonly roundSeen: number;
     }
   /** This key-space register has never had a value, and the command needs one. */
@@ -82,10 +94,18 @@ export interface WholeChoice extends Choice {
 /** One reply per voter for the current phase, so that duplicates count once. */
 export type Answers = ReadonlyMap<NodeId, Promised | Accepted | Nack>;
 
+export interface Accepting {
+  readonly kind: "accepting";
+  readonly choice: WholeChoice;
+  readonly answers: Answers;
+  /** The ballot that the Accepts ask the voters to promise. */
+  readonly next?: Ballot;
+}
+
 export type Phase =
   | { readonly kind: "preparing"; readonly answers: Answers }
   | { readonly kind: "fetching"; readonly choice: Choice }
-  | { readonly kind: "accepting"; readonly choice: WholeChoice; readonly answers: Answers }
+  | Accepting
   | { readonly kind: "done" };
 
 /** Opaque to callers: only pass it to `stepProposal`. */

@@ -1,7 +1,8 @@
 import type { NodeId } from "../ids.ts";
-import { apply } from "./commands.ts";
+import { apply, endsAttempt, type Command } from "./commands.ts";
 import type { AcceptRequest, Ack, Nack, PrepareRequest, Reply } from "./messages.ts";
 import type {
+  Accepting,
   Answers,
   Choice,
   Phase,
@@ -11,7 +12,6 @@ import type {
   ProposalResult,
   ProposalState,
   ProposalStep,
-  WholeChoice,
 } from "./proposal.ts";
 import {
   compareBallots,
@@ -29,6 +29,8 @@ import {
  *
  * The fast proposer skips Prepare for its first claim. That is safe because its ballot is the
  * lowest and its value depends only on the spec, so it can be repeated even after a restart.
+ *
+ * The end of an attempt skips Prepare if the votes for its claim carried the promises.
  */
 export function startProposal(input: ProposalInput): ProposalStep {
   const { self, boot, roundSeen, contents } = input;
@@ -37,6 +39,11 @@ export function startProposal(input: ProposalInput): ProposalStep {
   if (value !== undefined) {
     const ballot = fastBallot(self);
     return vote({ input, ballot, roundSeen, contents, phase }, { value, applied: true });
+  }
+  const ended = preparedValue(input);
+  if (ended !== undefined && input.prepared !== undefined) {
+    const { ballot } = input.prepared;
+    return vote({ input, ballot, roundSeen, contents, phase }, { value: ended, applied: true });
   }
   const ballot = { round: roundSeen + 1, node: self, boot };
   const state = { input, ballot, roundSeen: ballot.round, contents, phase };
@@ -68,15 +75,30 @@ function fastValue(input: ProposalInput): Value | undefined {
   return init === undefined ? undefined : apply(init, command);
 }
 
+/** The value to propose at the prepared ballot, if this proposal may use it. */
+function preparedValue(input: ProposalInput): Value | undefined {
+  const { prepared, command, roundSeen, notBefore = 0 } = input;
+  if (prepared === undefined || !endsAttempt(command)) return undefined;
+  // The voters would refuse it, because another proposer has been there since.
+  if (roundSeen > prepared.ballot.round) return undefined;
+  // The voters checked neither clocks nor leases when they promised.
+  if (notBefore > 0 || lostAttemptOf(command) !== undefined) return undefined;
+  return apply(prepared.value, command);
+}
+
+function lostAttemptOf(command: Command): number | undefined {
+  return command.kind === "retry" && command.outcome.kind === "lost" ? command.n : undefined;
+}
+
 function prepareRequest(input: ProposalInput, ballot: Ballot): PrepareRequest {
   const { id, epoch, command, notBefore } = input;
-  const isLost = command.kind === "retry" && command.outcome.kind === "lost";
+  const lostAttempt = lostAttemptOf(command);
   return {
     kind: "prepare",
     id,
     epoch,
     ballot,
-    ...(isLost ? { lostAttempt: command.n } : {}),
+    ...(lostAttempt === undefined ? {} : { lostAttempt }),
     ...(notBefore === undefined ? {} : { notBefore }),
   };
 }
@@ -112,8 +134,8 @@ function handleReply(state: ProposalState, from: NodeId, reply: Exclude<Reply, A
     }
     case "accepted": {
       if (phase.kind !== "accepting") return [state, []];
-      const answers = new Map(phase.answers).set(from, reply);
-      return countVotes({ ...state, phase: { ...phase, answers } }, phase.choice, answers);
+      const accepting = { ...phase, answers: new Map(phase.answers).set(from, reply) };
+      return countVotes({ ...state, phase: accepting }, accepting);
     }
     case "nack":
       return handleNack(state, from, reply);
@@ -164,7 +186,17 @@ function vote(state: ProposalState, choice: Choice): ProposalStep {
   const whole = { ...choice, spec: content.spec };
   const phase: Phase = { kind: "accepting", choice: whole, answers: new Map() };
   const request = { kind: "accept", id, epoch, ballot, value, content } as const;
-  return [{ ...state, phase }, sendAll(input, request)];
+  const next = ballotForEnd(state, choice);
+  if (next === undefined) return [{ ...state, phase }, sendAll(input, request)];
+  const asking = { ...state, roundSeen: next.round, phase: { ...phase, next } };
+  return [asking, sendAll(input, { ...request, next })];
+}
+
+/** The owner of a claim will propose its end. A single voter has no round trip to save. */
+function ballotForEnd({ input, roundSeen }: ProposalState, choice: Choice): Ballot | undefined {
+  const { command, voters, self, boot } = input;
+  const isOwnClaim = command.kind === "claim" && command.by === self && choice.applied;
+  return isOwnClaim && voters.length > 1 ? { round: roundSeen + 1, node: self, boot } : undefined;
 }
 
 /** Continues a proposal that was waiting for a spec. */
@@ -179,11 +211,21 @@ function withContent(state: ProposalState, content: Content | undefined): Propos
   return { ...state, contents: [...state.contents, content] };
 }
 
-function countVotes(state: ProposalState, choice: WholeChoice, answers: Answers): ProposalStep {
-  const votes = ofKind(answers, "accepted").length;
-  if (votes < quorum(state.input.voters.length)) return [state, []];
+function countVotes(state: ProposalState, { choice, answers, next }: Accepting): ProposalStep {
+  const votes = ofKind(answers, "accepted");
+  if (votes.length < quorum(state.input.voters.length)) return [state, []];
   const { ballot, roundSeen } = state;
-  return end(state, { kind: "decided", ...choice, ballot, roundSeen });
+  const decided = { kind: "decided", ...choice, ballot, roundSeen } as const;
+  if (next === undefined || !votes.every((each) => hasPromised(each, next))) {
+    return end(state, decided);
+  }
+  return end(state, { ...decided, prepared: { ballot: next, value: choice.value } });
+}
+
+/** Whether the reply is a vote that carries a promise for `ballot`. */
+export function hasPromised(reply: Reply | undefined, ballot: Ballot): boolean {
+  const next = reply?.kind === "accepted" ? reply.next : undefined;
+  return next !== undefined && compareBallots(next, ballot) === 0;
 }
 
 /** The result without a quorum. Once Accepts were sent, it never claims that nothing changed. */

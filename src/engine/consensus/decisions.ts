@@ -4,7 +4,7 @@ import type { RpcRequest } from "../../core/peer/rpc.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { isInForce } from "../../core/register/in-force.ts";
 import type { Reply, Request } from "../../core/register/messages.ts";
-import type { ProposalResult, WholeChoice } from "../../core/register/proposal.ts";
+import type { PreparedBallot, ProposalResult, WholeChoice } from "../../core/register/proposal.ts";
 import type { Content, MovedValue, Value } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
 import { compareDecided, joinRecords } from "../../core/task/join.ts";
@@ -59,6 +59,8 @@ export interface Decisions {
    * @throws STORE_UNAVAILABLE
    */
   decide(task: LiveTask, change: ChangeRequest): Promise<ChangeResult>;
+  /** Keeps the ballot that the voters promised with the claim on a Create. */
+  keepPrepared(task: LiveTask, prepared: PreparedBallot): void;
   /** Whether a change to the task is in progress. */
   isBusy(id: TaskId): boolean;
   /** Sends one request to a voter, which may be this node. */
@@ -88,6 +90,8 @@ interface State {
   readonly queue: KeyedQueue<TaskId>;
   /** The highest round seen for each register, kept while its task is in memory. */
   readonly rounds: WeakMap<LiveTask, number>;
+  /** Only in memory, and taken by the next ballot, so that none is used twice. */
+  readonly prepared: WeakMap<LiveTask, PreparedBallot & { readonly epoch: number }>;
   readonly askVoter: Decisions["askVoter"];
 }
 
@@ -107,9 +111,11 @@ export function createDecisions(deps: DecisionsDeps): Decisions {
     const response = await deps.members.rpc.call(voter, rpcRequest, waitMs);
     return response?.kind === "register" ? response.reply : undefined;
   };
-  const state: State = { deps, queue: createKeyedQueue(), rounds: new WeakMap(), askVoter };
+  const [rounds, prepared] = [new WeakMap(), new WeakMap()];
+  const state: State = { deps, queue: createKeyedQueue(), rounds, prepared, askVoter };
   return {
     askVoter,
+    keepPrepared: (task, promised) => void state.prepared.set(task, { ...promised, epoch: 0 }),
     isBusy: state.queue.isBusy,
     decide(task, change) {
       const isSingleVoter = isOnlyVoter(deps.self, task.working) && !state.queue.isBusy(task.id);
@@ -195,6 +201,7 @@ async function tryBallots(
       case "decided":
         if (result.value.phase !== "MOVED") {
           const applied = isApplied(change, result, before);
+          if (result.prepared) state.prepared.set(task, { ...result.prepared, epoch });
           return storeDecision(state, task, change, { ...result, applied, epoch });
         }
         if (await followMove(state, task, epoch, result.value, result.spec)) {
@@ -265,7 +272,12 @@ function ballot(state: State, task: LiveTask, change: ChangeRequest): Promise<Pr
   const epoch = chain.length - 1;
   const { voters = [], init } = chain[epoch] ?? {};
   const own = votes.get(id, epoch);
-  const roundSeen = Math.max(state.rounds.get(task) ?? 0, own?.promised.round ?? 0);
+  // A claim's votes carry a promise of round 1 or higher, even if this voter missed them.
+  const claimRound = Number(decided.value.phase === "CLAIMED");
+  const roundSeen = Math.max(state.rounds.get(task) ?? 0, own?.promised.round ?? 0, claimRound);
+  const prepared = state.prepared.get(task);
+  state.prepared.delete(task);
+  const isCurrent = prepared?.epoch === epoch && prepared.value.seq === decided.value.seq;
   return runBallot(
     {
       clock,
@@ -286,6 +298,7 @@ function ballot(state: State, task: LiveTask, change: ChangeRequest): Promise<Pr
       roundSeen,
       ...(change.notBefore === undefined ? {} : { notBefore: change.notBefore }),
       fastAllowed: !state.rounds.has(task) && roundSeen === 0 && decided.value.seq === 0,
+      ...(isCurrent && { prepared }),
       contents: contentsFor(task.working, change),
     },
   );

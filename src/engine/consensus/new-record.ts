@@ -35,7 +35,7 @@ export interface NewRecord {
 /**
  * Builds the record, this node's vote and the Create request for a new task. With `isClaimed`, the
  * origin (which must be `fast`) also claims the task, by attaching its accept request to the
- * Create.
+ * Create. That also asks for the promise that the end of the attempt needs.
  * @see docs/protocol.md#creating-a-task
  */
 export function newRecord(
@@ -63,8 +63,10 @@ export function newRecord(
     forced: false,
     ...(retryOf === undefined ? {} : { retryOf }),
   };
-  const request = createRequestOf(fresh, claimed);
-  assert(request !== undefined, `${id} has no voters`);
+  const create = createRequestOf(fresh, claimed);
+  assert(create !== undefined, `${id} has no voters`);
+  const next = { round: 1, node: deps.self, boot: deps.boot };
+  const request = claimed !== undefined && voters.length > 1 ? { ...create, next } : create;
   const { state, reply } = answer(undefined, request, context);
   assert(
     state !== undefined && reply.kind !== "nack",

@@ -109,7 +109,8 @@ function waitMsFor(deps: ClaimOrderDeps, task: WaitingTask, nodes: readonly Node
   const best = leastFailed(nodes, failedOn);
   const isLast = nodes.includes(self) && !best.includes(self);
   const isNamed = fast !== undefined && nodes.includes(fast);
-  const rank = isLast ? best.length : rankOf(deps.ports.hash, id, self, best);
+  const unnamed = best.filter((node) => node !== fast);
+  const rank = isLast ? best.length : rankOf(deps.ports.hash, id, self, unnamed);
   const hasPermit = task.needs.requires?.includes("pool") === true && !isLast;
   const stepMs = hasPermit ? permitRankWaitMs : rankWaitMs;
   return Math.min((rank + Number(isNamed)) * stepMs, rankWaitMsMax);

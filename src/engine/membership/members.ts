@@ -68,8 +68,11 @@ export interface Members {
   eligible(needs: Needs): readonly NodeId[];
   /** The eligible nodes that have not fenced off the type, or all of them if each one has. */
   preferred(needs: Needs): readonly NodeId[];
-  /** Another preferred node with a free worker and room, which can claim a new task at once. */
-  runnerFor(id: TaskId, needs: Needs): NodeId | undefined;
+  /**
+   * The node that is expected to claim a new task: another one with a free worker and room, unless
+   * the `ahead` tasks that are being created will take those. Otherwise the first by rank.
+   */
+  runnerFor(id: TaskId, needs: Needs, ahead?: number): NodeId | undefined;
   /**
    * Chooses a task's voters: this node and two other fit nodes, or only this node if fewer than two
    * others are fit or it is leaving.
@@ -152,7 +155,7 @@ export function createMembers(deps: MembersDeps): Members {
     },
     eligible: (needs) => eligible(state, needs),
     preferred: (needs) => preferred(state, needs),
-    runnerFor: (id, needs) => runnerFor(state, id, needs),
+    runnerFor: (id, needs, ahead = 0) => runnerFor(state, id, needs, ahead),
     votersFor: (id, required, without) => votersFor(state, id, required, without),
     quickestFirst: (nodes) => quickestFirst(state, nodes),
     successors: (record, options) => successors(state, record, options?.isHandoff === true),
@@ -217,18 +220,18 @@ function preferred(state: State, needs: Needs): readonly NodeId[] {
   return open.length > 0 ? open : nodes;
 }
 
-function runnerFor(state: State, id: TaskId, needs: Needs): NodeId | undefined {
+function runnerFor(state: State, id: TaskId, needs: Needs, ahead: number): NodeId | undefined {
   const { self, hash } = state.deps;
-  const free = preferred(state, needs).filter((node) => {
-    const seen = known(state).get(node);
+  const nodes = preferred(state, needs);
+  let freeWorkers = 0;
+  const free = nodes.filter((node) => {
+    const seen = node === self ? undefined : known(state).get(node);
     const groups = seen === undefined ? [] : groupsFor(seen, needs);
-    return groups.some((group) => group.free > 0 && fitOf(needs.resources, group.room) === "now");
+    const group = groups.find((one) => one.free > 0 && fitOf(needs.resources, one.room) === "now");
+    freeWorkers += group?.free ?? 0;
+    return group !== undefined;
   });
-  return rendezvousOrder(
-    hash,
-    id,
-    free.filter((node) => node !== self),
-  )[0];
+  return rendezvousOrder(hash, id, freeWorkers > ahead ? free : nodes)[0];
 }
 
 function votersFor(

@@ -7,11 +7,14 @@ import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
-import { createCommit, type Commit } from "../consensus/commits.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import { newRecord, type NewRecord, type NewTask } from "../consensus/new-record.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
-import { replicateCreate, type CreateResult } from "../consensus/replicate-create.ts";
+import {
+  createReplicateCreate,
+  type CreateResult,
+  type ReplicateCreate,
+} from "../consensus/replicate-create.ts";
 import type { Votes } from "../consensus/votes.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { Drivers } from "../drivers/drivers.ts";
@@ -63,8 +66,10 @@ export interface Creator {
 
 interface State {
   readonly deps: CreatorDeps;
-  readonly commit: Commit;
+  readonly replicateCreate: ReplicateCreate;
   readonly handingOver: Set<TaskId>;
+  /** The number of creates in flight. */
+  creating: number;
 }
 
 /** A tentative create. It includes a claim if a local worker is free to run the task. */
@@ -75,8 +80,14 @@ interface TentativeCreate {
 }
 
 export function createCreator(deps: CreatorDeps): Creator {
-  const commit = createCommit(deps.members.rpc);
-  const state: State = { deps, commit, handingOver: new Set() };
+  const { options, ports, members, decisions } = deps;
+  const voting = { self: options.nodeId, clock: ports.clock, members, decisions };
+  const state: State = {
+    deps,
+    replicateCreate: createReplicateCreate(voting),
+    handingOver: new Set(),
+    creating: 0,
+  };
   return {
     create: (spec, retryOf) => create(state, spec, retryOf),
     isHandingOver: (id) => state.handingOver.has(id),
@@ -96,7 +107,9 @@ async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<T
         ? members.votersFor(id, spec, unresponsive)
         : await votersWithFiles(state.deps, id, spec, unresponsive);
     const tentative = begin(state, { id, seq, spec, voters, ...(retryOf && { retryOf }) });
-    const result = await (session.isLeaving ? persistAndHandOver : persist)(state, tentative);
+    state.creating += 1;
+    const persisted = (session.isLeaving ? persistAndHandOver : persist)(state, tentative);
+    const result = await persisted.finally(() => (state.creating -= 1));
     if (result.kind === "counts") return tentative.task.published ?? tentative.task.working;
     if (result.kind === "unsure") throw unconfirmed(tentative.task.id);
     await abandon(state, tentative);
@@ -134,11 +147,12 @@ function begin(state: State, newTask: Omit<NewTask, "createdAt" | "fast">): Tent
   const failedOn = deps.health.failedNodes.ofOriginal(newTask.retryOf);
   const canStart = isDue && (failedOn === undefined || members.isAlone());
   const free = canStart ? picker.freeWorkerFor(needsOf(spec)) : undefined;
-  const runner = free === undefined ? members.runnerFor(id, needsOf(spec)) : options.nodeId;
+  const isShared = canStart && free === undefined && !members.isAlone();
+  const runner = isShared ? members.runnerFor(id, needsOf(spec), state.creating) : undefined;
   const worker = canClaimWithCreate(newTask) ? free : undefined;
   const created = newRecord(
     { hash: ports.hash, self: options.nodeId, boot: session.boot },
-    { ...newTask, createdAt, fast: canStart ? runner : undefined },
+    { ...newTask, createdAt, fast: free === undefined ? runner : options.nodeId },
     worker !== undefined,
     votes.contextFor(id),
   );
@@ -160,20 +174,18 @@ function canClaimWithCreate({ spec, voters }: Pick<NewTask, "spec" | "voters">):
 
 /** Stores the task here and on the other voters, publishes it, and launches it if claimed. */
 async function persist(
-  { deps, commit }: State,
+  { deps, replicateCreate }: State,
   { task, created, claim }: TentativeCreate,
 ): Promise<CreateResult> {
-  const { replica, votes, ports, members, decisions, options, picker, runs } = deps;
+  const { replica, votes, ports, members, decisions, picker, runs } = deps;
   const { record, register } = created;
-  const self = options.nodeId;
   const directory = claim === undefined ? undefined : makeDirectory(deps, claim);
   const localWrite = ports.store.write([
     { kind: "put", table: "task", key: task.id, value: record },
     votes.cast(register),
     ...(claim?.operations ?? []),
   ]);
-  const voting = { self, clock: ports.clock, members, decisions, commit };
-  const replication = replicateCreate(voting, created, localWrite);
+  const replication = replicateCreate(created, localWrite);
   const both = Promise.all([replication, localWrite]);
   task.committed = both.then(() => undefined);
   let result: CreateResult;
@@ -187,6 +199,7 @@ async function persist(
   if (result.kind === "abandoned") return result;
   // The replica was reloaded after a store failure. Recovery now handles this task like any other.
   if (replica.live(task.id) !== task) return result;
+  if (result.kind === "counts" && result.prepared) decisions.keepPrepared(task, result.prepared);
   await replica.settle(task, record, localWrite);
   if (claim === undefined || directory === undefined) picker.reconsider(task.id);
   else runs.launch(claim, directory);

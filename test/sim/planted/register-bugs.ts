@@ -171,6 +171,23 @@ export const registerBugs: Bugs = {
       },
     ],
   },
+  "promise-unkept": {
+    story: "cancel-at-end",
+    what: "a voter does not store the promise that its vote carries (F60)",
+    changes: [
+      {
+        file: "src/core/register/acceptor.ts",
+        text: "const promised = next ?? ballot;",
+        fault: "const promised = ballot;",
+      },
+      // Other proposers start above the owner's round, which hides the flaw after a fast claim.
+      {
+        file: "src/engine/consensus/decisions.ts",
+        text: 'Number(decided.value.phase === "CLAIMED");',
+        fault: "0;",
+      },
+    ],
+  },
   "fast-by-chance": {
     story: "repeated-claim",
     what: "the value of the fast ballot depends on more than the spec (F39)",

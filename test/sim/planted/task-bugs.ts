@@ -169,8 +169,8 @@ export const taskBugs: Bugs = {
     changes: [
       {
         file: "src/engine/consensus/replicate-create.ts",
-        text: "if (isVote || others.length === 0) return",
-        fault: "if (isVote || others.length >= 0) return",
+        text: "if (isVote) return",
+        fault: "return",
       },
     ],
   },

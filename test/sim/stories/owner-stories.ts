@@ -112,6 +112,27 @@ const lateEnd: Story = {
   },
 };
 
+/**
+ * The other voters decide a cancel, and the owner proposes its outcome before it hears of that. Of
+ * two ballots in the same round, the owner's is the higher one.
+ */
+const cancelAtEnd: Story = {
+  machines: 3,
+  async tell(scene) {
+    const { world, ask, pass } = scene;
+    const machines = (await begin(scene)).toSorted((a, b) => (a.nodeId() < b.nodeId() ? -1 : 1));
+    const [first, second, owner] = machines as [Machine, Machine, Machine];
+    const submission = orderOf("plain", "order", { tags: [owner.name], runMs: 3_000 });
+    const { task } = await ask(first, (control) => control.submit(submission, "user"));
+    await pass(5_000, () => hasStarted(scene));
+    await pass(2_000);
+    for (const { name } of [first, second]) world.weather.slow(name, owner.name, 1_500);
+    world.judge.tasks.of(task.id).isStopAsked = true;
+    first.ask((control) => control.cancel(task.id)).catch(() => undefined);
+    await pass(20_000);
+  },
+};
+
 /** The power goes while it runs, and it must not run twice. */
 const powerCut: Story = {
   machines: 1,
@@ -163,6 +184,7 @@ export const ownerStories = {
   "restarted-voter": restartedVoter,
   "late-start": lateStart,
   "late-end": lateEnd,
+  "cancel-at-end": cancelAtEnd,
   "power-cut": powerCut,
   "slow-end": slowEnd,
 };

@@ -50,7 +50,8 @@ describe("a change by the full ballot", () => {
       by(ada, accepted),
       by(cyd, accepted),
     );
-    const request = { kind: "accept", id, epoch: 0, ballot: own, value: firstClaim, content };
+    const next = { ...own, round: 6 };
+    const request = { kind: "accept", id, epoch: 0, ballot: own, value: firstClaim, content, next };
     expect(steps.slice(1)).toEqual([
       [],
       voters.map((to) => ({ kind: "send", to, request })),
@@ -64,7 +65,7 @@ describe("a change by the full ballot", () => {
             spec: content.spec,
             applied: true,
             ballot: own,
-            roundSeen: 5,
+            roundSeen: 6,
           },
         },
       ],
@@ -137,7 +138,9 @@ describe("the fast ballot", () => {
   });
 
   it("has the same value after a restart (F39)", () => {
-    expect(drive({ ...fast, boot: 99, roundSeen: 7 })).toEqual(drive(fast));
+    const [again] = drive({ ...fast, boot: 99, roundSeen: 7 });
+    expect(votedFor(again)).toEqual(firstClaim);
+    expect(again?.[0]).toMatchObject({ request: { ballot: { round: 0, boot: 0 } } });
   });
 
   const others: readonly (readonly [string, Partial<ProposalInput>])[] = [
@@ -180,7 +183,7 @@ describe("a change without a quorum", () => {
       roundSeen: 5,
     });
     const votes = [by(ada, promise()), by(ben, promise()), by(ada, accepted), timeout];
-    expect(resultOf(drive(input(), ...votes))).toEqual({ ...mayBeDecided, roundSeen: 5 });
+    expect(resultOf(drive(input(), ...votes))).toEqual({ ...mayBeDecided, roundSeen: 6 });
   });
 
   it("ends as soon as a quorum is out of reach, with the greatest round met", () => {
@@ -202,7 +205,7 @@ describe("a change without a quorum", () => {
       by(ben, nack("damaged")),
       by(cyd, nack("damaged")),
     );
-    expect(resultOf(steps)).toEqual({ ...mayBeDecided, roundSeen: 5 });
+    expect(resultOf(steps)).toEqual({ ...mayBeDecided, roundSeen: 6 });
   });
 
   it("was collected where a quorum no longer knows it", () => {
