@@ -27,8 +27,11 @@ function lostHolder(type: SimType, lose: (scene: Scene, machine: Machine) => voi
       const submit = submitterAt(scene, first);
       await submit(type, { runMs: 120_000, tags: [last.name] });
       await submit("single", { runMs: 50 });
+      // The judge allows a skipped state only after a long disturbance.
+      const endDisturbance = scene.world.history.disturbances.begin([last.name]);
       lose(scene, last);
       await scene.pass(45_000);
+      endDisturbance();
       await scene.rest();
     },
   };
