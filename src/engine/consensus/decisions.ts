@@ -115,7 +115,7 @@ export function createDecisions(deps: DecisionsDeps): Decisions {
   const state: State = { deps, queue: createKeyedQueue(), rounds, prepared, askVoter };
   return {
     askVoter,
-    keepPrepared: (task, promised) => void state.prepared.set(task, { ...promised, epoch: 0 }),
+    keepPrepared: (task, promised) => keepPrepared(state, task, promised, 0),
     isBusy: state.queue.isBusy,
     decide(task, change) {
       const isSingleVoter = isOnlyVoter(deps.self, task.working) && !state.queue.isBusy(task.id);
@@ -201,7 +201,7 @@ async function tryBallots(
       case "decided":
         if (result.value.phase !== "MOVED") {
           const applied = isApplied(change, result, before);
-          if (result.prepared) state.prepared.set(task, { ...result.prepared, epoch });
+          keepPrepared(state, task, result.prepared, epoch);
           return storeDecision(state, task, change, { ...result, applied, epoch });
         }
         if (await followMove(state, task, epoch, result.value, result.spec)) {
@@ -222,6 +222,15 @@ async function tryBallots(
     await sleep(clock, delayMs * (0.5 + random.float()));
     if (replica.live(task.id) !== task) return superseded(task, change, before);
   }
+}
+
+function keepPrepared(
+  state: State,
+  task: LiveTask,
+  kept: PreparedBallot | undefined,
+  epoch: number,
+): void {
+  if (kept !== undefined) state.prepared.set(task, { ...kept, epoch });
 }
 
 function resultWithoutBallot(

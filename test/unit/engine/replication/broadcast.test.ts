@@ -30,7 +30,10 @@ it("the node that should run a task is told directly, even if it does not vote o
   );
   await cluster.pass(10_000);
   // A stalled disk would look like waiting for anti-entropy, which takes over a second.
-  for (const machine of Object.values(cluster.machines)) machine.disk().syncMs = () => 1;
+  for (const machine of Object.values(cluster.machines)) {
+    machine.disk().syncMs = () => 1;
+    machine.disk().directoryMs = () => 1;
+  }
   // A task has two voters besides its origin, so at least some of these runners do not vote.
   for (let round = 0; round < 3; round += 1) {
     for (const name of names.slice(1)) {
