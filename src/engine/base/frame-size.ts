@@ -47,5 +47,7 @@ export function fitToFrame(record: TaskRecord): TaskRecord {
 
 /** Measured as JSON, which overestimates the size on the wire. */
 function bytesOf(item: unknown): number {
-  return encoder.encode(JSON.stringify(item)).length;
+  const json = JSON.stringify(item);
+  // Encoding allocates a buffer, which costs more than the JSON itself.
+  return /[\u0080-\uffff]/.test(json) ? encoder.encode(json).length : json.length;
 }

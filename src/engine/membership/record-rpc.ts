@@ -68,9 +68,11 @@ export async function storeRecords(
 ): Promise<{ readonly ids: readonly TaskId[]; readonly gone: readonly TaskId[] }> {
   const ids: TaskId[] = [];
   const gone: TaskId[] = [];
-  const left = records.map(fitToFrame);
+  const left = [...records];
   while (left.length > 0) {
-    const batch = left.splice(0, frameSize(left));
+    const next = left.splice(0, frameSize(left));
+    // A record that is too large for a frame is always alone.
+    const batch = next.length === 1 ? next.map(fitToFrame) : next;
     const response = await rpc.call(to, { kind: "store", records: batch }, timeoutMs);
     if (response?.kind !== "stored") break;
     ids.push(...response.ids);
