@@ -2,6 +2,7 @@ import type { TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { Branch } from "../peer/rpc.ts";
 import { digestText, type Digest } from "./digest.ts";
+import { createIdTable, type IdTable, withRoom } from "./id-table.ts";
 
 /**
  * A Merkle trie of the task records on this node's disk, keyed by the hexadecimal digits of their
@@ -34,87 +35,97 @@ interface Sum {
   low: number;
 }
 
-/** The tasks whose ids share their first `bucketDigits` digits. */
-interface Bucket extends Sum {
-  readonly tasks: Map<TaskId, Digest>;
+interface State {
+  readonly ids: IdTable;
+  /** Two words for each slot of `ids`. */
+  digests: Int32Array;
+  /** By the first `bucketDigits` digits of the ids. */
+  readonly buckets: (Sum | undefined)[];
+  readonly root: Sum;
 }
 
 /**
  * Only the root, which is sent with every ping, and this level are stored. Levels in between are
- * computed from up to 256 buckets, and lower levels from the tasks of one bucket (about 24 if there
- * are 100,000 tasks).
+ * computed from up to 256 buckets, and lower levels from the tasks below them (about 15 in the next
+ * level if there are 1,000,000 tasks).
  */
 const bucketDigits = 3;
 
 export function createDigestTrie(): DigestTrie {
-  const buckets = Array<Bucket | undefined>(16 ** bucketDigits).fill(undefined);
-  let root: Sum = { count: 0, high: 0, low: 0 };
-
-  function change(bucket: Bucket, count: number, digest: Digest): void {
-    add(bucket, count, digest);
-    add(root, count, digest);
-  }
-
-  function bucketsBelow(prefix: string): readonly Bucket[] {
-    const start = prefix.slice(0, bucketDigits);
-    const first = Number.parseInt(start.padEnd(bucketDigits, "0"), 16);
-    const last = Number.parseInt(start.padEnd(bucketDigits, "f"), 16);
-    const found: Bucket[] = [];
-    for (let place = first; place <= last; place += 1) {
-      const bucket = buckets[place];
-      if (bucket !== undefined) found.push(bucket);
-    }
-    return found;
-  }
-
-  function tasksBelow(prefix: string): readonly (readonly [TaskId, Digest])[] {
-    const tasks = bucketsBelow(prefix).flatMap((bucket) => [...bucket.tasks]);
-    return tasks.filter(([id]) => id.startsWith(prefix));
-  }
-
-  function sumBelow(prefix: string): Sum {
-    if (prefix === "") return root;
-    const sum = { count: 0, high: 0, low: 0 };
-    if (prefix.length <= bucketDigits) {
-      for (const bucket of bucketsBelow(prefix)) add(sum, bucket.count, bucket);
-    } else {
-      for (const [, digest] of tasksBelow(prefix)) add(sum, 1, digest);
-    }
-    return sum;
-  }
-
+  let state = emptyState();
   return {
     put(id, digest) {
-      const bucket = (buckets[bucketOf(id)] ??= { count: 0, high: 0, low: 0, tasks: new Map() });
-      const former = bucket.tasks.get(id);
-      if (former !== undefined) change(bucket, -1, former);
-      change(bucket, 1, digest);
-      bucket.tasks.set(id, digest);
+      let slot = state.ids.find(id);
+      if (slot < 0) slot = state.ids.add(id);
+      else change(state, id, -1, digestAt(state, slot));
+      change(state, id, 1, digest);
+      state.digests = withRoom(state.digests, slot * 2 + 2);
+      state.digests[slot * 2] = digest.high;
+      state.digests[slot * 2 + 1] = digest.low;
     },
     remove(id) {
-      const bucket = buckets[bucketOf(id)];
-      const digest = bucket?.tasks.get(id);
-      if (bucket === undefined || digest === undefined) return false;
-      change(bucket, -1, digest);
-      return bucket.tasks.delete(id);
+      const slot = state.ids.find(id);
+      if (slot < 0) return false;
+      change(state, id, -1, digestAt(state, slot));
+      state.ids.remove(slot);
+      return true;
     },
-    digestOf: (id) => buckets[bucketOf(id)]?.tasks.get(id),
-    root: () => digestText(root),
-    branch(prefix) {
-      if (sumBelow(prefix).count <= limits.branchTasksMax) {
-        const tasks = tasksBelow(prefix).map(([id, digest]) => [id, digestText(digest)] as const);
-        return { kind: "tasks", prefix, tasks };
-      }
-      const sums = prefixesBelow(prefix).map(sumBelow);
-      const children = sums.map((sum) => [sum.count, digestText(sum)] as const);
-      return { kind: "children", prefix, children };
+    digestOf(id) {
+      const slot = state.ids.find(id);
+      return slot < 0 ? undefined : digestAt(state, slot);
     },
-    size: () => root.count,
+    root: () => digestText(state.root),
+    branch: (prefix) => branch(state, prefix),
+    size: () => state.root.count,
     clear() {
-      buckets.fill(undefined);
-      root = { count: 0, high: 0, low: 0 };
+      state = emptyState();
     },
   };
+}
+
+function emptyState(): State {
+  return {
+    ids: createIdTable(),
+    digests: new Int32Array(0),
+    buckets: Array<Sum | undefined>(16 ** bucketDigits).fill(undefined),
+    root: { count: 0, high: 0, low: 0 },
+  };
+}
+
+function digestAt({ digests }: State, slot: number): Digest {
+  return { high: digests[slot * 2] ?? 0, low: digests[slot * 2 + 1] ?? 0 };
+}
+
+function change({ buckets, root }: State, id: TaskId, count: number, digest: Digest): void {
+  add((buckets[bucketOf(id)] ??= { count: 0, high: 0, low: 0 }), count, digest);
+  add(root, count, digest);
+}
+
+function branch(state: State, prefix: string): Branch {
+  if (sumBelow(state, prefix).count <= limits.branchTasksMax) {
+    const tasks = [...state.ids.withPrefix(prefix)].map(
+      (slot) => [state.ids.idAt(slot), digestText(digestAt(state, slot))] as const,
+    );
+    return { kind: "tasks", prefix, tasks };
+  }
+  const sums = prefixesBelow(prefix).map((child) => sumBelow(state, child));
+  const children = sums.map((sum) => [sum.count, digestText(sum)] as const);
+  return { kind: "children", prefix, children };
+}
+
+function sumBelow(state: State, prefix: string): Sum {
+  if (prefix === "") return state.root;
+  const sum = { count: 0, high: 0, low: 0 };
+  if (prefix.length > bucketDigits) {
+    for (const slot of state.ids.withPrefix(prefix)) add(sum, 1, digestAt(state, slot));
+    return sum;
+  }
+  const last = bucketOf(prefix.padEnd(bucketDigits, "f"));
+  for (let place = bucketOf(prefix.padEnd(bucketDigits, "0")); place <= last; place += 1) {
+    const bucket = state.buckets[place];
+    if (bucket !== undefined) add(sum, bucket.count, bucket);
+  }
+  return sum;
 }
 
 /** The sixteen prefixes that are one digit longer. A dash in an id goes with the next digit. */
@@ -123,7 +134,7 @@ export function prefixesBelow(prefix: string): readonly string[] {
   return Array.from({ length: 16 }, (_, digit) => start + digit.toString(16));
 }
 
-function bucketOf(id: TaskId): number {
+function bucketOf(id: string): number {
   return Number.parseInt(id.slice(0, bucketDigits), 16);
 }
 

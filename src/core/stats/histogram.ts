@@ -15,7 +15,7 @@ export function binOf(durationMs: number): number {
 }
 
 /** Adds to a count in a map that has no zeros. */
-export function addCount(counts: Map<number, number>, key: number, by: number): void {
+export function addCount<Key>(counts: Map<Key, number>, key: Key, by: number): void {
   const count = (counts.get(key) ?? 0) + by;
   if (count === 0) counts.delete(key);
   else counts.set(key, count);

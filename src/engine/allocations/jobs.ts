@@ -4,7 +4,7 @@ import type { SeenMember } from "../../core/membership/view.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { Row } from "../replica/task-index.ts";
+import type { Row } from "../replica/rows/row.ts";
 
 export interface JobsDeps {
   readonly options: EngineOptions;

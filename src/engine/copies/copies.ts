@@ -9,7 +9,7 @@ import type { Loop, Resettable } from "../base/lifecycle.ts";
 import { errorMessage } from "../base/session.ts";
 import { keepsCopies, readLogEnd } from "../logs/kept-tail.ts";
 import { readRecords } from "../replica/read-records.ts";
-import type { Row } from "../replica/task-index.ts";
+import type { Row } from "../replica/rows/row.ts";
 import { createCopyQueue, type CopyQueue } from "./copy-queue.ts";
 import { createCopyReceiver, type CopyReceiver } from "./receive.ts";
 import { sendFiles, sendTail, type SendDeps } from "./send.ts";
@@ -103,7 +103,7 @@ export function createCopies(deps: SendDeps): Copies {
       const { size } = new Set([state.tails, state.directories, receiver].flatMap((q) => q.ids()));
       if (state.cancelScan === undefined && state.isStarted) return size;
       // The scan has not queued everything yet, so estimate from the tasks that ran here.
-      const ran = allRows(deps).filter(({ owner }) => owner === deps.options.nodeId).length;
+      const ran = rowsWhere(deps, ({ owner }) => owner === deps.options.nodeId).length;
       return size > 0 ? size : Math.max(1, ran);
     },
     problem() {
@@ -205,7 +205,7 @@ async function scan(state: State): Promise<boolean> {
     (await ports.files.ids()).filter((id) => mayNeed(deps, replica.rows.get(id))),
   );
   if (session.isLeaving) {
-    for (const { id, blobs } of allRows(deps)) if (blobs.length > 0) ids.add(id);
+    for (const { id } of rowsWhere(deps, ({ blobs }) => blobs.length > 0)) ids.add(id);
   }
   if (!isReady() || !state.isStarted) return false;
   for (const id of ids) {
@@ -224,15 +224,18 @@ function mayNeed({ options, session }: SendDeps, row: Row | undefined): boolean 
   return !isUsual || row.details?.hasCopies === true;
 }
 
-function allRows({ replica: { rows } }: SendDeps): readonly Row[] {
-  return rows.buckets().flatMap((bucket) => rows.bucket(bucket));
+function rowsWhere(
+  { replica: { rows } }: SendDeps,
+  isWanted: (row: Row) => boolean,
+): readonly Row[] {
+  return rows.buckets().flatMap((bucket) => rows.bucket(bucket).filter(isWanted));
 }
 
 async function countOnlyOn(deps: SendDeps, nodes: readonly NodeId[]): Promise<number> {
   const { replica, members } = deps;
   const ids = taskStates
     .filter(isFinal)
-    .flatMap((ended) => replica.rows.bucket(ended).map(({ id }) => id));
+    .flatMap((ended) => Array.from(replica.rows.bucket(ended), ({ id }) => id));
   let count = 0;
   for (let next = 0; next < ids.length; next += chunkTasks) {
     const records = await readRecords(deps, ids.slice(next, next + chunkTasks));

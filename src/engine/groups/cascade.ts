@@ -63,10 +63,7 @@ export function createCascade({ ports, replica, taskActions }: CascadeDeps): Cas
     remove: (group) =>
       removals.run(group, async () => {
         // Newest first, because removing from the end of a list moves nothing.
-        const ids = replica.rows
-          .membersOf(group)
-          .map(({ id }) => id)
-          .toReversed();
+        const ids = Array.from(replica.rows.membersOf(group), ({ id }) => id).toReversed();
         await mapConcurrent(ids, limits.bulkAtOnceMax, removeMember);
       }),
   };

@@ -102,8 +102,7 @@ function scan(state: State): void {
   const linked = [...replica.liveTasks()].filter(({ working }) => isLinked(working));
   for (const { id } of linked) wake(state, id);
   for (const id of replica.rows.groups()) {
-    const isOrphaned = () => replica.rows.membersOf(id).some(({ finishedAt }) => finishedAt === 0);
-    if (replica.removed.has(id) || isOrphaned()) wake(state, id);
+    if (replica.removed.has(id) || replica.rows.hasUnendedMember(id)) wake(state, id);
   }
 }
 

@@ -3,7 +3,7 @@ import type { PlanStep } from "../../core/group/plan.ts";
 import { stepCodes } from "../../core/group/progress.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { Row } from "../replica/task-index.ts";
+import type { Row } from "../replica/rows/row.ts";
 import { lagging } from "./availability.ts";
 
 /** A step of a group. */

@@ -9,7 +9,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { Row } from "../replica/task-index.ts";
+import type { Row } from "../replica/rows/row.ts";
 import { forEachStanding, type StepOf } from "./member-rows.ts";
 import type { Plans } from "./plans.ts";
 

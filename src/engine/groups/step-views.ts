@@ -8,7 +8,7 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { MemberStates } from "../query/member-states.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
-import type { Row } from "../replica/task-index.ts";
+import type { Row } from "../replica/rows/row.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { currentRows, type StepOf } from "./member-rows.ts";
 

@@ -43,7 +43,7 @@ function onPermits({ picker, poolQueues }: UnblockDeps, before: Pool, { permits 
 
 /** In the order of picking, because the first tasks take the free workers at once. */
 function onPause({ replica, picker, poolQueues }: UnblockDeps, type: string): void {
-  const tasks = replica.rows.bucket("open").flatMap(({ id, createdAt, record }) => {
+  const tasks = [...replica.rows.bucket("open")].flatMap(({ id, createdAt, record }) => {
     const spec = record?.decided.spec;
     if (spec?.type !== type) return [];
     return { id, createdAt, priority: spec.priority, needs: needsOf(spec) };

@@ -9,7 +9,7 @@ import { readWholeBlob } from "../files/blob-text.ts";
 import { fetchBlobs } from "../files/fetch-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { Row } from "../replica/task-index.ts";
+import type { Row } from "../replica/rows/row.ts";
 import type { TaskPresenter } from "./task-view.ts";
 
 interface ExportTasksDeps {
@@ -39,8 +39,7 @@ export async function* exportTasks(
     .flatMap((state) => replica.rows.bucket(state).filter(isSelected))
     .toSorted((a, b) => a.createdAt - b.createdAt);
   const unfinished = (filter.isAll === true ? (["open", "claimed"] as const) : [])
-    .flatMap((bucket) => replica.rows.bucket(bucket))
-    .filter(isSelected)
+    .flatMap((bucket) => replica.rows.bucket(bucket).filter(isSelected))
     .toSorted((a, b) => a.createdAt - b.createdAt);
   for (let next = 0; next < rows.length; next += chunkTasks) {
     const ids = rows.slice(next, next + chunkTasks).map(({ id }) => id);

@@ -60,7 +60,7 @@ export function createGangs(deps: GangsDeps): Gangs {
 
 /** A group that has members is in the same bucket as the claimed tasks, which are few. */
 function waiting({ replica }: GangsDeps): readonly TaskRecord[] {
-  return replica.rows.bucket("claimed").flatMap(({ record }) => {
+  return [...replica.rows.bucket("claimed")].flatMap(({ record }) => {
     const gang = record && !record.forced ? liveTry(record.decided) : undefined;
     return record && gang !== undefined && gang.go === undefined ? record : [];
   });

@@ -10,7 +10,9 @@ import type { TaskRecord } from "../../core/task/record.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { Store } from "../../ports/store.ts";
 import type { Replica } from "../replica/replica.ts";
-import { type Bucket, firstSince, type Row, type TaskIndex } from "../replica/task-index.ts";
+import { firstSince, type RowList } from "../replica/rows/row-list.ts";
+import { type Bucket, type Row } from "../replica/rows/row.ts";
+import { type TaskIndex } from "../replica/task-index.ts";
 import { mergeRows, type MergedRows } from "./merged-rows.ts";
 
 /** Lists and counts tasks, reading no more index rows than the query needs. */
@@ -44,18 +46,13 @@ async function pageOf(
   filter: TaskFilter,
   page: TaskPage,
 ): Promise<readonly TaskRecord[]> {
-  const { offset, limit } = page;
-  const rows = rowsFor(deps.replica, filter, page);
-  if (filter.search !== undefined) {
-    const matching = [...matchingRows(deps, filter, rows)];
-    return (await search(deps, matching, filter, offset + limit)).slice(offset);
-  }
-  const taken = takePage(deps, filter, page, rows);
+  if (filter.search !== undefined) return search(deps, filter, page);
+  const taken = takePage(deps, filter, page, rowsFor(deps.replica, filter, page));
   const records = await recordsOf(deps, taken, filter);
   const last = taken.at(-1);
   if (last === undefined || records.length === taken.length) return records;
   // Replace unreadable records with later ones, because a short page signals the end of the list.
-  const rest = { ...page, offset: 0, limit: limit - records.length, after: last };
+  const rest = { ...page, offset: 0, limit: page.limit - records.length, after: last };
   return [...records, ...(await pageOf(deps, filter, rest))];
 }
 
@@ -82,30 +79,39 @@ function take<T>(items: Iterable<T>, count: number): T[] {
   return taken;
 }
 
-/** The first `wanted` records that contain the search string, read from disk in chunks. */
 async function search(
   deps: ListingDeps,
-  rows: readonly Row[],
   filter: TaskFilter,
-  wanted: number,
+  page: TaskPage,
 ): Promise<readonly TaskRecord[]> {
+  const end = page.offset + page.limit;
   const found: TaskRecord[] = [];
-  for (let start = 0; start < rows.length && found.length < wanted; start += chunkRows) {
-    found.push(...(await recordsOf(deps, rows.slice(start, start + chunkRows), filter)));
+  for await (const records of searchChunks(deps, filter, page)) {
+    if (found.push(...records) >= end) break;
   }
-  return found.slice(0, wanted);
+  return found.slice(page.offset, end);
 }
 
-/** Counts the matches of `search`, with at most one chunk in memory. */
 async function countMatches(deps: ListingDeps, filter: TaskFilter): Promise<number> {
-  const rows = [
-    ...matchingRows(deps, filter, rowsFor(deps.replica, filter, { newestFirst: false })),
-  ];
   let count = 0;
-  for (let start = 0; start < rows.length; start += chunkRows) {
-    count += (await recordsOf(deps, rows.slice(start, start + chunkRows), filter)).length;
-  }
+  for await (const { length } of searchChunks(deps, filter, { newestFirst: false }))
+    count += length;
   return count;
+}
+
+/** The records that contain the search string, with at most one chunk in memory. */
+async function* searchChunks(
+  deps: ListingDeps,
+  filter: TaskFilter,
+  start: Pick<TaskPage, "newestFirst" | "after">,
+): AsyncGenerator<readonly TaskRecord[]> {
+  for (let cursor = start; ;) {
+    const rows = take(matchingRows(deps, filter, rowsFor(deps.replica, filter, cursor)), chunkRows);
+    const after = rows.at(-1);
+    if (after === undefined) return;
+    yield await recordsOf(deps, rows, filter);
+    cursor = { ...start, after };
+  }
 }
 
 function* matchingRows(deps: ListingDeps, filter: TaskFilter, rows: Iterable<Row>): Generator<Row> {
@@ -123,7 +129,7 @@ function countRows(deps: ListingDeps, filter: TaskFilter): number {
 
 /** Sorted rows that may match a filter. `isWhole` is true if all of them do. */
 interface Source {
-  readonly list: readonly Row[];
+  readonly list: RowList;
   readonly isWhole: boolean;
 }
 
@@ -157,7 +163,7 @@ function rowsFor(
     if (after === undefined) return { rows: list, from, to: list.length };
     const place = firstSince(list, after.createdAt, after.id);
     if (newestFirst) return { rows: list, from, to: place };
-    const hasCursorRow = list[place]?.id === after.id;
+    const hasCursorRow = list.at(place)?.id === after.id;
     return { rows: list, from: Math.max(from, hasCursorRow ? place + 1 : place), to: list.length };
   });
   return mergeRows(lists, newestFirst);

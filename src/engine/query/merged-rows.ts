@@ -1,4 +1,5 @@
-import type { Row } from "../replica/task-index.ts";
+import type { RowList } from "../replica/rows/row-list.ts";
+import type { Row } from "../replica/rows/row.ts";
 
 /** Several lists of rows, each sorted oldest first, merged by creation time. */
 export interface MergedRows extends Iterable<Row> {
@@ -8,7 +9,7 @@ export interface MergedRows extends Iterable<Row> {
 
 /** A cursor into one list. */
 interface Head {
-  readonly rows: readonly Row[];
+  readonly rows: RowList;
   readonly step: 1 | -1;
   readonly end: number;
   next: number;
@@ -16,7 +17,7 @@ interface Head {
 
 /** Merges each list's rows from index `from` (inclusive) to `to` (exclusive). */
 export function mergeRows(
-  lists: readonly { readonly rows: readonly Row[]; readonly from: number; readonly to: number }[],
+  lists: readonly { readonly rows: RowList; readonly from: number; readonly to: number }[],
   newestFirst: boolean,
 ): MergedRows {
   const heads = lists
@@ -34,7 +35,7 @@ export function mergeRows(
         head;
         head = firstHead(heads, 1, newestFirst)
       ) {
-        const row = head.rows[head.next];
+        const row = head.rows.at(head.next);
         head.next += head.step;
         if (row !== undefined) yield row;
       }
@@ -63,11 +64,12 @@ function skip(heads: readonly Head[], count: number, newestFirst: boolean): void
 
 /** Compares each list's row `stride` ahead (or its last row), and returns the earliest list. */
 function firstHead(heads: readonly Head[], stride: number, newestFirst: boolean): Head | undefined {
+  if (heads.length === 1) return heads.find((head) => head.next !== head.end);
   let best: Head | undefined;
   let bestRow: Row | undefined;
   for (const head of heads) {
     if (head.next === head.end) continue;
-    const row = head.rows[head.next + head.step * (Math.min(stride, remaining(head)) - 1)];
+    const row = head.rows.at(head.next + head.step * (Math.min(stride, remaining(head)) - 1));
     if (row === undefined) continue;
     if (bestRow !== undefined && !isBefore(row, bestRow, newestFirst)) continue;
     best = head;

@@ -130,7 +130,7 @@ function isUnstarted(deps: PresenterDeps, { id, decided }: TaskRecord, group: Gr
   // The counts do not say whether a cancelled member ran. A member that is a group has no owner.
   const members = deps.replica.rows.membersOf(id);
   const isComplete = spec.workflow === undefined && members.length >= group.cancelled;
-  return group.total > 0 && isComplete && members.every(({ owner }) => owner === undefined);
+  return group.total > 0 && isComplete && !members.findLast(({ owner }) => owner !== undefined);
 }
 
 /** The digest of a type that this node lacks, taken from a live node that has it. */

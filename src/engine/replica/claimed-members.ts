@@ -12,9 +12,7 @@ export function claimedMembers(
     const group = rows.get(task)?.details?.member?.group;
     return group !== undefined && (group === id || isBelow(group));
   }
-  return rows
-    .bucket("claimed")
-    .flatMap(({ record }) =>
-      record?.decided.value.phase === "CLAIMED" && isBelow(record.id) ? record : [],
-    );
+  return [...rows.bucket("claimed")].flatMap(({ record }) =>
+    record?.decided.value.phase === "CLAIMED" && isBelow(record.id) ? record : [],
+  );
 }

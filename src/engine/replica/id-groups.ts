@@ -5,7 +5,6 @@ export interface IdGroups {
   get(key: string): readonly TaskId[];
   add(key: string, id: TaskId): void;
   remove(key: string, id: TaskId): void;
-  clear(): void;
 }
 
 export function createIdGroups(): IdGroups {
@@ -27,6 +26,5 @@ export function createIdGroups(): IdGroups {
       if (typeof group === "object") group.delete(id);
       if (typeof group === "object" ? group.size === 0 : group === id) groups.delete(key);
     },
-    clear: () => groups.clear(),
   };
 }

@@ -5,7 +5,7 @@ import { traitsOf } from "../../core/task/kind.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Store, StoreOperation, WriteOptions } from "../../ports/store.ts";
 import { resolveId, type TaskReference } from "./resolve-id.ts";
-import { createTaskIndex, type Row, type TaskIndex } from "./task-index.ts";
+import { createTaskIndex, type TaskIndex } from "./task-index.ts";
 import { createWatchers, type Watchers } from "./watchers.ts";
 
 /** A task that is held in memory because it is changing or may change. */
@@ -242,11 +242,7 @@ function rest({ tasks, holds, recent, rows }: State, task: LiveTask): void {
   if (!isClosed || pending > 0 || holds.has(id) || tasks.get(id) !== task) return;
   tasks.delete(id);
   recent.push(id);
-  if (recent.length > limits.recentRecordsMax) evictRecord(rows.get(recent.shift() ?? id));
-}
-
-function evictRecord(row: Row | undefined): void {
-  if (row !== undefined && row.finishedAt > 0) row.record = undefined;
+  if (recent.length > limits.recentRecordsMax) rows.evict(recent.shift() ?? id);
 }
 
 function settle(

@@ -1,68 +1,25 @@
-import type { CleanupOf } from "../../core/cleanup/rule.ts";
-import { userTags } from "../../core/features.ts";
-import { unended } from "../../core/group/dependency.ts";
-import type { Membership } from "../../core/group/progress.ts";
-import type { NodeId, TaskId } from "../../core/ids.ts";
-import { referencedFiles } from "../../core/output/referenced-files.ts";
-import type { Value } from "../../core/register/value.ts";
-import { createSortedList, type SortedList } from "../../core/sorted-list.ts";
+import type { TaskId } from "../../core/ids.ts";
+import { addCount } from "../../core/stats/histogram.ts";
 import { comparePositions } from "../../core/task/filter.ts";
-import { hasHoldings } from "../../core/task/holder.ts";
-import { finishedAt, leavesAt } from "../../core/task/leaves-at.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import type { TaskSpec } from "../../core/task/spec.ts";
-import { ownState, type TaskState } from "../../core/task/state.ts";
-import { createGroupLists, type GroupLists } from "./group-lists.ts";
 import { createIdGroups, type IdGroups } from "./id-groups.ts";
-import { createPrefixIndex, type PrefixIndex } from "./prefix-index.ts";
-
-/** Closed tasks are grouped by their final state. A group that has started counts as claimed. */
-export type Bucket = "open" | "claimed" | TaskState;
-
-/** The in-memory summary of a task. `record` is set only for live or recently closed tasks. */
-export interface Row {
-  readonly id: TaskId;
-  readonly createdAt: number;
-  /** Unix milliseconds, or 0 if the task is not closed. */
-  readonly finishedAt: number;
-  /** When a closed task's retention ends, in Unix milliseconds. */
-  readonly leavesAt: number;
-  readonly bucket: Bucket;
-  readonly type: string;
-  readonly tags: readonly string[];
-  readonly owner: NodeId | undefined;
-  /** Hashes of the task's uploads and outputs, which are kept as long as the task is. */
-  readonly blobs: readonly string[];
-  /** Those of `blobs` that are file lists. Absent if there are none. */
-  readonly lists?: readonly string[];
-  readonly details: RowDetails | undefined;
-  record: TaskRecord | undefined;
-}
-
-/** Facts that many tasks lack. They share one field, so that such a task pays for only one. */
-interface RowDetails {
-  readonly name?: string;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly retryOf?: TaskId;
-  readonly schedule?: NonNullable<TaskSpec["schedule"]>;
-  readonly member?: Omit<Membership, "item" | "isLimited">;
-  /** The dependencies that an unfinished task still waits for. */
-  readonly awaits?: readonly TaskId[];
-  readonly cleanupOf?: CleanupOf;
-  readonly hasKey?: true;
-  /** Its files have been copied, or its retention asks for that. */
-  readonly hasCopies?: true;
-}
+import { Columns } from "./rows/columns.ts";
+import { type RowList, SlotList } from "./rows/row-list.ts";
+import { type Bucket, type Row, type RowFacts, rowFactsOf, type Shape } from "./rows/row.ts";
 
 /** Indexes the replica's tasks by id, id prefix, name and bucket. Buckets list oldest first. */
 export interface TaskIndex {
   get(id: TaskId): Row | undefined;
-  put(record: TaskRecord): Row;
+  put(record: TaskRecord): void;
   /** Adds a task at startup, without caching a closed record. Call `loaded` after the last. */
   load(id: TaskId, record: TaskRecord): void;
+  /** Like `load`, for an ended task whose record has not been read. */
+  loadEnded(id: TaskId, facts: RowFacts): void;
   /** Sorts all loaded rows into their buckets in one pass. */
   loaded(): void;
   remove(id: TaskId): void;
+  /** Drops the cached record of a closed task. */
+  evict(id: TaskId): void;
   /** Up to `limit` ids that start with `prefix`. */
   byPrefix(prefix: string, limit: number): readonly TaskId[];
   /** The tasks with exactly this name, in no particular order. */
@@ -73,11 +30,13 @@ export interface TaskIndex {
   cleanupsOf(id: TaskId): readonly Row[];
   /** The newest task that is a manual retry of this one. */
   retriedBy(id: TaskId): TaskId | undefined;
-  bucket(bucket: Bucket): readonly Row[];
+  bucket(bucket: Bucket): RowList;
   /** Like `bucket`, without the members of groups. */
-  topLevel(bucket: Bucket): readonly Row[];
+  topLevel(bucket: Bucket): RowList;
   /** The members of a group in the order of their launch, including those of earlier rounds. */
-  membersOf(group: TaskId): readonly Row[];
+  membersOf(group: TaskId): RowList;
+  /** Whether a member of the group has not ended. */
+  hasUnendedMember(group: TaskId): boolean;
   /** The groups that have members here. */
   groups(): readonly TaskId[];
   /** The unfinished tasks that wait for this one. */
@@ -85,250 +44,179 @@ export interface TaskIndex {
   buckets(): readonly Bucket[];
   /** Hashes of all uploads that indexed tasks refer to. */
   blobs(): ReadonlySet<string>;
+  /** Those of `blobs` that are file lists. */
+  fileLists(): ReadonlySet<string>;
+  /** The closed tasks whose retention ended before `now`. Do not change the index meanwhile. */
+  leaving(now: number): Iterable<TaskId>;
   size(): number;
   clear(): void;
 }
 
 interface State {
-  readonly rows: Map<TaskId, Row>;
-  readonly lists: Map<Bucket, SortedList<Row>>;
-  readonly groups: GroupLists<Row>;
+  readonly columns: Columns;
+  /** Each task is in one of `buckets`, and in one of either `topLevel` or `members`. */
+  readonly buckets: Map<Bucket, SlotList>;
+  readonly topLevel: Map<Bucket, SlotList>;
+  readonly members: Map<TaskId, SlotList>;
   readonly dependents: IdGroups;
   readonly cleanups: IdGroups;
-  readonly prefixes: PrefixIndex;
   readonly names: IdGroups;
   readonly schedules: IdGroups;
   /** Manual retries, by the id of the original task. */
   readonly retries: IdGroups;
-  readonly unordered: Row[];
-  /** Interned tag lists, type names and owners, which most tasks of a type have in common. */
-  readonly interned: Map<string, readonly string[]>;
+  /** The number of references to each blob. */
+  readonly blobs: Map<string, number>;
+  readonly fileLists: Map<string, number>;
 }
+
+const noRows: RowList = [];
 
 export function createTaskIndex(): TaskIndex {
-  const rows = new Map<TaskId, Row>();
-  const lists = new Map<Bucket, SortedList<Row>>();
-  const prefixes = createPrefixIndex();
-  const [names, schedules, retries] = [createIdGroups(), createIdGroups(), createIdGroups()];
-  const [groups, dependents, cleanups] = [
-    createGroupLists<Row>(),
-    createIdGroups(),
-    createIdGroups(),
-  ];
-  const state: State = {
-    rows,
-    lists,
-    groups,
-    dependents,
-    cleanups,
-    prefixes,
-    names,
-    schedules,
-    retries,
-    unordered: [],
-    interned: new Map(),
-  };
+  let state = emptyState();
+  const rowsOf = (ids: readonly TaskId[]) => ids.flatMap((id) => get(state, id) ?? []);
   return {
-    get: (id) => rows.get(id),
+    get: (id) => get(state, id),
     put: (record) => put(state, record),
-    load: (id, record) => load(state, id, record),
+    load(id, record) {
+      const facts = rowFactsOf(record);
+      const slot = setRow(state, id, facts);
+      if (facts.finishedAt === 0) state.columns.records.set(slot, record);
+    },
+    loadEnded: (id, facts) => void setRow(state, id, facts),
     loaded() {
-      for (const [bucket, more] of Map.groupBy(state.unordered, (row) => row.bucket)) {
-        listOf(state, bucket).insertAll(more);
-      }
-      groups.load(state.unordered);
-      state.unordered.length = 0;
+      for (const lists of [state.buckets, state.topLevel, state.members]) lists.clear();
+      for (const slot of state.columns.sortedSlots()) relist(state, "append", slot);
     },
     remove(id) {
-      const row = rows.get(id);
-      if (row === undefined) return;
-      rows.delete(id);
-      prefixes.remove(id);
-      regroup(state, "remove", row);
-      listOf(state, row.bucket).remove(row);
-      groups.remove(row);
+      const slot = state.columns.ids.find(id);
+      if (slot < 0) return;
+      relist(state, "remove", slot);
+      regroup(state, "remove", id, state.columns.shapeAt(slot));
+      state.columns.remove(slot);
     },
-    byPrefix: (prefix, limit) => prefixes.find(prefix, limit),
-    byName: names.get,
-    bySchedule: (name) => schedules.get(name).flatMap((id) => rows.get(id) ?? []),
-    cleanupsOf: (id) => cleanups.get(id).flatMap((each) => rows.get(each) ?? []),
+    evict(id) {
+      const slot = state.columns.ids.find(id);
+      if (state.columns.finishedAt(slot) > 0) state.columns.records.delete(slot);
+    },
+    byPrefix: (prefix, limit) => byPrefix(state, prefix, limit),
+    byName: (name) => state.names.get(name),
+    bySchedule: (name) => rowsOf(state.schedules.get(name)),
+    cleanupsOf: (id) => rowsOf(state.cleanups.get(id)),
     retriedBy: (id) => retriedBy(state, id),
-    bucket: (bucket) => lists.get(bucket)?.items ?? [],
-    topLevel: (bucket) => groups.topLevel(bucket) ?? lists.get(bucket)?.items ?? [],
-    membersOf: groups.membersOf,
-    groups: groups.ids,
-    dependentsOf: dependents.get,
-    buckets: () => [...lists.keys()],
-    blobs: () => new Set([...rows.values()].flatMap((row) => row.blobs)),
-    size: () => rows.size,
+    bucket: (bucket) => state.buckets.get(bucket) ?? noRows,
+    topLevel: (bucket) => state.topLevel.get(bucket) ?? noRows,
+    membersOf: (group) => state.members.get(group) ?? noRows,
+    hasUnendedMember(group) {
+      const slots = state.members.get(group)?.slots();
+      return slots?.some((slot) => state.columns.finishedAt(slot) === 0) ?? false;
+    },
+    groups: () => [...state.members.keys()],
+    dependentsOf: (id) => state.dependents.get(id),
+    buckets: () => [...state.buckets.keys()],
+    blobs: () => new Set(state.blobs.keys()),
+    fileLists: () => new Set(state.fileLists.keys()),
+    leaving: (now) => leaving(state, now),
+    size: () => state.columns.ids.size(),
     clear() {
-      for (const each of [rows, lists, prefixes, names, schedules, retries, groups, dependents])
-        each.clear();
-      cleanups.clear();
-      state.unordered.length = 0;
+      state = emptyState();
     },
   };
 }
 
-function put(state: State, record: TaskRecord): Row {
-  const old = state.rows.get(record.id);
-  const row = rowOf(state, record);
-  state.rows.set(record.id, row);
-  if (old === undefined) state.prefixes.add(record.id);
-  else listOf(state, old.bucket).remove(old);
-  state.groups.replace(old, row, listOf(state, row.bucket).items);
-  listOf(state, row.bucket).insert(row);
-  if (old !== undefined) regroup(state, "remove", old);
-  regroup(state, "add", row);
-  return row;
+function emptyState(): State {
+  return {
+    columns: new Columns(),
+    buckets: new Map(),
+    topLevel: new Map(),
+    members: new Map(),
+    dependents: createIdGroups(),
+    cleanups: createIdGroups(),
+    names: createIdGroups(),
+    schedules: createIdGroups(),
+    retries: createIdGroups(),
+    blobs: new Map(),
+    fileLists: new Map(),
+  };
 }
 
-function regroup(
-  { names, schedules, retries, dependents, cleanups }: State,
-  change: "add" | "remove",
-  { id, details }: Row,
-): void {
-  if (details?.name !== undefined) names[change](details.name, id);
-  if (details?.schedule !== undefined) schedules[change](details.schedule.name, id);
-  if (details?.retryOf !== undefined) retries[change](details.retryOf, id);
-  if (details?.cleanupOf !== undefined) cleanups[change](details.cleanupOf.id, id);
-  for (const dependency of details?.awaits ?? []) dependents[change](dependency, id);
+function get({ columns }: State, id: TaskId): Row | undefined {
+  const slot = columns.ids.find(id);
+  return slot < 0 ? undefined : columns.rowAt(slot);
 }
 
-function retriedBy({ rows, retries }: State, id: TaskId): TaskId | undefined {
-  const found = retries.get(id).flatMap((retry) => rows.get(retry) ?? []);
-  const newest = found.toSorted(comparePositions).at(-1);
-  if (newest === undefined) return undefined;
-  // A key can recreate its id, and a retry of the earlier task is not a retry of the new one.
-  const original = rows.get(id);
-  const isStale = original?.details?.hasKey === true && newest.createdAt < original.createdAt;
-  return isStale ? undefined : newest.id;
+function put(state: State, record: TaskRecord): void {
+  const slot = setRow(state, record.id, rowFactsOf(record));
+  state.columns.records.set(slot, record);
+  relist(state, "insert", slot);
 }
 
-/**
- * Takes the id separately because `record.id` is a slice of the decoded record's string, and would
- * keep that whole string in memory.
- */
-function load(state: State, id: TaskId, record: TaskRecord): void {
-  const row = { ...rowOf(state, record), id };
-  if (row.finishedAt > 0) row.record = undefined;
-  state.rows.set(row.id, row);
-  state.prefixes.add(row.id);
-  regroup(state, "add", row);
-  state.unordered.push(row);
-}
-
-function listOf({ lists }: State, bucket: Bucket): SortedList<Row> {
-  let list = lists.get(bucket);
-  if (list === undefined) {
-    list = createSortedList<Row>(comparePositions);
-    lists.set(bucket, list);
+/** Adds or replaces a row, and leaves it out of the sorted lists. */
+function setRow(state: State, id: TaskId, facts: RowFacts): number {
+  const { columns } = state;
+  let slot = columns.ids.find(id);
+  if (slot < 0) slot = columns.ids.add(id);
+  else {
+    relist(state, "remove", slot);
+    regroup(state, "remove", id, columns.shapeAt(slot));
   }
+  columns.set(slot, facts);
+  regroup(state, "add", id, columns.shapeAt(slot));
+  return slot;
+}
+
+function relist(state: State, change: "append" | "insert" | "remove", slot: number): void {
+  const { columns, buckets, topLevel, members } = state;
+  const { bucket, details } = columns.shapeAt(slot);
+  const group = details?.member?.group;
+  listOf(state, buckets, bucket)[change](slot);
+  if (group === undefined) return listOf(state, topLevel, bucket)[change](slot);
+  const list = listOf(state, members, group);
+  list[change](slot);
+  if (list.length === 0) members.delete(group);
+}
+
+function listOf<Key>({ columns }: State, lists: Map<Key, SlotList>, key: Key): SlotList {
+  let list = lists.get(key);
+  if (list === undefined) lists.set(key, (list = new SlotList(columns)));
   return list;
 }
 
-/** Position of the first row that sorts at or after (`createdAt`, `id`). */
-export function firstSince(rows: readonly Row[], createdAt: number, id = ""): number {
-  let low = 0;
-  let high = rows.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const row = rows[middle];
-    const isBefore =
-      row !== undefined &&
-      (row.createdAt < createdAt || (row.createdAt === createdAt && row.id < id));
-    if (isBefore) low = middle + 1;
-    else high = middle;
+function regroup(state: State, change: "add" | "remove", id: TaskId, shape: Shape): void {
+  const { details, blobs, lists } = shape;
+  for (const blob of blobs) addCount(state.blobs, blob, change === "add" ? 1 : -1);
+  for (const list of lists) addCount(state.fileLists, list, change === "add" ? 1 : -1);
+  if (details === undefined) return;
+  if (details.name !== undefined) state.names[change](details.name, id);
+  if (details.schedule !== undefined) state.schedules[change](details.schedule.name, id);
+  if (details.retryOf !== undefined) state.retries[change](details.retryOf, id);
+  if (details.cleanupOf !== undefined) state.cleanups[change](details.cleanupOf.id, id);
+  for (const dependency of details.awaits ?? []) state.dependents[change](dependency, id);
+}
+
+function byPrefix({ columns: { ids } }: State, prefix: string, limit: number): readonly TaskId[] {
+  const found: TaskId[] = [];
+  for (const slot of ids.withPrefix(prefix)) {
+    if (found.push(ids.idAt(slot)) >= limit) break;
   }
-  return low;
+  return found.toSorted();
 }
 
-function rowOf(state: State, record: TaskRecord): Row {
-  const { value, spec } = record.decided;
-  return {
-    id: record.id,
-    createdAt: record.createdAt,
-    finishedAt: finishedAt(record),
-    leavesAt: leavesAt(record),
-    bucket: bucketOf(value, record),
-    type: internString(state, spec.type),
-    tags: intern(state, userTags(spec.tags)),
-    owner: ownerOf(state, value),
-    ...blobsOf(record),
-    details: detailsOf(record),
-    record,
-  };
-}
-
-const onlyKey: RowDetails = { hasKey: true };
-const onlyCopies: RowDetails = { hasCopies: true };
-const keyAndCopies: RowDetails = { ...onlyKey, ...onlyCopies };
-
-function flagsOf(record: TaskRecord): RowDetails | undefined {
-  const { key, retention } = record.decided.spec;
-  const hasCopies = (retention?.copies ?? 1) > 1 || hasHoldings(record);
-  if (key === undefined) return hasCopies ? onlyCopies : undefined;
-  return hasCopies ? keyAndCopies : onlyKey;
-}
-
-function detailsOf(record: TaskRecord): RowDetails | undefined {
-  const { retryOf } = record;
-  const { name, labels, schedule, cleanupOf } = record.decided.spec;
-  const flags = flagsOf(record);
-  const { member, awaits } = linksOf(record);
-  if ((name ?? labels ?? retryOf ?? schedule ?? member ?? awaits ?? cleanupOf) === undefined)
-    return flags;
-  const details = { name, labels, retryOf, schedule, member, awaits, cleanupOf, ...flags };
-  // A deep copy, because a decoded string is a slice that keeps its whole record in memory.
-  return JSON.parse(JSON.stringify(details)) as RowDetails;
-}
-
-function linksOf({ decided: { value, spec } }: TaskRecord) {
-  const { member, after } = spec;
-  return {
-    member: member && { ...member, item: undefined, isLimited: undefined },
-    awaits: after && value.phase !== "CLOSED" ? unended(spec).map(({ id }) => id) : undefined,
-  };
-}
-
-function ownerOf(state: State, value: Value): NodeId | undefined {
-  const owner = value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined;
-  return owner === undefined ? undefined : internString(state, owner);
-}
-
-const noBlobs: Pick<Row, "blobs"> = { blobs: [] };
-
-function blobsOf(record: TaskRecord): Pick<Row, "blobs" | "lists"> {
-  const files = referencedFiles(record);
-  if (files.length === 0) return noBlobs;
-  const lists = files.filter(({ isList }) => isList).map(({ sha256 }) => sha256);
-  return { blobs: files.map(({ sha256 }) => sha256), ...(lists.length > 0 && { lists }) };
-}
-
-/** Size limit of the intern table. Values beyond it are not shared. */
-const internedMax = 10_000;
-
-function internString<T extends string>(state: State, text: T): T {
-  return intern(state, [text])[0] as T;
-}
-
-function intern({ interned }: State, values: readonly string[]): readonly string[] {
-  const key = values.join("\n");
-  const existing = interned.get(key);
-  if (existing !== undefined) return existing;
-  if (interned.size < internedMax) interned.set(key, values);
-  return values;
-}
-
-function bucketOf(value: Value, record: TaskRecord): Bucket {
-  switch (value.phase) {
-    case "OPEN":
-      return record.decided.spec.progress === undefined ? "open" : "claimed";
-    case "CLAIMED":
-      return "claimed";
-    case "MOVED":
-      return bucketOf(value.carry, record);
-    case "CLOSED":
-      return ownState(record);
+function* leaving({ columns, buckets }: State, now: number): Generator<TaskId> {
+  const isLeaving = (slot: number) => columns.leavesAt(slot) < now && columns.finishedAt(slot) > 0;
+  for (const list of buckets.values()) {
+    for (let rest = list.slots(), at; (at = rest.findIndex(isLeaving)) >= 0;) {
+      yield columns.ids.idAt(rest[at] ?? 0);
+      rest = rest.subarray(at + 1);
+    }
   }
+}
+
+function retriedBy(state: State, id: TaskId): TaskId | undefined {
+  const found = state.retries.get(id).flatMap((retry) => get(state, retry) ?? []);
+  const newest = found.toSorted(comparePositions).at(-1);
+  if (newest === undefined) return undefined;
+  // A key can recreate its id, and a retry of the earlier task is not a retry of the new one.
+  const original = get(state, id);
+  const isStale = original?.details?.hasKey === true && newest.createdAt < original.createdAt;
+  return isStale ? undefined : newest.id;
 }

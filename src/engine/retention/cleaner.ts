@@ -2,7 +2,6 @@ import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { outputsOf, referencedFiles } from "../../core/output/referenced-files.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { taskStates } from "../../core/task/state.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -130,10 +129,7 @@ async function pruneUploads(deps: CleanerDeps): Promise<void> {
 function uploadsNeeded({ replica, votes }: CleanerDeps) {
   const { rows } = replica;
   const needed = new Set(rows.blobs());
-  const lists = new Set<string>();
-  for (const bucket of rows.buckets()) {
-    for (const row of rows.bucket(bucket)) row.lists?.forEach((list) => lists.add(list));
-  }
+  const lists = new Set(rows.fileLists());
   for (const { id, working } of replica.liveTasks()) {
     const edited = votes.get(id, working.chain.length - 1)?.edited?.files ?? [];
     for (const { sha256, isList } of [...referencedFiles(working), ...edited]) {
@@ -160,12 +156,10 @@ function pastRetention(
   isDue: (id: TaskId) => boolean,
 ): readonly TaskId[] {
   const found = [...removed.keys()].filter(isDue).slice(0, batchTasks);
-  for (const state of taskStates) {
-    for (const { id, createdAt } of rows.bucket(state)) {
-      // Rows are sorted oldest first, and no task is deleted below the minimum retention.
-      if (createdAt >= now - limits.retentionMsMin || found.length >= batchTasks) break;
-      if (isDue(id)) found.push(id);
-    }
+  for (const id of rows.leaving(now)) {
+    if (found.length >= batchTasks) break;
+    // No task is deleted below the minimum retention.
+    if ((rows.get(id)?.createdAt ?? now) < now - limits.retentionMsMin && isDue(id)) found.push(id);
   }
   return found;
 }

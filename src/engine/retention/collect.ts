@@ -112,9 +112,10 @@ async function collectMembers(
   // Later ones belong to the key's next group, whose record has yet to arrive.
   const launchedAt = group.decided.spec.progress?.launchedAt ?? 0;
   // Newest first, because removing from the end of a list moves nothing.
-  const ids = rows
-    .membersOf(group.id)
-    .flatMap(({ id, createdAt }) => (createdAt <= launchedAt ? id : []))
+  const ids = Array.from(rows.membersOf(group.id), ({ id, createdAt }) =>
+    createdAt <= launchedAt ? id : undefined,
+  )
+    .filter((id) => id !== undefined)
     .toReversed();
   for (let start = 0; start < ids.length && isSelected(); start += batchMembers) {
     await collect(

@@ -4,7 +4,7 @@ import type { Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
 import { removeFiles } from "../files/remove-files.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { Row } from "../replica/task-index.ts";
+import type { Row } from "../replica/rows/row.ts";
 import type { Collector } from "./collect.ts";
 import { diskShare } from "./disk-share.ts";
 import { unrecordedEnds } from "./unrecorded-ends.ts";

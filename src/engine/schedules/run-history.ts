@@ -7,7 +7,7 @@ import { fetchRecords } from "../membership/record-rpc.ts";
 import { claimedMembers } from "../replica/claimed-members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { Row } from "../replica/task-index.ts";
+import type { Row } from "../replica/rows/row.ts";
 import type { Merger } from "../replication/merge-records.ts";
 
 interface RunHistoryDeps {

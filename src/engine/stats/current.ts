@@ -5,7 +5,7 @@ import type { CurrentStatsView, QueueView } from "../../core/stats/view.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { Row } from "../replica/task-index.ts";
+import type { Row } from "../replica/rows/row.ts";
 import { type UnrunnableDeps, whyUnrunnable } from "../schedules/why-unrunnable.ts";
 
 interface CurrentStatsDeps extends UnrunnableDeps {
@@ -47,7 +47,9 @@ export function createCurrentStats(deps: CurrentStatsDeps): CurrentStats {
   return () => {
     const claimed = replica.rows
       .bucket("claimed")
-      .filter(({ record }) => record && !record.forced && !isGroup(record.decided.spec));
+      .filter(
+        ({ record }) => record !== undefined && !record.forced && !isGroup(record.decided.spec),
+      );
     const heldClaimed = claimed.filter(isHeld).length;
     const queues = queuesOf(deps);
     const stuck = queues.filter(({ problem }) => problem !== null);

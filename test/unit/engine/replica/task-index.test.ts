@@ -7,11 +7,8 @@ import { describe, expect, it } from "vitest";
 
 import type { Value } from "../../../../src/core/register/value.ts";
 import type { TaskRecord } from "../../../../src/core/task/record.ts";
-import {
-  createTaskIndex,
-  firstSince,
-  type TaskIndex,
-} from "../../../../src/engine/replica/task-index.ts";
+import { firstSince } from "../../../../src/engine/replica/rows/row-list.ts";
+import { createTaskIndex, type TaskIndex } from "../../../../src/engine/replica/task-index.ts";
 import { storedTask, taskIdAt } from "../../../support/stored.ts";
 import { ada, claimed, closed, noon, open, spec } from "../../../support/values.ts";
 
@@ -22,7 +19,7 @@ function task(number: number, value: Value, parts: Partial<TaskRecord> = {}): Ta
 const success = closed({ owner: ada, outcome: { kind: "success", at: noon + 9 } });
 
 function numbersIn(rows: TaskIndex, bucket: Parameters<TaskIndex["bucket"]>[0]): readonly number[] {
-  return rows.bucket(bucket).map(({ id }) => Number(id.slice(-12)));
+  return Array.from(rows.bucket(bucket), ({ id }) => Number(id.slice(-12)));
 }
 
 describe("a row", () => {
@@ -56,10 +53,14 @@ describe("a row", () => {
 
   it("knows when its task ended, and by whom", () => {
     const rows = createTaskIndex();
-    expect(rows.put(task(1, success))).toMatchObject({ finishedAt: noon + 9, owner: ada });
-    expect(rows.put(task(2, closed())).finishedAt).toBe(noon + 2);
-    expect(rows.put(task(3, claimed()))).toMatchObject({ finishedAt: 0, owner: ada });
-    expect(rows.put(task(4, open()))).toMatchObject({ finishedAt: 0, owner: undefined });
+    rows.put(task(1, success));
+    expect(rows.get(taskIdAt(1))).toMatchObject({ finishedAt: noon + 9, owner: ada });
+    rows.put(task(2, closed()));
+    expect(rows.get(taskIdAt(2))?.finishedAt).toBe(noon + 2);
+    rows.put(task(3, claimed()));
+    expect(rows.get(taskIdAt(3))).toMatchObject({ finishedAt: 0, owner: ada });
+    rows.put(task(4, open()));
+    expect(rows.get(taskIdAt(4))).toMatchObject({ finishedAt: 0, owner: undefined });
   });
 });
 
@@ -77,8 +78,8 @@ describe("rows that are loaded", () => {
       [3, 9],
       [1, 5, 7],
     ]);
-    expect(rows.bucket("SUCCESS").every(({ record }) => record === undefined)).toBe(true);
-    expect(rows.bucket("open").every(({ record }) => record !== undefined)).toBe(true);
+    expect([...rows.bucket("SUCCESS")].every(({ record }) => record === undefined)).toBe(true);
+    expect([...rows.bucket("open")].every(({ record }) => record !== undefined)).toBe(true);
     rows.put(task(9, success));
     rows.put(task(6, success));
     expect([numbersIn(rows, "open"), numbersIn(rows, "SUCCESS")]).toEqual([[3], [1, 5, 6, 7, 9]]);

@@ -1,0 +1,147 @@
+import type { CleanupOf } from "../../../core/cleanup/rule.ts";
+import { userTags } from "../../../core/features.ts";
+import { unended } from "../../../core/group/dependency.ts";
+import type { Membership } from "../../../core/group/progress.ts";
+import type { NodeId, TaskId } from "../../../core/ids.ts";
+import { referencedFiles } from "../../../core/output/referenced-files.ts";
+import type { Value } from "../../../core/register/value.ts";
+import { hasHoldings } from "../../../core/task/holder.ts";
+import { finishedAt, leavesAt } from "../../../core/task/leaves-at.ts";
+import type { TaskRecord } from "../../../core/task/record.ts";
+import type { TaskSpec } from "../../../core/task/spec.ts";
+import { ownState, type TaskState } from "../../../core/task/state.ts";
+
+/** Closed tasks are grouped by their final state. A group that has started counts as claimed. */
+export type Bucket = "open" | "claimed" | TaskState;
+
+/**
+ * A snapshot of a task's entry in the index. `record` is set only for live or recently closed
+ * tasks. Its fields are getters, so a row cannot be copied by spreading.
+ */
+export interface Row {
+  readonly id: TaskId;
+  readonly createdAt: number;
+  /** Unix milliseconds, or 0 if the task is not closed. */
+  readonly finishedAt: number;
+  /** When a closed task's retention ends, in Unix milliseconds. */
+  readonly leavesAt: number;
+  readonly bucket: Bucket;
+  readonly type: string;
+  readonly tags: readonly string[];
+  readonly owner: NodeId | undefined;
+  /** Hashes of the task's uploads and outputs, which are kept as long as the task is. */
+  readonly blobs: readonly string[];
+  readonly details: RowDetails | undefined;
+  readonly record: TaskRecord | undefined;
+}
+
+/** Facts that many tasks lack. */
+interface RowDetails {
+  readonly name?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly retryOf?: TaskId;
+  readonly schedule?: NonNullable<TaskSpec["schedule"]>;
+  readonly member?: Omit<Membership, "item" | "isLimited">;
+  /** The dependencies that an unfinished task still waits for. */
+  readonly awaits?: readonly TaskId[];
+  readonly cleanupOf?: CleanupOf;
+  readonly hasKey?: true;
+  /** Its files have been copied, or its retention asks for that. */
+  readonly hasCopies?: true;
+}
+
+/** The part of a row that many tasks have in common. It lacks a member's `index`. */
+export interface Shape extends Pick<
+  Row,
+  "bucket" | "type" | "tags" | "owner" | "blobs" | "details"
+> {
+  /** Those of `blobs` that are file lists. */
+  readonly lists: readonly string[];
+}
+
+/** All that the index keeps of a record. Summaries store it: see `summaryFormat` to change it. */
+export interface RowFacts extends Pick<Row, "createdAt" | "finishedAt" | "leavesAt"> {
+  /** -1 if the task has none. */
+  readonly memberIndex: number;
+  /** A `Shape` as JSON. Parsing it also detaches its strings from the decoded record. */
+  readonly shape: string;
+}
+
+export function rowFactsOf(record: TaskRecord): RowFacts {
+  const { value, spec } = record.decided;
+  const files = referencedFiles(record);
+  const shape: Shape = {
+    bucket: bucketOf(value, record),
+    type: spec.type,
+    tags: userTags(spec.tags),
+    owner: value.phase === "CLAIMED" || value.phase === "CLOSED" ? value.owner : undefined,
+    blobs: files.map(({ sha256 }) => sha256),
+    lists: files.filter(({ isList }) => isList).map(({ sha256 }) => sha256),
+    details: detailsOf(record),
+  };
+  return {
+    createdAt: record.createdAt,
+    finishedAt: finishedAt(record),
+    leavesAt: leavesAt(record),
+    memberIndex: spec.member?.index ?? -1,
+    shape: JSON.stringify(shape),
+  };
+}
+
+const none: readonly string[] = [];
+const shared = (list: readonly string[]) => (list.length === 0 ? none : list);
+
+export function parseShape(text: string): Shape {
+  const { bucket, type, tags, owner, blobs, lists, details } = JSON.parse(text) as Shape;
+  return {
+    bucket,
+    type,
+    tags: shared(tags),
+    owner,
+    blobs: shared(blobs),
+    lists: shared(lists),
+    details,
+  };
+}
+
+const onlyKey: RowDetails = { hasKey: true };
+const onlyCopies: RowDetails = { hasCopies: true };
+const keyAndCopies: RowDetails = { ...onlyKey, ...onlyCopies };
+
+function flagsOf(record: TaskRecord): RowDetails | undefined {
+  const { key, retention } = record.decided.spec;
+  const hasCopies = (retention?.copies ?? 1) > 1 || hasHoldings(record);
+  if (key === undefined) return hasCopies ? onlyCopies : undefined;
+  return hasCopies ? keyAndCopies : onlyKey;
+}
+
+function detailsOf(record: TaskRecord): RowDetails | undefined {
+  const { retryOf } = record;
+  const { name, labels, schedule, cleanupOf } = record.decided.spec;
+  const flags = flagsOf(record);
+  const { member, awaits } = linksOf(record);
+  if ((name ?? labels ?? retryOf ?? schedule ?? member ?? awaits ?? cleanupOf) === undefined)
+    return flags;
+  return { name, labels, retryOf, schedule, member, awaits, cleanupOf, ...flags } as RowDetails;
+}
+
+function linksOf({ decided: { value, spec } }: TaskRecord) {
+  const { member, after } = spec;
+  return {
+    member: member && { ...member, index: undefined, item: undefined, isLimited: undefined },
+    awaits: after && value.phase !== "CLOSED" ? unended(spec).map(({ id }) => id) : undefined,
+  };
+}
+
+function bucketOf(value: Value, record: TaskRecord): Bucket {
+  switch (value.phase) {
+    case "OPEN":
+      return record.decided.spec.progress === undefined ? "open" : "claimed";
+    case "CLAIMED":
+      return "claimed";
+    case "MOVED":
+      return bucketOf(value.carry, record);
+    case "CLOSED":
+      return ownState(record);
+  }
+}
