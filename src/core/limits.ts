@@ -29,6 +29,8 @@ export const limits = {
   openTasksMax: 200_000,
   /** Closed task records cached in memory. Older ones are read from the store on demand. */
   recentRecordsMax: 2_000,
+  /** Ended tasks in each block of summaries. A node with fewer tasks keeps no summaries. */
+  summaryBlockTasks: 1_000,
   /** Default and maximum number of rows in a listing. */
   listDefault: 500,
   listMax: 10_000,

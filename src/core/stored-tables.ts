@@ -1,4 +1,5 @@
 import type { AccessToken } from "./access/access-token.ts";
+import type { TaskId } from "./ids.ts";
 import type { JournalEntry } from "./journal.ts";
 import type { MemberUpdate } from "./membership/messages.ts";
 import type { RegisterState } from "./register/acceptor-state.ts";
@@ -18,6 +19,8 @@ import type { StoredWorker } from "./worker.ts";
  * - `pending`: `<task id>`: a submission whose idempotency key cannot be decided yet
  * - `member`: `<node id>`: the address book, including retired nodes
  * - `token`: `<token id>`: access tokens, including revoked ones
+ * - `summary`: `<block number>`: summaries of ended tasks, from which a node starts
+ * - `changed`: `<task id>`: the task has no summary, or an outdated one
  *
  * The keys of `meta`:
  * - `boot`: the number of starts (u32)
@@ -29,6 +32,7 @@ import type { StoredWorker } from "./worker.ts";
  * - `workerNumber`: the last number assigned to a user's worker
  * - `cordoned`, `leaving`, `synced`: 0 or 1
  * - `keysSealed`: the last key-space epoch that this node sealed
+ * - `summaries`: the start up to which `summary` and `changed` are complete
  * - `schema`: the layout version, written by the store itself
  * - `corrupted`: set to 1 by the store if synced records were lost
  *
@@ -45,5 +49,14 @@ export interface StoreTables {
   readonly pending: TaskRecord;
   readonly member: MemberUpdate;
   readonly token: AccessToken;
+  readonly summary: SummaryBlock;
+  readonly changed: number;
 }
 export type TableName = keyof StoreTables;
+
+/** @see src/engine/replica/summaries/summary.ts */
+export interface SummaryBlock {
+  readonly ids: readonly TaskId[];
+  readonly texts: readonly string[];
+  readonly numbers: readonly number[];
+}

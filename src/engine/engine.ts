@@ -18,6 +18,7 @@ import { handOff } from "./recovery/handoff.ts";
 import { loadSession } from "./recovery/load-session.ts";
 import { isUnrecorded, onUnrecordedEnd, recoverUnrecorded } from "./recovery/recover-unrecorded.ts";
 import { recover, type Recovered } from "./recovery/recover.ts";
+import { createScrub } from "./recovery/scrub.ts";
 import { createStoreGuard } from "./recovery/store-guard.ts";
 import { createScheduleServices, type ScheduleServices } from "./schedule-services.ts";
 import { type TaskServices, createTaskServices } from "./task-services.ts";
@@ -48,6 +49,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
   const { session, lifecycle, replica, workers, runs, picker, cluster } = services;
 
   const temporary = addAllocationServices(services);
+  lifecycle.add(createScrub(services));
 
   function load(): Promise<Recovered> {
     lifecycle.reset();

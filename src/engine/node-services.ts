@@ -1,6 +1,6 @@
 import type { DisownedReason } from "../core/membership/state.ts";
 import { recordDigest } from "../core/reconcile/digest.ts";
-import { createDigestTrie } from "../core/reconcile/trie.ts";
+import { createDigestTrie, type DigestTrie } from "../core/reconcile/trie.ts";
 import type { TaskRecord } from "../core/task/record.ts";
 import { createSecrets, withMissingSecrets } from "./access/secrets.ts";
 import { createTokens } from "./access/tokens.ts";
@@ -22,19 +22,20 @@ import { createMembers, type Members } from "./membership/members.ts";
 import { createMembershipLoop, type Announce } from "./membership/membership-loop.ts";
 import { createRpc } from "./membership/rpc.ts";
 import { createLocalMember, type LocalMember } from "./peer-api/local-member.ts";
-import { createCleanupIndex } from "./replica/cleanup-index.ts";
+import { createCleanupIndex, type CleanupIndex } from "./replica/cleanup-index.ts";
 import { withClusterTypes } from "./replica/cluster-types.ts";
 import { createGoneNumbers, type GoneNumbers } from "./replica/gone-numbers.ts";
-import { createNamedIndex } from "./replica/named-index.ts";
-import { createNoticeIndex } from "./replica/notice-index.ts";
+import { createNamedIndex, type NamedIndex } from "./replica/named-index.ts";
+import { createNoticeIndex, type NoticeIndex } from "./replica/notice-index.ts";
 import {
   createPendingSubmissions,
   type PendingSubmissions,
 } from "./replica/pending-submissions.ts";
 import { createQuarantine } from "./replica/quarantine.ts";
 import { createReplica, type Replica } from "./replica/replica.ts";
+import { createSummaries, type Summaries } from "./replica/summaries/summaries.ts";
 import { createKeyringCatchUp, createKeyringSync } from "./rotation/keyring-sync.ts";
-import { createStatsHistory } from "./stats/history.ts";
+import { createStatsHistory, type StatsHistory } from "./stats/history.ts";
 
 /** The services of the modules `base` to `access`: this node's records, peers and votes. */
 export type NodeServices = ReturnType<typeof createNodeServices>;
@@ -59,10 +60,11 @@ export function createNodeServices(
   const types =
     options.acceptClusterTypes === false ? rawPorts.types : withClusterTypes(rawPorts.types, named);
   const secrets = createSecrets({ ...rawPorts, types, named });
+  const summaries = createSummaries({ ports: rawPorts, options, session });
   const ports: EnginePorts = {
     ...rawPorts,
     types: withMissingSecrets(types, secrets),
-    store: gateWrites(rawPorts.store, { session, options }),
+    store: gateWrites(summaries.store, { session, options }),
   };
   const replica = lifecycle.add(createReplica(ports.store));
   const gone = lifecycle.add(createGoneNumbers());
@@ -80,6 +82,7 @@ export function createNodeServices(
     ]),
     startHooks: createStartHooks(),
     replica,
+    summaries,
     named,
     noticeIndex: lifecycle.add(createNoticeIndex(named)),
     statsHistory: lifecycle.add(createStatsHistory(ports.clock)),
@@ -105,6 +108,25 @@ export function createNodeServices(
     members,
   });
 
+  followRecords({ ...local, votes: consensus.votes, feed });
+  return { ...local, ...cluster, ...consensus, keyringSync, localMember, feed };
+}
+
+interface Followers {
+  readonly replica: Replica;
+  readonly summaries: Summaries;
+  readonly trie: DigestTrie;
+  readonly named: NamedIndex;
+  readonly noticeIndex: NoticeIndex;
+  readonly cleanupIndex: CleanupIndex;
+  readonly statsHistory: StatsHistory;
+  readonly votes: Votes;
+  readonly feed: Feed;
+}
+
+/** Keeps everything that is derived from the records in step with them. */
+function followRecords(local: Followers): void {
+  const { replica, trie, named, feed } = local;
   replica.onReplaced(local.statsHistory.put);
   replica.onPublished(({ record, before }) => {
     trie.put(record.id, recordDigest(record));
@@ -112,9 +134,15 @@ export function createNodeServices(
     local.noticeIndex.put(record);
     local.cleanupIndex.put(record);
     feed.onPublished({ record, before });
-    if (record.decided.value.phase === "CLOSED") consensus.votes.release(record.id);
+    if (record.decided.value.phase === "CLOSED") local.votes.release(record.id);
   });
-  return { ...local, ...cluster, ...consensus, keyringSync, localMember, feed };
+  // As if the start had found the damage, so that anti-entropy fetches another node's copy.
+  local.summaries.onDamaged((id) => {
+    if (replica.live(id) !== undefined) return;
+    replica.drop(id);
+    replica.damaged.add(id);
+    trie.remove(id);
+  });
 }
 
 function createMembershipServices(

@@ -103,6 +103,8 @@ const isOfCluster: Readonly<Record<TableName, boolean>> = {
   pending: true,
   member: true,
   token: true,
+  summary: true,
+  changed: true,
 };
 
 /** Deletions that clear the previous cluster's data from a store without tasks. */

@@ -98,6 +98,8 @@ const recordOf: { readonly [T in TableName]: Arbitrary<StoreTables[T]> } = {
   pending: anyRecord,
   member: constantFrom(oneOfEach.member),
   token: constantFrom(oneOfEach.token),
+  summary: constantFrom(oneOfEach.summary),
+  changed: constantFrom(oneOfEach.changed),
 };
 const tables = Object.keys(recordOf) as TableName[];
 /** A table, a record of it, a key, and the bytes that are stored. */

@@ -115,4 +115,6 @@ export const oneOfEach: StoreTables = {
     expiresAt: noon + 1,
     revoked: true,
   },
+  summary: { ids: [taskIdAt(1)], texts: ["bash_task"], numbers: [noon, -1] },
+  changed: 1,
 };

@@ -16,6 +16,9 @@ const prefixes = {
   pending: "pend!",
   member: "memb!",
   token: "tokn!",
+  // These sort after `meta!`, because older versions recognize a store by its first key.
+  summary: "summ!",
+  changed: "summc!",
 } as const satisfies Record<TableName, string>;
 
 /** The code unit after `!`: above every key of a table, below those of the next. */

@@ -1,6 +1,6 @@
 import Type, { type Static } from "typebox";
 
-import type { WorkerId } from "../../core/ids.ts";
+import type { TaskId, WorkerId } from "../../core/ids.ts";
 import type { StoreTables, TableName } from "../../core/stored-tables.ts";
 import type { Agrees } from "../schema/type-equality.ts";
 import { memberUpdate } from "./member-schemas.ts";
@@ -74,6 +74,12 @@ const storedWorker = Type.Object({
   createdAt: milliseconds,
 });
 
+const summaryBlock = Type.Object({
+  ids: Type.Immutable(Type.Array(Type.Unsafe<TaskId>(Type.String()))),
+  texts,
+  numbers: Type.Immutable(Type.Array(Type.Number())),
+});
+
 /** The compiler checks these schemas against the types in core; see `recordVersions`. */
 export const recordSchemas = {
   meta: Type.Union([Type.String(), Type.Number()]),
@@ -89,6 +95,8 @@ export const recordSchemas = {
   pending: taskRecord,
   member: memberUpdate,
   token: accessToken,
+  summary: summaryBlock,
+  changed: Type.Number(),
 };
 
 /**
@@ -110,4 +118,6 @@ export const recordVersions: {
   pending: 1,
   member: 1,
   token: 1,
+  summary: 1,
+  changed: 1,
 };

@@ -23,6 +23,8 @@ const validators = {
   pending: Compile(recordSchemas.pending),
   member: Compile(recordSchemas.member),
   token: Compile(recordSchemas.token),
+  summary: Compile(recordSchemas.summary),
+  changed: Compile(recordSchemas.changed),
 } as const satisfies Record<TableName, { Check(value: unknown): boolean }>;
 
 /**

@@ -28,32 +28,55 @@ export function countChange(
 
 function count(entry: Entry, record: TaskRecord, since: number): void {
   const { spec } = record.decided;
-  if (!isGroup(spec)) return countTask(entry, record);
+  if (!isGroup(spec)) return countTimes(entry, timesOf(record));
   const at = Math.max(since, spec.progress?.startedAt ?? dueAt(record));
   countQueued({ ...entry, by: entry.by * unlaunched(record) }, 1, at);
 }
 
-function countTask(entry: Entry, record: TaskRecord): void {
-  const { value } = record.decided;
-  countEvent(entry, "submitted", record.createdAt);
-  countWait(entry, record);
-  if (value.phase === "CLOSED") countEnd(entry, record, value);
+/**
+ * All that the statistics need to know about a task that is not a group. Times are Unix
+ * milliseconds, and -1 stands for none. Summaries store it: see `summaryFormat` to change it.
+ */
+export interface TaskTimes {
+  readonly createdAt: number;
+  readonly dueAt: number;
+  /** When it left the queue. Infinity if it is still there. */
+  readonly leftAt: number;
+  /** The start that ends its wait, if that wait is measured. */
+  readonly waitedUntil: number;
+  /** The start of its last attempt, if that has a known duration. */
+  readonly ranFrom: number;
+  readonly endedAt: number;
+  readonly end: EndKind | undefined;
 }
 
-function countWait(entry: Entry, record: TaskRecord): void {
-  const due = dueAt(record);
+export function timesOf(record: TaskRecord): TaskTimes {
+  const { value, spec } = record.decided;
   const first = record.started[1];
   const starts = first === undefined ? Object.values(record.started) : [first];
   const startedAt = starts[0]?.at;
-  const leftAt = startedAt ?? abandonedAt(record);
+  // With dependencies, the wait would measure how long other tasks ran.
+  const isMeasured = starts.length < limits.attemptsKeptMax && spec.after === undefined;
+  const isClosed = value.phase === "CLOSED";
+  return {
+    createdAt: record.createdAt,
+    dueAt: dueAt(record),
+    leftAt: startedAt ?? abandonedAt(record),
+    waitedUntil: isMeasured ? (startedAt ?? -1) : -1,
+    ranFrom: isClosed ? ranFrom(record, value) : -1,
+    endedAt: isClosed ? (record.late[value.n]?.at ?? finishedAt(record)) : -1,
+    end: isClosed ? endKindOf(ownState(record)) : undefined,
+  };
+}
+
+export function countTimes(entry: Entry, times: TaskTimes): void {
+  const { dueAt: due, leftAt, waitedUntil, ranFrom: from, endedAt, end } = times;
+  countEvent(entry, "submitted", times.createdAt);
   if (leftAt > due) countQueued(entry, 1, due);
   if (leftAt > due && leftAt < Infinity) countQueued(entry, -1, leftAt);
-
-  const isFirstKept = starts.length < limits.attemptsKeptMax;
-  // With dependencies, the wait would measure how long other tasks ran.
-  if (startedAt !== undefined && isFirstKept && record.decided.spec.after === undefined) {
-    countDuration(entry, "waited", startedAt, startedAt - due);
-  }
+  if (waitedUntil >= 0) countDuration(entry, "waited", waitedUntil, waitedUntil - due);
+  if (end !== undefined) countEvent(entry, end, endedAt);
+  if (from >= 0) countDuration(entry, "ran", endedAt, endedAt - from);
 }
 
 /** When a task that never started left the queue. A removal has no time, so it counts as 0. */
@@ -62,14 +85,11 @@ function abandonedAt(record: TaskRecord): number {
   return record.removed || record.forced ? 0 : Infinity;
 }
 
-function countEnd(entry: Entry, record: TaskRecord, { n, owner }: ClosedValue): void {
+function ranFrom(record: TaskRecord, { n, owner }: ClosedValue): number {
   const state = ownState(record);
-  const at = record.late[n]?.at ?? finishedAt(record);
-  countEvent(entry, endKindOf(state), at);
-  const last = record.started[n];
   // A task that ended between two attempts has no owner, and a lost one has no known end.
   const hasRun = owner !== undefined && state !== "LOST" && state !== "SKIPPED";
-  if (last !== undefined && hasRun) countDuration(entry, "ran", at, at - last.at);
+  return hasRun ? (record.started[n]?.at ?? -1) : -1;
 }
 
 function dueAt({ createdAt, decided }: TaskRecord): number {

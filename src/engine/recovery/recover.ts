@@ -25,6 +25,7 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { Summaries } from "../replica/summaries/summaries.ts";
 import type { StatsHistory } from "../stats/history.ts";
 import { recoverAttempt, recoverStray, unreadableEntry } from "./recover-attempt.ts";
 import { noteUnrecorded, recoverUnrecorded, reserveForUnrecorded } from "./recover-unrecorded.ts";
@@ -35,6 +36,7 @@ interface RecoverDeps {
   readonly session: Session;
   readonly secrets: Secrets;
   readonly replica: Replica;
+  readonly summaries: Summaries;
   readonly cleanupIndex: CleanupIndex;
   readonly named: NamedIndex;
   readonly noticeIndex: NoticeIndex;
@@ -133,24 +135,33 @@ function isStray({ replica, options, unrecorded }: RecoverDeps, [id, attempt]: S
 }
 
 async function readTasks(deps: RecoverDeps): Promise<void> {
-  const { ports, replica, trie } = deps;
+  const { ports, replica, trie, statsHistory } = deps;
   const live: TaskRecord[] = [];
-  for await (const { key, value } of ports.store.scan("task")) {
-    if (value === undefined) {
-      replica.damaged.add(key as TaskId);
-      continue;
-    }
-    trie.put(key as TaskId, recordDigest(value));
-    deps.noticeIndex.put(value);
-    deps.cleanupIndex.put(value);
-    deps.statsHistory.put(value);
-    if (value.removed) {
-      replica.hide(value);
-      continue;
-    }
-    if (traitsOf(value).isListed) replica.rows.load(key as TaskId, value);
-    if (value.decided.value.phase !== "CLOSED") live.push(value);
-  }
+  await deps.summaries.load({
+    summaries(summaries) {
+      const now = ports.clock.now();
+      for (const { id, type, digest, row, times } of summaries) {
+        trie.put(id, digest);
+        replica.rows.loadEnded(id, row);
+        statsHistory.putEnded(type, times, now);
+      }
+    },
+    discardSummaries() {
+      trie.clear();
+      replica.rows.clear();
+      statsHistory.reset();
+    },
+    record(id, record) {
+      if (record === undefined) return void replica.damaged.add(id);
+      trie.put(id, recordDigest(record));
+      deps.noticeIndex.put(record);
+      deps.cleanupIndex.put(record);
+      statsHistory.put(record);
+      if (record.removed) return replica.hide(record);
+      if (traitsOf(record).isListed) replica.rows.load(id, record);
+      if (record.decided.value.phase !== "CLOSED") live.push(record);
+    },
+  });
   replica.rows.loaded();
   for (const record of live) {
     replica.begin(record).published = record;

@@ -1,6 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
-import { countChange } from "../../core/stats/count-record.ts";
+import { countChange, countTimes, type TaskTimes } from "../../core/stats/count-record.ts";
 import { createTimeline, readTimelines, tidy, type Timeline } from "../../core/stats/timeline.ts";
 import type { StatsQuery, StatsView } from "../../core/stats/view.ts";
 import { traitsOf } from "../../core/task/kind.ts";
@@ -14,6 +14,8 @@ import type { Clock } from "../../ports/clock.ts";
 export interface StatsHistory {
   /** `before` is the version of the record that was last passed here, if any. */
   put(record: TaskRecord, before?: TaskRecord): void;
+  /** Counts an ended task whose record has not been read. */
+  putEnded(type: string, times: TaskTimes, now: number): void;
   /** @throws QUERY_INVALID if the type is not counted on its own */
   read(query: StatsQuery): StatsView;
   reset(): void;
@@ -52,6 +54,7 @@ export function createStatsHistory(clock: Pick<Clock, "now">): StatsHistory {
       tidy(timelineOf(record.decided.spec.type), now);
       countChange(timelineOf, record, before, now);
     },
+    putEnded: (type, times, now) => countTimes({ timeline: timelineOf(type), now, by: 1 }, times),
     read: ({ range = "hour", type }) => ({
       range,
       type: type ?? null,
