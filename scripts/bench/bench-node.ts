@@ -126,7 +126,7 @@ function launch(directory: string, slots: number, port: number, settings: readon
 }
 
 async function ready(child: ChildProcess, output: () => string, url: string): Promise<void> {
-  const deadline = performance.now() + 60_000;
+  const deadline = performance.now() + 180_000;
   while (performance.now() < deadline) {
     if (child.exitCode !== null) throw new Error(`The node exited during startup: ${output()}`);
     const answer = await fetch(url).catch(() => undefined);
@@ -135,7 +135,7 @@ async function ready(child: ChildProcess, output: () => string, url: string): Pr
     await delay(5);
   }
   child.kill("SIGKILL");
-  throw new Error(`The node was not ready after a minute: ${output()}`);
+  throw new Error(`The node was not ready after 3 minutes: ${output()}`);
 }
 
 /** Waits for a keeper, which ends by itself when it has nothing to do, and ends it where not. */

@@ -17,6 +17,8 @@ export interface BenchContext {
   readonly against?: string | undefined;
   /** Cluster sizes that replace a benchmark's own. */
   readonly sizes?: readonly number[] | undefined;
+  /** Write the plot, if the benchmark has one, to docs/images/. */
+  readonly plot?: boolean;
   /** Reports progress on stderr. */
   say(sentence: string): void;
 }

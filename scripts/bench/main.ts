@@ -10,10 +10,10 @@ import { gangStart } from "./groups/gang-start.ts";
 import { largeArray } from "./groups/large-array.ts";
 import { memberRate } from "./groups/member-rate.ts";
 import { stepScaling } from "./groups/step-scaling.ts";
+import { growth } from "./growth/growth.ts";
 import { keeperStarts } from "./keeper-starts.ts";
 import { latency } from "./latency.ts";
 import { overload } from "./load/overload.ts";
-import { manyTasks } from "./many-tasks.ts";
 import { memory } from "./memory.ts";
 import { output } from "./output.ts";
 import { psStart } from "./ps-start.ts";
@@ -38,7 +38,7 @@ await runBench([
   output,
   psStart,
   memory,
-  manyTasks,
+  growth,
   sizedPicks,
   schedules,
   overload,

@@ -27,6 +27,7 @@ function readFlags() {
         quick: { type: "boolean", default: false },
         only: { type: "string", default: "" },
         markdown: { type: "boolean", default: false },
+        plot: { type: "boolean", default: false },
         from: { type: "string" },
         against: { type: "string" },
         sizes: { type: "string" },
@@ -53,6 +54,7 @@ function contextOf(flags: ReturnType<typeof readFlags>): BenchContext {
   }
   return {
     quick: flags.quick,
+    plot: flags.plot,
     against,
     sizes,
     say: (sentence) => void process.stderr.write(`  ${sentence}\n`),

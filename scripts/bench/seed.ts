@@ -5,6 +5,7 @@ import { taskIdOf } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
 import type { RegisterState } from "../../src/core/register/acceptor-state.ts";
 import type { TaskRecord } from "../../src/core/task/record.ts";
+import { stampOf } from "../../src/engine/replica/summaries/ledger.ts";
 import type { Store, StoreOperation } from "../../src/ports/store.ts";
 
 /** Says nothing. */
@@ -13,24 +14,37 @@ export const silentLog = { debug() {}, info() {}, warn() {}, error() {} };
 /** The numbers of seeded tasks begin here: far above those of any real one. */
 const firstSeq = 1_000_000;
 
+/** A million tasks then fit into the default retention of a week. */
+const spacingMs = 500;
+
 /**
- * Copies the one finished task of a stopped node `count` times, one finished a second before the
- * other: real records, without running that many commands first.
+ * Adds `count` copies of a finished task to a stopped node, which gives real records without
+ * running that many commands. `seeded` is the number of copies that it already has.
  */
-export async function seedFinished(storeDirectory: string, count: number): Promise<void> {
+export async function seedFinished(
+  storeDirectory: string,
+  count: number,
+  seeded = 0,
+): Promise<void> {
   const store = await openLevelStore(
     { log: silentLog },
     { directory: storeDirectory, module: "level" },
   );
   try {
     const pattern = await findPattern(store);
-    let operations: StoreOperation[] = [];
+    const ageMs = Date.now() - pattern.record.createdAt;
+    // The node's summaries lack the copies, so it must rebuild them.
+    let operations: StoreOperation[] = [stampOf("")];
+    let written = Promise.resolve();
     for (let index = 0; index < count; index += 1) {
-      operations.push(...copyOf(pattern, firstSeq + index, (count - index) * 1000));
+      const number = seeded + index + 1;
+      operations.push(...copyOf(pattern, firstSeq + number, number * spacingMs - ageMs));
       if (operations.length < limits.batchOperationsMax && index < count - 1) continue;
-      await store.write(operations);
+      await written;
+      written = store.write(operations);
       operations = [];
     }
+    await written;
   } finally {
     await store.close();
   }
