@@ -26,7 +26,7 @@ export const limits = {
    */
   originalConfigBytesMax: 16 * 1024,
   /** Unfinished tasks on this node. Further submissions get 429. */
-  openTasksMax: 200_000,
+  openTasksMax: 250_000,
   /** Closed task records cached in memory. Older ones are read from the store on demand. */
   recentRecordsMax: 2_000,
   /** Ended tasks in each block of summaries. A node with fewer tasks keeps no summaries. */

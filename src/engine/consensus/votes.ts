@@ -13,6 +13,7 @@ import type { CreateRequest, Reply, Request } from "../../core/register/messages
 import { isClaimedBy } from "../../core/register/value.ts";
 import { createRequestOf } from "../../core/task/create-request.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import { createShareParts, type ShareParts } from "../../core/task/share-parts.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Store, StoreOperation } from "../../ports/store.ts";
@@ -85,6 +86,7 @@ type CachedVote = RegisterState | "damaged" | undefined;
 
 interface State {
   readonly deps: VotesDeps;
+  readonly shareParts: ShareParts;
   /** By task, then by epoch. */
   readonly votes: Map<TaskId, Map<number, CachedVote>>;
   readonly drafts: Map<TaskId, TaskRecord>;
@@ -97,6 +99,7 @@ interface State {
 export function createVotes(deps: VotesDeps): Votes {
   const state: State = {
     deps,
+    shareParts: createShareParts(),
     votes: new Map(),
     drafts: new Map(),
     writing: new Map(),
@@ -134,7 +137,10 @@ export function createVotes(deps: VotesDeps): Votes {
   };
 }
 
-function cache({ votes }: State, id: TaskId, epoch: number, cached: CachedVote): void {
+function cache({ votes, shareParts }: State, id: TaskId, epoch: number, cached: CachedVote): void {
+  if (typeof cached === "object" && cached.accepted?.phase === "OPEN") {
+    shareParts(cached.accepted.specHash, cached);
+  }
   const epochs = votes.get(id) ?? new Map<number, CachedVote>();
   votes.set(id, epochs.set(epoch, cached));
 }

@@ -3,6 +3,7 @@ import type { JournalEntry } from "../../core/journal.ts";
 import { recordDigest } from "../../core/reconcile/digest.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
+import { comparePositions } from "../../core/task/filter.ts";
 import { traitsOf } from "../../core/task/kind.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Secrets } from "../access/secrets.ts";
@@ -93,8 +94,9 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
   await Promise.all(tasks.map((task) => recoverAttempt(deps, task, journal)));
   await Promise.all(strays.map(([id, attempt, entry]) => recoverStray(deps, id, attempt, entry)));
   await reserveForUnrecorded(deps);
-  // Queue all tasks before starting any, because they were loaded in id order.
-  for (const task of tasks) deps.picker.reconsider(task.id);
+  // Queue all tasks before starting any. Oldest first, so that each joins its queue at the end.
+  const oldestFirst = tasks.toSorted((a, b) => comparePositions(a.working, b.working));
+  for (const task of oldestFirst) deps.picker.reconsider(task.id);
   for (const id of unrecorded.ids())
     if (replica.live(id) !== undefined) void recoverUnrecorded(deps, id);
   // A change stored just before the store failed may never have emitted its event.
@@ -158,15 +160,16 @@ async function readTasks(deps: RecoverDeps): Promise<void> {
       deps.cleanupIndex.put(record);
       statsHistory.put(record);
       if (record.removed) return replica.hide(record);
-      if (traitsOf(record).isListed) replica.rows.load(id, record);
-      if (record.decided.value.phase !== "CLOSED") live.push(record);
+      // A decoded id would keep the record's other strings in memory.
+      const own = { ...record, id };
+      if (traitsOf(record).isListed) replica.rows.load(id, own);
+      if (record.decided.value.phase === "CLOSED") return;
+      replica.begin(own).published = own;
+      live.push(own);
     },
   });
   replica.rows.loaded();
-  for (const record of live) {
-    replica.begin(record).published = record;
-    deps.named.put(record);
-  }
+  for (const record of live) deps.named.put(record);
   await readVotes(deps, live);
 }
 
@@ -178,8 +181,8 @@ async function readVotes(
   for (let start = 0; start < live.length; start += batchSize) {
     const records = live.slice(start, start + batchSize);
     const keys = records.map((record) => `${record.id}/${record.chain.length - 1}`);
-    for (const vote of await ports.store.getMany("register", keys)) {
-      if (vote !== undefined) votes.load(vote);
+    for (const [index, vote] of (await ports.store.getMany("register", keys)).entries()) {
+      if (vote !== undefined) votes.load({ ...vote, id: records[index]?.id ?? vote.id });
     }
   }
   for await (const { value } of ports.store.scan("pending")) {

@@ -3,6 +3,7 @@ import { limits } from "../../core/limits.ts";
 import { newestAttempts } from "../../core/task/attempts.ts";
 import { traitsOf } from "../../core/task/kind.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import { createShareParts, type ShareParts } from "../../core/task/share-parts.ts";
 import type { Store, StoreOperation, WriteOptions } from "../../ports/store.ts";
 import { resolveId, type TaskReference } from "./resolve-id.ts";
 import { createTaskIndex, type TaskIndex } from "./task-index.ts";
@@ -130,6 +131,7 @@ interface State {
   /** Number of active `hold` calls for each task. */
   readonly holds: Map<TaskId, number>;
   readonly watchers: Watchers;
+  readonly shareParts: ShareParts;
   readonly listeners: ((change: RecordChange) => void)[];
   readonly replaceListeners: ReplaceListener[];
 }
@@ -144,6 +146,7 @@ export function createReplica(store: Store): Replica {
     recent: [],
     holds: new Map(),
     watchers: createWatchers(),
+    shareParts: createShareParts(),
     listeners: [],
     replaceListeners: [],
   };
@@ -199,9 +202,12 @@ function isOver(state: State, id: TaskId, now: number, isReplaced = false): bool
   return parent === undefined || rows.get(parent) === undefined || isOver(state, parent, now);
 }
 
-function begin({ tasks }: State, record: TaskRecord): LiveTask {
-  const { id } = record;
-  const committed = Promise.resolve();
+const nothingPending = Promise.resolve();
+
+function begin({ tasks, shareParts }: State, record: TaskRecord): LiveTask {
+  const { id, decided } = record;
+  if (decided.value.phase === "OPEN") shareParts(decided.value.specHash, record);
+  const committed = nothingPending;
   const task = { id, working: record, published: undefined, committed, pending: 0 };
   tasks.set(id, task);
   return task;

@@ -1,7 +1,7 @@
 import { assert } from "../../../core/errors.ts";
 import type { TaskId } from "../../../core/ids.ts";
 import { limits } from "../../../core/limits.ts";
-import type { Store, StoreOperation } from "../../../ports/store.ts";
+import type { Store, StoreOperation, WriteOptions } from "../../../ports/store.ts";
 import type { EngineOptions, EnginePorts } from "../../base/ports.ts";
 import type { Session } from "../../base/session.ts";
 import { blockKey, Ledger, markOf, stampOf } from "./ledger.ts";
@@ -67,7 +67,7 @@ export function createSummaries(
     if (table === "task" && noteDamage(state, id)) for (const listener of listeners) listener(id);
   });
   return {
-    store: { ...store, write: (operations) => write(state, operations) },
+    store: { ...store, write: (operations, options) => write(state, operations, options) },
     load: (sink) => load(state, sink),
     hasUnreadRecords: () => state.hasUnreadRecords,
     onDamaged: (listener) => void listeners.push(listener),
@@ -127,11 +127,19 @@ async function keep(state: State, ledger: Ledger): Promise<void> {
   await Promise.all(chunksOf(operations, chunkKeys).map((chunk) => store.write(chunk)));
 }
 
-function write(state: State, operations: readonly StoreOperation[]): Promise<void> {
+function write(
+  state: State,
+  operations: readonly StoreOperation[],
+  options?: WriteOptions,
+): Promise<void> {
   const { ledger, deps } = state;
-  if (ledger === undefined || ledger.isAbandoned) return deps.ports.store.write(operations);
+  if (ledger === undefined || ledger.isAbandoned)
+    return deps.ports.store.write(operations, options);
   const marks = operations.flatMap((operation) => note(ledger, operation) ?? []);
-  const written = deps.ports.store.write(marks.length > 0 ? [...operations, ...marks] : operations);
+  const written = deps.ports.store.write(
+    marks.length > 0 ? [...operations, ...marks] : operations,
+    options,
+  );
   written
     .then(() => maintain(state, ledger))
     .catch((error: unknown) => abandon(state, ledger, error));
