@@ -267,6 +267,7 @@ it("files of all types together take half of the disk at most", async () => {
 });
 
 it("no files are measured if the disk only seems full because of reserved blocks", async () => {
+  addType("bulky", "");
   await ended("plain", 0, 60);
   disk = { freeBytes: 80, totalBytes: 400 };
   diskUsedBytes = 100;
