@@ -67,12 +67,15 @@ async function flood(
   const reads = { method: "GET", path: "/task/?limit=50", perSecond: 20, connections: 100 };
   const read = await prepareLoad(first.url, { ...reads, durationMs });
   const tally: Tally = { accepted: [], refused: 0, wrong: 0, fewVoters: 0 };
+  const answers: Answer[] = [];
   const readMs: number[] = [];
   const [sent, , rssMb] = await Promise.all([
-    submit((answer) => count(tally, answer, length, nodes.length)),
+    // Parsed afterwards, or this process would delay the reads that it times.
+    submit((answer) => answers.push(answer)),
     read(({ status }, elapsedMs) => (status === 200 ? readMs.push(elapsedMs) : (tally.wrong += 1))),
     peakRssMb(nodes, durationMs),
   ]);
+  for (const answer of answers) count(tally, answer, length, nodes.length);
   const offered = (sent * length * 1_000) / durationMs;
   return [
     { what: "capacity", value: capacity, unit: "/s" },
