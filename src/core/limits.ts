@@ -87,7 +87,8 @@ export const limits = {
    */
   submissionsMax: 1_000,
   submittedAtOnceMax: 64,
-  /** Tasks that all REST requests together create concurrently. The others wait for their turn. */
+  /** Tasks that all REST requests together create concurrently: fewer while the node is slow. */
+  creatingMin: 16,
   creatingMax: 128,
   /**
    * Admitted submissions: single tasks, tasks in arrays, and the bodies of both. Further ones get

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { createBacklog } from "../../../src/adapters/http-fastify/admission/backlog.ts";
 import { createPacer } from "../../../src/adapters/http-fastify/admission/pacer.ts";
+import { createWindow } from "../../../src/adapters/http-fastify/admission/window.ts";
 import { createClient } from "../../../src/client/client.ts";
 import type { BlanketError } from "../../../src/core/errors.ts";
 import { limits } from "../../../src/core/limits.ts";
@@ -38,7 +39,7 @@ const backlogIs = (tasks: number) =>
 it("refuses only arrays once eight are waiting, and the client retries", async () => {
   const lists = Array.from({ length: 8 }, () => post(fullList));
   await backlogIs(8_000);
-  expect(started).toBe(limits.creatingMax);
+  expect(started).toBe(limits.creatingMin);
 
   // Malformed, to show that it is not parsed.
   const refused = await post(" [not JSON");
@@ -98,10 +99,23 @@ it("lets the event loop turn between submissions that need no I/O", async () => 
 it("does not let slow submissions block the others", async () => {
   const clock = createManualClock();
   const pace = createPacer(clock);
-  for (let count = 0; count < limits.creatingMax; count += 1) void pace(() => store.promise);
+  for (let count = 0; count < limits.creatingMin; count += 1) void pace(() => store.promise);
   const quick = pace(async () => (started += 1));
   await clock.run(999);
   expect(started).toBe(0);
   await clock.run(1);
   expect(await quick).toBe(1);
+});
+
+it("creates fewer at once while they queue, but not because a link is long", () => {
+  const window = createWindow();
+  const sizeAfter = (elapsedMs: number): number => {
+    for (let count = 0; count < limits.creatingMax; count += 1) window.onCreated(0, elapsedMs);
+    return window.size(0);
+  };
+  expect(window.size(0)).toBe(limits.creatingMin);
+  expect(sizeAfter(600)).toBe(limits.creatingMax);
+  expect(sizeAfter(900)).toBe(limits.creatingMin);
+  expect(sizeAfter(700)).toBe(limits.creatingMax);
+  expect(window.size(60_000)).toBe(limits.creatingMin);
 });

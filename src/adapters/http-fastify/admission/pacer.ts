@@ -1,5 +1,5 @@
-import { limits } from "../../../core/limits.ts";
 import type { Clock } from "../../../ports/clock.ts";
+import { createWindow } from "./window.ts";
 
 /** Runs `create` once it has a slot. Slots are given in the order of the calls. */
 export type Pace = <T>(create: () => Promise<T>) => Promise<T>;
@@ -20,6 +20,7 @@ interface Slot {
  * even if every submission is rejected without any I/O.
  */
 export function createPacer(clock: Clock): Pace {
+  const window = createWindow();
   /** Oldest first. */
   const taken = new Set<Slot>();
   const ended: Slot[] = [];
@@ -39,7 +40,8 @@ export function createPacer(clock: Clock): Pace {
       if (now - slot.takenAt < slotMsMax) break;
       taken.delete(slot);
     }
-    for (const start of waiting.splice(0, limits.creatingMax - taken.size)) start(take());
+    const free = Math.max(0, window.size(now) - taken.size);
+    for (const start of waiting.splice(0, free)) start(take());
     cancelTimer?.();
     cancelTimer = waiting.length > 0 ? clock.after(slotMsMax, refill) : undefined;
   }
@@ -50,9 +52,12 @@ export function createPacer(clock: Clock): Pace {
   }
 
   return async (create) => {
-    const slot = taken.size < limits.creatingMax ? take() : await nextFree();
+    const isFree = waiting.length === 0 && taken.size < window.size(clock.monotonic());
+    const slot = isFree ? take() : await nextFree();
     try {
-      return await create();
+      const created = await create();
+      window.onCreated(slot.takenAt, clock.monotonic());
+      return created;
     } finally {
       if (ended.push(slot) === 1) setImmediate(refill);
     }
