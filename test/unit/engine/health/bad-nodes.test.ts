@@ -81,6 +81,8 @@ describe("a node that fails everything", () => {
         Promise.all(Array.from({ length: 300 }, () => control.submit(task, "test"))),
       );
       await cluster.pass(120_000);
+      // One node's queues do not show a task whose directory another node is still making.
+      await cluster.until("all tasks start", async () => cluster.runs.length >= 300);
       await cluster.settled();
     }
     expect(cluster.runs).toHaveLength(300);
