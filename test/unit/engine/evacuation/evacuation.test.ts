@@ -44,6 +44,8 @@ describe("removing a node", () => {
   it("returns once its votes have moved, and can be repeated", async () => {
     const cluster = await startThree();
     const { id } = await cluster.submit("badger", 0, unrunnable);
+    // The Create goes to only one of the other voters.
+    await find(cluster, id);
     await kill(cluster, "badger");
     const remove = () => cluster.ask("rabbit", (control) => control.removeNode("badger"));
     expect(await remove()).toMatchObject({ votes: 1, stranded: 0, remaining: 0 });
