@@ -65,6 +65,12 @@ function standbys(): number[] {
     .map(Number);
 }
 
+/** glibc has `posix_spawn_file_actions_addclosefrom_np` from 2.34. */
+function hasCloseFrom(): boolean {
+  const { header } = process.report.getReport() as { header: { glibcVersionRuntime?: string } };
+  return Number(header.glibcVersionRuntime?.split(".")[1]) >= 34;
+}
+
 const results = () => fs.readdirSync(join(keeper.dataDirectory, "results"));
 
 describe("if the keeper is killed", () => {
@@ -179,6 +185,16 @@ describe("a reused pipe", () => {
     go();
     await daemon.endOf("second");
     expect([keeper.output("first"), keeper.output("second")]).toEqual(["ready\n", "ready\nown\n"]);
+  });
+
+  it.skipIf(!hasCloseFrom())("is free for a start that directly follows another", async () => {
+    await open();
+    for (let round = 0; round < 8; round += 1) {
+      const ids = ["a", "b", "c"].map((name) => `${name}${round}`);
+      for (const id of ids) launch(id, "true");
+      await Promise.all(ids.map((id) => daemon.endOf(id)));
+    }
+    expect(standbys().length).toBeLessThanOrEqual(3);
   });
 
   it("blocks again after a command made it non-blocking", async () => {
