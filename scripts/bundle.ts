@@ -4,9 +4,10 @@
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { isBuiltin } from "node:module";
+import { dirname, join, relative, resolve } from "node:path";
 
-import { build, type BuildOptions } from "esbuild";
+import { build, type BuildOptions, type Plugin } from "esbuild";
 
 removeStale("dist", "src");
 writeCommit("dist/core/version.js");
@@ -26,6 +27,19 @@ const withRequire = {
 /** Never bundled: a second copy of the error class would break `instanceof`. */
 const errors = resolve("dist/core/errors.js");
 const libp2p = "dist/adapters/network-libp2p/libp2p-node.js";
+const cli = "dist/cli/main.js";
+const node = "dist/node/start.js";
+
+/**
+ * All other commands. Unbundled, each loads about 270 files and takes up to twice the CPU time. A
+ * command's modules still run only if it is used.
+ */
+await bundle(cli, {
+  ...withRequire,
+  minify: false,
+  external: [errors, resolve(node), "msgpackr-extract", "typescript"],
+  plugins: [lazyBuiltins(), originalUrls(cli)],
+});
 
 /**
  * libp2p, which a node loads only if it has peers. Bundled, it takes 150 ms of CPU time and
@@ -37,7 +51,7 @@ await bundle(libp2p, { ...withRequire, external: [errors] });
  * The node has about 1,500 modules, and starts in half the time as a bundle. It is not minified, so
  * that stack traces stay readable. Modules that locate files by their own path stay external.
  */
-await bundle("dist/node/start.js", {
+await bundle(node, {
   ...withRequire,
   minify: false,
   external: [
@@ -48,7 +62,42 @@ await bundle("dist/node/start.js", {
     "level",
     "msgpackr-extract",
   ],
+  plugins: [lazyBuiltins()],
 });
+
+/**
+ * Loads each of Node's own modules when the code that needs it runs. An `import` would move to the
+ * top of the bundle, and also evaluate lazy exports, such as the WebSocket client in `node:http`.
+ */
+function lazyBuiltins(): Plugin {
+  const namespace = "builtin";
+  return {
+    name: "lazy-builtins",
+    setup({ onResolve, onLoad }) {
+      onResolve({ filter: /^[\w:/]+$/ }, ({ path, kind }) =>
+        kind === "import-statement" && isBuiltin(path) ? { path, namespace } : undefined,
+      );
+      onLoad({ filter: /./, namespace }, ({ path }) => ({
+        contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});`,
+      }));
+    },
+  };
+}
+
+/** Keeps each module's own `import.meta.url`, by which some locate the package's files. */
+function originalUrls(entry: string): Plugin {
+  return {
+    name: "original-urls",
+    setup({ onLoad }) {
+      onLoad({ filter: /\.js$/ }, ({ path }) => {
+        if (!path.startsWith(`${resolve("dist")}/`)) return undefined;
+        const fromEntry = JSON.stringify(relative(dirname(entry), path));
+        const url = `new URL(${fromEntry}, import.meta.url).href`;
+        return { contents: readFileSync(path, "utf8").replaceAll("import.meta.url", url) };
+      });
+    },
+  };
+}
 
 /** Keeps current files in place, because a node may be running from `output` during the build. */
 function removeStale(output: string, source: string): void {
