@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { requireCommit, satisfies } from "./support/build-release.ts";
+import { droppedPackages, requireCommit } from "./support/build-release.ts";
 import { current } from "./support/builds.ts";
 
 test("a missing commit is an error that names the fix", () => {
@@ -21,5 +21,13 @@ test.each([
   ["a runtime dependency", "node_modules/level", false],
   ["a build tool", "node_modules/typescript", false],
 ])("after a change to %s (%s), the release shares node_modules: %s", (_what, path, isShared) => {
-  expect(satisfies({ ...locked, [path]: { version: "99.0.0" } }, locked)).toBe(isShared);
+  const dropped = droppedPackages({ ...locked, [path]: { version: "99.0.0" } }, locked);
+  expect(dropped).toEqual(isShared ? [] : undefined);
+});
+
+test("a package that the checkout has dropped is added, unless it is nested", () => {
+  const gone = { path: "node_modules/gone", version: "1.0.0" };
+  expect(droppedPackages(locked, { ...locked, [gone.path]: gone })).toEqual([gone]);
+  const nested = { ...locked, "node_modules/level/node_modules/gone": gone };
+  expect(droppedPackages(locked, nested)).toBeUndefined();
 });

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import type { TestProject } from "vitest/node";
@@ -48,13 +48,34 @@ function build(directory: string): void {
   run("git", "-C", checkout, "archive", "--output", archive, releaseCommit);
   run("tar", "-xf", archive);
 
-  if (satisfies(readLock(checkout), readLock(directory))) {
-    symlinkSync(join(checkout, "node_modules"), join(directory, "node_modules"));
+  const dropped = droppedPackages(readLock(checkout), readLock(directory));
+  if (dropped !== undefined) {
+    linkPackages(directory);
+    for (const { path, version } of dropped) download(join(directory, path), version);
   } else {
     run("npm", "ci", "--include=dev", "--ignore-scripts");
     run("sh", "scripts/link-node.sh");
   }
   run("npm", "run", "--silent", "build");
+}
+
+function linkPackages(directory: string): void {
+  const patterns = ["node_modules/{.bin,[!@]*}", "node_modules/@*/*"];
+  for (const path of globSync(patterns, { cwd: checkout })) {
+    mkdirSync(dirname(join(directory, path)), { recursive: true });
+    symlinkSync(join(checkout, path), join(directory, path));
+  }
+}
+
+/** Unpacks one package, without its dependencies, into the directory that has its name. */
+function download(target: string, version: string): void {
+  // A package that the lock file has dropped may still be installed, and so be linked.
+  rmSync(target, { force: true });
+  mkdirSync(target, { recursive: true });
+  const name = target.split("/node_modules/").at(-1);
+  const pack = ["pack", "--silent", "--pack-destination", target, `${name}@${version}`];
+  const archive = execFileSync("npm", pack, { cwd: checkout, encoding: "utf8" }).trim();
+  execFileSync("tar", ["-xf", archive, "--strip-components=1"], { cwd: target });
 }
 
 /** The `packages` of a package-lock.json, by path. The empty path is the project itself. */
@@ -66,13 +87,21 @@ export type LockedPackages = Readonly<
 const buildTools = ["typescript", "esbuild", "@types/node"].map((name) => `node_modules/${name}`);
 
 /**
- * Whether the release can use the checkout's node_modules. Versions must match exactly: with a
- * newer storage or network library, the tests would not run the program that users have installed.
+ * The packages that the release needs in addition to the checkout's, or undefined if it cannot use
+ * those. Versions must match exactly: with a newer storage or network library, the tests would not
+ * run the program that users have installed.
  */
-export function satisfies(installed: LockedPackages, release: LockedPackages): boolean {
-  return Object.entries(release)
+export function droppedPackages(
+  installed: LockedPackages,
+  release: LockedPackages,
+): readonly { readonly path: string; readonly version: string }[] | undefined {
+  const differing = Object.entries(release)
     .filter(([path, { dev }]) => path !== "" && (dev !== true || buildTools.includes(path)))
-    .every(([path, { version }]) => installed[path]?.version === version);
+    .map(([path, { version = "" }]) => ({ path, version }))
+    .filter(({ path, version }) => (installed[path]?.version ?? "") !== version);
+  // A nested package would be written through its parent's link, into the checkout.
+  const canAdd = (path: string) => !(path in installed) && !path.includes("/node_modules/");
+  return differing.every(({ path }) => canAdd(path)) ? differing : undefined;
 }
 
 function readLock(directory: string): LockedPackages {
