@@ -6,6 +6,9 @@ const slowFiles = [
   /\/property\/engine-chaos\./,
   /\/contract\/(?:runner|network-libp2p)\./,
   /\/e2e\/(?:cluster-|cli\/commands\.|keeper\/|node-(?:stop|restart)\.|bad-input-damage\.)/,
+  /\/e2e\/(?:printed-commands|cli\/(?:cluster|export-import))\./,
+  /\/heavy\/package\./,
+  /\/compat\/rolling-upgrade\./,
 ];
 
 /** Starts the slow files first. Vitest knows no timings in a fresh clone, and goes by file size. */
