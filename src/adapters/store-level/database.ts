@@ -54,6 +54,12 @@ export interface DatabaseModule {
 }
 
 /**
+ * LevelDB maps each open table into memory, so with its default of 1,000 files the RSS grows with
+ * the store. This is its minimum: 64 tables of about 2 MB, and 10 other files.
+ */
+const levelTuning = { maxOpenFiles: 74 };
+
+/**
  * Loads `level`, another abstract-level package, or a module by path, and uses its first export
  * that looks like a database class. The constructor receives (location, options), which
  * memory-level accepts too. Open the result of `make` immediately, or abstract-level opens it by
@@ -69,8 +75,10 @@ export async function loadDatabaseModule(name: string): Promise<DatabaseModule> 
       { module: name },
     );
   }
+  const tuning = name === "level" ? levelTuning : {};
   return {
-    make: (location) => new Constructor(location, { keyEncoding: "utf8", valueEncoding: "buffer" }),
+    make: (location) =>
+      new Constructor(location, { keyEncoding: "utf8", valueEncoding: "buffer", ...tuning }),
     repair: async (location) => Constructor.repair?.(location),
   };
 }
