@@ -4,3 +4,7 @@ import type { HostStatus } from "../../ports/control/status.ts";
 export function diskShare({ disk: { totalBytes } }: HostStatus, share: number): number {
   return totalBytes === 0 ? Infinity : totalBytes * share;
 }
+
+export function diskUsed({ disk, diskUsedBytes }: HostStatus): number {
+  return diskUsedBytes ?? disk.totalBytes - disk.freeBytes;
+}

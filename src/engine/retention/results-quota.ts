@@ -6,7 +6,7 @@ import { removeFiles } from "../files/remove-files.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Row } from "../replica/rows/row.ts";
 import type { Collector } from "./collect.ts";
-import { diskShare } from "./disk-share.ts";
+import { diskShare, diskUsed } from "./disk-share.ts";
 import { unrecordedEnds } from "./unrecorded-ends.ts";
 
 interface ResultsQuotaDeps {
@@ -58,13 +58,12 @@ export function createResultsQuota(
     // During recovery it is not certain which tasks have ended.
     if (!isStoreless && (session.phase !== "ready" || !session.isRecovered)) return;
     const status = host();
-    const { disk, diskUsedBytes = disk.totalBytes - disk.freeBytes } = status;
     const bytesMax = options.retention.bytesMax ?? diskShare(status, 1 / 2);
     const typeQuotas = new Map(
       types.all().map(({ name, type }) => [name, type?.retention.bytesMax ?? Infinity]),
     );
     const hasTypeQuota = [...typeQuotas.values()].some(Number.isFinite);
-    if (!hasTypeQuota && diskUsedBytes <= bytesMax) return;
+    if (!hasTypeQuota && diskUsed(status) <= bytesMax) return;
     const unrecorded = isStoreless ? await unrecordedEnds(deps) : new Set<TaskId>();
     const bytesByType = new Map<string, number>();
     let keptBytes = 0;
