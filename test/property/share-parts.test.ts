@@ -5,7 +5,7 @@
 import { anything, array, assert, constantFrom, property, tuple } from "fast-check";
 import { expect, it } from "vitest";
 
-import { createShareParts } from "../../src/core/task/share-parts.ts";
+import { createShareParts } from "../../src/engine/replica/share-parts.ts";
 
 const anyPart = anything({
   key: constantFrom("0", "a", "b"),

@@ -56,7 +56,7 @@ async function endedCurve(directory: string, { quick, sizes, say }: BenchContext
   return { name: "ended", points };
 }
 
-/** The backlog builds up without slots. Throughput is the rate at which a node with two drains it. */
+/** The backlog builds up without slots. Throughput is the rate at which two slots drain it. */
 async function waitingCurve(
   directory: string,
   { quick, sizes, say }: BenchContext,

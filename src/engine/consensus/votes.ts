@@ -13,12 +13,12 @@ import type { CreateRequest, Reply, Request } from "../../core/register/messages
 import { isClaimedBy } from "../../core/register/value.ts";
 import { createRequestOf } from "../../core/task/create-request.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { createShareParts, type ShareParts } from "../../core/task/share-parts.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Store, StoreOperation } from "../../ports/store.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { Replica } from "../replica/replica.ts";
+import { createShareParts, type ShareParts } from "../replica/share-parts.ts";
 import type { Leases } from "./leases.ts";
 import { isOnlyVoter } from "./only-voter.ts";
 

@@ -3,9 +3,9 @@ import { limits } from "../../core/limits.ts";
 import { newestAttempts } from "../../core/task/attempts.ts";
 import { traitsOf } from "../../core/task/kind.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { createShareParts, type ShareParts } from "../../core/task/share-parts.ts";
 import type { Store, StoreOperation, WriteOptions } from "../../ports/store.ts";
 import { resolveId, type TaskReference } from "./resolve-id.ts";
+import { createShareParts, type ShareParts } from "./share-parts.ts";
 import { createTaskIndex, type TaskIndex } from "./task-index.ts";
 import { createWatchers, type Watchers } from "./watchers.ts";
 

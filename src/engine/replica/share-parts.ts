@@ -20,7 +20,7 @@ export function createShareParts(): ShareParts {
   };
 }
 
-/** Replaces the parts of `value` that equal those of `model`, and returns whether all of them do. */
+/** Replaces the parts of `value` that equal those of `model`. Returns whether all of them do. */
 function shared(value: unknown, model: unknown): boolean {
   if (Object.is(value, model)) return true;
   if (!isPlain(value) || !isPlain(model) || Object.isFrozen(value)) return false;
