@@ -19,7 +19,8 @@ it.each([1, 2, 3])("ignores the end of a group's earlier round, with seed %i", a
     environment: environmentOf(50, [1], false),
   });
   const { task } = await ask(first, (control) => control.submit(failing, "user"));
-  await pass(2_000);
+  // Long enough for a stalled disk.
+  await pass(15_000);
 
   // No node takes the new member, so the retry stays unfinished.
   for (const machine of world.machines)
