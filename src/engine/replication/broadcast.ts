@@ -235,5 +235,6 @@ async function recordFor(
   if (pendingSubmissions.has(id)) return undefined;
   const live = replica.live(id)?.working;
   if (live !== undefined || replica.damaged.has(id)) return live;
-  return replica.fetch(id);
+  // While the store is down, this must not keep a cancel in the same frame from being seen.
+  return replica.fetch(id).catch(() => undefined);
 }

@@ -70,7 +70,10 @@ async function mergeRecords(
   const known = records.filter((record) => !gone.has(record));
   for (const record of records)
     if (isAbandonedButClaimed(deps, record)) await closeAbandoned(deps, record);
-  await Promise.all(known.map((record) => merge(deps, record, options)));
+  const merges = known.map((record) => merge(deps, record, options));
+  // If the store fails, the caller acts on what is in memory. That must include every record.
+  await Promise.allSettled(merges);
+  await Promise.all(merges);
   return { ids: known.map(({ id }) => id), gone: [...gone].map(({ id }) => id) };
 }
 
