@@ -99,7 +99,7 @@ export const Node = Type.Object(
     ),
     autoSlots: Type.Optional(AutoSlots),
     connection: Type.Optional(
-      Type.Union([Type.Literal("direct"), Type.Literal("relayed")], {
+      Type.Enum(["direct", "relayed"], {
         description: "How this node is connected to it. Absent if it is not, and for this node.",
       }),
     ),
