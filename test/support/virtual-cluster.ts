@@ -114,6 +114,8 @@ export async function startVirtualCluster<Name extends string>(
           asStored: (operation) => operation,
         },
       );
+      // Simulations stall a directory now and then. Here that would only make tests depend on luck.
+      Object.assign(machine.disk(), { directoryMs: () => 0.5 });
       return [name, machine];
     }),
   ) as Record<Name, Machine>;

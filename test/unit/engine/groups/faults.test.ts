@@ -57,11 +57,11 @@ test("a dependent starts without the node that accepted it", async () => {
 test("a submission that is cut short leaves all of a group or none of it", async () => {
   const { machines, pass, start, list, runsOf } = await startGroupCluster();
   const sizes = new Set();
-  for (const delayMs of [0, 1, 2, 4, 8, 16, 32, 64, 128]) {
+  for (const delayMs of [undefined, 0, 1, 2, 4, 8, 16, 32, 64, 128]) {
     const name = `after-${delayMs}`;
     const submission = { type: "again", name, environment: { LABEL: name }, tags: [], files: [] };
     void machines.rabbit.ask((control) => control.submit({ ...submission, ...range(8) }, "test"));
-    await pass(delayMs);
+    if (delayMs !== undefined) await pass(delayMs);
     machines.rabbit.killDaemon();
     await start("rabbit");
     await pass(15_000);

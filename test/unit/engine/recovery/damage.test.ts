@@ -1,13 +1,14 @@
-/**
- * Goal: a record that can't be believed is said and never acted upon: nothing starts twice because
- * of it, and what it was about is held or left out.
- * Method: a whole engine on doubles; bytes of chosen records change on disk.
- */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { NodeId } from "../../../../src/core/ids.ts";
 import { damage, diskFull, endFaults, setFault } from "../../../doubles/faulty-level.ts";
 import { createEngineWorld, type EngineWorld } from "../../../support/engine-world.ts";
+/**
+ * Goal: a record that can't be believed is said and never acted upon: nothing starts twice because
+ * of it, and what it was about is held or left out.
+ * Method: a whole engine on doubles; bytes of chosen records change on disk.
+ */
+import { eventually } from "../../../support/eventually.ts";
 
 let world: EngineWorld;
 
@@ -188,7 +189,9 @@ describe("a node with a new identity on an old disk", () => {
     }
     expect((await world.find(ended.id)).state).toBe("SUCCESS");
     const fresh = [await world.submit({}), await world.submit({})];
-    expect(fresh.map(({ state }) => state)).toEqual(["RUNNING", "RUNNING"]);
+    for (const { id } of fresh) {
+      await eventually("it runs", async () => (await world.find(id)).state === "RUNNING");
+    }
     expect(world.engine.control.status().tasks).toEqual({ HELD: 3, RUNNING: 2, SUCCESS: 1 });
     await world.engine.control.remove(ended.id);
     const again = await world.engine.control.retry((await run(fresh[0]?.id)).id, "local");

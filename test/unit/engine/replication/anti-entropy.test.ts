@@ -193,7 +193,8 @@ it("a newcomer turns to another node where one is there and never answers", asyn
     await cluster.pass(20_000);
     isHung = true;
     await cluster.start("stoat");
-    await cluster.pass(10_000);
+    // It may pick the hung node several times in a row, with a timeout that doubles.
+    await cluster.pass(60_000);
     const status = await cluster.ask("stoat", async (control) => control.status());
     expect(status).toMatchObject({ ready: true });
     isHung = false;

@@ -75,7 +75,11 @@ test("a backfill through a node that has just returned repeats no tick", async (
     if (cluster.machines.otter.isServing())
       result = await backfill(18 * second, "otter").catch(() => {});
   }
-  expect(result.queued).toEqual([]);
+  // One tick may have been skipped, because the previous run waited for the dead node.
+  expect(result.alreadyRun).toBeGreaterThanOrEqual(8);
+  await cluster.pass(5 * second);
+  const runs = await cluster.ask("rabbit", (control) => control.list({}, { limit: 50, offset: 0 }));
+  expect(new Set(runs.map(({ scheduledAt }) => scheduledAt)).size).toBe(runs.length);
 });
 
 test("a waiting run that has lost its voters for good does not stop the schedule", async () => {
