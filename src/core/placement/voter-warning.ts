@@ -17,7 +17,7 @@ export function voterWarnings(only: NodeId, members: readonly SeenMember[]): rea
     causes.length > 0
       ? causes.slice(0, namedMax).join(", ")
       : "the others have just joined, responded too slowly or have different clocks";
-  return [`${opening} (${why}), so it depends on ${voter} until two more nodes can vote`];
+  return [`${opening} (${why}), so it depends on ${voter} until three nodes can vote`];
 }
 
 function couldVote({ status, member }: SeenMember): boolean {
@@ -27,7 +27,7 @@ function couldVote({ status, member }: SeenMember): boolean {
 
 function causeOf(seen: SeenMember): readonly string[] {
   const { name, syncing } = seen.member;
-  if (!isAlive(seen)) return [`${name} is unreachable`];
+  if (!isAlive(seen) || !seen.isConnected) return [`${name} is unreachable`];
   return syncing ? [`${name} is still syncing`] : [];
 }
 

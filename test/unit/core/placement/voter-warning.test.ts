@@ -7,7 +7,7 @@ import { voterWarnings, warningsBeside } from "../../../../src/core/placement/vo
 import type { TaskView } from "../../../../src/core/task/task-view.ts";
 
 function seen(name: string, status = "alive", fields: Partial<Member> = {}): SeenMember {
-  return { status, member: { id: name, name, ...fields } } as SeenMember;
+  return { status, isConnected: true, member: { id: name, name, ...fields } } as SeenMember;
 }
 
 const warningsWith = (...more: readonly SeenMember[]) =>
@@ -21,6 +21,7 @@ test("a cluster with two permanent nodes gets no warning", () => {
 test.each([
   [seen("fox", "dead"), "fox is unreachable"],
   [seen("fox", "alive", { syncing: true }), "fox is still syncing"],
+  [{ ...seen("fox"), isConnected: false }, "fox is unreachable"],
   [seen("fox"), "too slowly"],
 ])("a third node that does not vote is explained (%#)", (third, cause) => {
   expect(warningsWith(third)).toEqual([expect.stringContaining(cause)]);
