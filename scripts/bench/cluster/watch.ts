@@ -1,3 +1,5 @@
+import { setTimeout as delay } from "node:timers/promises";
+
 import { createClient } from "../../../src/client/client.ts";
 import type { EventView } from "../../../src/core/events/event.ts";
 import { eventually } from "../../../test/support/eventually.ts";
@@ -42,6 +44,8 @@ export async function watchNodes(nodes: readonly TestNode[]): Promise<Watch> {
   // A stream that has no event yet does not say that it is there: something has to happen.
   while (ears.some(({ told, faults }) => told.length + faults.length === 0)) {
     await nodes[0]?.submit({ type: noopType });
+    // Without a pause, this loop floods a large cluster with tasks.
+    await delay(20 * nodes.length);
   }
   await toldByAll(() => true);
   return { toldByAll, end: () => stopping.abort() };

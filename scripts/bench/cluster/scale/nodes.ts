@@ -58,26 +58,30 @@ async function measureSize(
   nodes: TestNode[],
 ): Promise<readonly Row[]> {
   const phaseMs = quick ? 3_000 : 15_000;
+  const rows: Row[] = [];
+  /** Prints the figures at once, because an overloaded cluster may never finish a later phase. */
+  function add(more: readonly Row[]): void {
+    rows.push(...more);
+    for (const { what, value = Number.NaN, unit } of more)
+      say(`${what}: ${rounded(value)} ${unit}`);
+  }
   await untilWhole(nodes, wholeWithinMs);
-  say("idle");
   await delay(phaseMs + 5_000);
   const idle = await measureUsage(nodes, () => delay(phaseMs));
-  const rows = usageRows("idle", idle.mean, nodes);
-  say("announcements");
-  rows.push(...(await announcementRows(nodes, idle, quick ? 20 : 50)));
-  say("deaths");
+  add(usageRows("idle", idle.mean, nodes));
+  add(await announcementRows(nodes, idle, quick ? 10 : 20));
   await untilWhole(nodes, wholeWithinMs);
   const seconds = await timeDeaths(
     nodes,
-    quick ? 1 : 2,
+    1,
     (victim) => victim.process.kill("SIGKILL"),
     (victim) => victim.restart(),
   );
-  rows.push(...deathRows("SIGKILL detected by all", seconds, { max: 1 }));
+  add(deathRows("SIGKILL detected by all", seconds, { max: 1 }));
   // Last, because it can overload the machine so much that nodes lose their connections.
-  say("load");
   await untilWhole(nodes, wholeWithinMs);
-  return [...rows, ...(await loadRows(nodes, phaseMs))];
+  add(await loadRows(nodes, phaseMs));
+  return rows;
 }
 
 function usageRows(when: string, usage: Usage, nodes: readonly TestNode[]): Row[] {
