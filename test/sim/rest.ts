@@ -10,8 +10,11 @@ import type { ScheduleUsers } from "./users/schedules.ts";
 import type { Users } from "./users/users.ts";
 import type { World } from "./world.ts";
 
-/** Virtual milliseconds within which all is at rest once faults are over (invariant I10). */
-const restMs = 60_000;
+/**
+ * Virtual milliseconds within which all is at rest once faults are over (invariant I10). A request
+ * to copy files that was lost with the last fault takes 60 s to time out.
+ */
+const restMs = 70_000;
 const answerMs = 1_000;
 
 /**
