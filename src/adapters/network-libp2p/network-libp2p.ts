@@ -2,7 +2,7 @@ import { encodeFrame } from "../../contract/wire/frames.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf, type NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import type { BroadcastFrame } from "../../core/peer/message.ts";
+import type { BroadcastFrame, PeerMessage } from "../../core/peer/message.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Log } from "../../ports/log.ts";
 import type { Metrics } from "../../ports/metrics.ts";
@@ -41,6 +41,7 @@ export interface Libp2pOptions {
 export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): Network {
   const refusals = createRefusals(deps);
   const secrets = createHandshakeSecrets(hexOf(options.secret));
+  const encode = rememberLast(encodeFrame);
   let listener = silentListener;
   let bulk: BulkHandler = answerNothing;
   let starting: Promise<void> | undefined;
@@ -93,7 +94,7 @@ export function createLibp2pNetwork(deps: Libp2pDeps, options: Libp2pOptions): N
       parts?.dialer.abandon(peer);
       parts?.links.drop(peer);
     },
-    send: (to, message) => send(refusals, parts, to, encodeFrame(message)),
+    send: (to, message) => send(refusals, parts, to, encode(message)),
     broadcast(members, message) {
       if (parts !== undefined)
         publishing = broadcast({ ...deps, refusals }, parts, members, message);
@@ -146,6 +147,17 @@ const silentListener: NetworkListener = {
 
 function answerNothing(): Promise<never> {
   return Promise.reject(new Error("no bulk request handler is registered"));
+}
+
+/** A request to several voters is the same message for each, so encode it only once. */
+function rememberLast(encode: (message: PeerMessage) => Uint8Array) {
+  let last: PeerMessage | undefined;
+  let frame: Uint8Array;
+  return (message: PeerMessage): Uint8Array => {
+    if (message !== last) frame = encode(message);
+    last = message;
+    return frame;
+  };
 }
 
 function keepConnected(
