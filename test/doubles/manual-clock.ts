@@ -43,7 +43,8 @@ export function createManualClock(startAt = 1_795_514_400_000): ManualClock {
   }
 
   return {
-    now: () => wall,
+    // Timers can be due at fractions of a millisecond, but a real clock shows none.
+    now: () => Math.round(wall),
     monotonic: () => elapsed,
     after(delayMs, act) {
       const timer = { dueAt: elapsed + Math.max(0, delayMs), act };
