@@ -1,4 +1,4 @@
-import type { KeeperLine } from "../contract/keeper/protocol.ts";
+import type { KeeperLine, StartLine } from "../contract/keeper/protocol.ts";
 import type { Controls } from "./control/controls.ts";
 import type { Journal } from "./journal.ts";
 import type { Leases } from "./leases.ts";
@@ -8,12 +8,14 @@ import type { Outputs } from "./output/outputs.ts";
 import type { Spawner } from "./process/spawner.ts";
 import type { RunTable } from "./run-table.ts";
 import type { Run } from "./run.ts";
+import type { StartQueue } from "./start-queue.ts";
 import type { Terminator } from "./terminator.ts";
 import type { Tombstones } from "./tombstones.ts";
 
 /** What the parts of a keeper share. */
 export interface KeeperState {
   readonly table: RunTable;
+  readonly queue: StartQueue<StartLine>;
   readonly tombstones: Tombstones;
   readonly spawner: Spawner;
   readonly outputs: Outputs;

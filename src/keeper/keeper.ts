@@ -1,10 +1,8 @@
-import type { RunName } from "../contract/keeper/line-fields.ts";
-import type { DaemonHello, DaemonLine, KeeperLine } from "../contract/keeper/protocol.ts";
-import type { RunFacts } from "../core/journal.ts";
+import type { DaemonLine, KeeperLine, StartLine } from "../contract/keeper/protocol.ts";
 import { createControls } from "./control/controls.ts";
 import type { Helpers } from "./control/helpers.ts";
 import { createDeadlines } from "./deadlines.ts";
-import { type JournalLine, type Past, runKey } from "./journal-lines.ts";
+import type { JournalLine, Past } from "./journal-lines.ts";
 import type { Journal } from "./journal.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import { createLeases } from "./leases.ts";
@@ -16,28 +14,25 @@ import { msPerTick } from "./process/proc-stat.ts";
 import { createProcessScan, isInGroup } from "./process/process-scan.ts";
 import { readProcess } from "./process/processes.ts";
 import type { Spawner } from "./process/spawner.ts";
-import {
-  createIntroductions,
-  drainAndFinish,
-  forget,
-  forgetOthers,
-  introduce,
-  repeat,
-} from "./report.ts";
+import { createIntroductions, createSender, drainAndFinish, introduce } from "./report.ts";
+import { handleRequest } from "./requests.ts";
 import { restoreRuns } from "./restore.ts";
 import { createRunTable, type RunTable } from "./run-table.ts";
-import { factsOf, leaseLine, linesOf, type Run } from "./run.ts";
-import { start, voidRun } from "./start.ts";
+import { linesOf, type Run } from "./run.ts";
+import { createStartQueue } from "./start-queue.ts";
+import { start } from "./start.ts";
 import { createTerminator } from "./terminator.ts";
-import { createTombstones } from "./tombstones.ts";
+import { createTombstones, type Tombstones } from "./tombstones.ts";
 import { addReaped } from "./usage/meter.ts";
 
 /** Starts each attempt at most once, supervises it, and keeps its outcome until acknowledged. */
 export interface Keeper {
   /** Handles a daemon message. Any response is sent by the next `turn`. */
   take(line: DaemonLine): void;
-  /** Flushes the journal, then sends pending reports. Call it once per batch of events. */
+  /** Starts what may start, flushes the journal and sends reports. Call it after each batch. */
   turn(): void;
+  /** Call it when the daemon has gone, so that nothing new starts without one. */
+  dropQueued(): void;
   /** True if any run may still have live processes. */
   isBusy(): boolean;
 }
@@ -61,20 +56,22 @@ export interface KeeperOptions {
 }
 
 export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
-  const { spawner, pipes, helpers, past, report, send } = deps;
+  const { spawner, pipes, helpers, past, report } = deps;
   const table = createRunTable();
   const tombstones = createTombstones(past.acknowledged);
   const outputs = createOutputs(pipes);
   restoreRuns(table, outputs, past, options.kernelBootId);
 
-  const allLines = (): JournalLine[] => [
-    { kind: "keeper", ...options },
-    ...tombstones.all().map((run) => ({ kind: "ack" as const, ...run })),
-    ...[...table.byKey.values()].flatMap(linesOf),
-  ];
-  const journal = deps.openJournal(allLines);
+  const journal = deps.openJournal(() => allLines(options, tombstones, table));
+
+  const queue = createStartQueue<StartLine>(
+    () => table.liveByNonce.size,
+    (line) => start(state, line),
+  );
+  const send = createSender(deps.send, queue.size);
 
   function turn(): void {
+    queue.advance();
     journal.flush();
     send();
   }
@@ -106,6 +103,7 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
   });
   const state: KeeperState = {
     table,
+    queue,
     tombstones,
     spawner,
     outputs,
@@ -124,7 +122,25 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
 
   watchChildren(state, deps);
   watchInherited(state, options.startTicks);
-  return { take: (line) => take(state, line), turn, isBusy: () => table.liveByNonce.size > 0 };
+  return keeperOf(state);
+}
+
+function keeperOf(state: KeeperState): Keeper {
+  const { turn, queue, table } = state;
+  return {
+    take: (line) => handleRequest(state, line),
+    turn,
+    dropQueued: queue.removeAll,
+    isBusy: () => table.liveByNonce.size > 0,
+  };
+}
+
+function allLines(options: KeeperOptions, tombstones: Tombstones, table: RunTable): JournalLine[] {
+  return [
+    { kind: "keeper", ...options },
+    ...tombstones.all().map((run) => ({ kind: "ack" as const, ...run })),
+    ...[...table.byKey.values()].flatMap(linesOf),
+  ];
 }
 
 function watchChildren(state: KeeperState, { pipes, helpers }: KeeperDeps): void {
@@ -174,65 +190,3 @@ function ranMs({ startTicks }: Run, keeperStartTicks: number): number {
   const beforeTicks = keeperStartTicks - (startTicks ?? keeperStartTicks);
   return beforeTicks * msPerTick + performance.now();
 }
-
-function take(state: KeeperState, line: DaemonLine): void {
-  if (line.kind === "hello") return greet(state, line);
-  if (line.kind === "recovered") return forgetOthers(state, line.open);
-  const { id, attempt } = line;
-  const run = state.table.byKey.get(runKey(line));
-  switch (line.kind) {
-    case "start":
-      if (run === undefined) start(state, line);
-      else repeat(state, run);
-      return;
-    case "stop":
-      if (run?.phase === "running") state.terminator.stop(run, "stopped", line.graceMs);
-      else if (run !== undefined) repeat(state, run);
-      return;
-    case "extend":
-      return extend(state, run, line.untilMs);
-    case "inquire":
-      return state.report({ kind: "facts", id, attempt, facts: factsFor(state, line, run) });
-    case "measure":
-      return measure(state, line, run);
-    case "acknowledge":
-      return acknowledge(state, run);
-  }
-}
-
-function acknowledge(state: KeeperState, run: Run | undefined): void {
-  if (run?.phase === "over") forget(state, run);
-  else if (run !== undefined) run.isAcknowledged = true;
-}
-
-function greet(state: KeeperState, { enforcement, liveLogs }: DaemonHello): void {
-  if (enforcement !== undefined) state.limiter.configure(enforcement);
-  placeLogs(state, liveLogs === true);
-}
-
-function measure({ monitor, report }: KeeperState, { id, attempt }: RunName, run?: Run): void {
-  const usage = run?.phase === "running" && !run.control ? { usage: monitor.measure(run) } : {};
-  report({ kind: "usage", id, attempt, ...usage });
-}
-
-/** After a rollback to 0.1.0, the daemon looks for logs only in the task's directory. */
-function placeLogs({ outputs, table }: KeeperState, isLive: boolean): void {
-  outputs.setLive(isLive);
-  if (!isLive) for (const run of table.liveByNonce.values()) run.output?.reveal();
-}
-
-/** Journals the lease, so that a later keeper does not kill the run too early. */
-function extend({ leases, journal }: KeeperState, run: Run | undefined, untilMs: number): void {
-  if (run === undefined || run.phase === "over") return;
-  leases.extend(run, untilMs);
-  journal.append(leaseLine(run));
-}
-
-/** Voids an unknown attempt, so that it can never start after this response. */
-function factsFor(state: KeeperState, name: RunName, run: Run | undefined): RunFacts {
-  if (run !== undefined) return factsOf(run);
-  if (state.tombstones.has(name)) return { kind: "vanished", pid: 0, startedAt: 0 };
-  return factsOf(voidRun(state, name, unasked));
-}
-
-const unasked = "The attempt had not started when the node asked for its status.";

@@ -71,11 +71,15 @@ async function main(directory: string): Promise<void> {
       users: true,
       limits: true,
       controls: true,
+      queues: true,
     },
     {
       take: (line) => keeper.take(line),
       turn: () => keeper.turn(),
-      changed: endWhenIdle,
+      changed() {
+        keeper.dropQueued();
+        endWhenIdle();
+      },
       say,
     },
   );

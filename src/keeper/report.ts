@@ -99,3 +99,23 @@ export function createIntroductions(
     if (waiting.length === 1) setLongTimeout(introductionDelayMs, elapse);
   };
 }
+
+/** While this many starts are queued, no slot waits for the daemon, so reports may wait. */
+const relaxedQueueSize = 12;
+const reportDelayMs = 15;
+
+/** Sends reports in batches while it can. The daemon handles a batch at half the cost per run. */
+export function createSender(send: () => void, queued: () => number): () => void {
+  let cancel: (() => void) | undefined;
+
+  function sendNow(): void {
+    cancel?.();
+    cancel = undefined;
+    send();
+  }
+
+  return () => {
+    if (queued() < relaxedQueueSize) sendNow();
+    else cancel ??= setLongTimeout(reportDelayMs, sendNow);
+  };
+}

@@ -111,7 +111,8 @@ export function voidRun(state: KeeperState, { id, attempt }: RunName, reason: st
   return run;
 }
 
-function refuse(state: KeeperState, run: RunName, reason: string): Run {
+/** Voids the attempt, and reports that. */
+export function refuse(state: KeeperState, run: RunName, reason: string): Run {
   state.report({ kind: "voided", id: run.id, attempt: run.attempt, reason });
   return voidRun(state, run, reason);
 }

@@ -28,6 +28,12 @@ export interface RunRequest {
   readonly limits?: RunLimits;
   /** Set if the command is only a client. It then runs as the node's user, never the task user. */
   readonly control?: RunControl;
+  /**
+   * If set, the start waits in the keeper, in order, until it runs fewer commands than this. A
+   * waiting attempt is `voided` by `stop`, `inquire` or `withdraw`, and never starts without a
+   * daemon.
+   */
+  readonly maxRunning?: number;
 }
 
 /** Each callback fires at most once per (id, attempt), and `started` comes before `ended`. */
@@ -56,6 +62,8 @@ export interface Runner {
    * `voided` if its lease expires before it can start, or cannot be enforced.
    */
   launch(request: RunRequest): void;
+  /** Voids every attempt that still waits because of `maxRunning`. */
+  withdraw(): void;
   /**
    * Looks up an attempt that an earlier daemon may have started. An unknown attempt is voided
    * permanently. If the result is `running`, the listener later receives its end.

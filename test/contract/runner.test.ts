@@ -22,8 +22,8 @@ import { describeRunner, type RunnerHarness } from "./runner.ts";
 
 const command = { argv: ["true"], directory: "/nowhere", timeoutMs: 0, killGraceMs: 0 };
 
-function leaseOf(leaseMs: number | undefined): { readonly leaseMs?: number } {
-  return leaseMs === undefined ? {} : { leaseMs };
+function termsOf(leaseMs, maxRunning) {
+  return { ...(leaseMs !== undefined && { leaseMs }), ...(maxRunning && { maxRunning }) };
 }
 
 function onKeeper(spawner: "posix_spawn" | "fork"): RunnerHarness {
@@ -34,9 +34,9 @@ function onKeeper(spawner: "posix_spawn" | "fork"): RunnerHarness {
       daemon = await keeper.daemon();
       return daemon;
     },
-    launch(id, attempt, leaseMs) {
+    launch(id, attempt, ...terms) {
       const script = `echo start >> starts; until [ -s exit ]; do sleep 0.02; done; exit $(cat exit)`;
-      daemon?.runner.launch(keeper.request(id, script, { attempt, ...leaseOf(leaseMs) }));
+      daemon?.runner.launch(keeper.request(id, script, { attempt, ...termsOf(...terms) }));
     },
     pass: () => undefined,
     release: (id, exitCode) =>
@@ -58,8 +58,8 @@ function inMemory(): RunnerHarness {
       await runner.start();
       return daemon;
     },
-    launch(id, attempt, leaseMs) {
-      runner.launch({ ...command, id, attempt, environment: {}, ...leaseOf(leaseMs) });
+    launch(id, attempt, ...terms) {
+      runner.launch({ ...command, id, attempt, environment: {}, ...termsOf(...terms) });
     },
     pass: clock.advance,
     release: (id, exitCode) => runner.end(id, { exitCode }),
@@ -94,9 +94,9 @@ function inSimulation(): RunnerHarness {
       daemon = listenTo(connectRunner(timeline, keeper, process, 1, clock));
       return daemon;
     },
-    launch(id, attempt, leaseMs) {
+    launch(id, attempt, ...terms) {
       environment = { ...environmentOf(longMs, [0], false) };
-      daemon?.runner.launch({ ...command, id, attempt, environment, ...leaseOf(leaseMs) });
+      daemon?.runner.launch({ ...command, id, attempt, environment, ...termsOf(...terms) });
     },
     pass,
     release(_id, exitCode) {

@@ -8,7 +8,7 @@ export interface RunnerHarness {
   /** A daemon's side; asked for again, it is the next daemon on the same keeper. */
   daemon(): Promise<TestDaemon>;
   /** Starts a command that runs until it is released, or until its lease is over if it has one. */
-  launch(id: TaskId, attempt: number, leaseMs?: number): void;
+  launch(id: TaskId, attempt: number, leaseMs?: number, maxRunning?: number): void;
   /** Lets time go by, where it does not by itself. */
   pass(ms: number): void;
   /** Lets the command of `id` end with this exit code. */
@@ -177,6 +177,62 @@ export function describeRunner(name: string, open: () => RunnerHarness): void {
       harness.launch(id, 1);
       expect(await daemon.runner.inquire(id, 1)).toEqual({ kind: "voided" });
       expect(harness.starts(id)).toBe(0);
+    });
+
+    const [second, third] = ["second", "third"] as [TaskId, TaskId];
+
+    /** One command runs, and two wait for its slot. */
+    async function withQueue() {
+      harness = open();
+      const daemon = await harness.daemon();
+      harness.launch(id, 1);
+      for (const task of [second, third]) harness.launch(task, 1, undefined, 1);
+      await daemon.startOf(id);
+      return daemon;
+    }
+
+    it("starts queued attempts in order, each when a slot is free", async () => {
+      const daemon = await withQueue();
+      for (const task of [id, second, third]) {
+        await daemon.startOf(task);
+        harness.release(task, 0);
+        await daemon.endOf(task);
+      }
+      expect(daemon.told.map((event) => `${event.kind} ${event.id}`)).toEqual(
+        [id, second, third].flatMap((task) => [`started ${task}`, `ended ${task}`]),
+      );
+    });
+
+    it.each([
+      ["stopped", ({ runner }) => runner.stop(second, 1, 0)],
+      ["inquired about", ({ runner }) => runner.inquire(second, 1)],
+    ])("skips a queued attempt that was %s", async (_what, act) => {
+      const daemon = await withQueue();
+      await act(daemon);
+      // The response shows that the keeper has handled the request before it.
+      await daemon.runner.inquire("any" as TaskId, 1);
+      harness.release(id, 0);
+      await daemon.startOf(third);
+      expect(harness.starts(second)).toBe(0);
+    });
+
+    it("voids the queued attempts that are withdrawn, and no others", async () => {
+      const daemon = await withQueue();
+      daemon.runner.withdraw();
+      await daemon.voidOf(second);
+      await daemon.voidOf(third);
+      harness.release(id, 0);
+      expect(await daemon.endOf(id)).toMatchObject({ cause: "exited", exitCode: 0 });
+      expect(await daemon.runner.inquire(second, 1)).toEqual({ kind: "voided" });
+    });
+
+    it("does not start what an earlier daemon queued", async () => {
+      await (await withQueue()).runner.disconnect();
+      const next = await harness.daemon();
+      await next.runner.inquire(id, 1);
+      harness.release(id, 0);
+      await next.endOf(id);
+      expect(await next.runner.inquire(second, 1)).toEqual({ kind: "voided" });
     });
 
     it("knows the running kernel, the same one each time", async () => {

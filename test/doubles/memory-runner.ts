@@ -2,6 +2,7 @@ import { extendedLease } from "../../src/contract/keeper/protocol.ts";
 import type { TaskId } from "../../src/core/ids.ts";
 import type { RunEnd, RunFacts } from "../../src/core/journal.ts";
 import type { LiveUsage } from "../../src/core/resources/usage.ts";
+import { createStartQueue } from "../../src/keeper/start-queue.ts";
 import type { Clock } from "../../src/ports/clock.ts";
 import type { Runner, RunnerListener, RunRequest } from "../../src/ports/runner.ts";
 
@@ -52,6 +53,14 @@ export function createMemoryRunner({ clock }: { readonly clock: Clock }): Memory
   let boots = 1;
   let answersAfter: Promise<void> | undefined;
 
+  const running = () => [...runs.values()].filter((run) => run.end === undefined);
+  const queue = createStartQueue<RunRequest>(() => running().length, launch);
+
+  function refuseQueued({ id, attempt }: Pick<RunRequest, "id" | "attempt">): void {
+    voided.add(keyOf(id, attempt));
+    listener?.voided(id, attempt, "it was withdrawn");
+  }
+
   function runningOf(id: string): Known {
     const known = [...runs.values()].findLast(
       ({ request, end: ended }) => request.id.startsWith(id) && ended === undefined,
@@ -83,6 +92,7 @@ export function createMemoryRunner({ clock }: { readonly clock: Clock }): Memory
       known.end = { usage, ...known.end };
     }
     listener?.ended(known.request.id, known.request.attempt, known.end);
+    queue.advance();
   }
 
   function launch(request: RunRequest): void {
@@ -121,8 +131,7 @@ export function createMemoryRunner({ clock }: { readonly clock: Clock }): Memory
   return {
     launched,
     acknowledged,
-    running: () =>
-      [...runs.values()].filter((run) => run.end === undefined).map((run) => run.request),
+    running: () => running().map((run) => run.request),
     end: (id, how = {}) => endRun(runningOf(id), how),
     use(id, usage) {
       runningOf(id).usage = usage;
@@ -148,11 +157,18 @@ export function createMemoryRunner({ clock }: { readonly clock: Clock }): Memory
     listen(next) {
       listener = next;
       asked.clear();
+      queue.removeAll();
     },
-    launch,
+    launch(request) {
+      if (request.maxRunning === undefined) return launch(request);
+      queue.put(request);
+      queue.advance();
+    },
+    withdraw: () => queue.removeAll().forEach(refuseQueued),
     async inquire(id, attempt): Promise<RunFacts> {
       asked.add(keyOf(id, attempt));
       await answersAfter;
+      queue.remove({ id, attempt });
       const known = runs.get(keyOf(id, attempt));
       if (forgotten.has(keyOf(id, attempt))) return { kind: "vanished", pid: 0, startedAt: 0 };
       if (known === undefined) {
@@ -164,6 +180,7 @@ export function createMemoryRunner({ clock }: { readonly clock: Clock }): Memory
       return { kind: "ended", pid, startedAt, end: known.end };
     },
     stop(id, attempt) {
+      if (queue.remove({ id, attempt })) return refuseQueued({ id, attempt });
       const known = runs.get(keyOf(id, attempt));
       if (deaf || known === undefined || known.end !== undefined) return;
       endRun(known, { cause: "stopped", signal: "SIGTERM" });
@@ -196,6 +213,7 @@ export function createMemoryRunner({ clock }: { readonly clock: Clock }): Memory
     start: async () => {},
     disconnect: async () => {
       listener = undefined;
+      queue.removeAll();
     },
   };
 }

@@ -91,7 +91,7 @@ function isOutdated({ log }: RunnerState, link: KeeperLink): boolean {
   const hello = link.hello();
   if (hello === undefined || link.isOwn()) return false;
   const { pid, version: keeperVersion } = hello;
-  const isComplete = hello.masks && hello.users && hello.limits && hello.controls;
+  const isComplete = hello.masks && hello.users && hello.limits && hello.controls && hello.queues;
   const differences = [
     ...(keeperVersion === version && isComplete ? [] : ["version"]),
     ...differentSettings(pid),
@@ -139,13 +139,16 @@ export function sayStart(state: RunnerState, run: HeldRun): void {
 
 function lackOf({ link, program }: RunnerState, run: HeldRun): string | undefined {
   const can: Partial<KeeperHello> = link?.hello() ?? {};
-  if (program.user !== undefined && can.users !== true) return "run tasks as another user";
-  const { masked = [], limits, control } = run.request ?? {};
-  if (run.leaseUntilMs !== undefined && can.leases !== true) return "enforce leases";
-  if (masked.length > 0 && can.masks !== true) return "mask secrets";
-  if (limits !== undefined && can.limits !== true) return "enforce limits";
-  if (control !== undefined && can.controls !== true) return "remove containers";
-  return undefined;
+  const { masked = [], limits, control, maxRunning } = run.request ?? {};
+  const needs = [
+    [program.user, can.users, "run tasks as another user"],
+    [run.leaseUntilMs, can.leases, "enforce leases"],
+    [masked[0], can.masks, "mask secrets"],
+    [limits, can.limits, "enforce limits"],
+    [control, can.controls, "remove containers"],
+    [maxRunning, can.queues, "queue tasks"],
+  ] as const;
+  return needs.find(([asked, isAble]) => asked !== undefined && isAble !== true)?.[2];
 }
 
 /** Lets the keeper forget ended runs whose acknowledgement was lost in a crash. */

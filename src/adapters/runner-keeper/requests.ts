@@ -77,6 +77,16 @@ export function stop(state: RunnerState, { id, attempt }: RunName, graceMs: numb
   link?.say({ kind: "stop", id, attempt, graceMs: grace });
 }
 
+/** Includes the starts that wait for a connection to the keeper. */
+export function withdraw({ held, link, clock, listener }: RunnerState): void {
+  for (const run of held.all()) {
+    if (run.request?.maxRunning === undefined) continue;
+    held.drop(run);
+    clock.after(0, () => listener.voided(run.id, run.attempt, "no keeper was ready in time"));
+  }
+  if (link?.hello()?.queues === true) link.say({ kind: "withdraw" });
+}
+
 /** Also remembers the lease, for a replacement keeper. */
 export function extend({ held, link }: RunnerState, { id, attempt }: RunName, leaseMs: number) {
   const untilMs = leaseEnd(leaseMs);

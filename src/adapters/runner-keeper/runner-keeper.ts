@@ -19,7 +19,7 @@ import {
   startPool,
   stopPool,
 } from "./keeper-pool.ts";
-import { acknowledge, extend, launch, measure, stop } from "./requests.ts";
+import { acknowledge, extend, launch, measure, stop, withdraw } from "./requests.ts";
 import type { RunnerState } from "./runner-state.ts";
 
 export interface KeeperRunnerOptions {
@@ -51,6 +51,7 @@ export function createKeeperRunner(
   return {
     listen,
     launch: (request) => launch(keeperOf(pool, request) ?? currentKeeper(pool), request),
+    withdraw: () => pool.keepers.forEach(withdraw),
     inquire: (id, attempt) => inquiries.ask(pool.keepers, { id, attempt }),
     stop(id, attempt, graceMs) {
       for (const keeper of recipients(pool, { id, attempt }))

@@ -43,6 +43,8 @@ export type DaemonLine =
   | (RunName & { readonly kind: "measure" })
   /** The daemon has stored the outcome, so the keeper may forget the run. */
   | (RunName & { readonly kind: "acknowledge" })
+  /** Voids every start that still waits because of `maxRunning`. */
+  | { readonly kind: "withdraw" }
   /** Recovery is complete: the keeper may forget every ended run that is not in `open`. */
   | { readonly kind: "recovered"; readonly open: readonly RunName[] };
 
@@ -69,6 +71,8 @@ export interface StartLine extends RunName {
   readonly limits?: RunLimits;
   /** Requires `controls` in the hello. */
   readonly control?: RunControl;
+  /** The start waits until fewer commands run. Requires `queues` in the hello. */
+  readonly maxRunning?: number;
   /** An absolute path. */
   readonly directory: string;
   /** 0 means no timeout. */
@@ -116,6 +120,8 @@ export interface KeeperHello {
   readonly limits: boolean;
   /** Whether the keeper knows `control`. An earlier keeper would leave the work running. */
   readonly controls: boolean;
+  /** Whether the keeper knows `maxRunning` and `withdraw`. An earlier one would start at once. */
+  readonly queues: boolean;
 }
 
 /** The new lease deadline. It never moves earlier, except that 0 ends the lease permanently. */
@@ -153,6 +159,8 @@ export function parseDaemonLine(line: string): DaemonLine | IgnoredLine {
       case "measure":
       case "acknowledge":
         return { kind, ...runNameOf(fields) };
+      case "withdraw":
+        return { kind };
       case "recovered":
         return { kind, open: runNamesOf(fields) };
     }
@@ -175,6 +183,7 @@ export function parseKeeperLine(line: string): KeeperLine | IgnoredLine {
           users: fields["users"] === true,
           limits: fields["limits"] === true,
           controls: fields["controls"] === true,
+          queues: fields["queues"] === true,
         };
       case "started":
         return {
@@ -230,6 +239,7 @@ function startOf(fields: Fields): StartLine {
     ...(fields["user"] === undefined ? {} : { user: userOf(objectOf(fields["user"], "user")) }),
     ...limitsFieldOf(fields),
     ...controlFieldOf(fields),
+    ...(fields["maxRunning"] === undefined ? {} : { maxRunning: countOf(fields, "maxRunning") }),
     directory: textOf(fields, "directory"),
     timeoutMs: countOf(fields, "timeoutMs"),
     killGraceMs: countOf(fields, "killGraceMs"),

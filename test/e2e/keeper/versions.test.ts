@@ -75,6 +75,7 @@ const hello = {
   users: true,
   limits: true,
   controls: true,
+  queues: true,
 } as const;
 
 describe("a keeper that says nothing", () => {

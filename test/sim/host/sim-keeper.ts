@@ -3,6 +3,7 @@ import type { TaskId } from "../../../src/core/ids.ts";
 import type { RunEnd, RunFacts } from "../../../src/core/journal.ts";
 import { limits } from "../../../src/core/limits.ts";
 import type { LiveUsage } from "../../../src/core/resources/usage.ts";
+import { createStartQueue } from "../../../src/keeper/start-queue.ts";
 import type { RunRequest } from "../../../src/ports/runner.ts";
 import type { Chance } from "../../support/chance.ts";
 import type { Timeline } from "../../support/timeline.ts";
@@ -20,6 +21,7 @@ export interface SimKeeper {
   /** Replaces whoever was told before. */
   listen(tell: (line: ToldLine) => void): void;
   start(request: RunRequest): void;
+  withdraw(): void;
   stop(id: TaskId, attempt: number, graceMs: number): void;
   /** It may live until then, on the machine's steady clock. */
   extend(id: TaskId, attempt: number, untilMs: number): void;
@@ -93,8 +95,18 @@ export function createSimKeeper(deps: SimKeeperDeps): SimKeeper {
       if (!run.isOrphan && run.end !== undefined) run.end = { ...run.end, usage: used(command) };
       run.notedAt = timeline.now();
       repeat(run);
+      queue.advance();
     },
   });
+  const queue = createStartQueue<RunRequest>(
+    () => commands.running().length,
+    ({ maxRunning: _maxRunning, ...request }) => keeper.start(request),
+  );
+
+  function refuseQueued({ id, attempt }: Pick<RunRequest, "id" | "attempt">): void {
+    voided.add(runKey(id, attempt));
+    tell({ kind: "voided", id, attempt, reason: "it was withdrawn" });
+  }
 
   function used({ startedAt }: Command) {
     const cpuMs = Math.max(0, Math.round(clock.now() - startedAt));
@@ -132,8 +144,14 @@ export function createSimKeeper(deps: SimKeeperDeps): SimKeeper {
     process: () => process,
     listen(listener) {
       tell = listener;
+      queue.removeAll();
     },
+    withdraw: () => queue.removeAll().forEach(refuseQueued),
     start(request) {
+      if (request.maxRunning !== undefined) {
+        queue.put(request);
+        return queue.advance();
+      }
       const { id, attempt } = request;
       const key = runKey(id, attempt);
       const known = runs.get(key);
@@ -159,6 +177,7 @@ export function createSimKeeper(deps: SimKeeperDeps): SimKeeper {
       repeat(run);
     },
     stop(id, attempt, graceMs) {
+      if (queue.remove({ id, attempt })) return refuseQueued({ id, attempt });
       const run = runs.get(runKey(id, attempt));
       if (run !== undefined) commands.stop(run.command, "stopped", graceMs);
     },
@@ -173,6 +192,7 @@ export function createSimKeeper(deps: SimKeeperDeps): SimKeeper {
       if (!isWatched || !Number.isFinite(untilMs)) watchLease(run);
     },
     factsOf(id, attempt) {
+      queue.remove({ id, attempt });
       const key = runKey(id, attempt);
       if (isForgotten(key)) return { kind: "vanished", pid: 0, startedAt: 0 };
       const run = runs.get(key);
@@ -205,6 +225,7 @@ export function createSimKeeper(deps: SimKeeperDeps): SimKeeper {
       process.kill();
       process = createSimProcess(timeline, crashed);
       kernels += 1;
+      queue.removeAll();
       commands.cutPower();
       const keptUntil = timeline.now() - chance.float() * writtenOutMs;
       for (const [key, run] of runs) {

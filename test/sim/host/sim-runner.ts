@@ -41,6 +41,7 @@ export function connectRunner(
       held.hold({ id, attempt, request, isStartedTold: false, ...fresh });
       say(() => keeper.start(request));
     },
+    withdraw: () => say(keeper.withdraw),
     inquire(id, attempt) {
       asked.add(runKey(id, attempt));
       return new Promise((resolve) => {

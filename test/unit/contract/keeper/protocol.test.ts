@@ -35,6 +35,7 @@ const daemonLines: readonly DaemonLine[] = [
   { kind: "stop", ...name, graceMs: 0 },
   { kind: "extend", ...name, untilMs: 90_000 },
   { kind: "inquire", ...name },
+  { kind: "withdraw" },
   { kind: "measure", ...name },
   { kind: "acknowledge", ...name },
   { kind: "recovered", open: [name] },
@@ -51,6 +52,7 @@ const keeperHello = {
   users: false,
   limits: false,
   controls: false,
+  queues: false,
 } as const;
 
 const keeperLines: readonly KeeperLine[] = [
@@ -65,6 +67,7 @@ const keeperLines: readonly KeeperLine[] = [
     users: true,
     limits: true,
     controls: true,
+    queues: true,
   },
   { ...keeperHello, leases: false },
   { kind: "started", ...name, pid: 8, at: 4 },
@@ -91,8 +94,8 @@ describe("a line of a daemon", () => {
     expect(parseDaemonLine(text)).toEqual(line);
   });
 
-  it("says how long a run is leased, where it is", () => {
-    const leased = { ...daemonLines[1], leaseUntilMs: 90_000 };
+  it("keeps the lease and the queueing limit of a start", () => {
+    const leased = { ...daemonLines[1], leaseUntilMs: 90_000, maxRunning: 2 };
     expect(parseDaemonLine(JSON.stringify(leased))).toEqual(leased);
   });
 
@@ -108,6 +111,7 @@ describe("a line of a daemon", () => {
     ["timeoutMs", -1],
     ["timeoutMs", 0.5],
     ["leaseUntilMs", null],
+    ["maxRunning", -1],
     ["limits", { memoryBytes: "1GB" }],
   ])("with %s %j starts nothing", (field, value) => {
     expect(parseDaemonLine(JSON.stringify({ ...daemonLines[1], [field]: value })).kind).toBe(
@@ -155,9 +159,17 @@ function brokenOf(lines: readonly object[]): string[] {
       .filter(
         (field) =>
           field !== "kind" &&
-          !["leases", "masks", "controls", "masked", "users", "user", "limits", "usage"].includes(
-            field,
-          ),
+          ![
+            "leases",
+            "masks",
+            "controls",
+            "queues",
+            "masked",
+            "users",
+            "user",
+            "limits",
+            "usage",
+          ].includes(field),
       )
       .map((field) => JSON.stringify({ ...line, [field]: undefined })),
   );
