@@ -90,6 +90,7 @@ export function createEngine(ports: EnginePorts, options: EngineOptions): Engine
       session.phase = "stopping";
       // The guard stops first: a store that recovers now must not restart the engine.
       const stopped = [lifecycle.stop(), guard.stop()];
+      await services.claimAhead.releaseAll();
       if (stopTasks) await endRuns(services);
       await handOff(services);
       await Promise.allSettled([...replica.liveTasks()].map((task) => task.committed));
@@ -137,6 +138,7 @@ function listenToDrivers(services: TaskServices): void {
   services.drivers.listen({
     started(id, attempt, pid, at) {
       clearQueuedStatus(services, id, attempt);
+      services.claimAhead.dequeue(id, attempt);
       runs.started(id, attempt, pid, at);
     },
     jobChanged: (id, attempt, job) => recordJob(services, id, attempt, job),

@@ -89,11 +89,13 @@ function createDispatchServices(
 ) {
   const { lifecycle } = node;
   const unrecorded = lifecycle.add(createUnrecordedAttempts());
+  const claimAhead = createClaimAhead(node);
   const runs: Runs = createRuns(node, {
     over: (id, attempt, end) => completer.ended(id, attempt, end),
     skipped: (id, attempt, reason) => completer.skipped(id, attempt, reason),
     unstarted: (id, attempt) => completer.unstarted(id, attempt),
     incomplete: (id, attempt) => completer.incomplete(id, attempt),
+    launching: claimAhead.enqueue,
     progressed,
   });
   const memberStates = createMemberStates(node);
@@ -107,7 +109,7 @@ function createDispatchServices(
     unrecorded,
     memberStates,
     startGate,
-    claimAhead: createClaimAhead(node),
+    claimAhead,
     runs: lifecycle.add(runs),
   };
 

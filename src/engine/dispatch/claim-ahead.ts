@@ -1,20 +1,23 @@
 import type { TaskId } from "../../core/ids.ts";
+import { attemptKey } from "../../core/journal.ts";
 import type { Needs } from "../../core/placement/eligible.ts";
 import type { Outcome } from "../../core/register/value.ts";
+import { sleep } from "../../core/sleep.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
-import type { Prepared, StartHooks, StartingAttempt } from "../execution/start-hooks.ts";
-import type { SlotGroup, Worker, Workers } from "../execution/workers.ts";
+import { needsKeeper, type SlotGroup, type Worker, type Workers } from "../execution/workers.ts";
+import type { Replica } from "../replica/replica.ts";
 
 interface ClaimAheadDeps {
-  readonly ports: Pick<EnginePorts, "clock">;
+  readonly ports: Pick<EnginePorts, "clock" | "runner">;
+  readonly replica: Pick<Replica, "live">;
   readonly workers: Workers;
-  readonly startHooks: StartHooks;
 }
 
 /**
- * Claims tasks before a slot is free, so that slots do not idle while claims are decided. That pays
- * only for very short tasks. For others, it would keep work from nodes that could start it sooner.
+ * Claims tasks before a slot is free and queues them in the keeper, so that slots do not idle while
+ * claims are decided. That pays only for very short tasks. For others, it would keep work from
+ * nodes that could start it sooner.
  * @see docs/protocol.md#claiming-ahead
  */
 export interface ClaimAhead {
@@ -23,20 +26,33 @@ export interface ClaimAhead {
   /** Whether the group may claim one more task, if `allows` accepts the next in line. */
   hasRoom(group: SlotGroup): boolean;
   allows(needs: Needs, queued: number): boolean;
-  /** A worker to claim the task with. It gets the group's next free slot. */
+  /** A worker to claim the task with. It gets one of the group's next free slots. */
   standIn(group: SlotGroup, id: TaskId): Worker | undefined;
-  /** Gives free slots to the tasks that were claimed ahead, oldest first. */
+  /** Call it at each launch. Returns the request's `maxRunning` if the keeper must queue it. */
+  enqueue(id: TaskId, attempt: number, worker: Worker): number | undefined;
+  /** Call it when an attempt starts or is voided. Returns whether it was queued. */
+  dequeue(id: TaskId, attempt: number): boolean;
+  /** Gives free slots to the tasks that were claimed ahead, in the keeper's order. */
   assignSlots(): void;
+  /** Has the keeper void all queued attempts, and claims no more until the next streak. */
+  withdraw(): void;
+  /** Withdraws, and waits a moment for the releases, so that other nodes can run those tasks. */
+  releaseAll(): Promise<void>;
   reset(): void;
 }
 
 /** It takes this many successes in a row, of one type and each this short, and as long a queue. */
 const streakMin = 32;
 const shortMs = 25;
-/** One claim for each slot, up to this many. */
-const claimsMax = 8;
-/** If long tasks have taken all slots, the claim is released after this time. */
+/** A node claims about this much work ahead for each slot, but no more tasks than this in all. */
+const aheadMs = 50;
+const claimsMax = 32;
+/** A streak earns one claim for this many successes, so that few are released if it ends early. */
+const successesPerClaim = 8;
+/** If long tasks have taken all slots, the claims are released after this time. */
 const slotWaitMs = 500;
+/** How long a stopping node waits for its releases. */
+const releaseMs = { poll: 10, max: 1_000 };
 /** A task that requires one of these holds more than a slot while it is claimed. */
 const exclusiveFeatures: readonly string[] = ["pool", "gangs"];
 
@@ -44,54 +60,84 @@ interface Claim {
   readonly id: TaskId;
   readonly group: SlotGroup;
   slot?: Worker;
-  wake?: () => void;
+  isLaunched: boolean;
+}
+
+interface Streak {
+  readonly type: string;
+  count: number;
+  /** A moving average of the run time. */
+  meanMs: number;
 }
 
 interface State {
   readonly deps: ClaimAheadDeps;
-  /** Claims without a slot, by their stand-in, oldest first. */
+  /** Claims without a slot, by their stand-in. Launched ones are in the order of their launch. */
   readonly waiting: Map<Worker, Claim>;
-  streak: { readonly type: string; count: number } | undefined;
+  /** When each attempt was queued in the keeper, oldest first. */
+  readonly queuedAt: Map<string, number>;
+  streak: Streak | undefined;
+  cancelWatch: (() => void) | undefined;
 }
 
 export function createClaimAhead(deps: ClaimAheadDeps): ClaimAhead {
-  const state: State = { deps, waiting: new Map(), streak: undefined };
-  const { waiting } = state;
-  deps.startHooks.add((starting) => awaitSlot(state, starting));
+  const [waiting, queuedAt] = [new Map<Worker, Claim>(), new Map<string, number>()];
+  const state: State = { deps, waiting, queuedAt, streak: undefined, cancelWatch: undefined };
   return {
-    observe({ decided: { spec }, started }, attempt, { kind, at }) {
-      const isShort = kind === "success" && at - (started[attempt]?.at ?? 0) <= shortMs;
-      if (!isShort) state.streak = undefined;
-      else if (state.streak?.type === spec.type) state.streak.count += 1;
-      else state.streak = { type: spec.type, count: 1 };
+    observe({ id, decided: { spec }, started }, attempt, { kind, at }) {
+      queuedAt.delete(attemptKey(id, attempt));
+      const ms = at - (started[attempt]?.at ?? 0);
+      const isShort = kind === "success" && ms <= shortMs;
+      state.streak = isShort ? extended(state.streak, spec.type, ms) : undefined;
     },
-    hasRoom: ({ isExternal, driver, members, free }) =>
-      (state.streak?.count ?? 0) >= streakMin &&
-      waiting.size < Math.min(members.size, claimsMax) &&
-      free.size === 0 &&
-      !isExternal &&
-      driver === undefined,
-    allows: ({ type, driver, requires = [] }, queued) =>
-      type === state.streak?.type &&
-      queued >= streakMin &&
-      driver === undefined &&
-      !requires.some((feature) => exclusiveFeatures.includes(feature)),
-    standIn: (group, id) => standIn(state, { id, group }),
-    assignSlots() {
-      for (const [worker, claim] of waiting) {
-        const [slot] = claim.group.free;
-        if (slot === undefined) continue;
-        waiting.delete(worker);
-        deps.workers.occupy(slot, claim.id);
-        claim.slot = slot;
-        claim.wake?.();
-      }
-    },
+    hasRoom: (group) => hasRoom(state, group),
+    allows: (needs, queued) =>
+      needs.type === state.streak?.type && queued >= streakMin && needsOnlySlot(needs),
+    standIn: (group, id) => standIn(state, { id, group, isLaunched: false }),
+    enqueue: (id, attempt, worker) => enqueue(state, attemptKey(id, attempt), worker),
+    dequeue: (id, attempt) => queuedAt.delete(attemptKey(id, attempt)),
+    assignSlots: () => assignSlots(state),
+    withdraw: () => withdraw(state),
+    releaseAll: () => releaseAll(state),
     reset() {
+      withdraw(state);
       waiting.clear();
-      state.streak = undefined;
+      queuedAt.clear();
     },
   };
+}
+
+function extended(streak: Streak | undefined, type: string, ms: number): Streak {
+  if (streak?.type !== type) return { type, count: 1, meanMs: ms };
+  streak.count += 1;
+  streak.meanMs += (ms - streak.meanMs) / streakMin;
+  return streak;
+}
+
+function needsOnlySlot({ driver, requires = [] }: Pick<Needs, "driver" | "requires">): boolean {
+  return driver === undefined && !requires.some((feature) => exclusiveFeatures.includes(feature));
+}
+
+function hasRoom({ deps, streak, waiting }: State, group: SlotGroup): boolean {
+  if (streak === undefined || streak.count < streakMin || group.free.size > 0) return false;
+  const wanted = (group.members.size * aheadMs) / Math.max(1, streak.meanMs);
+  if (waiting.size >= Math.min(wanted, streak.count / successesPerClaim, claimsMax)) return false;
+  // While claims wait, no other task can get a slot.
+  return isOnlyGroup(deps, group) && (waiting.size > 0 || isAllInKeeper(deps, group));
+}
+
+/** The keeper only counts its commands, so each must stand for a slot of this group. */
+function isOnlyGroup({ workers }: ClaimAheadDeps, group: SlotGroup): boolean {
+  for (const other of workers.groups()) if (other !== group && needsKeeper(other)) return false;
+  return needsKeeper(group);
+}
+
+function isAllInKeeper({ ports, replica }: ClaimAheadDeps, { members }: SlotGroup): boolean {
+  for (const { task } of members) {
+    const spec = task && replica.live(task)?.working.decided.spec;
+    if (spec && !needsOnlySlot(spec)) return false;
+  }
+  return ports.runner.status().finishing === undefined;
 }
 
 function standIn({ deps: { workers }, waiting }: State, claim: Claim): Worker | undefined {
@@ -111,24 +157,69 @@ function standIn({ deps: { workers }, waiting }: State, claim: Claim): Worker | 
   return worker;
 }
 
-function awaitSlot(
-  state: State,
-  { worker, signal }: StartingAttempt,
-): Promise<Prepared> | undefined {
-  const claim = state.waiting.get(worker);
-  if (claim === undefined) return undefined;
-  const { promise, resolve } = Promise.withResolvers<Prepared>();
-  const wake = (): void => {
-    cancel();
-    resolve({ kind: claim.slot === undefined ? "unstarted" : "ready" });
+/** An attempt that has a slot is queued too, because another may have started in its place. */
+function enqueue(state: State, key: string, worker: Worker): number | undefined {
+  const { deps, waiting, queuedAt } = state;
+  const [first] = waiting.values();
+  if (first?.group !== worker.group) return undefined;
+  const claim = waiting.get(worker);
+  if (claim !== undefined) {
+    claim.isLaunched = true;
+    waiting.delete(worker);
+    waiting.set(worker, claim);
+  }
+  queuedAt.set(key, deps.ports.clock.monotonic());
+  if (state.cancelWatch === undefined) watch(state);
+  return usableSlots(deps, worker.group);
+}
+
+/** A slot beyond the node's limit is neither busy nor free. */
+function usableSlots({ workers }: ClaimAheadDeps, { members, free }: SlotGroup): number {
+  let count = free.size;
+  for (const slot of members) if (slot.task !== undefined && workers.acceptsTasks(slot)) count += 1;
+  return count;
+}
+
+function watch(state: State): void {
+  const { clock } = state.deps.ports;
+  const [oldest] = state.queuedAt.values();
+  state.cancelWatch = undefined;
+  if (oldest === undefined) return;
+  const leftMs = oldest + slotWaitMs - clock.monotonic();
+  if (leftMs <= 0) withdraw(state);
+  else state.cancelWatch = clock.after(leftMs, () => watch(state));
+}
+
+function withdraw(state: State): void {
+  state.streak = undefined;
+  state.cancelWatch?.();
+  state.cancelWatch = undefined;
+  if (state.queuedAt.size > 0) state.deps.ports.runner.withdraw();
+}
+
+async function releaseAll(state: State): Promise<void> {
+  const { ports, replica } = state.deps;
+  const ids = Array.from(state.waiting.values(), ({ id }) => id);
+  const isHeld = (id: TaskId): boolean => {
+    const record = replica.live(id)?.working;
+    return record?.decided.value.phase === "CLAIMED" && !record.started[record.decided.value.n];
   };
-  const cancel = state.deps.ports.clock.after(slotWaitMs, () => {
-    state.streak = undefined;
-    wake();
-  });
-  claim.wake = wake;
-  const aborted = signal();
-  if (aborted.aborted) wake();
-  else aborted.addEventListener("abort", wake);
-  return promise;
+  for (let waitedMs = 0; waitedMs < releaseMs.max; waitedMs += releaseMs.poll) {
+    withdraw(state);
+    if (state.waiting.size + state.queuedAt.size === 0 && !ids.some(isHeld)) return;
+    await sleep(ports.clock, releaseMs.poll);
+  }
+}
+
+function assignSlots({ deps, waiting }: State): void {
+  for (const isLaunched of [true, false]) {
+    for (const [worker, claim] of waiting) {
+      const [slot] = claim.group.free;
+      if (slot === undefined) return;
+      if (claim.isLaunched !== isLaunched) continue;
+      waiting.delete(worker);
+      deps.workers.occupy(slot, claim.id);
+      claim.slot = slot;
+    }
+  }
 }

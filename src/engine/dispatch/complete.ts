@@ -82,6 +82,10 @@ export function createCompleter(deps: CompleterDeps): Completer {
     voided(id, attempt, reason) {
       const { log, clock } = deps.ports;
       if (!canSettle(deps.session)) return;
+      if (deps.claimAhead.dequeue(id, attempt)) {
+        deps.claimAhead.withdraw();
+        return concludeVoided(deps, id, attempt);
+      }
       log.warn("could not start an attempt", { task: id, attempt, reason });
       clock.after(voidedDelayMs, () => concludeVoided(deps, id, attempt));
     },

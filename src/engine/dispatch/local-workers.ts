@@ -6,8 +6,15 @@ import type { WorkerView, StoredWorker } from "../../core/worker.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertReady, type Session } from "../base/session.ts";
-import { workerState, type Slot, type Worker, type Workers } from "../execution/workers.ts";
+import {
+  needsKeeper,
+  workerState,
+  type Slot,
+  type Worker,
+  type Workers,
+} from "../execution/workers.ts";
 import type { Announce } from "../membership/membership-loop.ts";
+import type { ClaimAhead } from "./claim-ahead.ts";
 import type { Picker } from "./picker.ts";
 
 interface LocalWorkersDeps {
@@ -17,6 +24,7 @@ interface LocalWorkersDeps {
   readonly announce: Announce;
   readonly workers: Workers;
   readonly picker: Picker;
+  readonly claimAhead: ClaimAhead;
 }
 
 /** Operations on this node's workers, for users and other nodes. */
@@ -61,6 +69,7 @@ export function createLocalWorkers(deps: LocalWorkersDeps): LocalWorkers {
     assertCanSetPaused(worker, paused);
     worker.stopping = false;
     worker.paused = paused;
+    if (paused) deps.claimAhead.withdraw();
     workers.refresh(worker);
     const operations = storedOperations([worker]);
     if (operations.length > 0) await store.write(operations);
@@ -89,6 +98,7 @@ export function createLocalWorkers(deps: LocalWorkersDeps): LocalWorkers {
       if (kind !== "attached" && kind !== "external") assertReady(deps);
       const worker = workers.find(idOrPrefix);
       worker.stopping = true;
+      if (needsKeeper(worker.group)) deps.claimAhead.withdraw();
       workers.refresh(worker);
       const last = show(worker);
       if (worker.task === undefined) workers.remove(worker);

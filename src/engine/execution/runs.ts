@@ -89,6 +89,8 @@ export interface RunCallbacks {
   unstarted(id: TaskId, attempt: number): void;
   /** The nodes that may have the task's files are unreachable. Any node may retry it later. */
   incomplete(id: TaskId, attempt: number): void;
+  /** Returns `maxRunning` if the attempt must wait in the keeper for a slot. */
+  launching(id: TaskId, attempt: number, worker: Worker): number | undefined;
   /** A task on this node has reported its progress. */
   progressed(id: TaskId, progress: Progress): void;
 }
@@ -201,7 +203,8 @@ async function launch(
     return state.unstarted(run.id, attempt);
   }
   run.launched = true;
-  drivers.launch(completed(plan.request, prepared.environment, leaseMs), journal);
+  const maxRunning = state.launching(run.id, attempt, worker);
+  drivers.launch(completed(plan.request, prepared.environment, leaseMs, maxRunning), journal);
 }
 
 async function prepare(
@@ -230,11 +233,13 @@ function completed(
   request: RunRequest,
   added: RunRequest["environment"] | undefined,
   leaseMs: number,
+  maxRunning: number | undefined,
 ): RunRequest {
   return {
     ...request,
     ...(added && { environment: { ...request.environment, ...added } }),
     ...(leaseMs !== noLease && { leaseMs }),
+    ...(maxRunning !== undefined && { maxRunning }),
   };
 }
 

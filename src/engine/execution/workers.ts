@@ -286,7 +286,8 @@ function acceptsTasks({ keeperProblem }: State, { paused, stopping, group }: Wor
   return !paused && !stopping && (keeperProblem === undefined || !needsKeeper(group));
 }
 
-function needsKeeper({ isExternal, driver }: SlotGroup): boolean {
+/** Whether the group's tasks run on this machine. */
+export function needsKeeper({ isExternal, driver }: SlotGroup): boolean {
   return !isExternal && driver === undefined;
 }
 

@@ -35,14 +35,14 @@ async function afterStreak(runMs) {
   return { world, inState, claimed, endRunning };
 }
 
-it("claims one short task ahead for each slot, and starts it when a slot is free", async () => {
+it("claims short tasks ahead, and starts them when slots are free", async () => {
   const { world, inState, claimed, endRunning } = await afterStreak(5);
   const ahead = await claimed();
-  expect(ahead).toHaveLength(2);
+  expect(ahead).toHaveLength(4);
   expect(world.engine.control.status().queues.running).toBe(2);
   await endRunning();
   const running = await inState("RUNNING");
-  expect(running.map(({ id }) => id).toSorted()).toEqual(ahead);
+  expect(ahead).toEqual(expect.arrayContaining(running.map(({ id }) => id)));
   expect(new Set(running.map(({ workerId }) => workerId)).size).toBe(2);
 });
 
@@ -55,7 +55,7 @@ it("releases the claims if long tasks take all slots", async () => {
   const ahead = await claimed();
   world.clock.advance(500);
   for (const id of ahead) await world.reaches(id, "WAITING");
-  expect([ahead.length, await claimed()]).toEqual([2, []]);
+  expect([ahead.length, await claimed()]).toEqual([4, []]);
 });
 
 it("never starts a task that is cancelled while it waits for a slot", async () => {
@@ -74,4 +74,26 @@ it("keeps to its slots after a restart, and releases what it had claimed ahead",
   await eventually("none is claimed", async () => (await inState("CLAIMED", next)).length === 0);
   expect(await inState("RUNNING", next)).toHaveLength(2);
   expect(world.runner.running()).toHaveLength(2);
+});
+
+it.each(["pause", "stop"])("releases the claims when a user runs `worker %s`", async (action) => {
+  const { world, claimed } = await afterStreak(5);
+  const ahead = await claimed();
+  const { control } = world.engine;
+  const [{ id: worker }] = await control.workers();
+  await control[`${action}Worker`](worker);
+  for (const id of ahead) await world.reaches(id, "WAITING");
+  for (const { id } of world.runner.running()) world.runner.end(id);
+  await eventually("the other slot is used", () => world.runner.running()[0]);
+  expect(world.runner.running()).toHaveLength(1);
+});
+
+it("releases the claims before the node stops", async () => {
+  const { world, claimed } = await afterStreak(5);
+  const ahead = await claimed();
+  const ticking = setInterval(() => world.clock.advance(1), 1);
+  onTestFinished(() => clearInterval(ticking));
+  await world.engine.stop({ stopTasks: false });
+  const records = await world.store.getMany("task", ahead);
+  expect(records.map(({ decided }) => decided.value.phase)).toEqual(Array(4).fill("OPEN"));
 });
