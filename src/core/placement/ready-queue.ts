@@ -39,6 +39,8 @@ export interface ReadyQueues {
   first(
     accepts: (needs: Needs, front: WaitingTask) => boolean,
     turnOf?: (task: WaitingTask) => ClaimTurn,
+    /** From 0 to 1: scans deeper, and takes a `due` task at this place, but only among many. */
+    scatter?: number,
   ): WaitingTask | undefined;
   size(): number;
   /** Whether any waiting task declares resources. */
@@ -61,6 +63,9 @@ export function comparePick(a: WaitingTask, b: WaitingTask): number {
  * node. The bound keeps old tasks from starving.
  */
 const scanDepthMax = 64;
+/** Well beyond the claims that other nodes have made, but not yet announced. */
+const scatterDepthMax = 256;
+const scatterDueMin = 128;
 
 export function createReadyQueues(): ReadyQueues {
   const queues = new Map<
@@ -91,7 +96,7 @@ export function createReadyQueues(): ReadyQueues {
       if (task.needs.resources) sized -= 1;
       return true;
     },
-    first(accepts, turnOf = () => "first") {
+    first(accepts, turnOf = () => "first", scatter) {
       let best: Candidate | undefined;
       for (const { needs, list } of queues.values()) {
         const head = list.items[0];
@@ -99,7 +104,7 @@ export function createReadyQueues(): ReadyQueues {
           continue;
         }
         if (!accepts(needs, head)) continue;
-        const found = bestOf(list.items, turnOf);
+        const found = bestOf(list.items, turnOf, scatter);
         if (found !== undefined && (best === undefined || isBetter(found, best))) best = found;
       }
       return best?.task;
@@ -134,15 +139,18 @@ function isBetter(a: Candidate, b: Candidate): boolean {
 function bestOf(
   tasks: readonly WaitingTask[],
   turnOf: (task: WaitingTask) => ClaimTurn,
+  scatter: number | undefined,
 ): Candidate | undefined {
-  let due: WaitingTask | undefined;
-  for (let index = 0; index < scanDepthMax; index += 1) {
+  const due: WaitingTask[] = [];
+  const depth = Math.min(tasks.length, scatter === undefined ? scanDepthMax : scatterDepthMax);
+  for (let index = 0; index < depth; index += 1) {
     const task = tasks[index];
-    if (task === undefined) break;
-    if (due !== undefined && task.priority < due.priority) break;
+    if (task === undefined || task.priority < (due[0]?.priority ?? -Infinity)) break;
     const turn = turnOf(task);
     if (turn === "first") return { task, isFirst: true };
-    if (turn === "due") due ??= task;
+    if (turn === "due") due.push(task);
   }
-  return due === undefined ? undefined : { task: due, isFirst: false };
+  if (scatter !== undefined && due.length < scatterDueMin) return undefined;
+  const task = due[Math.floor((scatter ?? 0) * due.length)];
+  return task && { task, isFirst: false };
 }

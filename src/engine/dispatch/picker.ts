@@ -274,7 +274,9 @@ function pickFor(
   }
   function next(): WaitingTask | undefined {
     holdBack.update();
-    return queues.first(accepts, turnOf);
+    // The oldest task of another node is the one that it has most likely just claimed.
+    const isAhead = group.free.size === 0 && !deps.members.isAlone();
+    return queues.first(accepts, turnOf, isAhead ? deps.ports.random.float() : undefined);
   }
   function take(waiting: WaitingTask, worker: Worker): boolean {
     withdraw(state, waiting.id);

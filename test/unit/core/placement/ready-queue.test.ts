@@ -86,3 +86,22 @@ describe("eligibility", () => {
     expect(new Set(keys).size).toBe(3);
   });
 });
+
+describe("a node that claims ahead", () => {
+  function firstOf(count, own, scatter) {
+    const queues = createReadyQueues();
+    for (let createdAt = 0; createdAt < count; createdAt += 1) {
+      queues.add({ id: `t${createdAt}`, priority: 0, createdAt, needs: { type: "a", tags: [] } });
+    }
+    const turnOf = ({ createdAt }) => (createdAt === own ? "first" : "due");
+    return queues.first(() => true, turnOf, scatter)?.createdAt;
+  }
+
+  it("looks further for a task that prefers it", () => {
+    expect([firstOf(1_000, 200, undefined), firstOf(1_000, 200, 0)]).toEqual([0, 200]);
+  });
+
+  it("takes another node's task at a random place, and only from a long queue", () => {
+    expect([firstOf(1_000, -1, 0.5), firstOf(100, -1, 0.5)]).toEqual([128, undefined]);
+  });
+});
