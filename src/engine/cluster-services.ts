@@ -20,10 +20,11 @@ export type ClusterServices = ReturnType<typeof createClusterServices>;
 export function createClusterServices(tasks: TaskServices) {
   const { replica, runs, feed } = tasks;
   const localStatus = createLocalStatus(tasks);
-  const antiEntropy = createAntiEntropy(tasks, localStatus.markSynced);
+  const load = { isBacklogged: () => isBacklogged(tasks) };
+  const antiEntropy = createAntiEntropy({ ...tasks, ...load }, localStatus.markSynced);
   const broadcast = createBroadcast(tasks, {
     missed: antiEntropy.scheduleSync,
-    isBacklogged: () => isBacklogged(tasks),
+    ...load,
     storeFailed(removed) {
       endCancelled(tasks);
       for (const id of removed) {

@@ -36,6 +36,7 @@ interface AntiEntropyDeps {
   readonly runs: Runs;
   readonly collector: Collector;
   readonly merger: Merger;
+  isBacklogged(): boolean;
 }
 
 /**
@@ -64,6 +65,8 @@ export interface AntiEntropy {
 
 /** Digests differ briefly while a broadcast is in flight, so a shorter mismatch is ignored. */
 const differsMsMax = 1_500;
+/** While a backlog drains they always differ, and a sync only sends again what is in flight. */
+const backloggedDiffersMsMax = 10_000;
 const syncDelayMs = 50;
 const roundIntervalMs = 10_000;
 /** The round interval until the first sync completes. */
@@ -121,7 +124,8 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
       }
       const since = state.differingSince.get(peer) ?? clock.monotonic();
       state.differingSince.set(peer, since);
-      if (clock.monotonic() - since > differsMsMax) soon(state, peer);
+      const maxMs = deps.isBacklogged() ? backloggedDiffersMsMax : differsMsMax;
+      if (clock.monotonic() - since > maxMs) soon(state, peer);
     },
     syncWith: async (peer) => (await syncWith(state, peer)) && !deps.quarantine.hasKeyed(),
     differsSince: (peer) => state.differingSince.get(peer),
