@@ -6,7 +6,7 @@ import { createScene } from "./scene.ts";
 import { begin } from "./stories/story.ts";
 import { definitionOf } from "./users/schedules.ts";
 
-test.each([5, 2_000])("a tick's run of %i ms is stored once on each peer", async (runMs) => {
+test.each([5, 2_000])("a tick's run of %i ms is sent to one other voter, once", async (runMs) => {
   const scene = createScene(1, true, { machines: 3 });
   const [first] = (await begin(scene)) as [Machine];
   const definition = definitionOf("a", { when: "*/5 * * * * *", runMs });
@@ -18,6 +18,6 @@ test.each([5, 2_000])("a tick's run of %i ms is stored once on each peer", async
   const count = (pattern: RegExp): number => lines.filter((line) => pattern.test(line)).length;
   expect(count(/command starts/)).toBe(4);
   expect(count(/question \d+: accept \d+ OPEN/)).toBe(4);
-  expect(count(/question \d+: store/)).toBe(8);
+  expect(count(/question \d+: store/)).toBe(4);
   expect(scene.fault()).toBeUndefined();
 });

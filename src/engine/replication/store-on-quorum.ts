@@ -1,5 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import type { Clock } from "../../ports/clock.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EngineOptions } from "../base/ports.ts";
 import { otherVoters } from "../consensus/other-voters.ts";
@@ -13,18 +14,29 @@ export interface StoreOnQuorumDeps {
   readonly merger: Merger;
 }
 
-/** Stores records here and on other voters, and returns whether a quorum has them all. */
+/**
+ * Stores records here and on other voters, and returns whether a quorum has them all. With `clock`,
+ * the requests are hedged, and the remaining voters get the records by broadcast.
+ */
 export async function storeOnQuorum(
   { options, members, merger }: StoreOnQuorumDeps,
   records: readonly TaskRecord[],
   voters: readonly NodeId[],
+  clock?: Clock,
 ): Promise<boolean> {
   const { others, needed } = otherVoters(options.nodeId, voters);
+  const isRunner = (voter: NodeId): number => Number(voter === records[0]?.fast);
+  const alive = others.filter(members.isAlive);
+  const ranked = clock
+    ? members.quickestFirst(alive).toSorted((a, b) => isRunner(b) - isRunner(a))
+    : alive;
+  async function storeOn(voter: NodeId): Promise<boolean> {
+    const { ids, gone } = await storeRecords(members.rpc, voter, records);
+    return ids.length + gone.length === records.length;
+  }
+  const hedging = clock && { clock, roundTripMs: members.rpc.roundTripMs };
   const [holders] = await Promise.all([
-    awaitQuorum(others.filter(members.isAlive), needed, async (voter) => {
-      const { ids, gone } = await storeRecords(members.rpc, voter, records);
-      return ids.length + gone.length === records.length;
-    }),
+    awaitQuorum(ranked, needed, storeOn, hedging),
     merger.merge(records, "quorum-read"),
   ]);
   return holders.length >= needed;
@@ -40,7 +52,8 @@ export function storeOutbox(
   owner: TaskRecord,
   records: readonly TaskRecord[],
   voters: readonly NodeId[],
+  clock?: Clock,
 ): Promise<boolean> {
   const isHeld = deps.members.whyUndecided(voters) !== undefined;
-  return storeOnQuorum(deps, records, isHeld ? votersOf(owner) : voters);
+  return storeOnQuorum(deps, records, isHeld ? votersOf(owner) : voters, clock);
 }

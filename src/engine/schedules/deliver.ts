@@ -41,7 +41,7 @@ export function createOutboxDelivery(deps: DeliveryDeps): OutboxDelivery {
       const outbox = valueIn(schedule, "schedule")?.outbox;
       if (outbox === undefined || delivered.has(outbox)) return true;
       const records = runRecords(ports.hash, schedule.decided.spec.named?.name ?? "", outbox);
-      const isStored = await storeOutbox(deps, schedule, records, outbox.voters);
+      const isStored = await storeOutbox(deps, schedule, records, outbox.voters, ports.clock);
       if (isStored) delivered.add(outbox);
       return isStored;
     },
