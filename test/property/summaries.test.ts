@@ -72,7 +72,7 @@ async function start(disk: SimDisk, boot: number, writesMax: number) {
   );
   let found: (readonly [TaskId, unknown])[] = [];
   await summaries.load({
-    summaries: (all) => void found.push(...all.map((each) => [each.id, each] as const)),
+    summary: (each) => void found.push([each.id, each]),
     record: (id, task) => void found.push([id, task && essenceOf(task)]),
     discardSummaries: () => void (found = []),
   });

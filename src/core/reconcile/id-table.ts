@@ -36,6 +36,11 @@ interface State {
   shift: number;
   /** The number of slots that have ever been used. */
   used: number;
+  /**
+   * Slots from this one on are in no chain yet. Linking misses the CPU's cache, and a loop that
+   * does nothing else overlaps those misses, which matters when a million ids are added at once.
+   */
+  linked: number;
   readonly free: number[];
   /** The schemas accept any string as an id, so those that are not UUIDs are kept in maps. */
   readonly otherSlots: Map<TaskId, number>;
@@ -51,6 +56,7 @@ export function createIdTable(): IdTable {
     next: new Int32Array(1 << firstBits),
     shift: 32 - firstBits,
     used: 0,
+    linked: 0,
     free: [],
     otherSlots: new Map(),
     otherIds: new Map(),
@@ -81,6 +87,7 @@ const dashes = [8, 13, 18, 23];
 const digitPlaces = [...Array(36).keys()].filter((place) => !dashes.includes(place));
 const digitCodes = Array.from({ length: 16 }, (_, digit) => digit.toString(16).charCodeAt(0));
 const digitValues = Int8Array.from({ length: 128 }, (_, code) => digitCodes.indexOf(code));
+const quarterPlaces = digitPlaces.filter((_, digit) => digit % 4 === 0);
 const dashCode = "-".charCodeAt(0);
 
 /** The result of the last `parse`. One id is often looked up several times in a row. */
@@ -88,17 +95,27 @@ const parsed = { id: "", isUuid: false, words: new Int32Array(4) };
 
 function parse(id: string): boolean {
   if (id === parsed.id) return parsed.isUuid;
-  let [word, signs] = [0, 0];
-  for (let digit = 0; digit < 32; digit += 1) {
-    const value = digitValues[id.charCodeAt(digitPlaces[digit] ?? 0)] ?? -1;
-    signs |= value;
-    word = (word << 4) | value;
-    parsed.words[digit >> 3] = word;
+  let signs = 0;
+  for (let word = 0; word < 4; word += 1) {
+    const high = quarter(id, quarterPlaces[2 * word] ?? 0);
+    const low = quarter(id, quarterPlaces[2 * word + 1] ?? 0);
+    signs |= high | low;
+    parsed.words[word] = (high << 16) | low;
   }
+  for (const place of dashes) if (id.charCodeAt(place) !== dashCode) signs = -1;
   parsed.id = id;
-  parsed.isUuid =
-    signs >= 0 && id.length === 36 && dashes.every((place) => id.charCodeAt(place) === dashCode);
+  parsed.isUuid = signs >= 0 && id.length === 36;
   return parsed.isUuid;
+}
+
+/** The value of the four hexadecimal digits from `at`. Negative if one is not a digit. */
+function quarter(id: string, at: number): number {
+  const high = (digitAt(id, at) << 4) | digitAt(id, at + 1);
+  return (high << 8) | (digitAt(id, at + 2) << 4) | digitAt(id, at + 3);
+}
+
+function digitAt(id: string, at: number): number {
+  return digitValues[id.charCodeAt(at)] ?? -1;
 }
 
 const codes = Array<number>(36).fill(dashCode);
@@ -118,7 +135,8 @@ function packedAt({ words, otherIds }: State, slot: number): PackedId {
   return other ?? [words[at] ?? 0, words[at + 1] ?? 0, words[at + 2] ?? 0, words[at + 3] ?? 0];
 }
 
-function find({ words, heads, next, shift, otherSlots }: State, id: TaskId): number {
+function find(state: State, id: TaskId): number {
+  const { words, heads, next, shift, otherSlots } = linkAll(state);
   if (!parse(id)) return otherSlots.get(id) ?? -1;
   const wanted = parsed.words;
   let slot = heads[(wanted[0] ?? 0) >>> shift] ?? -1;
@@ -135,7 +153,7 @@ function add(state: State, id: TaskId): number {
   const slot = state.free.pop() ?? state.used++;
   if (parse(id)) {
     for (let word = 0; word < 4; word += 1) state.words[slot * 4 + word] = parsed.words[word] ?? 0;
-    link(state, slot);
+    if (slot < state.linked) link(state, slot);
   } else {
     const own = detachedId(id);
     state.otherSlots.set(own, slot);
@@ -150,18 +168,27 @@ function link({ words, heads, next, shift }: State, slot: number): void {
   heads[chain] = slot;
 }
 
+function linkAll(state: State): State {
+  const { used, otherIds } = state;
+  for (let slot = state.linked; slot < used; slot += 1) {
+    if (otherIds.size === 0 || !otherIds.has(slot)) link(state, slot);
+  }
+  state.linked = used;
+  return state;
+}
+
 /** Doubles the table, whose slots are all in use. */
 function grow(state: State): void {
-  const { used, otherIds } = state;
+  const { used } = state;
   state.words = withRoom(state.words, used * 8);
   state.heads = new Int32Array(used * 2).fill(-1);
   state.next = new Int32Array(used * 2);
   state.shift -= 1;
-  for (let slot = 0; slot < used; slot += 1) if (!otherIds.has(slot)) link(state, slot);
+  state.linked = 0;
 }
 
 function remove(state: State, slot: number): void {
-  const { words, heads, next, shift, otherIds } = state;
+  const { words, heads, next, shift, otherIds } = linkAll(state);
   state.free.push(slot);
   const other = otherIds.get(slot);
   if (other !== undefined) {
@@ -188,7 +215,7 @@ function compare(state: State, a: number, b: number): number {
 }
 
 function* withPrefix(state: State, prefix: string): Generator<number> {
-  const { heads, next, shift } = state;
+  const { heads, next, shift } = linkAll(state);
   for (const [id, slot] of state.otherSlots) if (id.startsWith(prefix)) yield slot;
   const start = prefix.slice(0, 8);
   if (!/^[0-9a-f]*$/.test(start)) return;

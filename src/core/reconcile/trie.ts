@@ -15,6 +15,8 @@ import { createIdTable, type IdTable, withRoom } from "./id-table.ts";
 export interface DigestTrie {
   /** Inserts or replaces the task's digest. */
   put(id: TaskId, digest: Digest): void;
+  /** A faster `put` for an id that is absent. */
+  putNew(id: TaskId, digest: Digest): void;
   /** Returns whether the task was present. */
   remove(id: TaskId): boolean;
   digestOf(id: TaskId): Digest | undefined;
@@ -55,14 +57,11 @@ export function createDigestTrie(): DigestTrie {
   let state = emptyState();
   return {
     put(id, digest) {
-      let slot = state.ids.find(id);
-      if (slot < 0) slot = state.ids.add(id);
-      else change(state, id, -1, digestAt(state, slot));
-      change(state, id, 1, digest);
-      state.digests = withRoom(state.digests, slot * 2 + 2);
-      state.digests[slot * 2] = digest.high;
-      state.digests[slot * 2 + 1] = digest.low;
+      const slot = state.ids.find(id);
+      if (slot >= 0) change(state, id, -1, digestAt(state, slot));
+      set(state, slot < 0 ? state.ids.add(id) : slot, id, digest);
     },
+    putNew: (id, digest) => set(state, state.ids.add(id), id, digest),
     remove(id) {
       const slot = state.ids.find(id);
       if (slot < 0) return false;
@@ -90,6 +89,13 @@ function emptyState(): State {
     buckets: Array<Sum | undefined>(16 ** bucketDigits).fill(undefined),
     root: { count: 0, high: 0, low: 0 },
   };
+}
+
+function set(state: State, slot: number, id: TaskId, digest: Digest): void {
+  change(state, id, 1, digest);
+  state.digests = withRoom(state.digests, slot * 2 + 2);
+  state.digests[slot * 2] = digest.high;
+  state.digests[slot * 2 + 1] = digest.low;
 }
 
 function digestAt({ digests }: State, slot: number): Digest {

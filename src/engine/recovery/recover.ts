@@ -139,14 +139,12 @@ function isStray({ replica, options, unrecorded }: RecoverDeps, [id, attempt]: S
 async function readTasks(deps: RecoverDeps): Promise<void> {
   const { ports, replica, trie, statsHistory } = deps;
   const live: TaskRecord[] = [];
+  const now = ports.clock.now();
   await deps.summaries.load({
-    summaries(summaries) {
-      const now = ports.clock.now();
-      for (const { id, type, digest, row, times } of summaries) {
-        trie.put(id, digest);
-        replica.rows.loadEnded(id, row);
-        statsHistory.putEnded(type, times, now);
-      }
+    summary({ id, type, digest, row, times }) {
+      trie.putNew(id, digest);
+      replica.rows.loadEnded(id, row);
+      statsHistory.putEnded(type, times, now);
     },
     discardSummaries() {
       trie.clear();

@@ -13,7 +13,7 @@ export interface TaskIndex {
   put(record: TaskRecord): void;
   /** Adds a task at startup, without caching a closed record. Call `loaded` after the last. */
   load(id: TaskId, record: TaskRecord): void;
-  /** Like `load`, for an ended task whose record has not been read. */
+  /** Like `load`, for an ended task that is not indexed, and whose record has not been read. */
   loadEnded(id: TaskId, facts: RowFacts): void;
   /** Sorts all loaded rows into their buckets in one pass. */
   loaded(): void;
@@ -82,7 +82,7 @@ export function createTaskIndex(): TaskIndex {
       const slot = setRow(state, id, facts);
       if (facts.finishedAt === 0) state.columns.records.set(slot, record);
     },
-    loadEnded: (id, facts) => void setRow(state, id, facts),
+    loadEnded: (id, facts) => fillRow(state, state.columns.ids.add(id), id, facts),
     loaded() {
       for (const lists of [state.buckets, state.topLevel, state.members]) lists.clear();
       for (const slot of state.columns.sortedSlots()) relist(state, "append", slot);
@@ -159,9 +159,13 @@ function setRow(state: State, id: TaskId, facts: RowFacts): number {
     relist(state, "remove", slot);
     regroup(state, "remove", id, columns.shapeAt(slot));
   }
-  columns.set(slot, facts);
-  regroup(state, "add", id, columns.shapeAt(slot));
+  fillRow(state, slot, id, facts);
   return slot;
+}
+
+function fillRow(state: State, slot: number, id: TaskId, facts: RowFacts): void {
+  state.columns.set(slot, facts);
+  regroup(state, "add", id, state.columns.shapeAt(slot));
 }
 
 function relist(state: State, change: "append" | "insert" | "remove", slot: number): void {

@@ -32,20 +32,22 @@ export class Ledger {
     return slot < 0 ? undefined : this.#blockNumbers[slot];
   }
 
-  /** Notes a block that is on disk. */
-  noteBlock(number: number, ids: readonly TaskId[]): void {
+  /** Notes a block that is on disk. Call `noteTask` for each of its tasks. */
+  noteBlock(number: number): void {
     this.blocks += 1;
     this.#nextBlock = Math.max(this.#nextBlock, number + 1);
-    for (const id of ids) {
-      const slot = this.#ids.add(id);
-      this.#blockNumbers = withRoom(this.#blockNumbers, slot + 1);
-      this.#blockNumbers[slot] = number;
-    }
+  }
+
+  noteTask(id: TaskId, block: number): void {
+    const slot = this.#ids.add(id);
+    this.#blockNumbers = withRoom(this.#blockNumbers, slot + 1);
+    this.#blockNumbers[slot] = block;
   }
 
   addBlock(summaries: readonly Summary[]): StoreOperation {
     const [number, value] = [this.#nextBlock, packBlock(summaries)];
-    this.noteBlock(number, value.ids);
+    this.noteBlock(number);
+    for (const id of value.ids) this.noteTask(id, number);
     return { kind: "put", table: "summary", key: blockKey(number), value };
   }
 

@@ -7,7 +7,7 @@ import { type Summary, summaryOf, unpackBlock } from "./summary.ts";
 
 /** Receives each stored task once, either as a summary or as a record. */
 export interface TaskSink {
-  summaries(summaries: readonly Summary[]): void;
+  summary(summary: Summary): void;
   /** `record` is undefined if it is damaged. */
   record(id: TaskId, record: TaskRecord | undefined): void;
   /** The summaries so far turned out to be unusable. No record has been passed yet. */
@@ -39,8 +39,7 @@ export async function readSummarized(reading: Reading, blocks: number): Promise<
   }
   for await (const { key, value } of store.scan("summary")) {
     if (value === undefined) return false;
-    ledger.noteBlock(Number(key), value.ids);
-    sink.summaries(unpackBlock(value).filter(({ id }) => !ledger.changed.has(id)));
+    readBlock(reading, Number(key), unpackBlock(value));
   }
   if (ledger.blocks !== blocks || store.status().corrupted) return false;
   for (const ids of chunksOf([...ledger.changed], chunkKeys)) {
@@ -60,6 +59,15 @@ export async function readSummarized(reading: Reading, blocks: number): Promise<
     }
   }
   return true;
+}
+
+/** One pass, so that each id is parsed once for all the tables that it enters. */
+function readBlock({ ledger, sink }: Reading, number: number, block: readonly Summary[]): void {
+  ledger.noteBlock(number);
+  for (const summary of block) {
+    ledger.noteTask(summary.id, number);
+    if (!ledger.changed.has(summary.id)) sink.summary(summary);
+  }
 }
 
 /** Tells a damaged record from a deleted one, which `getMany` does not. */
