@@ -67,7 +67,7 @@ export async function trimLogs(
   hasEnded: boolean,
 ): Promise<void> {
   // This runs once for every attempt, so the usual case makes as few system calls as possible.
-  const sizes = logStreams.map((stream) => logSize(directory, stream));
+  const sizes = logStreams.map((stream) => logSize(directory, stream, hasEnded));
   // A single short log has no hole and no order, and a stale mark matters only if it can grow.
   if (hasEnded && sizes.includes(0) && Math.max(...sizes) <= bytesMax / 2) return;
   const hasMark = logStreams.some((stream) => readMark(directory, stream) !== undefined);

@@ -37,8 +37,9 @@ export function logPlaces(directory: string, stream: LogStream): readonly [strin
  * The size of a log, or 0 if there is none. Synchronous, because followers ask often and the call
  * takes about 3 µs, against 40 through the thread pool.
  */
-export function logSize(directory: string, stream: LogStream): number {
+export function logSize(directory: string, stream: LogStream, hasEnded = false): number {
   const [live, ended] = logPlaces(directory, stream);
+  if (hasEnded) return (fileAt(ended) ?? fileAt(live))?.size ?? 0;
   return (fileAt(live) ?? fileAt(ended))?.size ?? 0;
 }
 
