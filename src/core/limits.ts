@@ -81,15 +81,16 @@ export const limits = {
   eventsMax: 20_000,
   /** Other nodes named in an event id, about 20 bytes each. A reader can resume on any of them. */
   heardFromMax: 32,
-  /**
-   * Tasks per batch submission, and how many are created concurrently. The voters must respond to
-   * all of those within `createMsMax`.
-   */
+  /** Tasks per batch submission. */
   submissionsMax: 1_000,
+  /** Messages of one queue that are submitted concurrently. */
   submittedAtOnceMax: 64,
-  /** Tasks that all REST requests together create concurrently: fewer while the node is slow. */
-  creatingMin: 16,
-  creatingMax: 128,
+  /**
+   * Tasks that all REST requests together create concurrently: fewer while the node is slow. The
+   * voters must respond to all of them within `createMsMax`.
+   */
+  creatingMin: 64,
+  creatingMax: 256,
   /**
    * Admitted submissions: single tasks, tasks in arrays, and the bodies of both. Further ones get
    * 429. A cluster stores this many in a few seconds, well within a client's timeout.

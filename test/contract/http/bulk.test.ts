@@ -74,7 +74,8 @@ describe("a list of tasks", () => {
     const bodies = Array.from({ length: limits.submissionsMax }, () => ({ type: "bash_task" }));
     const answer = await served.ask("POST", "/task/", { body: JSON.stringify(bodies) });
     expect(answer.json()).toHaveLength(bodies.length);
-    expect(most).toBe(limits.submittedAtOnceMax);
+    expect(most).toBeGreaterThanOrEqual(limits.creatingMin);
+    expect(most).toBeLessThanOrEqual(limits.creatingMax);
     await served.stop();
   });
 

@@ -69,17 +69,10 @@ it.each([
   ["single tasks", limits.backlogSinglesMax, 1, true],
   ["bytes", 64, limits.backlogBytesMax / 64, false],
 ])("bounds %s, and frees the room of those that fail", async (_what, count, bytes, takesArray) => {
-  const backlog = createBacklog();
-  const hasRoom = (body?: Uint8Array): boolean => {
-    try {
-      backlog.assertRoom(body);
-      return true;
-    } catch {
-      return false;
-    }
-  };
+  const backlog = createBacklog(createManualClock());
+  const hasRoom = (body?: Uint8Array): boolean => backlog.refusal(body) === undefined;
   const requests = Array.from({ length: count }, () => {
-    backlog.assertRoom(undefined);
+    expect(hasRoom()).toBe(true);
     return backlog.during({ bytes, listed: 0 }, () => store.promise);
   });
   expect([hasRoom(), hasRoom(Buffer.from('{"tags": []}'))]).toEqual([false, false]);
@@ -93,7 +86,7 @@ it("lets the event loop turn between submissions that need no I/O", async () => 
   const pace = createPacer(createManualClock());
   const startedAtTurn = new Promise((resolve) => setImmediate(() => resolve(started)));
   for (let count = 0; count < 1_000; count += 1) await pace(async () => (started += 1));
-  expect(await startedAtTurn).toBe(limits.creatingMax);
+  expect(await startedAtTurn).toBe(64);
 });
 
 it("does not let slow submissions block the others", async () => {

@@ -1,20 +1,24 @@
 import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
+import type { Clock } from "../../../ports/clock.ts";
+import { createTurnGate } from "./turn-gate.ts";
 
 /** The submissions that this node has admitted, and has not stored or rejected yet. */
 export interface Backlog {
   /**
    * Call this before the body is parsed, so that a refusal is cheap. `body` is undefined for a
-   * multipart request, whose files have not been read yet.
-   * @throws REQUESTS_TOO_MANY
+   * multipart request, whose files have not been read yet. Undefined if there is room.
    */
-  assertRoom(body: Uint8Array | undefined): void;
+  refusal(body: Uint8Array | undefined): Promise<BlanketError> | undefined;
   /** Counts a request until `work` has ended. `listed` is 0 for a single task. */
   during<T>(size: { bytes: number; listed: number }, work: () => Promise<T>): Promise<T>;
   tasks(): number;
 }
 
-export function createBacklog(): Backlog {
+/** Even refusals can take all of the CPU time, and reads must not wait behind thousands. */
+const refusalsPerTurn = { min: 64, max: 256 };
+
+export function createBacklog(clock: Clock): Backlog {
   const total = { singles: 0, listed: 0, bytes: 0 };
   // Shared, because capturing a stack would be much of the cost of a refusal.
   const overloaded = new BlanketError(
@@ -22,14 +26,19 @@ export function createBacklog(): Backlog {
     "the node is overloaded with submissions and did not accept this one; send it again in 1 s.",
     { reason: "OVERLOADED", retryAfterSeconds: 1 },
   );
+  const gate = createTurnGate(clock, refusalsPerTurn);
+  async function refuseInTurn(): Promise<BlanketError> {
+    await gate();
+    return overloaded;
+  }
   return {
-    assertRoom(body) {
+    refusal(body) {
       // Separate limits, so that a flood of arrays does not lock out single tasks, or the reverse.
       const isFull =
         body !== undefined && isArray(body)
           ? total.listed >= limits.backlogListedMax
           : total.singles >= limits.backlogSinglesMax;
-      if (isFull || total.bytes >= limits.backlogBytesMax) throw overloaded;
+      return isFull || total.bytes >= limits.backlogBytesMax ? refuseInTurn() : undefined;
     },
     async during({ bytes, listed }, work) {
       const add = (sign: number): void => {

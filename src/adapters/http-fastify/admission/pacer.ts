@@ -1,4 +1,5 @@
 import type { Clock } from "../../../ports/clock.ts";
+import { createTurnGate } from "./turn-gate.ts";
 import { createWindow } from "./window.ts";
 
 /** Runs `create` once it has a slot. Slots are given in the order of the calls. */
@@ -9,6 +10,7 @@ export type Pace = <T>(create: () => Promise<T>) => Promise<T>;
  * such as the copy of a large upload, and must not block the others.
  */
 const slotMsMax = 1_000;
+const startsPerTurn = { min: 8, max: 64 };
 
 interface Slot {
   readonly takenAt: number;
@@ -21,6 +23,7 @@ interface Slot {
  */
 export function createPacer(clock: Clock): Pace {
   const window = createWindow();
+  const gate = createTurnGate(clock, startsPerTurn);
   /** Oldest first. */
   const taken = new Set<Slot>();
   const ended: Slot[] = [];
@@ -55,6 +58,7 @@ export function createPacer(clock: Clock): Pace {
     const isFree = waiting.length === 0 && taken.size < window.size(clock.monotonic());
     const slot = isFree ? take() : await nextFree();
     try {
+      await gate();
       const created = await create();
       window.onCreated(slot.takenAt, clock.monotonic());
       return created;

@@ -80,7 +80,7 @@ export async function submitList(
     }
   }
 
-  await mapConcurrent(plan.order, limits.submittedAtOnceMax, (index) => {
+  await mapConcurrent(plan.order, limits.creatingMax, (index) => {
     const outcome = submit(index);
     started.set(index, outcome);
     return outcome;

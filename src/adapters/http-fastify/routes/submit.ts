@@ -11,7 +11,7 @@ import type { Submission } from "../../../core/task/submission.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
-import { type Backlog, createBacklog } from "../admission/backlog.ts";
+import { createBacklog } from "../admission/backlog.ts";
 import { createPacer } from "../admission/pacer.ts";
 import { audit } from "../audit.ts";
 import { readJsonBody } from "../body.ts";
@@ -30,13 +30,17 @@ const example = '{"type": "bash_task"}';
 export function serveSubmit(app: FastifyInstance, deps: Deps): void {
   const { control } = deps;
   const wait = createWait(deps);
-  const backlog = createBacklog();
+  const backlog = createBacklog(deps.clock);
   const pace = createPacer(deps.clock);
   deps.metrics.gauge("submissions_backlog", backlog.tasks);
 
   serve(app, submitTask, async (request, reply) => {
     const waitMs = parseWait(request.query.wait);
-    const bytes = admit(backlog, request);
+    const json = request.body instanceof Uint8Array ? request.body : undefined;
+    const refusal = backlog.refusal(json);
+    // Sent as an error, because throwing costs a tenth of a refusal.
+    if (refusal !== undefined) return reply.send(await refusal);
+    const bytes = json?.length ?? 0;
     const body = request.isMultipart() ? undefined : readJsonBody(request, example);
     if (Array.isArray(body)) {
       const size = { bytes, listed: body.length };
@@ -55,13 +59,6 @@ export function serveSubmit(app: FastifyInstance, deps: Deps): void {
     const answered = isWaited ? await wait(task, waitMs, reply) : task;
     return { ...answered, warnings };
   });
-}
-
-/** Returns the size of a JSON body. @throws REQUESTS_TOO_MANY */
-function admit(backlog: Backlog, { body }: RequestOf<typeof submitTask>): number {
-  const json = body instanceof Uint8Array ? body : undefined;
-  backlog.assertRoom(json);
-  return json?.length ?? 0;
 }
 
 async function readSubmission(
