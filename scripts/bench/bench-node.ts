@@ -36,6 +36,16 @@ export interface BenchNode extends LiveNode {
   stop(): Promise<void>;
 }
 
+const removal = { recursive: true, force: true, maxRetries: 5 } as const;
+/** Set while the directories are kept until the process exits. */
+let kept: string[] | undefined;
+
+/** On ext4 without a journal, creating files is slow for minutes after many were deleted. */
+export function keepDirectoriesUntilExit(): void {
+  kept = [];
+  process.on("exit", () => kept?.forEach((directory) => rmSync(directory, removal)));
+}
+
 /** A directory for a node, removed after `act`. */
 export async function inDirectory<T>(act: (directory: string) => Promise<T>): Promise<T> {
   const directory = mkdtempSync(join(tmpdir(), "blanket-bench-"));
@@ -45,7 +55,8 @@ export async function inDirectory<T>(act: (directory: string) => Promise<T>): Pr
   try {
     return await act(directory);
   } finally {
-    rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+    if (kept === undefined) rmSync(directory, removal);
+    else kept.push(directory);
   }
 }
 

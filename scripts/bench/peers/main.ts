@@ -6,7 +6,7 @@
  */
 import { spawnSync } from "node:child_process";
 
-import { noopType } from "../bench-node.ts";
+import { keepDirectoriesUntilExit, noopType } from "../bench-node.ts";
 import { runBench } from "../run-bench.ts";
 import { oneNode, oneNodeByRequest, oneNodeLatency, threeNodes } from "./blanket.ts";
 import { bullmq } from "./bullmq.ts";
@@ -17,7 +17,7 @@ import type { Tool, Workload } from "./tool.ts";
 
 const noop: Workload = { name: noopType, command: "true", slots: 2, outputBytes: 0 };
 const peers = [xargs, taskSpooler, hyperQueue, bullmq, gnuParallel, celery];
-const usual = { workload: noop, subject: oneNode, tasks: 1_000, warmUpTasks: 1_000, rounds: 5 };
+const usual = { workload: noop, subject: oneNode, tasks: 2_000, warmUpTasks: 4_000, rounds: 3 };
 /** For peers that take several seconds for the usual round. */
 const short = { tasks: 500, warmUpTasks: 500, rounds: 3 };
 
@@ -104,6 +104,7 @@ function runIsolated(): number {
   return status ?? 1;
 }
 
+keepDirectoriesUntilExit();
 const printsOnly = process.argv.some((argument) => argument.startsWith("--from"));
 if (printsOnly || process.env[insideVariable] === "1") await runBench(comparisons.map(compare));
 else process.exitCode = runIsolated();
