@@ -107,7 +107,7 @@ export function createReadyQueues(): ReadyQueues {
         const found = bestOf(list.items, turnOf, scatter);
         if (found !== undefined && (best === undefined || isBetter(found, best))) best = found;
       }
-      return best?.task;
+      return best?.isContested === true ? undefined : best?.task;
     },
     size: () => size,
     hasSized: () => sized > 0,
@@ -127,6 +127,8 @@ export function createReadyQueues(): ReadyQueues {
 interface Candidate {
   readonly task: WaitingTask;
   readonly isFirst: boolean;
+  /** Not worth claiming ahead, but it still keeps tasks of lower priority from being chosen. */
+  readonly isContested?: boolean;
 }
 
 function isBetter(a: Candidate, b: Candidate): boolean {
@@ -150,7 +152,7 @@ function bestOf(
     if (turn === "first") return { task, isFirst: true };
     if (turn === "due") due.push(task);
   }
-  if (scatter !== undefined && due.length < scatterDueMin) return undefined;
   const task = due[Math.floor((scatter ?? 0) * due.length)];
-  return task && { task, isFirst: false };
+  const isContested = scatter !== undefined && due.length < scatterDueMin;
+  return task && { task, isFirst: false, isContested };
 }

@@ -97,6 +97,14 @@ describe("a node that claims ahead", () => {
     return queues.first(() => true, turnOf, scatter)?.createdAt;
   }
 
+  it("leaves its slots free for another node's task of higher priority", () => {
+    const queues = createReadyQueues();
+    queues.add({ id: "own", priority: 0, createdAt: 0, needs: { type: "a", tags: [] } });
+    queues.add({ id: "urgent", priority: 1, createdAt: 1, needs: { type: "b", tags: [] } });
+    const turnOf = ({ id }) => (id === "own" ? "first" : "due");
+    expect(queues.first(() => true, turnOf, 0)).toBeUndefined();
+  });
+
   it("looks further for a task that prefers it", () => {
     expect([firstOf(1_000, 200, undefined), firstOf(1_000, 200, 0)]).toEqual([0, 200]);
   });
