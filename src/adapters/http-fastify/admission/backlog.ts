@@ -17,6 +17,8 @@ export interface Backlog {
 
 /** Even refusals can take all of the CPU time, and reads must not wait behind thousands. */
 const refusalsPerTurn = { min: 64, max: 256 };
+/** Bounds their memory, since a client can pipeline any number of requests. */
+const deferredMax = 4_096;
 
 export function createBacklog(clock: Clock): Backlog {
   const total = { singles: 0, listed: 0, bytes: 0 };
@@ -27,8 +29,11 @@ export function createBacklog(clock: Clock): Backlog {
     { reason: "OVERLOADED", retryAfterSeconds: 1 },
   );
   const gate = createTurnGate(clock, refusalsPerTurn);
+  let deferred = 0;
   async function refuseInTurn(): Promise<BlanketError> {
-    await gate();
+    deferred += 1;
+    if (deferred <= deferredMax) await gate();
+    deferred -= 1;
     return overloaded;
   }
   return {
