@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -196,7 +196,7 @@ function traceOf(pid: number): string {
     const [environment, commandLine] = ["environ", "cmdline"].map((name) =>
       readFileSync(`/proc/${pid}/${name}`, "utf8"),
     );
-    return `${environment} ${commandLine}`;
+    return `${environment} ${commandLine} ${readlinkSync(`/proc/${pid}/cwd`)}`;
   } catch {
     return "";
   }
