@@ -74,8 +74,8 @@ describe("a list of tasks", () => {
     const bodies = Array.from({ length: limits.submissionsMax }, () => ({ type: "bash_task" }));
     const answer = await served.ask("POST", "/task/", { body: JSON.stringify(bodies) });
     expect(answer.json()).toHaveLength(bodies.length);
-    expect(most).toBeGreaterThanOrEqual(limits.creatingMin);
-    expect(most).toBeLessThanOrEqual(limits.creatingMax);
+    // 64 start in each turn of the event loop, and those of two turns overlap.
+    expect(most).toBe(128);
     await served.stop();
   });
 
