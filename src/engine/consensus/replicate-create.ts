@@ -10,7 +10,7 @@ import { storeRecords } from "../membership/record-rpc.ts";
 import { createCommit, type Commit } from "./commits.ts";
 import type { Decisions } from "./decisions.ts";
 import type { NewRecord } from "./new-record.ts";
-import { otherVoters } from "./other-voters.ts";
+import { contactOrder, otherVoters } from "./other-voters.ts";
 
 export type CreateResult =
   /** The task is committed: a quorum, including this node, has it on disk. */
@@ -112,7 +112,7 @@ async function replicate(
     requests.set(voter, created);
     return created;
   };
-  const ranked = contactOrder(state, record, others);
+  const ranked = contactOrder(state.members, record.fast, others);
   const hedging = { clock: state.clock, roundTripMs: state.members.rpc.roundTripMs };
   // Contact all voters of a `rerun` task: only a voter that knows the claim can grant a lease.
   const firstHedging = record.decided.spec.onLost === "rerun" ? undefined : hedging;
@@ -157,15 +157,4 @@ async function storesAll(
 ): Promise<boolean> {
   const { ids } = await storeRecords(members.rpc, voter, records);
   return ids.length === records.length;
-}
-
-/** Puts the node that is expected to run the task first, so that the Create notifies it. */
-function contactOrder(
-  { members }: State,
-  { fast }: TaskRecord,
-  voters: readonly NodeId[],
-): readonly NodeId[] {
-  const ranked = members.quickestFirst(voters);
-  const runner = ranked.filter((voter) => voter === fast);
-  return [...runner, ...ranked.filter((voter) => voter !== fast)];
 }

@@ -3,7 +3,7 @@ import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
 import type { EngineOptions } from "../base/ports.ts";
-import { otherVoters } from "../consensus/other-voters.ts";
+import { contactOrder, otherVoters } from "../consensus/other-voters.ts";
 import type { Members } from "../membership/members.ts";
 import { storeRecords } from "../membership/record-rpc.ts";
 import type { Merger } from "./merge-records.ts";
@@ -25,11 +25,8 @@ export async function storeOnQuorum(
   clock?: Clock,
 ): Promise<boolean> {
   const { others, needed } = otherVoters(options.nodeId, voters);
-  const isRunner = (voter: NodeId): number => Number(voter === records[0]?.fast);
   const alive = others.filter(members.isAlive);
-  const ranked = clock
-    ? members.quickestFirst(alive).toSorted((a, b) => isRunner(b) - isRunner(a))
-    : alive;
+  const ranked = clock ? contactOrder(members, records[0]?.fast, alive) : alive;
   async function storeOn(voter: NodeId): Promise<boolean> {
     const { ids, gone } = await storeRecords(members.rpc, voter, records);
     return ids.length + gone.length === records.length;
