@@ -87,7 +87,6 @@ const dashes = [8, 13, 18, 23];
 const digitPlaces = [...Array(36).keys()].filter((place) => !dashes.includes(place));
 const digitCodes = Array.from({ length: 16 }, (_, digit) => digit.toString(16).charCodeAt(0));
 const digitValues = Int8Array.from({ length: 128 }, (_, code) => digitCodes.indexOf(code));
-const quarterPlaces = digitPlaces.filter((_, digit) => digit % 4 === 0);
 const dashCode = "-".charCodeAt(0);
 
 /** The result of the last `parse`. One id is often looked up several times in a row. */
@@ -95,27 +94,17 @@ const parsed = { id: "", isUuid: false, words: new Int32Array(4) };
 
 function parse(id: string): boolean {
   if (id === parsed.id) return parsed.isUuid;
-  let signs = 0;
-  for (let word = 0; word < 4; word += 1) {
-    const high = quarter(id, quarterPlaces[2 * word] ?? 0);
-    const low = quarter(id, quarterPlaces[2 * word + 1] ?? 0);
-    signs |= high | low;
-    parsed.words[word] = (high << 16) | low;
+  let [word, signs] = [0, 0];
+  for (let digit = 0; digit < 32; digit += 1) {
+    const value = digitValues[id.charCodeAt(digitPlaces[digit] ?? 0)] ?? -1;
+    signs |= value;
+    word = (word << 4) | value;
+    parsed.words[digit >> 3] = word;
   }
-  for (const place of dashes) if (id.charCodeAt(place) !== dashCode) signs = -1;
   parsed.id = id;
-  parsed.isUuid = signs >= 0 && id.length === 36;
+  parsed.isUuid =
+    signs >= 0 && id.length === 36 && dashes.every((place) => id.charCodeAt(place) === dashCode);
   return parsed.isUuid;
-}
-
-/** The value of the four hexadecimal digits from `at`. Negative if one is not a digit. */
-function quarter(id: string, at: number): number {
-  const high = (digitAt(id, at) << 4) | digitAt(id, at + 1);
-  return (high << 8) | (digitAt(id, at + 2) << 4) | digitAt(id, at + 3);
-}
-
-function digitAt(id: string, at: number): number {
-  return digitValues[id.charCodeAt(at)] ?? -1;
 }
 
 const codes = Array<number>(36).fill(dashCode);
