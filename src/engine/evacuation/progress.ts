@@ -92,11 +92,13 @@ function countUndecided({ pendingSubmissions, votes }: ProgressDeps): number {
   return pendingSubmissions.all().length + drafts.length;
 }
 
-/** A claim counts until its outcome is decided, which is later than the end of its run. */
+/** A claim counts until its outcome is on disk, because only then are its files queued. */
 function countRunning({ replica, runs, options }: ProgressDeps): number {
   let claimed = 0;
-  for (const { working } of replica.liveTasks()) {
-    const isOwn = isClaimedBy(working.decided.value, options.nodeId);
+  for (const { working, published } of replica.liveTasks()) {
+    const isOwn =
+      isClaimedBy(working.decided.value, options.nodeId) ||
+      isClaimedBy(published?.decided.value, options.nodeId);
     if (isOwn && !working.forced && !working.removed) claimed += 1;
   }
   return Math.max(claimed, runs.count());

@@ -113,3 +113,16 @@ it("says so if no node has room for the files, and finishes once one has", async
   undo();
   await cluster.untilSafe("badger");
 });
+
+it("is not safe while the outcome of its last task is being written", async () => {
+  const cluster = await start();
+  const { id } = await cluster.submit("badger", 5_000, { tags: ["badger"] });
+  await cluster.reaches("badger", id, "RUNNING");
+  cluster.machines.badger.files().write(id, "out/report", "report 1");
+  await cluster.evacuate("badger");
+  await cluster.pass(3_000);
+  cluster.machines.badger.disk().slowness = 1_000;
+  await cluster.untilSafe("badger");
+  await cluster.remove("badger", "rabbit");
+  expect(await cluster.report("rabbit", id)).toBe("report 1");
+});
