@@ -5,6 +5,8 @@ const roundTripMsMax = 1_000;
 const roundTrips = {
   /** Sending a second request too early costs only load. */
   hedge: 2,
+  /** Two phases, the delivery of what they decided, and its broadcast. */
+  turn: 4,
   /** TCP needs up to four round trips to replace a lost packet, and the peer needs time too. */
   response: 6,
   /** Two phases. */

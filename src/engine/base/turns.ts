@@ -1,10 +1,12 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
+import { timeoutFor } from "../../core/peer/round-trip.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import type { EngineOptions, EnginePorts } from "./ports.ts";
 
 interface TurnsDeps {
   readonly ports: Pick<EnginePorts, "clock" | "hash">;
   readonly options: Pick<EngineOptions, "nodeId">;
+  readonly members: { readonly rpc: { roundTripMs(nodes: readonly NodeId[]): number } };
 }
 
 /**
@@ -32,7 +34,7 @@ const rankDelayMs = 300;
 /** How long a node keeps waiting for a first-ranked node that is busy with other records. */
 const patienceMsMax = 10_000;
 
-export function createTurns({ ports, options }: TurnsDeps): Turns {
+export function createTurns({ ports, options, members }: TurnsDeps): Turns {
   const waitingSince = new Map<TaskId, number>();
   return {
     inMs(id, nodes, lastActiveAt) {
@@ -45,7 +47,9 @@ export function createTurns({ ports, options }: TurnsDeps): Turns {
       const since = waitingSince.get(id) ?? now;
       waitingSince.set(id, since);
       const activeAt = Math.min(lastActiveAt?.(first) ?? since, since + patienceMsMax);
-      return Math.ceil(Math.max(since, activeAt) + rank * rankDelayMs - now);
+      // Taking over from a node that is only slow would double the load that makes it slow.
+      const delayMs = timeoutFor("turn", rankDelayMs, members.rpc.roundTripMs(nodes));
+      return Math.ceil(Math.max(since, activeAt) + rank * delayMs - now);
     },
     forget: (id) => void waitingSince.delete(id),
     clear: () => waitingSince.clear(),

@@ -5,6 +5,7 @@ import { timeoutFor } from "../../core/peer/round-trip.ts";
 import type { RpcResponse, RpcRequest } from "../../core/peer/rpc.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Network } from "../../ports/network.ts";
+import { createResponseTimes } from "./response-times.ts";
 
 /** Requests to other nodes. Each gets at most one response. */
 export interface Rpc {
@@ -19,7 +20,10 @@ export interface Rpc {
   onDisconnect(peer: NodeId): void;
   /** The number of outstanding calls to this peer. */
   openCalls(peer: NodeId): number;
-  /** The longest round trip to any of these nodes; 0 for this node and disconnected ones. */
+  /**
+   * The longest round trip to any of these nodes, including the time that it has lately taken to
+   * handle a vote. It is 0 for this node and disconnected ones.
+   */
   roundTripMs(nodes: readonly NodeId[]): number;
 }
 
@@ -34,6 +38,7 @@ export function createRpc(
   membership: () => Membership | undefined,
 ): Rpc {
   const waiting = new Map<NodeId, Calls>();
+  const votes = createResponseTimes(clock);
   let last: { readonly message: RequestMessage; readonly sentTo: Set<NodeId> } | undefined;
 
   /** Reuses the message when a request goes to several nodes, so that it is encoded only once. */
@@ -52,10 +57,12 @@ export function createRpc(
       if (!network.send(to, message)) return Promise.resolve(undefined);
       const calls = waiting.get(to) ?? (new Map() as Calls);
       waiting.set(to, calls);
+      const sentAt = clock.monotonic();
       return new Promise((resolve) => {
         const end = (response: RpcResponse | undefined): void => {
           cancel();
           calls.delete(message.call);
+          if (response?.kind === "register") votes.add(to, clock.monotonic() - sentAt);
           resolve(response);
         };
         const timeoutMs = timeoutFor("response", waitMs, roundTripTo(membership(), to));
@@ -67,9 +74,14 @@ export function createRpc(
     onDisconnect(peer) {
       for (const end of Array.from(waiting.get(peer)?.values() ?? [])) end(undefined);
       waiting.delete(peer);
+      votes.forget(peer);
     },
     openCalls: (peer) => waiting.get(peer)?.size ?? 0,
-    roundTripMs: (nodes) => Math.max(0, ...nodes.map((node) => roundTripTo(membership(), node))),
+    roundTripMs: (nodes) =>
+      Math.max(
+        0,
+        ...nodes.map((node) => Math.max(roundTripTo(membership(), node), votes.recentMs(node))),
+      ),
   };
 }
 
