@@ -16,7 +16,7 @@ export interface Backlog {
 }
 
 /** Even refusals can take all of the CPU time, and reads must not wait behind thousands. */
-const refusalsPerTurn = { min: 64, max: 256 };
+const refusalsPerTurn = { min: 16, max: 256 };
 /** Bounds their memory, since a client can pipeline any number of requests. */
 const deferredMax = 4_096;
 

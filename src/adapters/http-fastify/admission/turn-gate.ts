@@ -4,7 +4,7 @@ import type { Clock } from "../../../ports/clock.ts";
 export type TurnGate = () => Promise<void> | undefined;
 
 /** A read waits for up to three turns: for its own, for the store, and for a slow one before. */
-const turnMsMax = 50;
+const turnMsMax = 20;
 
 /**
  * Lets a limited number of callers pass in each turn of the event loop, in the order of their
