@@ -138,7 +138,8 @@ export function createVotes(deps: VotesDeps): Votes {
 }
 
 function cache({ votes, shareParts }: State, id: TaskId, epoch: number, cached: CachedVote): void {
-  if (typeof cached === "object" && cached.accepted?.phase === "OPEN") {
+  // An edited spec, such as a schedule's state, is like no other.
+  if (typeof cached === "object" && cached.accepted?.phase === "OPEN" && !cached.edited) {
     shareParts(cached.accepted.specHash, cached);
   }
   const epochs = votes.get(id) ?? new Map<number, CachedVote>();
