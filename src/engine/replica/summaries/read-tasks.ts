@@ -1,5 +1,6 @@
 import { BlanketError } from "../../../core/errors.ts";
 import type { TaskId } from "../../../core/ids.ts";
+import { createIdTable, type IdTable } from "../../../core/reconcile/id-table.ts";
 import type { TaskRecord } from "../../../core/task/record.ts";
 import type { Store, StoreOperation } from "../../../ports/store.ts";
 import { type Ledger, stampOf } from "./ledger.ts";
@@ -33,13 +34,16 @@ const sortedBlocks = 50;
 /** Returns false, before it passes any record, unless all marks and `blocks` blocks are intact. */
 export async function readSummarized(reading: Reading, blocks: number): Promise<boolean> {
   const { store, ledger, sink } = reading;
+  // Faster to look up than the ledger's set, which would hash each id.
+  const marked = createIdTable();
   for await (const { key, value } of store.scan("changed")) {
     if (value === undefined) return false;
+    marked.add(key as TaskId);
     ledger.changed.add(key as TaskId);
   }
   for await (const { key, value } of store.scan("summary")) {
     if (value === undefined) return false;
-    readBlock(reading, Number(key), unpackBlock(value));
+    readBlock(reading, marked, Number(key), unpackBlock(value));
   }
   if (ledger.blocks !== blocks || store.status().corrupted) return false;
   for (const ids of chunksOf([...ledger.changed], chunkKeys)) {
@@ -62,11 +66,16 @@ export async function readSummarized(reading: Reading, blocks: number): Promise<
 }
 
 /** One pass, so that each id is parsed once for all the tables that it enters. */
-function readBlock({ ledger, sink }: Reading, number: number, block: readonly Summary[]): void {
+function readBlock(
+  { ledger, sink }: Reading,
+  marked: IdTable,
+  number: number,
+  block: readonly Summary[],
+): void {
   ledger.noteBlock(number);
   for (const summary of block) {
     ledger.noteTask(summary.id, number);
-    if (!ledger.changed.has(summary.id)) sink.summary(summary);
+    if (marked.find(summary.id) < 0) sink.summary(summary);
   }
 }
 
