@@ -1,4 +1,3 @@
-import { hash as digest } from "node:crypto";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -6,6 +5,7 @@ import { createSystemClock } from "../../src/adapters/clock-system/clock-system.
 import { createKeeperRunner } from "../../src/adapters/runner-keeper/runner-keeper.ts";
 import { taskIdOf, type NodeId } from "../../src/core/ids.ts";
 import type { RunLimits } from "../../src/core/resources/enforcement.ts";
+import { sha256 } from "../../src/node/sha256.ts";
 import type { Runner } from "../../src/ports/runner.ts";
 import { inDirectory, noopArgv, waitUntilGone } from "./bench-node.ts";
 import { timed } from "./command.ts";
@@ -117,7 +117,7 @@ function createBatches(runner: Runner, directory: string): RunMany {
 }
 
 function idOf(seq: number) {
-  return taskIdOf((bytes) => digest("sha256", bytes, "buffer"), {
+  return taskIdOf(sha256, {
     kind: "origin",
     origin: "bench" as NodeId,
     boot: 1,

@@ -1,11 +1,10 @@
-import { hash as digest } from "node:crypto";
-
 import { openLevelStore } from "../../src/adapters/store-level/store-level.ts";
 import { taskIdOf } from "../../src/core/ids.ts";
 import { limits } from "../../src/core/limits.ts";
 import type { RegisterState } from "../../src/core/register/acceptor-state.ts";
 import type { TaskRecord } from "../../src/core/task/record.ts";
 import { stampOf } from "../../src/engine/replica/summaries/ledger.ts";
+import { sha256 } from "../../src/node/sha256.ts";
 import type { Store, StoreOperation } from "../../src/ports/store.ts";
 
 /** Says nothing. */
@@ -65,7 +64,7 @@ async function findPattern(store: Store): Promise<Pattern> {
 
 function copyOf({ record, register }: Pattern, seq: number, agoMs: number): StoreOperation[] {
   const { origin, boot } = record;
-  const id = taskIdOf((bytes) => digest("sha256", bytes, "buffer"), {
+  const id = taskIdOf(sha256, {
     kind: "origin",
     origin,
     boot,

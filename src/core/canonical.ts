@@ -21,7 +21,8 @@ export function canonicalBytes(value: Canonical): Uint8Array {
   return encoder.encode(canonicalText(value));
 }
 
-function canonicalText(value: Canonical): string {
+/** The text whose UTF-8 encoding is {@link canonicalBytes}. */
+export function canonicalText(value: Canonical): string {
   if (value === null) return "n";
   if (typeof value === "boolean") return value ? "t" : "f";
   if (typeof value === "number") return integerText(value);

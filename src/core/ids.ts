@@ -1,4 +1,4 @@
-import { canonicalBytes, type Canonical } from "./canonical.ts";
+import { canonicalText, type Canonical } from "./canonical.ts";
 
 /** A lower-case UUID version 8, 36 characters long. */
 export type TaskId = string & { readonly brand: "TaskId" };
@@ -6,8 +6,11 @@ export type TaskId = string & { readonly brand: "TaskId" };
 export type NodeId = string & { readonly brand: "NodeId" };
 /** `<node name>-<number>`. A node never reuses one. */
 export type WorkerId = string & { readonly brand: "WorkerId" };
-/** SHA-256 (32 bytes), injected so that core has no platform dependency. */
-export type Hash = (bytes: Uint8Array) => Uint8Array;
+/**
+ * SHA-256 as 64 hexadecimal digits, injected so that core has no platform dependency. A string is
+ * hashed as UTF-8. Strings in and out avoid two buffers, which cost more than the hash itself.
+ */
+export type Hash = (data: string | Uint8Array) => string;
 
 /** The inputs from which every node derives the same task id. */
 export type TaskIdSource =
@@ -21,7 +24,7 @@ export type TaskIdSource =
 
 /** 122 bits of SHA-256 in the layout of a UUID version 8 (RFC 9562 section 5.8). */
 export function taskIdOf(hash: Hash, source: TaskIdSource): TaskId {
-  return uuidFrom(hash(canonicalBytes(sourceParts(source)))) as TaskId;
+  return uuidFrom(hash(canonicalText(sourceParts(source)))) as TaskId;
 }
 
 function sourceParts(source: TaskIdSource): Canonical {
@@ -33,8 +36,7 @@ function sourceParts(source: TaskIdSource): Canonical {
   }
 }
 
-function uuidFrom(digest: Uint8Array): string {
-  const hex = hexOf(digest.subarray(0, 16));
+function uuidFrom(hex: string): string {
   const variant = ((Number.parseInt(hex.charAt(16), 16) & 0x3) | 0x8).toString(16);
   return [
     hex.slice(0, 8),

@@ -16,7 +16,6 @@ import {
 } from "../config/task-type/type-source.ts";
 import type { NodeConfig } from "../contract/config/config.ts";
 import { BlanketError } from "../core/errors.ts";
-import { hexOf } from "../core/ids.ts";
 import { placedProblem } from "../core/task-type/task-type.ts";
 import { createPeriodic } from "../engine/base/lifecycle.ts";
 import { errorMessage } from "../engine/base/session.ts";
@@ -119,7 +118,7 @@ async function applyIfNew(state: State, source: TypeSource, files: Placement): P
   const { name, path, toml } = source;
   const parts = await bundleFiles(files);
   const includes = parts.map(({ read: _read, ...upload }) => upload);
-  const hash = hexOf(sha256(Buffer.from(JSON.stringify([toml, includes]))));
+  const hash = sha256(JSON.stringify([toml, includes]));
   if (applied.get(name) === hash) return;
   for (const part of parts) await storePart(state, part);
   const by = `node ${config.name}`;

@@ -1,3 +1,9 @@
+import { join } from "node:path";
+
+import { expect, onTestFinished, test } from "vitest";
+
+import { namedId } from "../../src/core/named/named.ts";
+import { rendezvousOrder } from "../../src/core/placement/rank.ts";
 /**
  * Goal: no tick is lost or doubled when a node is killed.
  * Method: three real nodes run a schedule every second, and each run appends its time to a file.
@@ -6,20 +12,13 @@
  *
  * @module-tag smoke
  */
-import { hash } from "node:crypto";
-import { join } from "node:path";
-
-import { expect, onTestFinished, test } from "vitest";
-
-import { namedId } from "../../src/core/named/named.ts";
-import { rendezvousOrder } from "../../src/core/placement/rank.ts";
+import { sha256 } from "../../src/node/sha256.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 import { setWitnessed, witnessed } from "../support/schedule-witness.ts";
 import { tempDirectory } from "../support/temp-directory.ts";
 
 const names = ["rabbit", "otter", "badger"];
-const sha256 = (bytes) => hash("sha256", bytes, "buffer");
 
 test("a schedule keeps every tick when the node that decides them is killed", async () => {
   const nodes = await startTestCluster(names.map((name) => ({ name })));

@@ -1,9 +1,3 @@
-/**
- * Goal: ids, canonical bytes, times, suggestions and sorted lists hold for any input.
- * Method: fast-check against the platform's own calendar, JSON and sort.
- */
-import { createHash } from "node:crypto";
-
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
@@ -12,9 +6,13 @@ import { didYouMean } from "../../src/core/did-you-mean.ts";
 import { isTaskId, isTaskIdPrefix, taskIdOf, type NodeId } from "../../src/core/ids.ts";
 import { rfc3339 } from "../../src/core/rfc3339.ts";
 import { createSortedList } from "../../src/core/sorted-list.ts";
+/**
+ * Goal: ids, canonical bytes, times, suggestions and sorted lists hold for any input.
+ * Method: fast-check against the platform's own calendar, JSON and sort.
+ */
+import { sha256 as hash } from "../../src/node/sha256.ts";
 
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 100) };
-const hash = (bytes: Uint8Array): Uint8Array => createHash("sha256").update(bytes).digest();
 const text = (value: Canonical): string => new TextDecoder().decode(canonicalBytes(value));
 
 const canonicalArbitrary = fc.letrec<{ value: Canonical }>((tie) => ({

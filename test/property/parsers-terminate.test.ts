@@ -4,7 +4,6 @@
  * would block the test runner's own timer, so the parsers run under a V8 watchdog.
  */
 
-import { createHash } from "node:crypto";
 import { runInNewContext } from "node:vm";
 
 import fc from "fast-check";
@@ -33,10 +32,10 @@ import { parseLogOrder } from "../../src/core/log/order.ts";
 import { adviseOnTime, parseTime } from "../../src/core/parse-time.ts";
 import { parseTemplate } from "../../src/core/task-type/template.ts";
 import { parsePeerAddress } from "../../src/node/config/read-peer-address.ts";
+import { sha256 as hash } from "../../src/node/sha256.ts";
 
 const numRuns = Number(process.env["BLANKET_RUNS"] ?? 300);
 const seed = Number(process.env["BLANKET_SEED"] ?? 1);
-const hash = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest();
 const load = (text: string) => {
   const { type, problems } = loadType("a", Buffer.from(text));
   expect(type === undefined).toBe(problems.length > 0);

@@ -1,14 +1,11 @@
-import { hash } from "node:crypto";
-
 import type { NodeId } from "../../src/core/ids.ts";
 import { quorum } from "../../src/core/register/value.ts";
 import type { TaskRecord } from "../../src/core/task/record.ts";
 import { keySpaceId } from "../../src/engine/consensus/key-space.ts";
+import { sha256 } from "../../src/node/sha256.ts";
 import type { Timeline } from "../support/timeline.ts";
 import type { Disturbances } from "./faults/disturbances.ts";
 import type { Machine } from "./host/machine.ts";
-
-export const sha256 = (bytes: Uint8Array): Uint8Array => hash("sha256", bytes, "buffer");
 
 /** What the record of those who decide about keys is known by: no task, and on every disk. */
 export const keySpace = keySpaceId(sha256);

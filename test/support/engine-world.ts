@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,6 +13,7 @@ import type { Submission } from "../../src/core/task/submission.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
 import type { EngineOptions, EnginePorts } from "../../src/engine/base/ports.ts";
 import { createEngine, type Engine } from "../../src/engine/engine.ts";
+import { sha256 } from "../../src/node/sha256.ts";
 import type { Store } from "../../src/ports/store.ts";
 import { createManualClock, type ManualClock } from "../doubles/manual-clock.ts";
 import { createMemoryFiles, type MemoryFiles } from "../doubles/memory-files.ts";
@@ -103,7 +103,7 @@ async function start(ground: Ground, options: Partial<EngineOptions>): Promise<E
     courier: { send: () => Promise.resolve() },
     cipher: createNodeCipher({ random: createSeededRandom(8) }, () => ["secret"]),
     types: createTomlTypes({ clock, log }, { directories: [ground.types] }),
-    hash: (bytes) => createHash("sha256").update(bytes).digest(),
+    hash: sha256,
     host: () => hostStatus,
     network: createSilentNetwork(),
     keyring: createMemoryKeyring(),

@@ -27,7 +27,7 @@ export interface KeptCluster extends Cluster {
 /** The cluster that a secret founds. The id is public: it reveals nothing about the secret. */
 export function clusterOf(hash: Hash, secret: Uint8Array): Cluster {
   const named = Uint8Array.of(...new TextEncoder().encode("blanket/cluster\0"), ...secret);
-  return { id: hexOf(hash(named).subarray(0, 16)), secret };
+  return { id: hash(named).slice(0, 32), secret };
 }
 
 export function keyringIn({ id, secret, keyring }: KeptCluster): Keyring {

@@ -53,7 +53,10 @@ export function parseJoinToken(hash: Hash, word: string): JoinToken | undefined 
 }
 
 function checksumOf(hash: Hash, content: Uint8Array): Uint8Array {
-  return hash(content).subarray(0, checksumBytes);
+  const hex = hash(content);
+  return Uint8Array.from({ length: checksumBytes }, (_, index) =>
+    Number.parseInt(hex.slice(2 * index, 2 * index + 2), 16),
+  );
 }
 
 /** @see RFC 4648, section 5 */

@@ -1,9 +1,9 @@
 // Which messages a record owes. Every node computes the same ones, so sending needs no consensus.
 // @see docs/protocol.md#notifications
 
-import { canonicalBytes } from "../canonical.ts";
+import { canonicalText } from "../canonical.ts";
 import { isGroup } from "../group/plan.ts";
-import { type Hash, hexOf, type NodeId } from "../ids.ts";
+import { type Hash, type NodeId } from "../ids.ts";
 import { valueIn } from "../named/named.ts";
 import type { Value } from "../register/value.ts";
 import type { Schedule, SkippedTicks } from "../schedule/schedule.ts";
@@ -85,11 +85,11 @@ export function noticeId(
 ): string {
   // An idempotency key gives successive tasks the same id.
   const parts = ["notice", record.id, String(record.createdAt), event, channel, about];
-  return `msg_${hexOf(hash(canonicalBytes(parts)).subarray(0, 16))}`;
+  return `msg_${hash(canonicalText(parts)).slice(0, 32)}`;
 }
 
 export function summaryId(hash: Hash, ids: readonly string[]): string {
-  return `msg_${hexOf(hash(canonicalBytes(["summary", ...ids.toSorted()])).subarray(0, 16))}`;
+  return `msg_${hash(canonicalText(["summary", ...ids.toSorted()])).slice(0, 32)}`;
 }
 
 /** A cancelled task is neither a success nor a failure. */

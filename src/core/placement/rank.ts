@@ -1,5 +1,5 @@
-import { canonicalBytes } from "../canonical.ts";
-import { hexOf, type Hash, type NodeId, type TaskId } from "../ids.ts";
+import { canonicalText } from "../canonical.ts";
+import { type Hash, type NodeId, type TaskId } from "../ids.ts";
 
 /**
  * The zero-based rank of `self` among `members` for one task, by rendezvous hashing (Thaler and
@@ -24,5 +24,5 @@ export function rendezvousOrder(
 }
 
 function weight(hash: Hash, id: string, node: NodeId): string {
-  return hexOf(hash(canonicalBytes(["rank", id, node])).subarray(0, 8)) + node;
+  return hash(canonicalText(["rank", id, node])).slice(0, 16) + node;
 }

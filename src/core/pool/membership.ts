@@ -1,9 +1,9 @@
 // Which pool a task is in, and which part of it.
 
-import { canonicalBytes } from "../canonical.ts";
+import { canonicalText } from "../canonical.ts";
 import { BlanketError } from "../errors.ts";
 import { isGroup } from "../group/plan.ts";
-import { type Hash, hexOf } from "../ids.ts";
+import { type Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
 import { runVariables } from "../task-type/run-variables.ts";
 import type { TaskType } from "../task-type/task-type.ts";
@@ -111,5 +111,5 @@ export function perWarnings(spec: TaskSpec): readonly string[] {
  */
 export function laneOf(hash: Hash, spec: TaskSpec): string {
   const value = perValueOf(spec);
-  return value === "" ? "" : hexOf(hash(canonicalBytes(["lane", value])).subarray(0, 6));
+  return value === "" ? "" : hash(canonicalText(["lane", value])).slice(0, 12);
 }

@@ -1,11 +1,11 @@
-import { type Canonical, canonicalBytes } from "../canonical.ts";
+import { type Canonical, canonicalBytes, canonicalText } from "../canonical.ts";
 import type { CleanupRule, CleanupOf } from "../cleanup/rule.ts";
 import { BlanketError } from "../errors.ts";
 import { type Requirements, userTags, featureTag } from "../features.ts";
 import type { ArraySpec } from "../group/array.ts";
 import type { Dependency } from "../group/dependency.ts";
 import type { Membership, Progress } from "../group/progress.ts";
-import { hexOf, type Hash } from "../ids.ts";
+import { type Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { PoolRule } from "../pool/rule.ts";
 import type { FileReference } from "./file-reference.ts";
@@ -158,7 +158,7 @@ export function withRequirements(spec: TaskSpec, features: readonly string[]): T
 
 /** SHA-256 of the whole spec in hexadecimal. Register values refer to a spec by this hash. */
 export function specHash(hash: Hash, spec: TaskSpec): string {
-  return hexOf(hash(canonicalBytes(specParts(spec))));
+  return hash(canonicalText(specParts(spec)));
 }
 
 /** Size of the canonical encoding, which `limits.specBytesMax` bounds. */

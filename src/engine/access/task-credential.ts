@@ -1,6 +1,6 @@
 import { credentialText, isSameSecret, type Credential } from "../../core/access/credential.ts";
-import { canonicalBytes } from "../../core/canonical.ts";
-import { hexOf, type TaskId } from "../../core/ids.ts";
+import { canonicalText } from "../../core/canonical.ts";
+import { type TaskId } from "../../core/ids.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 
@@ -24,5 +24,5 @@ export function isOwnCredential(
 
 /** Derived from the node's token key, so it does not need to be stored. */
 function secretOf({ ports, session }: TaskCredentialDeps, id: TaskId, attempt: number): string {
-  return hexOf(ports.hash(canonicalBytes(["task token", session.tokenKey, id, attempt])));
+  return ports.hash(canonicalText(["task token", session.tokenKey, id, attempt]));
 }

@@ -1,6 +1,6 @@
 import { isForgettable, joinTokens, type AccessToken } from "../../core/access/access-token.ts";
-import { canonicalBytes } from "../../core/canonical.ts";
-import { hexOf, type Hash } from "../../core/ids.ts";
+import { canonicalText } from "../../core/canonical.ts";
+import { type Hash } from "../../core/ids.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
 import type { EnginePorts } from "../base/ports.ts";
 
@@ -71,5 +71,5 @@ export function createTokens({ store, clock, hash }: EnginePorts): Tokens {
 /** Covers only the id and the revoked flag, because a token's other fields never change. */
 function digestOf(hash: Hash, tokens: readonly AccessToken[]): string {
   const known = tokens.map(({ id, revoked }) => (revoked ? `${id}-` : id));
-  return hexOf(hash(canonicalBytes(known)).subarray(0, 8));
+  return hash(canonicalText(known)).slice(0, 16);
 }

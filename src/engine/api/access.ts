@@ -3,7 +3,7 @@ import { reservedNames, type Bearer } from "../../core/access/caller.ts";
 import { credentialText, isSameSecret, readCredential } from "../../core/access/credential.ts";
 import type { NewToken } from "../../core/access/new-token.ts";
 import type { TokenView } from "../../core/access/token-view.ts";
-import { canonicalBytes } from "../../core/canonical.ts";
+import { canonicalText } from "../../core/canonical.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { hexOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
@@ -89,7 +89,7 @@ function stillSyncing({ options }: AccessApiDeps): BlanketError {
  * rejects the token instead of granting it every type.
  */
 function hashOf({ ports }: AccessApiDeps, secret: string, types: AccessToken["types"]): string {
-  return hexOf(ports.hash(canonicalBytes(["access token", secret, ...(types ?? [])])));
+  return ports.hash(canonicalText(["access token", secret, ...(types ?? [])]));
 }
 
 function newToken(

@@ -4,9 +4,9 @@ import {
   validSecrets,
   type Keyring,
 } from "../../core/access/keyring.ts";
-import { canonicalBytes } from "../../core/canonical.ts";
+import { canonicalText } from "../../core/canonical.ts";
 import { sameData } from "../../core/compare.ts";
-import { hexOf, type Hash, type NodeId } from "../../core/ids.ts";
+import { type Hash, type NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { Member } from "../../core/membership/member.ts";
 import type { RpcResponse } from "../../core/peer/rpc.ts";
@@ -131,6 +131,6 @@ export function keyringFacts(hash: Hash, keyring: Keyring): Pick<Member, "keyrin
   if (generation === 0) return {};
   const { cluster, active, oldestValid, secrets } = keyring;
   const parts = [active, oldestValid, ...secrets].map((each) => [each.generation, each.secret]);
-  const digest = hexOf(hash(canonicalBytes([cluster, parts])).subarray(0, 8));
+  const digest = hash(canonicalText([cluster, parts])).slice(0, 16);
   return { keyring: { generation, digest } };
 }

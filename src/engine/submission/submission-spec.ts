@@ -1,8 +1,7 @@
-import { canonicalBytes } from "../../core/canonical.ts";
+import { canonicalText } from "../../core/canonical.ts";
 import { assertDriverFits } from "../../core/driver/check-choice.ts";
 import { chooseDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { hexOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import { ruleOf, withPool } from "../../core/pool/membership.ts";
@@ -180,7 +179,7 @@ export function givenHash(hash: EnginePorts["hash"], submission: Submission): st
   const { files, inherits: _inherits, ...chosen } = withoutTimes(submission);
   // The executable bit is left out, because older clients send the same file without it.
   const parts = files.map(({ path, sha256, unpack }) => [path, sha256, ...(unpack ? [true] : [])]);
-  return hexOf(hash(canonicalBytes({ ...chosen, tags: chosen.tags.toSorted(), files: parts })));
+  return hash(canonicalText({ ...chosen, tags: chosen.tags.toSorted(), files: parts }));
 }
 
 function tooLarge(bytes: number): BlanketError {

@@ -1,5 +1,3 @@
-import { hash } from "node:crypto";
-
 import { createNodeCipher } from "../../../src/adapters/cipher-node/cipher-node.ts";
 import { knownSecrets } from "../../../src/core/access/keyring.ts";
 import { supportedFeatures } from "../../../src/core/features.ts";
@@ -9,6 +7,7 @@ import type { Capacity } from "../../../src/core/resources/room.ts";
 import type { NodeRetention } from "../../../src/core/task/retention.ts";
 import type { EngineOptions } from "../../../src/engine/base/ports.ts";
 import { createEngine, type EndReason, type Engine } from "../../../src/engine/engine.ts";
+import { sha256 } from "../../../src/node/sha256.ts";
 import type { Clock } from "../../../src/ports/clock.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
 import type { Courier } from "../../../src/ports/courier.ts";
@@ -197,7 +196,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       types: createSimTypes(options.types),
       log,
       metrics,
-      hash: (bytes: Uint8Array) => hash("sha256", bytes, "buffer"),
+      hash: sha256,
       host: () => hostStatus,
       keyring,
       network: network.attach(process, nodeId(), name),

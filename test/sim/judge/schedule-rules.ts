@@ -5,7 +5,8 @@ import { runId } from "../../../src/core/schedule/runs.ts";
 import type { Schedule } from "../../../src/core/schedule/schedule.ts";
 import { firstTicks, ticksOf, timingOf } from "../../../src/core/schedule/ticks.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
-import { hasCome, sha256, type Cluster } from "../cluster.ts";
+import { sha256 } from "../../../src/node/sha256.ts";
+import { hasCome, type Cluster } from "../cluster.ts";
 import { createSimCalendar, disputedOffsetMs, disputedZone } from "../host/sim-calendar.ts";
 
 /** Follows each revision of each schedule to the disks, and compares it with the one before. */

@@ -5,8 +5,8 @@ import {
   type ScheduleDefinition,
   scheduleDefaults,
 } from "../../../src/core/schedule/schedule.ts";
+import { sha256 } from "../../../src/node/sha256.ts";
 import type { Control } from "../../../src/ports/control/control.ts";
-import { sha256 } from "../cluster.ts";
 import { beginning } from "../host/host-clock.ts";
 import { environmentOf } from "../host/program.ts";
 import { disputedZone } from "../host/sim-calendar.ts";

@@ -1,15 +1,13 @@
-/**
- * Goal: equal nodes agree on who tries a task first, share tasks evenly, and move few when one
- * goes. Method: SHA-256 over many ids and a handful of nodes.
- */
-import { createHash } from "node:crypto";
-
 import { describe, expect, it } from "vitest";
 
 import type { NodeId, TaskId } from "../../../../src/core/ids.ts";
 import { rankOf } from "../../../../src/core/placement/rank.ts";
+/**
+ * Goal: equal nodes agree on who tries a task first, share tasks evenly, and move few when one
+ * goes. Method: SHA-256 over many ids and a handful of nodes.
+ */
+import { sha256 as hash } from "../../../../src/node/sha256.ts";
 
-const hash = (bytes: Uint8Array): Uint8Array => createHash("sha256").update(bytes).digest();
 const nodes = ["n1", "n2", "n3", "n4"].map((id) => id as NodeId);
 const tasks = Array.from({ length: 2_000 }, (_, index) => `task-${index}` as TaskId);
 

@@ -1,10 +1,3 @@
-/**
- * Goal: nobody is told what is not on disk, memory holds a bounded part of the history, and the
- * rest is read when it is asked for.
- * Method: the replica and its rows alone, on a store whose batches and reads the test lets through.
- */
-import { hash } from "node:crypto";
-
 import { describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
@@ -13,6 +6,12 @@ import type { Value } from "../../../../src/core/register/value.ts";
 import type { TaskRecord } from "../../../../src/core/task/record.ts";
 import { createReplica, type Replica } from "../../../../src/engine/replica/replica.ts";
 import { parseTaskReference } from "../../../../src/engine/replica/resolve-id.ts";
+/**
+ * Goal: nobody is told what is not on disk, memory holds a bounded part of the history, and the
+ * rest is read when it is asked for.
+ * Method: the replica and its rows alone, on a store whose batches and reads the test lets through.
+ */
+import { sha256 } from "../../../../src/node/sha256.ts";
 import type { Store, StoreOperation } from "../../../../src/ports/store.ts";
 import { storedTask, taskIdAt } from "../../../support/stored.ts";
 import { claimed, closed, noon, open, spec } from "../../../support/values.ts";
@@ -61,7 +60,7 @@ function begin({ replica }: World, record: TaskRecord) {
   return replica.begin(record);
 }
 
-const byId = (text) => parseTaskReference((bytes) => hash("sha256", bytes, "buffer"), text);
+const byId = (text) => parseTaskReference(sha256, text);
 
 describe("what is shown", () => {
   it("is what is on disk: a task before its first batch is not there", async () => {

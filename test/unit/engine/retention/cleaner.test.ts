@@ -1,11 +1,3 @@
-/**
- * Goal: what has ended long ago leaves with all that belongs to it, never comes back, and takes
- * nothing with it that is still needed.
- * Method: a whole engine on doubles, over days of a clock that the test moves; what is on disk is
- * read past the engine.
- */
-import { hash } from "node:crypto";
-
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { NodeId, TaskId } from "../../../../src/core/ids.ts";
@@ -14,6 +6,13 @@ import { hasGone } from "../../../../src/core/register/gone.ts";
 import type { TableName } from "../../../../src/core/stored-tables.ts";
 import type { EnginePorts } from "../../../../src/engine/base/ports.ts";
 import { keySpaceId } from "../../../../src/engine/consensus/key-space.ts";
+/**
+ * Goal: what has ended long ago leaves with all that belongs to it, never comes back, and takes
+ * nothing with it that is still needed.
+ * Method: a whole engine on doubles, over days of a clock that the test moves; what is on disk is
+ * read past the engine.
+ */
+import { sha256 } from "../../../../src/node/sha256.ts";
 import type { Control } from "../../../../src/ports/control/control.ts";
 import type { Store, StoreOperation } from "../../../../src/ports/store.ts";
 import { diskFull, endFaults, setFault } from "../../../doubles/faulty-level.ts";
@@ -86,7 +85,7 @@ async function ended(fields: Parameters<EngineWorld["submit"]>[0] = {}): Promise
 
 /** Without the record that says who decides about keys. */
 async function keysOf(table: TableName): Promise<readonly string[]> {
-  const keySpace = keySpaceId((bytes) => hash("sha256", bytes, "buffer"));
+  const keySpace = keySpaceId(sha256);
   const keys: string[] = [];
   for await (const { key } of world.store.scan(table)) keys.push(key);
   return keys.filter((key) => !key.startsWith(keySpace));
