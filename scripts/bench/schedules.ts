@@ -22,6 +22,10 @@ export const schedules: Figure = {
     const many = quick ? 100 : 1_000;
     const one = (when: string, label: string) =>
       withNode(slots, ({ url }) => underLoad(context, url, { count: many, when, label }));
+    const three = (count: number) =>
+      withCluster(3, slots, ([first]) =>
+        underLoad(context, first?.url ?? "", { count, when: "@every 5s", label: "three nodes" }),
+      );
     return [
       ...(await one("@every 5s", "one node")),
       ...(await one("*/5 * * * * *", "one node, all due at once")),
@@ -34,13 +38,8 @@ export const schedules: Figure = {
         };
         return [await single(context, url), ...(await underLoad(context, url, load))];
       })),
-      ...(await withCluster(3, slots, ([first]) =>
-        underLoad(context, first?.url ?? "", {
-          count: many,
-          when: "@every 5s",
-          label: "three nodes",
-        }),
-      )),
+      ...(await three(many * 0.4)),
+      ...(await three(many)),
       ...(await idle(context)),
     ];
   },
@@ -72,7 +71,7 @@ async function underLoad(
       budget: { atMost: dkronMs },
     },
     {
-      what: "ticks without a run",
+      what: `ticks without a run, of ${count * rounds}`,
       value: count * rounds - lateness.length,
       unit: "",
       budget: { atMost: 0 },
