@@ -83,7 +83,9 @@ export function createCompleter(deps: CompleterDeps): Completer {
       const { log, clock } = deps.ports;
       if (!canSettle(deps.session)) return;
       if (deps.claimAhead.dequeue(id, attempt)) {
-        deps.claimAhead.withdraw();
+        const task = claimedHere(deps, id, attempt);
+        // A cancellation says nothing about the other queued attempts.
+        if (task === undefined || !isStopping(task)) deps.claimAhead.withdraw();
         return concludeVoided(deps, id, attempt);
       }
       log.warn("could not start an attempt", { task: id, attempt, reason });

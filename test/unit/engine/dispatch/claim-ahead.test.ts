@@ -67,6 +67,14 @@ it("never starts a task that is cancelled while it waits for a slot", async () =
   expect(world.runner.launched.map((run) => run.id)).not.toContain(id);
 });
 
+it("keeps its other claims when one is cancelled", async () => {
+  const { world, claimed } = await afterStreak(5);
+  const [id, ...others] = await claimed();
+  await world.engine.control.cancel(id);
+  await world.reaches(id, "STOPPED");
+  expect(await claimed()).toEqual(expect.arrayContaining(others));
+});
+
 it("keeps to its slots after a restart, and releases what it had claimed ahead", async () => {
   const { world, inState, endRunning } = await afterStreak(5);
   await endRunning();
