@@ -42,6 +42,7 @@ export interface Machine {
   readonly clock: HostClock;
   readonly types: readonly SimType[];
   readonly tags: readonly string[];
+  readonly slots: number;
   /** Applies from the next start of its daemon. */
   hasOtherZoneData: boolean;
   readonly disk: () => SimDisk;
@@ -250,6 +251,7 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
     clock,
     types: options.types,
     tags: options.tags,
+    slots: options.slots,
     disk: () => disk,
     files: () => files,
     keeper: () => keeper,

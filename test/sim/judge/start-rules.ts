@@ -84,6 +84,11 @@ const rules: readonly Rule[] = [
     return capacityFault(machine.keeper().requests());
   },
 
+  function hasSlot({ machine }) {
+    const isOver = machine.keeper().requests().length > machine.slots;
+    return isOver ? "its node runs more commands than it has slots (I31)" : undefined;
+  },
+
   function hasNoTwin({ twins }) {
     return twins > 0 ? "its submission was started under another id (F25)" : undefined;
   },

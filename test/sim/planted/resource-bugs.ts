@@ -34,4 +34,26 @@ export const resourceBugs: Bugs = {
       },
     ],
   },
+  "queue-unbounded": {
+    story: "claimed-ahead",
+    what: "the keeper starts a queued attempt although all slots are busy (F61)",
+    changes: [
+      {
+        file: "src/keeper/start-queue.ts",
+        text: "running() >= (request.maxRunning ?? Infinity)",
+        fault: "running() > (request.maxRunning ?? Infinity)",
+      },
+    ],
+  },
+  "withdrawn-kept": {
+    story: "claimed-ahead",
+    what: "an attempt that the keeper has dropped from its queue stays claimed (F62)",
+    changes: [
+      {
+        file: "src/engine/dispatch/complete.ts",
+        text: "return concludeVoided(deps, id, attempt);",
+        fault: "return;",
+      },
+    ],
+  },
 };

@@ -1,5 +1,6 @@
 import { createScene } from "../scene.ts";
 import { witness, type Life } from "../simulate.ts";
+import { backlogStories } from "./backlog-stories.ts";
 import { changeStories } from "./change-stories.ts";
 import { clockStories } from "./clock-stories.ts";
 import { diskStories } from "./disk-stories.ts";
@@ -31,6 +32,7 @@ export const stories: Readonly<Record<string, Story>> = {
   ...poolStories,
   ...resourceStories,
   ...gangStories,
+  ...backlogStories,
 };
 
 /** Leads the cluster of a seed through a story; chance decides how long everything takes. */
