@@ -2,8 +2,6 @@
  * Goal: the commands that the README and docs/clusters.md print make working clusters.
  * Method: they are typed as printed, on hosts with their own names, ports and home directories.
  * Skipped if network namespaces are unavailable.
- *
- * @module-tag smoke
  */
 import { copyFileSync, cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -24,7 +22,7 @@ const readmePorts = [8773, 8783, 8793];
 const startedWithinMs = 120_000;
 
 describe.skipIf(!canUnshare())("printed cluster commands", () => {
-  it("the README works from top to bottom", async () => {
+  it("the README works from top to bottom", { tags: "smoke" }, async () => {
     const { host, terminal } = await startReadmeHost();
     const nodes = readmePorts.map((port) => getFrom(host, port));
     const shell = terminal();
@@ -55,7 +53,7 @@ describe.skipIf(!canUnshare())("printed cluster commands", () => {
     }
   });
 
-  it("four commands on three machines make a cluster", async () => {
+  it("four commands on three machines make a cluster", { tags: "smoke" }, async () => {
     const homes = await tempDirectory();
     const { hosts, dispose } = await startHostNetwork(["rabbit", "otter", "badger"]);
     onTestFinished(dispose);

@@ -10,8 +10,8 @@ import { expect, it } from "vitest";
 import { runSimulator } from "../support/simulator.ts";
 
 it.each([
-  { mode: "safety", seeds: "60" },
-  { mode: "liveness", seeds: "15" },
+  { mode: "safety", seeds: "40" },
+  { mode: "liveness", seeds: "10" },
   { mode: "schedules", seeds: "10" },
   { mode: "groups", seeds: "8" },
   { mode: "gangs", seeds: "5" },

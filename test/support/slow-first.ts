@@ -5,7 +5,7 @@ const slowFiles = [
   /\/sim\/(?:simulation|events)\./,
   /\/property\/engine-chaos\./,
   /\/contract\/(?:runner|network-libp2p)\./,
-  /\/e2e\/(?:cluster-|cli\/commands\.|keeper\/|node-(?:stop|restart)\.|bad-input-damage\.)/,
+  /\/e2e\/(?:cluster-|cli\/commands\.|keeper\/|node-(?:stop|restart)\.)/,
   /\/e2e\/(?:printed-commands|cli\/(?:cluster|export-import))\./,
   /\/heavy\/package\./,
   /\/compat\/rolling-upgrade\./,
