@@ -27,7 +27,7 @@ export function indirectProbeMs(state: Membership, nodes: readonly NodeId[]): nu
 }
 
 /** A peer that has not answered a ping yet may be as far away as any other. */
-function roundTripMs({ contacts }: Membership, peer: NodeId): number {
+export function roundTripMs({ contacts }: Membership, peer: NodeId): number {
   const own = contacts.get(peer)?.usualRttMs;
   if (own !== undefined) return own;
   let longest = 0;

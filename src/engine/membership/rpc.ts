@@ -1,4 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
+import { roundTripMs } from "../../core/membership/round-trip.ts";
 import type { Membership } from "../../core/membership/state.ts";
 import type { PeerMessage } from "../../core/peer/message.ts";
 import { timeoutFor } from "../../core/peer/round-trip.ts";
@@ -85,14 +86,6 @@ export function createRpc(
   };
 }
 
-/** A peer that has not been probed yet is assumed to be as far away as the farthest one. */
 function roundTripTo(membership: Membership | undefined, peer: NodeId): number {
-  const contact = membership?.contacts.get(peer);
-  if (membership === undefined || contact?.isConnected !== true) return 0;
-  if (contact.usualRttMs !== undefined) return contact.usualRttMs;
-  let longestMs = 0;
-  for (const { isConnected, usualRttMs = 0 } of membership.contacts.values()) {
-    if (isConnected) longestMs = Math.max(longestMs, usualRttMs);
-  }
-  return longestMs;
+  return membership?.contacts.get(peer)?.isConnected === true ? roundTripMs(membership, peer) : 0;
 }
