@@ -1,9 +1,3 @@
-import { join } from "node:path";
-
-import { expect, onTestFinished, test } from "vitest";
-
-import { namedId } from "../../src/core/named/named.ts";
-import { rendezvousOrder } from "../../src/core/placement/rank.ts";
 /**
  * Goal: no tick is lost or doubled when a node is killed.
  * Method: three real nodes run a schedule every second, and each run appends its time to a file.
@@ -12,6 +6,12 @@ import { rendezvousOrder } from "../../src/core/placement/rank.ts";
  *
  * @module-tag smoke
  */
+import { join } from "node:path";
+
+import { expect, onTestFinished, test } from "vitest";
+
+import { namedId } from "../../src/core/named/named.ts";
+import { rendezvousOrder } from "../../src/core/placement/rank.ts";
 import { sha256 } from "../../src/node/sha256.ts";
 import { startTestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/eventually.ts";

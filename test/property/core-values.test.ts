@@ -1,3 +1,7 @@
+/**
+ * Goal: ids, canonical bytes, times, suggestions and sorted lists hold for any input.
+ * Method: fast-check against the platform's own calendar, JSON and sort.
+ */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
@@ -6,10 +10,6 @@ import { didYouMean } from "../../src/core/did-you-mean.ts";
 import { isTaskId, isTaskIdPrefix, taskIdOf, type NodeId } from "../../src/core/ids.ts";
 import { rfc3339 } from "../../src/core/rfc3339.ts";
 import { createSortedList } from "../../src/core/sorted-list.ts";
-/**
- * Goal: ids, canonical bytes, times, suggestions and sorted lists hold for any input.
- * Method: fast-check against the platform's own calendar, JSON and sort.
- */
 import { sha256 as hash } from "../../src/node/sha256.ts";
 
 const runs = { numRuns: Number(process.env["BLANKET_RUNS"] ?? 100) };

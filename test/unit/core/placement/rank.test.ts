@@ -1,11 +1,11 @@
-import { describe, expect, it } from "vitest";
-
-import type { NodeId, TaskId } from "../../../../src/core/ids.ts";
-import { rankOf } from "../../../../src/core/placement/rank.ts";
 /**
  * Goal: equal nodes agree on who tries a task first, share tasks evenly, and move few when one
  * goes. Method: SHA-256 over many ids and a handful of nodes.
  */
+import { describe, expect, it } from "vitest";
+
+import type { NodeId, TaskId } from "../../../../src/core/ids.ts";
+import { rankOf } from "../../../../src/core/placement/rank.ts";
 import { sha256 as hash } from "../../../../src/node/sha256.ts";
 
 const nodes = ["n1", "n2", "n3", "n4"].map((id) => id as NodeId);

@@ -1,3 +1,8 @@
+/**
+ * Goal: nobody is told what is not on disk, memory holds a bounded part of the history, and the
+ * rest is read when it is asked for.
+ * Method: the replica and its rows alone, on a store whose batches and reads the test lets through.
+ */
 import { describe, expect, it } from "vitest";
 
 import type { TaskId } from "../../../../src/core/ids.ts";
@@ -6,11 +11,6 @@ import type { Value } from "../../../../src/core/register/value.ts";
 import type { TaskRecord } from "../../../../src/core/task/record.ts";
 import { createReplica, type Replica } from "../../../../src/engine/replica/replica.ts";
 import { parseTaskReference } from "../../../../src/engine/replica/resolve-id.ts";
-/**
- * Goal: nobody is told what is not on disk, memory holds a bounded part of the history, and the
- * rest is read when it is asked for.
- * Method: the replica and its rows alone, on a store whose batches and reads the test lets through.
- */
 import { sha256 } from "../../../../src/node/sha256.ts";
 import type { Store, StoreOperation } from "../../../../src/ports/store.ts";
 import { storedTask, taskIdAt } from "../../../support/stored.ts";

@@ -1,3 +1,9 @@
+/**
+ * Goal: what has ended long ago leaves with all that belongs to it, never comes back, and takes
+ * nothing with it that is still needed.
+ * Method: a whole engine on doubles, over days of a clock that the test moves; what is on disk is
+ * read past the engine.
+ */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { NodeId, TaskId } from "../../../../src/core/ids.ts";
@@ -6,12 +12,6 @@ import { hasGone } from "../../../../src/core/register/gone.ts";
 import type { TableName } from "../../../../src/core/stored-tables.ts";
 import type { EnginePorts } from "../../../../src/engine/base/ports.ts";
 import { keySpaceId } from "../../../../src/engine/consensus/key-space.ts";
-/**
- * Goal: what has ended long ago leaves with all that belongs to it, never comes back, and takes
- * nothing with it that is still needed.
- * Method: a whole engine on doubles, over days of a clock that the test moves; what is on disk is
- * read past the engine.
- */
 import { sha256 } from "../../../../src/node/sha256.ts";
 import type { Control } from "../../../../src/ports/control/control.ts";
 import type { Store, StoreOperation } from "../../../../src/ports/store.ts";

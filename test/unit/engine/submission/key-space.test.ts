@@ -1,13 +1,13 @@
-import { expect, it } from "vitest";
-
-import type { RegisterState } from "../../../../src/core/register/acceptor-state.ts";
-import { keySpaceId } from "../../../../src/engine/consensus/key-space.ts";
 /**
  * Goal: keys make their tasks, with the voters of now, where a disk's word on who decides about
  * them is damaged or out of date.
  * Method: whole engines in virtual time, whose disks are changed between two daemons. Among fewer
  * than three, rabbit decides about keys alone.
  */
+import { expect, it } from "vitest";
+
+import type { RegisterState } from "../../../../src/core/register/acceptor-state.ts";
+import { keySpaceId } from "../../../../src/engine/consensus/key-space.ts";
 import { sha256 } from "../../../../src/node/sha256.ts";
 import type { SimDisk } from "../../../sim/host/sim-disk.ts";
 import type { Voice } from "../../../sim/network/voice.ts";
