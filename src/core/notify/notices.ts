@@ -3,7 +3,7 @@
 
 import { canonicalText } from "../canonical.ts";
 import { isGroup } from "../group/plan.ts";
-import { type Hash, type NodeId } from "../ids.ts";
+import type { Hash, NodeId } from "../ids.ts";
 import { valueIn } from "../named/named.ts";
 import type { Value } from "../register/value.ts";
 import type { Schedule, SkippedTicks } from "../schedule/schedule.ts";

@@ -1,5 +1,5 @@
 import { canonicalText } from "../canonical.ts";
-import { type Hash, type NodeId, type TaskId } from "../ids.ts";
+import type { Hash, NodeId, TaskId } from "../ids.ts";
 
 /**
  * The zero-based rank of `self` among `members` for one task, by rendezvous hashing (Thaler and

@@ -3,7 +3,7 @@
 import { canonicalText } from "../canonical.ts";
 import { BlanketError } from "../errors.ts";
 import { isGroup } from "../group/plan.ts";
-import { type Hash } from "../ids.ts";
+import type { Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
 import { runVariables } from "../task-type/run-variables.ts";
 import type { TaskType } from "../task-type/task-type.ts";

@@ -5,7 +5,7 @@ import { type Requirements, userTags, featureTag } from "../features.ts";
 import type { ArraySpec } from "../group/array.ts";
 import type { Dependency } from "../group/dependency.ts";
 import type { Membership, Progress } from "../group/progress.ts";
-import { type Hash } from "../ids.ts";
+import type { Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
 import type { PoolRule } from "../pool/rule.ts";
 import type { FileReference } from "./file-reference.ts";

@@ -1,6 +1,6 @@
 import { credentialText, isSameSecret, type Credential } from "../../core/access/credential.ts";
 import { canonicalText } from "../../core/canonical.ts";
-import { type TaskId } from "../../core/ids.ts";
+import type { TaskId } from "../../core/ids.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 

@@ -1,6 +1,6 @@
 import { isForgettable, joinTokens, type AccessToken } from "../../core/access/access-token.ts";
 import { canonicalText } from "../../core/canonical.ts";
-import { type Hash } from "../../core/ids.ts";
+import type { Hash } from "../../core/ids.ts";
 import { createKeyedQueue } from "../base/keyed-queue.ts";
 import type { EnginePorts } from "../base/ports.ts";
 

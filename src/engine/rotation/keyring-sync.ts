@@ -6,7 +6,7 @@ import {
 } from "../../core/access/keyring.ts";
 import { canonicalText } from "../../core/canonical.ts";
 import { sameData } from "../../core/compare.ts";
-import { type Hash, type NodeId } from "../../core/ids.ts";
+import type { Hash, NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { Member } from "../../core/membership/member.ts";
 import type { RpcResponse } from "../../core/peer/rpc.ts";
