@@ -41,7 +41,8 @@ async function withDocument(): Promise<string> {
 
 /** Both programs upload two binary files, set WORD, and print this. */
 const expected = { submitted: "SUCCESS", upload: "00ff", result: "00fffe6e6577", gzip: "1f8b" };
-const command = "cat in/a.bin b.bin >out.bin; printf $WORD >>out.bin";
+/** The pause makes a client fail if it reads the result without waiting for the end. */
+const command = "sleep 0.2; cat in/a.bin b.bin >out.bin; printf $WORD >>out.bin";
 
 const python = `
 import io, json, sys
@@ -64,7 +65,7 @@ id = post_task.sync(client=client, body=form).id
 put_task_id_files_path.sync(id, "b.bin", client=client, body=File(io.BytesIO(b"\\xfe")))
 edit = Edit(environment=EditEnvironment.from_dict({"WORD": "new"}), tags=["bash"])
 assert patch_task_id.sync(id, client=client, body=edit, if_match='"1"').revision == 2
-client.get_httpx_client().get(f"/task/{id}/log", timeout=60)
+client.get_httpx_client().get(f"/task/{id}/log?follow=true", timeout=60)
 print(json.dumps({
     "submitted": submitted.state,
     "upload": get_task_id_files_path.sync(id, "in/a.bin", client=client).payload.read().hex(),
@@ -118,7 +119,8 @@ await client.PATCH("/task/{id}", {
   params: { path: { id }, header: { "If-Match": '"1"' } },
   body: { environment: { WORD: "new", GONE: null, COUNT: 1 }, tags: ["bash"] },
 });
-await client.GET("/task/{id}/log", { params: { path: { id } }, parseAs: "text" });
+const follow = { path: { id }, query: { follow: true } };
+await client.GET("/task/{id}/log", { params: follow, parseAs: "text" });
 const file = (path: string) => ({ params: { path: { id, path } }, parseAs: "arrayBuffer" as const });
 console.log(JSON.stringify({
   submitted: Array.isArray(submitted.data) || submitted.data?.state,
