@@ -53,11 +53,18 @@ export interface DatabaseModule {
   repair(location: string): Promise<void>;
 }
 
-/**
- * LevelDB maps each open table into memory, so with its default of 1,000 files the RSS grows with
- * the store. This is its minimum: 64 tables of about 2 MB, and 10 other files.
- */
-const levelTuning = { maxOpenFiles: 74 };
+const levelTuning = {
+  /**
+   * LevelDB maps each open table into memory, so with its default of 1,000 files the RSS grows with
+   * the store. This is its minimum: 64 tables of about 2 MB, and 10 other files.
+   */
+  maxOpenFiles: 74,
+  /**
+   * Blocks are compressed one by one, and records resemble each other. The default of 4 KiB holds
+   * only four, and makes the store half as large again. Tables of any block size stay readable.
+   */
+  blockSize: 16 * 1_024,
+};
 
 /**
  * Loads `level`, another abstract-level package, or a module by path, and uses its first export
