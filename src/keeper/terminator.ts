@@ -151,10 +151,22 @@ function beginStop(
     return true;
   }
   const isFirst = run.stopCause === undefined;
+  if (isFirst && isUnreaped(run)) {
+    // The same, but the scan follows when SIGCHLD is handled.
+    run.lateStopCause ??= cause;
+    run.killAtMs = 0;
+    return false;
+  }
   run.stopCause ??= cause;
   run.killAtMs = Math.min(run.killAtMs, performance.now() + graceMs);
   if (isFirst && graceMs > 0) ask();
   return true;
+}
+
+/** Whether the command has exited, although this keeper has not handled its SIGCHLD yet. */
+function isUnreaped({ isChild, pid }: Run): boolean {
+  const process = isChild ? readProcess(pid) : undefined;
+  return process !== undefined && !isLive(process);
 }
 
 /** If a client's work cannot be asked, there is nothing to wait for. */

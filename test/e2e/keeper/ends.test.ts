@@ -7,6 +7,7 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 
 import { afterEach, describe, expect, it } from "vitest";
 
@@ -69,6 +70,20 @@ describe.each(["posix_spawn", "fork"] as const)("runs by %s", (spawner) => {
     const killed = expect.stringMatching(/^Killed /);
     expect(await daemon.endOf("group")).toMatchObject({ exitCode: 5, reason: killed });
     expect(alive("background")).toBe(0);
+  });
+
+  it("keep their own outcome if the stop comes after the exit", async () => {
+    await open();
+    launch("done", "until [ -e $HERE/go ]; do sleep 0.05; done; exit 3");
+    const { pid } = await daemon.startOf("done");
+    // The keeper then finds the request and the exit together, and reads the request first.
+    process.kill(keeper.keeperPid() ?? Number.NaN, "SIGSTOP");
+    writeFileSync(join(keeper.dataDirectory, "go"), "");
+    await eventually("the command has exited", () => !isAlive(pid));
+    stop("done", 1_000);
+    await setImmediate();
+    process.kill(keeper.keeperPid() ?? Number.NaN, "SIGCONT");
+    expect(await daemon.endOf("done")).toMatchObject({ cause: "exited", exitCode: 3 });
   });
 
   it("do not take along what belongs to a run beside them", async () => {
