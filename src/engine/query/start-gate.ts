@@ -90,17 +90,20 @@ function hasPermit({ named }: StartGateDeps, record: TaskRecord): boolean {
 }
 
 function heldReason(deps: StartGateDeps, record: TaskRecord): string | undefined {
-  const { members, votes, options, pendingSubmissions } = deps;
+  const { members, pendingSubmissions } = deps;
   const pending = pendingSubmissions.reasonFor(record.id);
   if (pending !== undefined) return pending;
-  if (
-    isOnlyVoter(options.nodeId, record) &&
-    votes.get(record.id, record.chain.length - 1) === undefined
-  )
-    return damagedVote;
+  if (lacksOnlyVote(deps, record)) return damagedVote;
   const { value } = record.decided;
   const undecided = members.whyUndecided(votersOf(record));
   return value.phase === "CLAIMED" ? whyClaimHeld(deps, record, value, undecided) : undecided;
+}
+
+function lacksOnlyVote({ options, votes, replica }: StartGateDeps, record: TaskRecord): boolean {
+  const { id, chain } = record;
+  if (!isOnlyVoter(options.nodeId, record) || votes.get(id, chain.length - 1)) return false;
+  // The task may have ended since `record` was read. Its vote is then only on disk.
+  return (replica.live(id)?.working.decided.value.phase ?? "CLOSED") !== "CLOSED";
 }
 
 /** `undecided` is the reason why the voters have no quorum, if they have none. */
