@@ -26,6 +26,9 @@ async function checkTask(chaos: ChaosWorld, id: string): Promise<void> {
   if (shown === undefined || chaos.oracle.isRemoved(id)) return;
   chaos.oracle.told(shown);
   const stored = await unlessAway(chaos.world().store.get("task", id));
+  // A removal that is in flight can delete the record between the two reads.
+  const isBeingRemoved = stored === undefined && !chaos.oracle.isKept(id);
+  if (isBeingRemoved && (await unlessAway(chaos.control().find(id))) === undefined) return;
   if (chaos.world().store.status().open) chaos.oracle.compared(shown, stored);
 }
 
