@@ -25,8 +25,9 @@ export function renderPsTable(
 ): string {
   const { limit = limits.listDefault } = filter;
   const tasks = found.slice(-limit);
-  const parts = [sumTasks(tasks, !all, screen.now), sumSlots(nodes)];
-  if (found.length > limit) parts.push(cutOff(limit));
+  const sum = sumTasks(tasks, !all, screen.now);
+  const counts = found.length > limit ? [cutOff(limit), `of these, ${sum}`] : [sum];
+  const parts = [...counts, sumSlots(nodes)];
   const line = parts.join(" · ");
   const fits = displayWidth(line) <= (screen.columns ?? Infinity);
   return `${renderTaskRows(tasks, screen)}${fits ? line : parts.join("\n")}\n`;

@@ -124,7 +124,7 @@ describe("blanket ps", () => {
     const two = { filter: { limit: 2 }, all: true } as const;
     expect(renderPsTable(tasks.slice(2, 4), nodes, two, pipe)).not.toContain("showing");
     expect(renderPsTable(tasks.slice(1, 4), nodes, two, pipe)).toContain(
-      "2 ended · 3 of 4 slots free on 2 nodes · showing the newest 2 (use -l 20 for more)\n",
+      "showing the newest 2 (use -l 20 for more) · of these, 2 ended · 3 of 4 slots free on 2 nodes\n",
     );
   });
 });
