@@ -1,4 +1,5 @@
 import { formatDuration } from "../../core/duration.ts";
+import { limits } from "../../core/limits.ts";
 import { fromResourcesView, resourcesText } from "../../core/resources/resources.ts";
 import type { UsageView } from "../../core/resources/usage-view.ts";
 import type { AttemptView, TaskView } from "../../core/task/task-view.ts";
@@ -40,6 +41,7 @@ export function renderTask(
     ...resourceRows(task),
     ...(task.pool ? [["pool", harmless(task.pool)] as const] : []),
     ...attemptRows(task.attempts),
+    ...releasedRows(task),
     ...checkpointRows(task),
     ...cleanupRows(task),
     ...messageRows(task),
@@ -236,6 +238,15 @@ function uploadRows(task: TaskView): readonly Row[] {
   });
   const hint = failureHint(task);
   return hint === undefined ? rows : [...rows, ["hint", hint]];
+}
+
+/** A claim that is released uses up an attempt number, which would otherwise look like a retry. */
+function releasedRows({ attempt, attempts }: TaskView): readonly Row[] {
+  const count = attempt - 1 - attempts.filter((each) => each.attempt < attempt).length;
+  // Beyond the limit, attempts that did start are missing too.
+  if (count <= 0 || attempts.length >= limits.attemptsKeptMax) return [];
+  const earlier = count === 1 ? "1 earlier attempt has" : `${count} earlier attempts have`;
+  return [["attempts", `${earlier} no recorded start, as when a node releases its claim`]];
 }
 
 /** A single attempt would only repeat the rows above. */

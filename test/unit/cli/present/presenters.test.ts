@@ -375,3 +375,10 @@ describe("--template", () => {
     expect(() => renderTemplate(template, rows)).toThrow(sentence);
   });
 });
+
+test("show explains attempt numbers that were used up without a start", () => {
+  const shown = (attempt) =>
+    renderTask(shownTask({ state: "WAITING", attempt, attempts: [] }), { now, colour: false });
+  expect(shown(1)).not.toContain("no recorded start");
+  expect(shown(3)).toMatch(/^attempts +2 earlier attempts have no recorded start/m);
+});
