@@ -23,6 +23,13 @@ describe("blanket why", () => {
     );
   });
 
+  test("says how to resume a paused task", () => {
+    const task = shownTask({ state: "PAUSED" });
+    expect(renderWhy({ task, summary: "", nodes: [], tagsToRun: null }, pipe)).toContain(
+      `To continue: blanket resume ${task.id.slice(0, 8)}\n`,
+    );
+  });
+
   test("says of each node why it does not run a task", () => {
     const summary = "no live node has tag gpu";
     const task = shownTask({ type: "render", reason: summary });
