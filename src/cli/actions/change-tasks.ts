@@ -10,7 +10,7 @@ import {
   type GivenFlags,
 } from "../flags/flag-table.ts";
 import { taskSentence } from "../present/sentence.ts";
-import { confirm, outliveReaders } from "../terminal/terminal.ts";
+import { confirm, outliveReaders, say } from "../terminal/terminal.ts";
 import { forEachId } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
 import { readAllFilter, resolveIds, taskCount } from "./task-ids.ts";
@@ -59,7 +59,7 @@ export async function changeTasks(
   const filter = readAllFilter(words, flags);
   const client = connect(flags);
   const yes = flags.yes === true;
-  const all = { verb, states, skipsRetried, filter, yes: yes || risk !== undefined };
+  const all = { verb, states, skipsRetried, filter, mayStop: true, yes: yes || risk !== undefined };
   const ids = await resolveIds(client, words, all);
   if (risk !== undefined && !yes && ids.length > 0) {
     await confirm(`${risk} ${verb} ${taskCount(ids.length)} anyway?`);
@@ -72,5 +72,8 @@ export async function changeTasks(
     if (flags.json === true) return asJson(task);
     return flags.quiet === true ? `${task.id}\n` : `${tell(task, Date.now())}\n`;
   });
+  // Among many results, single errors are easy to miss.
+  const failed = ids.length - changed.length;
+  if (failed > 1) say(`could not ${verb.toLowerCase()} ${failed} of ${taskCount(ids.length)}`);
   return changed;
 }

@@ -3,7 +3,9 @@ import type { TaskQuery } from "../../client/task-query.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isTaskIdPrefix } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { startedLast } from "../../core/task/bulk-action.ts";
 import type { TaskState } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
 import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
 import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -35,6 +37,8 @@ export interface AllOf {
   readonly filter: Filter;
   /** Leave out tasks that were already retried. */
   readonly skipsRetried?: boolean | undefined;
+  /** Put running tasks last, so that the slots which they free start none of the others. */
+  readonly mayStop?: boolean;
   /** Skip the confirmation prompt. */
   readonly yes: boolean;
 }
@@ -138,28 +142,34 @@ async function matchingIds(
   return [...given].filter((id) => matching.has(id));
 }
 
-/** Returns the newest matching tasks, oldest first. */
+type Found = Pick<TaskView, "id" | "state">;
+
+/** Returns the newest matching tasks. They are oldest first, except as `mayStop` says. */
 async function allIds(client: Client, all: AllOf | undefined): Promise<readonly string[]> {
   if (all === undefined) {
     throw new BlanketError("COMMAND_INVALID", "`all` cannot be used here; pass an id.");
   }
   const { limit, states = all.states, ...query } = all.filter;
-  const ids: string[] = [];
+  const found: Found[] = [];
   let retried = 0;
   for await (const task of newestFirst(client, { ...query, states })) {
     if (all.skipsRetried === true && task.retriedBy) retried += 1;
-    else if (ids.push(task.id) === limit) break;
+    else if (found.push({ id: task.id, state: task.state }) === limit) break;
   }
   if (retried > 0) {
     say(`skipped ${taskCount(retried)} already retried; to retry one again, pass its id`);
   }
   // These filters take free text, so an empty result may be a typo.
   const text = query.name ?? query.schedule ?? query.label ?? query.search;
-  if (ids.length + retried === 0 && text !== undefined) {
+  if (found.length + retried === 0 && text !== undefined) {
     say("no task matches the filter");
   }
-  if (ids.length > 0 && !all.yes) await confirm(`${all.verb} ${taskCount(ids.length)}?`);
-  return ids.toReversed();
+  if (found.length > 0 && !all.yes) await confirm(`${all.verb} ${taskCount(found.length)}?`);
+  return idsInOrder(found.toReversed(), all);
+}
+
+function idsInOrder(tasks: readonly Found[], { mayStop = false }: AllOf): readonly string[] {
+  return (mayStop ? startedLast(tasks) : tasks).map(({ id }) => id);
 }
 
 async function* newestFirst(client: Client, query: TaskQuery) {

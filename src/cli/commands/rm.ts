@@ -92,6 +92,7 @@ async function taskRemoval(
 ): Promise<Removal> {
   const all = {
     verb: "Remove",
+    mayStop: true,
     filter: readAllFilter(words, flags),
     yes: flags.yes === true,
   };

@@ -14,6 +14,15 @@ export const actionStates: Readonly<Record<BulkAction, readonly TaskState[]>> = 
 };
 
 /**
+ * The order in which to change several tasks. Stopping a running task frees its slot, which would
+ * start a waiting task that is about to be cancelled too.
+ */
+export function startedLast<T extends { readonly state: TaskState }>(tasks: readonly T[]): T[] {
+  const rank = ({ state }: T): number => Number(state === "CLAIMED" || state === "RUNNING");
+  return tasks.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/**
  * Whether a cancel failed only because the task is SKIPPED. Cancelling several tasks can skip a
  * dependent among them before its own turn, and that is the result that the user asked for.
  */

@@ -121,6 +121,19 @@ describe("POST /task/bulk", () => {
     },
   );
 
+  it("cancels waiting tasks before running ones, whose slots would start them", async () => {
+    const own = await startRest();
+    const states = ["RUNNING", "WAITING", "CLAIMED", "BLOCKED"];
+    const ids = states.map((_, at) => `eeeeeeee-0000-8000-8000-00000000000${at}`);
+    for (const [at, state] of states.entries()) own.control.put(shownTask({ id: ids[at], state }));
+    const cancelled = [];
+    const cancel = (id) => (cancelled.push(id), own.control.cancel(id));
+    const served = await serveRest({ ...own, control: { ...own.control, cancel } });
+    await served.ask("POST", "/task/bulk", { body: '{"action": "cancel", "filter": {}}' });
+    expect(cancelled).toEqual([ids[1], ids[3], ids[0], ids[2]]);
+    await Promise.all([served.stop(), own.stop()]);
+  });
+
   it("tells how many there are, how many were changed, and why the others were not", async () => {
     const own = await startRest();
     const ended = "eeeeeeee-0000-8000-8000-000000000001";

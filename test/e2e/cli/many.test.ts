@@ -3,7 +3,7 @@
  * terminal that is then as it was.
  * Method: one `blanket node` without slots; the terminal is one that Python opens.
  */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
@@ -212,4 +212,22 @@ describe("ps --watch", () => {
     expect(refused.code).toBe(2);
     expect(refused.err).toContain("in scripts, use `blanket events`.");
   });
+});
+
+test.for(["cancel", "rm"])("%s all starts none of the waiting tasks", async (verb) => {
+  const busy = await startTestNode({ args: ["--slots", "1"] });
+  onTestFinished(() => busy.dispose());
+  const witness = join(await tempDirectory(), "starts");
+  const task = {
+    type: "bash_task",
+    environment: { DEFAULT_COMMAND: `echo >>${witness}; sleep 60` },
+  };
+  await busy.request(
+    "POST",
+    "/task/",
+    Array.from({ length: 200 }, () => task),
+  );
+  await eventually("the first runs", () => readFileSync(witness, "utf8") !== "");
+  const ids = (await createCli(busy.url).output(verb, "all", "-yq")).trim().split("\n");
+  expect([ids.length, readFileSync(witness, "utf8")]).toEqual([200, "\n"]);
 });

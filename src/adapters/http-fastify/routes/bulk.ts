@@ -8,7 +8,12 @@ import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
 import { mapConcurrent } from "../../../core/map-concurrent.ts";
 import { failureReason, groupFailures } from "../../../core/stats/failures.ts";
-import { actionStates, isSkippedError, type BulkAction } from "../../../core/task/bulk-action.ts";
+import {
+  actionStates,
+  isSkippedError,
+  startedLast,
+  type BulkAction,
+} from "../../../core/task/bulk-action.ts";
 import type { TaskFilter, TaskPage } from "../../../core/task/filter.ts";
 import { hasFailed, taskStates } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
@@ -35,10 +40,10 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
     const skipped = skipsRetried ? await control.count({ ...asked, retried: true }) : 0;
     const counts = { matched: await control.count(filter), ...(skipped > 0 ? { skipped } : {}) };
     if (dryRun) return { ...counts, done: 0, failures: [] };
-    const ids = await mapTasks(control, filter, page, ({ id }) => id);
+    const tasks = await mapTasks(control, filter, page, ({ id, state }) => ({ id, state }));
     const failures: Failure[] = [];
     // Concurrent, so that a task whose processes are slow to exit does not delay the rest.
-    await mapConcurrent(ids, limits.bulkAtOnceMax, async (id) => {
+    await mapConcurrent(startedLast(tasks), limits.bulkAtOnceMax, async ({ id }) => {
       try {
         await changes[action](control, id, submitterOf(request));
       } catch (error) {
@@ -47,7 +52,7 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
         failures.push({ id, ...refuse(deps, error, request).body });
       }
     });
-    return { ...counts, done: ids.length - failures.length, failures };
+    return { ...counts, done: tasks.length - failures.length, failures };
   });
   serve(app, listFailures, async (request) => {
     const control = controlFor(request, deps.control);
