@@ -120,7 +120,7 @@ function createDispatchServices(
     awaitPermit: (task) => poolQueues.touch(task.working),
   });
   const dispatch = { ...execution, picker: lifecycle.add(picker) };
-  const claimer = createClaimer(dispatch);
+  const claimer = lifecycle.add(createClaimer(dispatch));
   const completer = createCompleter(dispatch);
 
   return {

@@ -1,6 +1,7 @@
 import type { TaskId } from "../../core/ids.ts";
 import { claimableAt } from "../../core/task/claimable-at.ts";
 import type { Secrets } from "../access/secrets.ts";
+import type { Resettable } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Session } from "../base/session.ts";
 import type { ChangeResult, Decisions } from "../consensus/decisions.ts";
@@ -34,7 +35,7 @@ interface ClaimerDeps {
 const undecidedBackoffMs = { first: 1_000, growth: 4, max: 60_000 };
 const undecidedMax = 1_000;
 
-export interface Claimer {
+export interface Claimer extends Resettable {
   /**
    * Claims the task's next attempt for this node, and starts it. The worker is reserved at once,
    * and released if the claim fails. Returns false if the attempt cannot be started now.
@@ -46,15 +47,20 @@ interface State {
   readonly deps: ClaimerDeps;
   /** Tasks whose last claim was undecided, with their current backoff in milliseconds. */
   readonly undecided: Map<TaskId, number>;
+  /** The number of times that the store was reloaded, which frees all workers. */
+  reloads: number;
 }
 
 export function createClaimer(deps: ClaimerDeps): Claimer {
-  const state: State = { deps, undecided: new Map() };
-  return { take: (task, worker) => takeTask(state, task, worker) };
+  const state: State = { deps, undecided: new Map(), reloads: 0 };
+  return {
+    take: (task, worker) => takeTask(state, task, worker),
+    reset: () => void (state.reloads += 1),
+  };
 }
 
 function takeTask(state: State, task: LiveTask, worker: Worker): boolean {
-  const { deps } = state;
+  const { deps, reloads } = state;
   const { options, workers, decisions } = deps;
   const { value } = task.working.decided;
   const claim = planAttempt(deps, task, value.n + 1, worker);
@@ -70,6 +76,8 @@ function takeTask(state: State, task: LiveTask, worker: Worker): boolean {
   });
   decided.then(
     (result) => {
+      // Recovery has taken over, and the worker may have a newer claim on the same task.
+      if (state.reloads !== reloads) return;
       if (result.kind !== "undecided") state.undecided.delete(task.id);
       if (isWon(result)) deps.runs.launch(claim, directory ?? makeDirectory(deps, claim));
       else onClaimFailed(state, claim, result);
