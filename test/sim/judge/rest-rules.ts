@@ -122,14 +122,14 @@ function mayStay(
     task.cleanupOf?.id === id ||
     after.some((each) => each.id === task.id && !each.ended);
   if (state !== "HELD" && (group !== null || state === "BLOCKED"))
-    return open.some(isAwaited) || hasDamagedMember(cluster, machine, id);
+    return open.some(isAwaited) || hasDamagedMember(cluster, id);
   // A further attempt needs a place, which a stuck group cannot grant and a stuck member keeps.
   const keepsPlace = (task: TaskView): boolean =>
     task.id === parent
       ? task.state === "HELD" || cluster.history.damaged.has(task.id)
       : task.parent === parent && task.state !== "WAITING";
   if (state === "WAITING" && parent !== null && attempt > 0 && open.some(keepsPlace)) return true;
-  return hasDamagedGang(cluster, machine, open) || cannotStart(view, machine, cluster, lists);
+  return hasDamagedGang(cluster, open) || cannotStart(view, machine, cluster, lists);
 }
 
 function cannotStart(
@@ -155,17 +155,17 @@ function cannotStart(
 }
 
 /** Other nodes cannot tell that its register is unreadable, so they keep their slots for it. */
-function hasDamagedGang(cluster: Cluster, machine: Machine, open: readonly TaskView[]): boolean {
+function hasDamagedGang(cluster: Cluster, open: readonly TaskView[]): boolean {
   return open.some(
     ({ id, group }) =>
-      group?.gang && (cluster.history.damaged.has(id) || hasDamagedMember(cluster, machine, id)),
+      group?.gang && (cluster.history.damaged.has(id) || hasDamagedMember(cluster, id)),
   );
 }
 
 /** A group waits for the record of a member, even if the only copy is unreadable. */
-function hasDamagedMember({ history }: Cluster, { disk }: Machine, group: string): boolean {
-  return [...history.damaged].some(
-    (id) => disk().get("task", id)?.decided.spec.member?.group === group,
+function hasDamagedMember({ history, machines }: Cluster, group: string): boolean {
+  return [...history.damaged].some((id) =>
+    machines.some(({ disk }) => disk().get("task", id)?.decided.spec.member?.group === group),
   );
 }
 
