@@ -19,6 +19,8 @@ export interface Ledger {
   room(): Room;
   /** The reservation for a task that fits now. Take it in the same event loop turn. */
   plan(needed: Resources): Reservation;
+  /** A reservation of the whole node, for an attempt whose own is unknown. */
+  everything(): Reservation;
   /** Never refuses: an adopted attempt runs even if the node has become smaller. */
   take(reservation: Reservation | undefined): void;
   giveBack(reservation: Reservation | undefined): void;
@@ -50,6 +52,7 @@ export function createLedger({ amounts: capacity, gpus }: Capacity): Ledger {
       amounts: Object.fromEntries(Object.entries(needed).filter(([name]) => isReserved(name))),
       ...(gpus.length > 0 && { gpus: freeGpus(amountOf(needed, "gpus")) }),
     }),
+    everything: () => ({ amounts: capacity, gpus }),
     take(reservation) {
       if (reservation === undefined || taken.has(reservation)) return;
       taken.add(reservation);

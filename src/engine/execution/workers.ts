@@ -54,6 +54,7 @@ export interface Workers {
   /** By id or unique prefix. @throws WORKER_UNKNOWN, ID_AMBIGUOUS */
   find(idOrPrefix: string): Slot;
   byId(id: string): Worker | undefined;
+  busyWith(task: TaskId): Worker | undefined;
   /** @throws QUEUE_FULL */
   add(
     tags: readonly string[],
@@ -126,6 +127,7 @@ export function createWorkers(nodeName: string, capacity = noCapacity): Workers 
     acceptsTasks: (worker) => acceptsTasks(state, worker),
     list,
     byId: (id) => workers.get(id),
+    busyWith: (id) => [...workers.values()].find(({ task }) => task === id),
     find: (idOrPrefix) => findWorker(list(), idOrPrefix),
     add: (tags, kind, createdAt, external) => add(state, { tags, kind, createdAt, external }),
     restore({ id, tags, paused, createdAt }) {
@@ -195,7 +197,7 @@ function driverMethods(
       if (original !== undefined && original.task === undefined) return original;
       // A task that was claimed ahead may have got another slot than its journal entry names. And a
       // driver's maximum may have been lowered, but the attempt must still count against it.
-      const group = driver === undefined ? original?.group : groups.get(driver);
+      const group = driver === undefined ? localGroup(state, worker) : groups.get(driver);
       const [other] = group?.isExternal === false ? group.free : [];
       return other;
     },
@@ -212,6 +214,12 @@ function driverMethods(
       return Object.fromEntries(busy) as Record<string, number>;
     },
   };
+}
+
+/** An unreadable journal entry names no worker, but its command still takes a slot. */
+function localGroup({ workers, groups }: State, worker: string): SlotGroup | undefined {
+  if (worker !== "") return workers.get(worker)?.group;
+  return [...groups.values()].find((group) => needsKeeper(group) && group.free.size > 0);
 }
 
 function addDriverWorkers(state: State, { name, jobs }: DriverOffer, createdAt: number): void {

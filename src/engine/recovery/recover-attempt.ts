@@ -15,7 +15,7 @@ import type { Completer } from "../dispatch/complete.ts";
 import type { Drivers } from "../drivers/drivers.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
-import type { Workers } from "../execution/workers.ts";
+import type { Worker, Workers } from "../execution/workers.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 
 interface RecoverAttemptDeps {
@@ -46,6 +46,13 @@ export const unreadableEntry: JournalStarting = {
   typeEnvironment: {},
 };
 
+/** The reservation is lost with the entry, so keep the whole node unless the task needs none. */
+export function assumedEntry({ replica, workers }: RecoverAttemptDeps, id: TaskId): JournalEntry {
+  const spec = replica.live(id)?.working.decided.spec;
+  if (spec !== undefined && spec.resources === undefined) return unreadableEntry;
+  return { ...unreadableEntry, reserved: workers.ledger.everything() };
+}
+
 /**
  * Recovers the attempt that the task's record assigns to this node, if there is one.
  * @see docs/protocol.md, "Recovery after a restart"
@@ -58,7 +65,7 @@ export async function recoverAttempt(
   const { store, log } = deps.ports;
   const attempt = ownAttempt(deps, task);
   if (attempt === undefined) return;
-  const fallback = store.status().corrupted ? unreadableEntry : undefined;
+  const fallback = store.status().corrupted ? assumedEntry(deps, task.id) : undefined;
   const entry = journal.get(`${task.id}/${attempt}`) ?? fallback;
   const facts = await factsOf(deps, task.id, attempt, entry);
   // The task may have been cancelled, ended or reloaded during the await.
@@ -218,16 +225,29 @@ function resumeLease(
 
 /** Tracks the attempt again, on its original worker if that still exists and is free. */
 function adopt(
-  { runs, workers, drivers }: RecoverAttemptDeps,
+  deps: RecoverAttemptDeps,
   id: TaskId,
   attempt: number,
   journal: JournalEntry | undefined,
   run: RunSeen | undefined,
 ): void {
   if (journal?.kind !== "starting") return;
-  const worker = workers.forAdopted(journal);
+  const worker = reserve(deps, id, journal);
+  const { traits } = deps.drivers.of(journal);
+  deps.runs.adopt({ id, attempt, worker, journal, traits, launched: true }, run);
+}
+
+/** Takes a worker and the resources for an attempt of an earlier daemon. */
+export function reserve(
+  { workers, unrecorded }: RecoverAttemptDeps,
+  id: TaskId,
+  journal: JournalStarting,
+): Worker | undefined {
+  // An unrecorded attempt has had its worker since before it could be adopted.
+  const held = unrecorded.has(id) ? workers.busyWith(id) : undefined;
+  const isHeld = held !== undefined && held.reserved === journal.reserved;
+  const worker = isHeld ? held : workers.forAdopted(journal);
   if (worker !== undefined) workers.occupy(worker, id, journal.reserved);
   else workers.ledger.take(journal.reserved);
-  const { traits } = drivers.of(journal);
-  runs.adopt({ id, attempt, worker, journal, traits, launched: true }, run);
+  return worker;
 }

@@ -1,5 +1,5 @@
 import type { TaskId } from "../../core/ids.ts";
-import { attemptKey, type JournalEntry } from "../../core/journal.ts";
+import { attemptKey, type JournalEntry, type JournalStarting } from "../../core/journal.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { Secrets } from "../access/secrets.ts";
@@ -14,7 +14,7 @@ import type { Runs } from "../execution/runs.ts";
 import type { UnrecordedTask, UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
 import type { Replica } from "../replica/replica.ts";
-import { factsOf, recoverAttempt, recoverStray } from "./recover-attempt.ts";
+import { factsOf, recoverAttempt, recoverStray, reserve } from "./recover-attempt.ts";
 
 interface RecoverUnrecordedDeps {
   readonly ports: EnginePorts;
@@ -51,29 +51,35 @@ export function noteUnrecorded(
 }
 
 /**
- * An unrecorded attempt is adopted only once its record is repaired, but it may be using its
- * resources now. Resolves when the drivers have said which of them are running.
+ * An unrecorded attempt is adopted only once its record is repaired, but it may be using its slot
+ * and resources now. Resolves when the drivers have said which of them are running.
  */
 export async function reserveForUnrecorded(deps: RecoverUnrecordedDeps): Promise<void> {
-  const { unrecorded, workers, runs } = deps;
+  const { unrecorded, runs } = deps;
   for (const id of unrecorded.ids()) {
     for (const [attempt, entry] of unrecorded.get(id)?.entries ?? []) {
-      if (entry.kind !== "starting" || entry.reserved === undefined) continue;
-      workers.ledger.take(entry.reserved);
+      if (entry.kind !== "starting") continue;
+      reserve(deps, id, entry);
       const facts = await factsOf(deps, id, attempt, entry).catch(() => ({ kind: "running" }));
       const isActive = facts?.kind === "running" || facts?.kind === "pending";
       const isOver = !isActive && !runs.has(id, attempt);
-      if (isOver) workers.ledger.giveBack(entry.reserved);
+      if (isOver) release(deps, id, entry);
     }
   }
 }
 
-/** Frees the resources of an unrecorded attempt that has ended. */
+/** Frees the slot and resources of an unrecorded attempt that has ended. */
 export function onUnrecordedEnd(deps: RecoverUnrecordedDeps, id: TaskId, attempt: number): void {
   const entry = deps.unrecorded.get(id)?.entries.get(attempt);
-  if (entry?.kind !== "starting" || entry.reserved === undefined) return;
-  deps.workers.ledger.giveBack(entry.reserved);
+  if (entry?.kind !== "starting") return;
+  release(deps, id, entry);
   deps.picker.pick();
+}
+
+function release({ workers }: RecoverUnrecordedDeps, id: TaskId, entry: JournalStarting): void {
+  const worker = workers.busyWith(id);
+  if (worker !== undefined && worker.reserved === entry.reserved) workers.release(worker, id);
+  workers.ledger.giveBack(entry.reserved);
 }
 
 /**
@@ -94,6 +100,10 @@ export async function recoverUnrecorded(deps: RecoverUnrecordedDeps, id: TaskId)
     delayMs = Math.min(delayMs * 2, retryDelayMs.max);
   }
   if (unrecorded.get(id) !== starts) return;
+  // From here on, only the end of an adopted attempt would free its slot.
+  for (const attempt of starts.entries.keys()) {
+    if (!deps.runs.has(id, attempt)) onUnrecordedEnd(deps, id, attempt);
+  }
   unrecorded.delete(id);
   deps.picker.reconsider(id);
 }

@@ -28,7 +28,7 @@ import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Summaries } from "../replica/summaries/summaries.ts";
 import type { StatsHistory } from "../stats/history.ts";
-import { recoverAttempt, recoverStray, unreadableEntry } from "./recover-attempt.ts";
+import { assumedEntry, recoverAttempt, recoverStray } from "./recover-attempt.ts";
 import { noteUnrecorded, recoverUnrecorded, reserveForUnrecorded } from "./recover-unrecorded.ts";
 
 interface RecoverDeps {
@@ -83,9 +83,9 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
   for await (const { value } of store.scan("token")) {
     if (value !== undefined) tokens.load(value);
   }
+  await readTasks(deps);
   const journal = await readJournal(deps);
   const starts = startsIn(journal);
-  await readTasks(deps);
   noteUnrecorded(deps, starts);
   // Accept outcomes from here on, because the keeper may report one as soon as it is queried.
   if (session.phase === "loading") session.phase = "ready";
@@ -114,10 +114,10 @@ export async function recover(deps: RecoverDeps): Promise<Recovered> {
 
 type Started = readonly [id: TaskId, attempt: number, entry: JournalEntry];
 
-async function readJournal({ ports }: RecoverDeps): Promise<ReadonlyMap<string, JournalEntry>> {
+async function readJournal(deps: RecoverDeps): Promise<ReadonlyMap<string, JournalEntry>> {
   const journal = new Map<string, JournalEntry>();
-  for await (const { key, value } of ports.store.scan("journal")) {
-    journal.set(key, value ?? unreadableEntry);
+  for await (const { key, value } of deps.ports.store.scan("journal")) {
+    journal.set(key, value ?? assumedEntry(deps, key.split("/")[0] as TaskId));
   }
   return journal;
 }

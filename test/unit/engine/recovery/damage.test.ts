@@ -203,3 +203,27 @@ describe("a node with a new identity on an old disk", () => {
     return world.reaches(id, "SUCCESS");
   }
 });
+
+describe.each(["jrnl!ID/1", "task!ID"])("a running attempt whose %s is damaged", (key) => {
+  it("keeps its slot until it ends", async () => {
+    const { id } = await world.submit({});
+    await restartDamaged(key.replace("ID", id));
+    await world.submit({});
+    const next = await world.submit({});
+    expect(next.state).toBe("WAITING");
+    world.runner.end(id);
+    await world.reaches(next.id, "RUNNING");
+  });
+
+  it("keeps its resources until it ends", async () => {
+    await world.dispose();
+    world = await createEngineWorld({ capacity: { amounts: { cpus: 2_000 }, gpus: [] } });
+    const sized = { resources: { cpus: 2_000 } };
+    const { id } = await world.submit(sized);
+    await restartDamaged(key.replace("ID", id));
+    const next = await world.submit(sized);
+    expect(next.state).toBe("WAITING");
+    world.runner.end(id);
+    await world.reaches(next.id, "RUNNING");
+  });
+});
