@@ -125,10 +125,9 @@ function mayStay(
     return open.some(isAwaited) || hasDamagedMember(cluster, id);
   // A further attempt needs a place, which a stuck group cannot grant and a stuck member keeps.
   const keepsPlace = (task: TaskView): boolean =>
-    task.id === parent
-      ? task.state === "HELD" || cluster.history.damaged.has(task.id)
-      : task.parent === parent && task.state !== "WAITING";
-  if (state === "WAITING" && parent !== null && attempt > 0 && open.some(keepsPlace)) return true;
+    task.id === parent ? task.state === "HELD" : task.parent === parent && task.state !== "WAITING";
+  const needsPlace = state === "WAITING" && parent !== null && attempt > 0;
+  if (needsPlace && (cluster.history.damaged.has(parent) || open.some(keepsPlace))) return true;
   return hasDamagedGang(cluster, open) || cannotStart(view, machine, cluster, lists);
 }
 

@@ -48,7 +48,7 @@ export interface Client {
   unanswered(): readonly RpcRequest[];
 }
 
-export function createClient({ trace, judge, timeline }: World): Client {
+export function createClient({ trace, judge, timeline, machines }: World): Client {
   /** With the number of the daemon that was asked. */
   const open = new Map<RpcRequest, number>();
 
@@ -57,6 +57,8 @@ export function createClient({ trace, judge, timeline }: World): Client {
     const code = error instanceof BlanketError ? error.code : undefined;
     judge.refused(machine, about, error);
     if (code !== undefined && refusals.has(code)) return;
+    // The only copy of an upload can be lost with its node.
+    if (code === "FILES_GONE" && machines.some((each) => each.lostIds().length > 0)) return;
     judge.find(new Finding("crash", `${machine.name} answers ${String(error)}`, error));
   }
 
