@@ -11,7 +11,7 @@ import {
 } from "../flags/flag-table.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { confirm, outliveReaders, say } from "../terminal/terminal.ts";
-import { forEachId } from "./for-each-id.ts";
+import { forEachId, taskChangesAtOnce } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
 import { readAllFilter, resolveIds, taskCount } from "./task-ids.ts";
 
@@ -66,12 +66,13 @@ export async function changeTasks(
   }
   outliveReaders();
   const changed: string[] = [];
-  await forEachId(ids, async (id) => {
+  async function changeOne(id: string): Promise<string> {
     const task = await change(client, id);
     changed.push(task.id);
     if (flags.json === true) return asJson(task);
     return flags.quiet === true ? `${task.id}\n` : `${tell(task, Date.now())}\n`;
-  });
+  }
+  await forEachId(ids, changeOne, taskChangesAtOnce);
   // Among many results, single errors are easy to miss.
   const failed = ids.length - changed.length;
   if (failed > 1) say(`could not ${verb.toLowerCase()} ${failed} of ${taskCount(ids.length)}`);

@@ -7,7 +7,10 @@ import { print } from "../terminal/terminal.ts";
 /** Concurrent requests: enough to hide latency, but too few to fill the node's queues. */
 const atOnceDefault = 8;
 
-/** Attempts per id while the node limits the request rate. */
+/** Changes to tasks share synced writes. With fewer, a cancel loses its race with short tasks. */
+export const taskChangesAtOnce = 64;
+
+/** Attempts per id while the node limits the request rate and lets no other request through. */
 const triesMax = 10;
 
 type Outcome =
@@ -25,11 +28,12 @@ export async function forEachId(
 ): Promise<void> {
   const waiting = ids.entries();
   const outcomes = ids.map(() => Promise.withResolvers<Outcome>());
+  const progress = { done: 0 };
 
   async function work(): Promise<void> {
     for (const [index, id] of waiting) {
       // Store failures as values, so that they are reported in order.
-      outcomes[index]?.resolve(await outcomeOf(() => act(id)));
+      outcomes[index]?.resolve(await outcomeOf(() => act(id), progress));
     }
   }
 
@@ -49,15 +53,22 @@ export async function forEachId(
 }
 
 /** A long list exceeds a node's rate limit. A rejected request is safe to repeat. */
-async function outcomeOf(act: () => Promise<string>, triesLeft = triesMax): Promise<Outcome> {
+async function outcomeOf(
+  act: () => Promise<string>,
+  progress: { done: number },
+  triesLeft = triesMax,
+): Promise<Outcome> {
+  const doneBefore = progress.done;
   try {
-    return { kind: "done", text: await act() };
+    const text = await act();
+    progress.done += 1;
+    return { kind: "done", text };
   } catch (error) {
     const isLimited = error instanceof BlanketError && error.code === "REQUESTS_TOO_MANY";
     // A longer delay is the penalty for invalid tokens, which waiting does not fix.
     const isBrief = isLimited && error.details["retryAfterSeconds"] === 1;
     if (!isBrief || triesLeft <= 1) return { kind: "failed", error };
     await sleep(1_000);
-    return outcomeOf(act, triesLeft - 1);
+    return outcomeOf(act, progress, progress.done > doneBefore ? triesMax : triesLeft - 1);
   }
 }

@@ -3,7 +3,7 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { changeFlags } from "../actions/change-tasks.ts";
-import { forEachId } from "../actions/for-each-id.ts";
+import { forEachId, taskChangesAtOnce } from "../actions/for-each-id.ts";
 import { confirmRemoval, removeNode } from "../actions/remove-nodes.ts";
 import { asJson } from "../actions/submit.ts";
 import { idsArgument, readAllFilter, resolveIds } from "../actions/task-ids.ts";
@@ -53,11 +53,12 @@ export class Rm extends Command {
     const client = connect(flags);
     const { ids, remove } = await removals[kind](client, words, flags);
     outliveReaders();
-    await forEachId(ids, async (word) => {
+    async function removeOne(word: string): Promise<string> {
       const { id, line } = await remove(word);
       if (flags.json) return asJson({ id });
       return flags.quiet ? `${id}\n` : `${line}\n`;
-    });
+    }
+    await forEachId(ids, removeOne, kind === "task" ? taskChangesAtOnce : undefined);
   }
 }
 
