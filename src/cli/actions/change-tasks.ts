@@ -13,7 +13,7 @@ import { taskSentence } from "../present/sentence.ts";
 import { confirm, outliveReaders, say } from "../terminal/terminal.ts";
 import { forEachId, taskChangesAtOnce } from "./for-each-id.ts";
 import { asJson } from "./submit.ts";
-import { readAllFilter, resolveIds, taskCount } from "./task-ids.ts";
+import { readAllFilter, resolveBatches, taskCount } from "./task-ids.ts";
 
 export const changeFlags = {
   ...filterFlags,
@@ -59,8 +59,9 @@ export async function changeTasks(
   const filter = readAllFilter(words, flags);
   const client = connect(flags);
   const yes = flags.yes === true;
-  const all = { verb, states, skipsRetried, filter, mayStop: true, yes: yes || risk !== undefined };
-  const ids = await resolveIds(client, words, all);
+  const all = { verb, states, skipsRetried, filter, yes: yes || risk !== undefined };
+  const batches = await resolveBatches(client, words, all);
+  const ids = batches.flat();
   if (risk !== undefined && !yes && ids.length > 0) {
     await confirm(`${risk} ${verb} ${taskCount(ids.length)} anyway?`);
   }
@@ -72,7 +73,7 @@ export async function changeTasks(
     if (flags.json === true) return asJson(task);
     return flags.quiet === true ? `${task.id}\n` : `${tell(task, Date.now())}\n`;
   }
-  await forEachId(ids, changeOne, taskChangesAtOnce);
+  for (const batch of batches) await forEachId(batch, changeOne, taskChangesAtOnce);
   // Among many results, single errors are easy to miss.
   const failed = ids.length - changed.length;
   if (failed > 1) say(`could not ${verb.toLowerCase()} ${failed} of ${taskCount(ids.length)}`);

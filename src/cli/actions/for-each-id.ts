@@ -49,7 +49,7 @@ export async function forEachId(
     firstFailure ??= code;
   }
   await Promise.all(workers);
-  if (firstFailure !== undefined) process.exitCode = firstFailure;
+  if (firstFailure !== undefined) process.exitCode ||= firstFailure;
 }
 
 /** A long list exceeds a node's rate limit. A rejected request is safe to repeat. */

@@ -5,7 +5,6 @@ import { isTaskIdPrefix } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { startedLast } from "../../core/task/bulk-action.ts";
 import type { TaskState } from "../../core/task/state.ts";
-import type { TaskView } from "../../core/task/task-view.ts";
 import { filterNames, readFilter, type Filter } from "../flags/filter.ts";
 import type { filterFlags, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
@@ -37,8 +36,6 @@ export interface AllOf {
   readonly filter: Filter;
   /** Leave out tasks that were already retried. */
   readonly skipsRetried?: boolean | undefined;
-  /** Put running tasks last, so that the slots which they free start none of the others. */
-  readonly mayStop?: boolean;
   /** Skip the confirmation prompt. */
   readonly yes: boolean;
 }
@@ -64,14 +61,37 @@ export async function resolveIds(
   words: readonly string[],
   all?: AllOf,
 ): Promise<readonly string[]> {
-  const lists: (readonly string[])[] = [];
+  return (await select(client, words, all)).map(({ id }) => id);
+}
+
+/** Like `resolveIds`, but the running tasks that `all` selects are in a second batch. */
+export async function resolveBatches(
+  client: Client,
+  words: readonly string[],
+  all: AllOf,
+): Promise<readonly (readonly string[])[]> {
+  return startedLast(await select(client, words, all)).map((batch) => batch.map(({ id }) => id));
+}
+
+/** Only `all` reads the state. */
+interface Selected {
+  readonly id: string;
+  readonly state?: TaskState;
+}
+
+async function select(
+  client: Client,
+  words: readonly string[],
+  all: AllOf | undefined,
+): Promise<readonly Selected[]> {
+  const lists: (readonly Selected[])[] = [];
   for (const word of words) {
-    if (word === "-") lists.push(await stdinIds(client, all?.filter ?? {}));
-    else if (word === "last") lists.push([await lastId(client)]);
-    else if (word === "all") lists.push(await allIds(client, all));
-    else lists.push([word]);
+    if (word === "-") lists.push((await stdinIds(client, all?.filter ?? {})).map((id) => ({ id })));
+    else if (word === "last") lists.push([{ id: await lastId(client) }]);
+    else if (word === "all") lists.push(await allTasks(client, all));
+    else lists.push([{ id: word }]);
   }
-  return [...new Set(lists.flat())];
+  return [...new Map(lists.flat().map((task) => [task.id, task])).values()];
 }
 
 /** Resolves a name at once, because another task may take the same name while the command runs. */
@@ -142,15 +162,13 @@ async function matchingIds(
   return [...given].filter((id) => matching.has(id));
 }
 
-type Found = Pick<TaskView, "id" | "state">;
-
-/** Returns the newest matching tasks. They are oldest first, except as `mayStop` says. */
-async function allIds(client: Client, all: AllOf | undefined): Promise<readonly string[]> {
+/** Returns the newest matching tasks, oldest first. */
+async function allTasks(client: Client, all: AllOf | undefined): Promise<readonly Selected[]> {
   if (all === undefined) {
     throw new BlanketError("COMMAND_INVALID", "`all` cannot be used here; pass an id.");
   }
   const { limit, states = all.states, ...query } = all.filter;
-  const found: Found[] = [];
+  const found: Selected[] = [];
   let retried = 0;
   for await (const task of newestFirst(client, { ...query, states })) {
     if (all.skipsRetried === true && task.retriedBy) retried += 1;
@@ -165,11 +183,7 @@ async function allIds(client: Client, all: AllOf | undefined): Promise<readonly 
     say("no task matches the filter");
   }
   if (found.length > 0 && !all.yes) await confirm(`${all.verb} ${taskCount(found.length)}?`);
-  return idsInOrder(found.toReversed(), all);
-}
-
-function idsInOrder(tasks: readonly Found[], { mayStop = false }: AllOf): readonly string[] {
-  return (mayStop ? startedLast(tasks) : tasks).map(({ id }) => id);
+  return found.toReversed();
 }
 
 async function* newestFirst(client: Client, query: TaskQuery) {

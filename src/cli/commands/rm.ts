@@ -6,7 +6,7 @@ import { changeFlags } from "../actions/change-tasks.ts";
 import { forEachId, taskChangesAtOnce } from "../actions/for-each-id.ts";
 import { confirmRemoval, removeNode } from "../actions/remove-nodes.ts";
 import { asJson } from "../actions/submit.ts";
-import { idsArgument, readAllFilter, resolveIds } from "../actions/task-ids.ts";
+import { idsArgument, readAllFilter, resolveBatches, resolveIds } from "../actions/task-ids.ts";
 import { changeLines, sayWarnings } from "../apply/report.ts";
 import { explainOldNode } from "../apply/requests.ts";
 import { connect } from "../connect/connect.ts";
@@ -51,19 +51,21 @@ export class Rm extends Command {
       refuseFlags(flags, [...filterNames, "force"], `applies only to tasks, not to a ${kind}`);
     }
     const client = connect(flags);
-    const { ids, remove } = await removals[kind](client, words, flags);
+    const { batches, atOnce, remove } = await removals[kind](client, words, flags);
     outliveReaders();
     async function removeOne(word: string): Promise<string> {
       const { id, line } = await remove(word);
       if (flags.json) return asJson({ id });
       return flags.quiet ? `${id}\n` : `${line}\n`;
     }
-    await forEachId(ids, removeOne, kind === "task" ? taskChangesAtOnce : undefined);
+    for (const batch of batches) await forEachId(batch, removeOne, atOnce);
   }
 }
 
 interface Removal {
-  readonly ids: readonly string[];
+  /** Each batch of ids is removed before the next. */
+  readonly batches: readonly (readonly string[])[];
+  readonly atOnce?: number;
   remove(id: string): Promise<{ readonly id: string; readonly line: string }>;
 }
 
@@ -93,12 +95,12 @@ async function taskRemoval(
 ): Promise<Removal> {
   const all = {
     verb: "Remove",
-    mayStop: true,
     filter: readAllFilter(words, flags),
     yes: flags.yes === true,
   };
   return {
-    ids: await resolveIds(client, words, all),
+    batches: await resolveBatches(client, words, all),
+    atOnce: taskChangesAtOnce,
     async remove(word) {
       // A node with a full disk cannot show an ended task, but it can remove it.
       const before = await client.task(word).catch((error: unknown) => {
@@ -116,14 +118,14 @@ async function taskRemoval(
 async function scheduleRemoval(client: Client, words: readonly string[]): Promise<Removal> {
   const { removedSentence: sentenceOf } = await import("../schedule/change.ts");
   return {
-    ids: [...new Set(words)],
+    batches: [[...new Set(words)]],
     remove: async (name) => ({ id: name, line: sentenceOf(await client.removeSchedule(name)) }),
   };
 }
 
 async function typeRemoval(client: Client, names: readonly string[]): Promise<Removal> {
   return {
-    ids: [...new Set(names)],
+    batches: [[...new Set(names)]],
     async remove(name) {
       const removed = await client.removeTaskType(name).catch(explainOldNode(client));
       sayWarnings(removed);
@@ -145,7 +147,7 @@ async function workerRemoval(
     await confirm(`Remove ${ids.length === 1 ? "1 worker" : `${ids.length} workers`}?`);
   }
   return {
-    ids,
+    batches: [ids],
     async remove(word) {
       const { id } = await client.removeWorker(word);
       return { id, line: `${id} will exit after any task that it is running` };
@@ -161,7 +163,7 @@ async function nodeRemoval(
 ): Promise<Removal> {
   await confirmRemoval(client, words, yes === true);
   return {
-    ids: words,
+    batches: [words],
     async remove(word) {
       const { id } = await removeNode(client, word);
       return {

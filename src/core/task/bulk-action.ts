@@ -14,12 +14,12 @@ export const actionStates: Readonly<Record<BulkAction, readonly TaskState[]>> = 
 };
 
 /**
- * The order in which to change several tasks. Stopping a running task frees its slot, which would
- * start a waiting task that is about to be cancelled too.
+ * Splits tasks into the two batches in which to change them. Stopping a running task frees its
+ * slot, which would start a waiting task that is about to be cancelled too.
  */
-export function startedLast<T extends { readonly state: TaskState }>(tasks: readonly T[]): T[] {
-  const rank = ({ state }: T): number => Number(state === "CLAIMED" || state === "RUNNING");
-  return tasks.toSorted((a, b) => rank(a) - rank(b));
+export function startedLast<T extends { readonly state?: TaskState }>(tasks: readonly T[]): T[][] {
+  const isStarted = ({ state }: T): boolean => state === "CLAIMED" || state === "RUNNING";
+  return [tasks.filter((task) => !isStarted(task)), tasks.filter(isStarted)];
 }
 
 /**

@@ -43,7 +43,7 @@ export function serveBulk(app: FastifyInstance, deps: RouteDeps<TaskControl>): v
     const tasks = await mapTasks(control, filter, page, ({ id, state }) => ({ id, state }));
     const failures: Failure[] = [];
     // Concurrent, so that a task whose processes are slow to exit does not delay the rest.
-    await mapConcurrent(startedLast(tasks), limits.bulkAtOnceMax, async ({ id }) => {
+    await mapConcurrent(startedLast(tasks).flat(), limits.bulkAtOnceMax, async ({ id }) => {
       try {
         await changes[action](control, id, submitterOf(request));
       } catch (error) {
