@@ -109,6 +109,8 @@ describe("the fields of a submission", () => {
 describe("a list", () => {
   it("links its items in any order, in preference to existing tasks", async () => {
     await submit({ type: "far", name: "build" });
+    await submit({ type: "far", name: "nightly" });
+    node.world.clock.advance(1);
     const old = await submit({ type: "far", name: "nightly" });
     const list = await submit([
       { type: "far", after: ["build", "k1"] },

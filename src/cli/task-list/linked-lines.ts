@@ -3,6 +3,7 @@
 import type { Client } from "../../client/client.ts";
 import type { ListOutcome } from "../../client/submit-list.ts";
 import type { NewTask } from "../../client/submit.ts";
+import { findDependency } from "../../core/group/dependency.ts";
 import {
   dependencyFields,
   dependencyRefused,
@@ -92,7 +93,7 @@ export async function linkLines(
 
 async function findOutside(client: Client, plan: ListPlan): Promise<ReadonlyMap<string, string>> {
   const found = await mapConcurrent([...plan.outside], 8, async ([reference, item]) => {
-    const { id } = await client.task(reference).catch((error: unknown) => {
+    const { id } = await findDependency(reference, client.task).catch((error: unknown) => {
       throw outsideError(item, reference, error);
     });
     return [reference, id] as const;

@@ -1,3 +1,4 @@
+import { BlanketError } from "../errors.ts";
 import { type NodeId, shortIdDigits, type TaskId } from "../ids.ts";
 
 /**
@@ -6,7 +7,7 @@ import { type NodeId, shortIdDigits, type TaskId } from "../ids.ts";
  */
 export type Condition = "success" | "failure" | "always";
 
-/** A dependency as a user submits it. `task` is an id, or a unique prefix, name or key. */
+/** A dependency as a user submits it. `task` is an id, a unique prefix, a name or a key. */
 export type DependencyRequest = { readonly task: string; readonly on: Condition };
 
 export type Dependency = {
@@ -23,6 +24,31 @@ export type Dependency = {
   /** How it ended, as decided in the dependent's register. Absent until then. */
   readonly ended?: "success" | "failure" | "other";
 };
+
+const slurmPrefixes: Readonly<Record<string, string>> = {
+  "afterok:": "--after",
+  "afterany:": "--after-any",
+  "afternotok:": "--after-failure",
+};
+
+/** Looks up a dependency with `find`. A name that several tasks have means the newest of them. */
+export async function findDependency<T>(
+  reference: string,
+  find: (reference: string) => Promise<T>,
+): Promise<T> {
+  try {
+    return await find(reference);
+  } catch (error) {
+    if (!(error instanceof BlanketError)) throw error;
+    const { newest } = error.details;
+    if (error.code === "ID_AMBIGUOUS" && typeof newest === "string") return find(newest);
+    const prefix = reference.slice(0, reference.indexOf(":") + 1);
+    const flag = slurmPrefixes[prefix];
+    if (error.code !== "TASK_UNKNOWN" || flag === undefined) throw error;
+    const message = `that is the syntax of Slurm; leave out ${prefix} and pass the tasks to ${flag}, separated by commas.`;
+    throw new BlanketError(error.code, message, error.details, error);
+  }
+}
 
 /** The dependencies that a task still waits for. */
 export function unended({ after = [] }: { readonly after?: readonly Dependency[] }): Dependency[] {

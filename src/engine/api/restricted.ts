@@ -199,7 +199,7 @@ async function visibleDependencies(
 ): Promise<readonly DependencyRequest[]> {
   const visible: DependencyRequest[] = [];
   for (const { task, on } of requests) {
-    const { id, decided } = await deps.lookup.record(task, types);
+    const { id, decided } = await deps.lookup.dependency(task, types);
     const { outputs = [], workflow } = decided.spec;
     if (outputs.length > 0 || workflow !== undefined) assertOutputsAccepted(rules, id);
     visible.push({ task: id, on });

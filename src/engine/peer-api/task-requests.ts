@@ -3,6 +3,7 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { RpcResponse, NodeRequest, RpcRequest, TaskRequest } from "../../core/peer/rpc.ts";
 import { answerComparison } from "../../core/reconcile/comparison.ts";
 import type { DigestTrie } from "../../core/reconcile/trie.ts";
+import { comparePositions } from "../../core/task/filter.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { tokensAfter } from "../access/token-sync.ts";
 import type { Tokens } from "../access/tokens.ts";
@@ -159,7 +160,12 @@ function findIds(
   { rows }: Replica,
   { prefix, name }: Extract<RpcRequest, { kind: "find" }>,
 ): readonly TaskId[] {
-  const named = name === undefined ? [] : rows.byName(name).slice(0, prefixMatchesMax);
+  // Newest first, because a dependency's name means the newest task.
+  const named = (name === undefined ? [] : rows.byName(name))
+    .flatMap((id) => rows.get(id) ?? [])
+    .toSorted((a, b) => comparePositions(b, a))
+    .slice(0, prefixMatchesMax)
+    .map(({ id }) => id);
   return [...new Set([...rows.byPrefix(prefix, prefixMatchesMax), ...named])];
 }
 

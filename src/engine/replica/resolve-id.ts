@@ -53,7 +53,7 @@ export function resolveId(
   if (prefix !== undefined && isTaskId(prefix) && rows.get(prefix) !== undefined) return prefix;
   const byPrefix = prefix === undefined ? [] : rows.byPrefix(prefix, 3);
   const exact = new Set(candidates(rows, reference, byPrefix));
-  if (exact.size > 1) throw ambiguous(rows, text, exact);
+  if (exact.size > 1) throw ambiguous(rows, reference, exact);
   const [only] = exact;
   if (only !== undefined) return only;
   if (byPrefix.length > 1) {
@@ -100,7 +100,13 @@ function candidates(
   return keyId === undefined || rows.get(keyId) === undefined ? byName : [...byName, keyId];
 }
 
-function ambiguous(rows: Rows, text: string, ids: ReadonlySet<TaskId>): BlanketError {
+function ambiguous(
+  rows: Rows,
+  { text, name }: TaskReference,
+  ids: ReadonlySet<TaskId>,
+): BlanketError {
+  const named = new Set(name === undefined ? [] : rows.byName(name));
+  const isName = [...ids].every((id) => named.has(id));
   const newest = [...ids]
     .flatMap((id) => rows.get(id) ?? [])
     .toSorted((a, b) => comparePositions(b, a))
@@ -112,7 +118,7 @@ function ambiguous(rows: Rows, text: string, ids: ReadonlySet<TaskId>): BlanketE
   return new BlanketError(
     "ID_AMBIGUOUS",
     `${JSON.stringify(text)} matches ${ids.size} tasks (newest first: ${listed.join(", ")}${more}); use an id.`,
-    { id: text, candidates: newest.map(({ id }) => id) },
+    { id: text, candidates: newest.map(({ id }) => id), ...(isName && { newest: newest[0]?.id }) },
   );
 }
 

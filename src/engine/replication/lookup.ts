@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { findDependency } from "../../core/group/dependency.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -34,13 +35,31 @@ export interface Lookup {
    * @throws the same errors as `id`, and RECORD_DAMAGED
    */
   record(idOrPrefix: string, types?: readonly string[]): Promise<TaskRecord>;
+  /** Like `record`, but a name means the newest task of that name on any reachable node. */
+  dependency(reference: string, types?: readonly string[]): Promise<TaskRecord>;
 }
 
 export function createLookup(deps: LookupDeps): Lookup {
   return {
     id: (idOrPrefix) => lookUp(deps, idOrPrefix),
     record: (idOrPrefix, types) => findRecord(deps, idOrPrefix, types),
+    dependency: (reference, types) => findNewest(deps, reference, types),
   };
+}
+
+async function findNewest(
+  deps: LookupDeps,
+  text: string,
+  types?: readonly string[],
+): Promise<TaskRecord> {
+  const find = () => findDependency(text, (one) => findRecord(deps, one, types));
+  const known = await find();
+  const reference = parseTaskReference(deps.ports.hash, text);
+  const { name } = known.decided.spec;
+  if (name === undefined || name !== reference.name || deps.members.isAlone()) return known;
+  // Another node may have just accepted a newer task of that name.
+  await deps.merger.merge(await findOnPeers(deps, reference));
+  return find();
 }
 
 async function lookUp(

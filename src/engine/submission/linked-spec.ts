@@ -135,7 +135,7 @@ async function findDependencies(
 ): Promise<readonly Dependency[]> {
   const found: Dependency[] = [];
   for (const { task, on } of wanted) {
-    const record = await lookup.record(task).catch((error: unknown) => {
+    const record = await lookup.dependency(task).catch((error: unknown) => {
       if (!(error instanceof BlanketError)) throw error;
       throw new BlanketError(
         error.code,

@@ -142,6 +142,18 @@ describe("routes", () => {
     expect((await render("GET", "/task/nothing")).text).not.toMatch(/\d/);
   });
 
+  it("depend on the newest task of a name among the token's own tasks", async () => {
+    const own = caller(await createToken({ scope: "submit", types: ["convert"] }));
+    const tasks = [];
+    for (const type of ["convert", "convert", "far"]) {
+      world.clock.advance(1);
+      tasks.push(await submit({ type, name: "n" }));
+    }
+    const next = await submit({ type: "convert", after: "n" }, own);
+    expect(next.after).toMatchObject([{ id: tasks[1].id }]);
+    for (const { id } of [next, ...tasks]) await admin("DELETE", `/task/${id}?force=true`);
+  });
+
   it("list, count and change only its types", async () => {
     expect((await render("GET", "/task/")).body.map(({ id }) => id)).toEqual([mine.id]);
     for (const [query, count] of [

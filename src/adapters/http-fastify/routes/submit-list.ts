@@ -4,7 +4,7 @@ import { parseSubmission } from "../../../contract/rest/submission.ts";
 import type { AnswerOf, Sent } from "../../../contract/routes/route.ts";
 import type { submitTask } from "../../../contract/routes/submit.ts";
 import { BlanketError } from "../../../core/errors.ts";
-import type { DependencyRequest } from "../../../core/group/dependency.ts";
+import { findDependency, type DependencyRequest } from "../../../core/group/dependency.ts";
 import {
   dependencyRefused,
   listItemOf,
@@ -94,9 +94,11 @@ async function findOutside(control: Control, plan: ListPlan): Promise<ReadonlyMa
   const ids = new Map<string, string>();
   // One at a time, so that the first unknown reference ends the search of the peers.
   for (const [reference, item] of plan.outside) {
-    const { id } = await control.find(reference).catch((error: unknown) => {
-      throw outsideError(item, reference, error);
-    });
+    const { id } = await findDependency(reference, (one) => control.find(one)).catch(
+      (error: unknown) => {
+        throw outsideError(item, reference, error);
+      },
+    );
     ids.set(reference, id);
   }
   return ids;

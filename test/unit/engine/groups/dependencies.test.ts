@@ -215,3 +215,30 @@ describe("removing a dependency strands nothing", () => {
     }
   });
 });
+
+describe("a dependency's name", () => {
+  const named = (task: string) => after("success", { id: task });
+
+  test("means the newest task of that name, even if another node has just accepted it", async () => {
+    const { job, pass } = await startGroupCluster([...trio, "heron", "stoat"]);
+    for (let day = 1; day <= 5; day += 1) {
+      const newest = await job("export", {}, "rabbit");
+      const next = await job("next", named("export"), "stoat");
+      expect(next.after).toMatchObject([{ id: newest.id, name: "export" }]);
+      await pass(1_000);
+    }
+  });
+
+  test("is still ambiguous if it is also the key of another task", async () => {
+    const { job } = await startGroupCluster(alone);
+    await job("export");
+    await job("other", { key: "export" });
+    await expect(job("next", named("export"))).rejects.toMatchObject({ code: "ID_AMBIGUOUS" });
+  });
+
+  test("with a prefix from Slurm is explained", async () => {
+    const { job } = await startGroupCluster(alone);
+    await expect(job("next", named("afterok:a"))).rejects.toThrow("leave out afterok:");
+    await expect(job("next", named("afterany:a"))).rejects.toThrow("--after-any");
+  });
+});
