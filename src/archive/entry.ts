@@ -1,16 +1,22 @@
 /**
  * An entry to pack. Paths are relative, separated by `/`, and contain no `.` or `..`. See
- * `core/file-name.ts` for names that are not UTF-8.
+ * `core/file-name.ts` for names that are not UTF-8. `closedBits` are left out of the entry's mode.
  */
 export type ArchiveEntry =
-  | { readonly kind: "directory"; readonly path: string }
+  | { readonly kind: "directory"; readonly path: string; readonly closedBits?: number }
   | {
       readonly kind: "file";
       readonly path: string;
       readonly isExecutable: boolean;
+      readonly closedBits?: number;
       readonly sizeBytes: number;
       /** Yields exactly `sizeBytes` bytes, or throws. */
       read(): AsyncIterable<Uint8Array>;
     }
   /** A symbolic link; `target` is relative to the directory that it is in. */
   | { readonly kind: "link"; readonly path: string; readonly target: string };
+
+/** All permission bits of the group and of others, for each of the two that `mode` does not let read. */
+export function closedBitsOf(mode: number): number {
+  return (mode & 0o040 ? 0 : 0o070) | (mode & 0o004 ? 0 : 0o007);
+}

@@ -7,7 +7,7 @@ import { blockBytes, padding, tarHeader } from "./tar-header.ts";
 
 /**
  * Streams the entries as a tar.gz, in their order. The bytes are reproducible: times are fixed,
- * owners are 0, and only the executable permission is kept. Packing starts at the first read, holds
+ * owners are 0, and modes keep only what the entries state. Packing starts at the first read, holds
  * only a few chunks in memory, and stops when the reader does. `omissions` is called after the last
  * entry, and its result is appended after the end-of-archive marker.
  */

@@ -4,6 +4,7 @@ import { createGunzip } from "node:zlib";
 import { BlanketError, errnoOf } from "../core/errors.ts";
 import { shownName } from "../core/file-name.ts";
 import { limits } from "../core/limits.ts";
+import { closedBitsOf } from "./entry.ts";
 import { omissionsFile, parseOmissions, type Omissions } from "./omissions.ts";
 import { oldGnuLayout, paxLayout, type Layout } from "./sparse-map.ts";
 import { createTaker, type Taker } from "./taker.ts";
@@ -20,7 +21,7 @@ import { blockBytes, padding } from "./tar-header.ts";
 /** A raw tar entry. Its name and link target have not been validated. */
 export type TarEntry =
   | TarFile
-  | { readonly kind: "directory"; readonly name: string }
+  | { readonly kind: "directory"; readonly name: string; readonly closedBits?: number }
   | { readonly kind: "link" | "hard-link"; readonly name: string; readonly target: string }
   /** `what` is a noun phrase, such as "a named pipe". */
   | { readonly kind: "special" | "unknown"; readonly name: string; readonly what: string }
@@ -31,6 +32,8 @@ export interface TarFile {
   readonly kind: "file";
   readonly name: string;
   readonly isExecutable: boolean;
+  /** See {@link closedBitsOf}. */
+  readonly closedBits?: number;
   readonly sizeBytes: number;
   /** Gaps between pieces are holes. Pieces that are unread at the next entry are skipped. */
   readonly pieces: AsyncIterable<{ readonly offset: number; readonly bytes: Uint8Array }>;
@@ -141,13 +144,14 @@ async function* readEntry(
   );
   const content = contentOf(taker, layout ?? plainLayout(storedBytes));
   const target = fields.get("linkpath") ?? textIn(header, 157, 100);
-  if (!"07S".includes(typeFlag)) yield otherEntry(typeFlag, name, target);
+  if (!"07S".includes(typeFlag)) yield otherEntry(typeFlag, name, target, header);
   else if (layout === undefined) {
     yield { kind: "unknown", name, what: "a sparse or multi-volume file in an unsupported format" };
   } else if (name.endsWith("/") && storedBytes === 0) yield { kind: "directory", name };
   else {
-    const isExecutable = (numberIn(header, 100, 8) & 0o100) !== 0;
-    yield { kind: "file", name, isExecutable, sizeBytes: layout.sizeBytes, pieces: content.pieces };
+    const mode = numberIn(header, 100, 8);
+    const access = { isExecutable: (mode & 0o100) !== 0, closedBits: closedBitsOf(mode) };
+    yield { kind: "file", name, ...access, sizeBytes: layout.sizeBytes, pieces: content.pieces };
   }
   await content.skip();
   await taker.exactly(padding(storedBytes).length);
@@ -188,7 +192,7 @@ function nameIn(header: Buffer): string {
   return prefix === "" ? name : `${prefix}/${name}`;
 }
 
-function otherEntry(typeFlag: string, name: string, target: string): TarEntry {
+function otherEntry(typeFlag: string, name: string, target: string, header: Buffer): TarEntry {
   switch (typeFlag) {
     case "1":
       return { kind: "hard-link", name, target };
@@ -202,7 +206,7 @@ function otherEntry(typeFlag: string, name: string, target: string): TarEntry {
     // `D` is a directory in a GNU incremental archive. Its content only lists its names.
     case "5":
     case "D":
-      return { kind: "directory", name };
+      return { kind: "directory", name, closedBits: closedBitsOf(numberIn(header, 100, 8)) };
     default:
       return { kind: "unknown", name, what: `an entry of type ${JSON.stringify(typeFlag)}` };
   }

@@ -33,7 +33,8 @@ export function tarHeader(entry: ArchiveEntry): Uint8Array {
   const sizeBytes = entry.kind === "file" ? entry.sizeBytes : 0;
   const isPlainFile = entry.kind === "file" && !entry.isExecutable;
   const fields = { name, linkName, sizeBytes, typeFlag: typeFlags[entry.kind] };
-  const header = block({ ...fields, mode: isPlainFile ? 0o644 : 0o755 });
+  const closedBits = entry.kind === "link" ? 0 : (entry.closedBits ?? 0);
+  const header = block({ ...fields, mode: (isPlainFile ? 0o644 : 0o755) & ~closedBits });
   const extended = Buffer.concat([
     ...(isLong(name) && isUtf8(name) ? [extendedRecord("path", name)] : []),
     ...(isLong(linkName) && isUtf8(linkName) ? [extendedRecord("linkpath", linkName)] : []),

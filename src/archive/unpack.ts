@@ -108,7 +108,7 @@ async function place(
   }
   switch (entry.kind) {
     case "directory":
-      await mkdir(placeOf(state, path), { recursive: true });
+      await mkdir(placeOf(state, path), { recursive: true, mode: modeOf(0o777, entry) });
       return undefined;
     case "file":
       return writeFile(state, path, entry);
@@ -140,8 +140,13 @@ async function prepare(state: State, path: string): Promise<Buffer> {
   return placeOf(state, path);
 }
 
+function modeOf(widest: number, { closedBits = 0 }: Pick<TarFile, "closedBits">): number {
+  return widest & ~closedBits;
+}
+
 async function writeFile(state: State, path: string, file: TarFile): Promise<Problem> {
-  const handle = await open(await prepare(state, path), "wx", file.isExecutable ? 0o777 : 0o666);
+  const mode = modeOf(file.isExecutable ? 0o777 : 0o666, file);
+  const handle = await open(await prepare(state, path), "wx", mode);
   try {
     for await (const { offset, bytes } of file.pieces) {
       // Skip all-zero chunks, so that sparse files stay sparse.

@@ -1,6 +1,6 @@
 import { join, posix } from "node:path";
 
-import type { ArchiveEntry } from "../../archive/entry.ts";
+import { closedBitsOf, type ArchiveEntry } from "../../archive/entry.ts";
 import { innerLinkTarget } from "../../archive/inner-link.ts";
 import { tarOf } from "../../archive/pack.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
@@ -40,10 +40,7 @@ async function* entriesOf(
   selected: readonly SelectedEntry[],
 ): AsyncGenerator<ArchiveEntry> {
   const paths = new Set(selected.map(({ path }) => path));
-  for (const { path, isDirectory } of selected) {
-    if (isDirectory) yield { kind: "directory", path };
-    else yield await reading(root, path, entryAt(root, path, paths));
-  }
+  for (const path of paths) yield await reading(root, path, entryAt(root, path, paths));
 }
 
 /** A link stays a link if its target is packed too. Otherwise it becomes the file it points to. */
@@ -53,6 +50,7 @@ async function entryAt(
   packed: ReadonlySet<string>,
 ): Promise<ArchiveEntry> {
   const found = await lstatBelow(root, join(root, path));
+  if (found.isDirectory()) return { kind: "directory", path, closedBits: closedBitsOf(found.mode) };
   if (found.isFile()) return fileAt(root, path, found.mode, "changed while it was being packed");
   if (!found.isSymbolicLink()) throw refused(path, "is a pipe, a socket or a device");
   const target = innerLinkTarget(root, path, await atEntry(root, join(root, path), linkTarget));
@@ -74,7 +72,8 @@ async function fileAt(
   const file = await openResult(root, path);
   if (file?.kind !== "file") throw refused(path, whyNot);
   const { sizeBytes, read } = file;
-  return { kind: "file", path, sizeBytes, isExecutable: (mode & 0o100) !== 0, read };
+  const access = { isExecutable: (mode & 0o100) !== 0, closedBits: closedBitsOf(mode) };
+  return { kind: "file", path, sizeBytes, ...access, read };
 }
 
 async function reading<T>(root: string, path: string, read: Promise<T>): Promise<T> {

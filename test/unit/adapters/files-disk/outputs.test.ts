@@ -62,3 +62,19 @@ it("a pipe is refused instead of left out", async () => {
   execFileSync("mkfifo", [join(root, "out/pipe")]);
   await expect(pack("out")).rejects.toMatchObject({ details: { path: "out/pipe" } });
 });
+
+it("a private file or directory stays private", async () => {
+  const { files, plan, root, pack } = await start();
+  await mkdir(join(root, "out/keys"), { mode: 0o700 });
+  await writeFile(join(root, "out/keys/id"), "key", { mode: 0o600 });
+  await writeFile(join(root, "out/run"), "run", { mode: 0o700 });
+  await writeFile(join(root, "out/team"), "team", { mode: 0o640 });
+  const packed = await pack("out");
+  if (packed.kind !== "packed") throw new Error("nothing was packed");
+  const id = taskIdAt(2);
+  await files.prepare({ ...plan, id, files: [{ path: "in", ...packed.blob, unpack: true }] });
+  const modeOf = async (path: string) =>
+    (await lstat(join(files.directoryOf(id), "in/out", path))).mode & 0o777;
+  expect(await Promise.all(["keys", "keys/id", "run"].map(modeOf))).toEqual([0o700, 0o600, 0o700]);
+  expect((await modeOf("team")) & 0o007).toBe(0);
+});
