@@ -1,11 +1,13 @@
 import { open, readdir, rename, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, posix } from "node:path";
 
 import { makeDirectory, whyUnusable } from "../../archive/make-directory.ts";
-import { unpackArchive, type Unpacked } from "../../archive/unpack.ts";
+import { readTarball, type TarEntry } from "../../archive/read-tar.ts";
+import { unpackArchive, unpackEntries, type Unpacked } from "../../archive/unpack.ts";
 import type { Client } from "../../client/client.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { outputMatcher } from "../../core/output/select.ts";
 import { counted, countText } from "../../present/count.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { shortId } from "../present/short-id.ts";
@@ -40,15 +42,39 @@ export async function saveFile(ask: Ask, path: string, flag = "DIR"): Promise<vo
 
 /**
  * Unpacks into a new or empty directory, so it never overwrites the user's files. Leaves nothing
- * behind on failure. @throws COMMAND_INVALID, DOWNLOAD_FAILED
+ * behind on failure. With `outputs`, saves only what they name.
+ * @throws COMMAND_INVALID, DOWNLOAD_FAILED
  */
-export async function saveDirectory(ask: Ask, directory: string): Promise<Unpacked> {
+export async function saveDirectory(
+  ask: Ask,
+  directory: string,
+  outputs?: readonly string[],
+): Promise<Unpacked> {
   const isThere = await makeEmptyDirectory(directory);
   try {
-    return await unpackArchive(await ask(), directory);
+    if (outputs === undefined) return await unpackArchive(await ask(), directory);
+    return await unpackEntries(onlyOutputs(readTarball(await ask()), outputs), directory);
   } catch (error) {
     await removeDownload(directory, isThere);
     throw failed(directory, error);
+  }
+}
+
+async function* onlyOutputs(
+  entries: AsyncIterable<TarEntry>,
+  outputs: readonly string[],
+): AsyncGenerator<TarEntry> {
+  const isOutput = outputMatcher(outputs);
+  for await (const entry of entries) {
+    if (entry.kind === "omissions") {
+      const { count, named } = entry.omissions;
+      if (count > named.length || named.some(({ path }) => isOutput(path))) yield entry;
+    } else if (isOutput(entry.name)) {
+      const { name } = entry;
+      const target = entry.kind === "link" ? posix.join(posix.dirname(name), entry.target) : name;
+      if (isOutput(target)) yield entry;
+      else yield { kind: "special", name, what: `a link to ${target}, which is not an output` };
+    }
   }
 }
 

@@ -1,6 +1,7 @@
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { withProgress } from "../actions/archive-progress.ts";
 import { getFile } from "../actions/get-file.ts";
@@ -21,7 +22,7 @@ import { wordArgument } from "../flags/word-argument.ts";
 import { saveGroup } from "../groups/download.ts";
 import { shortId } from "../present/short-id.ts";
 import { resolveRun, runArgument } from "../schedule/find.ts";
-import { print } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 
 const getFlags = {
   file: {
@@ -35,6 +36,16 @@ const getFlags = {
     value: "FILE",
     summary: "With --file, save to this file or directory; - prints the file.",
     fallback: "the file's name, if no such file exists",
+  },
+  step: {
+    kind: "text",
+    value: "NAME",
+    summary:
+      "Download only this step of a workflow run, into DIR itself, or DIR/INDEX for an array. Write a nested step as NAME/STEP.",
+  },
+  outputs: {
+    kind: "switch",
+    summary: "Save only the declared outputs, without logs, uploads or inputs.",
   },
   attempt: { kind: "text", value: "N", summary: "Attempt number.", fallback: "the latest" },
   ...connectionFlags,
@@ -51,6 +62,8 @@ export class Get extends Command {
     "blanket get 0e4f frogs.tar.gz",
     "blanket get 0e4f - | tar tz",
     "blanket get last --file out/report.csv -o -",
+    "blanket get nightly results --outputs",
+    "blanket get nightly --step report --file report.pdf",
   ];
   static override args = {
     id: runArgument,
@@ -67,32 +80,86 @@ export class Get extends Command {
     const { file, output } = flags;
     if (file === undefined) refuseFlags(flags, ["output"], "requires --file");
     else if (args.dir !== undefined) throw invalidFlag("DIR", args.dir, "with --file, use -o");
+    if (file !== undefined || args.dir === "-" || isArchiveName(args.dir ?? "")) {
+      refuseFlags(
+        flags,
+        ["outputs"],
+        "saves into a directory, so it cannot be used with --file or a tarball",
+      );
+    }
     const client = connect(flags);
-    const task = await client.task(await resolveRun(client, args.id));
+    const named = await client.task(await resolveRun(client, args.id));
+    const { task, step } = await findStep(client, named, flags.step?.split("/") ?? []);
     const { id } = task;
-    if (task.group) return getGroup(client, task, args.dir ?? shortId(id), flags);
-    if (file !== undefined) {
-      const place = await getFile(client, id, { file, output, attempt });
-      if (place === undefined) return;
-      return print(flags.json ? asJson({ id, place }) : `saved ${file} to ${place}\n`);
-    }
     const place = args.dir ?? shortId(id);
-    const ask = async () => withProgress(await client.archive(id, attempt), shortId(id));
-    const watch = watchOmissions();
-    if (place === "-") {
-      for await (const chunk of watch.through(await ask())) await print(chunk);
-      reportOmissions(shortId(id), watch.result());
-    } else if (isArchiveName(place)) {
-      await untilStopped(client, () => saveFile(async () => watch.through(await ask()), place));
-      await print(flags.json ? asJson({ id, place }) : `saved ${shortId(id)} to ${place}\n`);
-      reportOmissions(shortId(id), watch.result());
-    } else {
-      const saved = await untilStopped(client, () => saveDirectory(ask, place));
-      const { files, bytes: size, leftOut } = saved;
-      const sentence = `${savedSentence(id, place, saved)}\n`;
-      await print(flags.json ? asJson({ id, place, files, bytes: size, leftOut }) : sentence);
-      reportOmissions(shortId(id), saved.omissions);
+    if (task.group) return getGroup(client, task, place, { ...flags, step });
+    if (file !== undefined) {
+      const path = await getFile(client, id, { file, output, attempt });
+      if (path === undefined) return;
+      return print(flags.json ? asJson({ id, place: path }) : `saved ${file} to ${path}\n`);
     }
+    return getTask(client, task, place, attempt, flags);
+  }
+}
+
+/** The task of the step at `path`. An array has none, so it is returned as its run and its name. */
+async function findStep(
+  client: Client,
+  task: TaskView,
+  path: readonly string[],
+): Promise<{ readonly task: TaskView; readonly step?: string }> {
+  const [name, ...rest] = path;
+  if (name === undefined) return { task };
+  const run = shortId(task.id);
+  if (task.group?.kind !== "workflow") {
+    throw invalidFlag("--step", name, `${run} has no steps; pass a workflow run`);
+  }
+  const steps = await client.steps(task.id);
+  const step = steps.find((one) => one.name === name);
+  if (step === undefined) {
+    const names = steps.map((one) => one.name).join(", ");
+    throw invalidFlag("--step", name, `${run} has no such step; use one of ${names}`);
+  }
+  if (step.task !== null) return findStep(client, await client.task(step.task), rest);
+  if (step.counts === null) {
+    const message = `the step ${name} is ${step.state} and has no files; see \`blanket show ${run}\`.`;
+    throw new BlanketError("FILE_UNKNOWN", message, { step: name });
+  }
+  if (rest.length === 0) return { task, step: name };
+  throw invalidFlag("--step", path.join("/"), `${name} is an array, so pass --step ${name}`);
+}
+
+async function getTask(
+  client: Client,
+  { id, outputs }: TaskView,
+  place: string,
+  attempt: number | undefined,
+  flags: GivenFlags<typeof getFlags>,
+): Promise<void> {
+  // A 0.1.0 node sends no outputs.
+  if (!outputs?.length) {
+    refuseFlags(
+      flags,
+      ["outputs"],
+      `finds nothing, because ${shortId(id)} declares no outputs; leave it out`,
+    );
+  }
+  const ask = async () => withProgress(await client.archive(id, attempt), shortId(id));
+  const watch = watchOmissions();
+  if (place === "-") {
+    for await (const chunk of watch.through(await ask())) await print(chunk);
+    reportOmissions(shortId(id), watch.result());
+  } else if (isArchiveName(place)) {
+    await untilStopped(client, () => saveFile(async () => watch.through(await ask()), place));
+    await print(flags.json ? asJson({ id, place }) : `saved ${shortId(id)} to ${place}\n`);
+    reportOmissions(shortId(id), watch.result());
+  } else {
+    const only = flags.outputs === true ? outputs : undefined;
+    const saved = await untilStopped(client, () => saveDirectory(ask, place, only));
+    const { files, bytes: size, leftOut } = saved;
+    const sentence = `${savedSentence(id, place, saved)}\n`;
+    await print(flags.json ? asJson({ id, place, files, bytes: size, leftOut }) : sentence);
+    reportOmissions(shortId(id), saved.omissions);
   }
 }
 
@@ -103,12 +170,14 @@ async function getGroup(
   flags: GivenFlags<typeof getFlags>,
 ): Promise<void> {
   const { id } = group;
-  const advice = `pass a member's id from \`blanket ps --group ${shortId(id)}\``;
+  const other = group.group?.kind === "workflow" && flags.step === undefined ? "--step, or " : "";
+  const advice = `pass ${other}a member's id from \`blanket ps --group ${shortId(id)}\``;
   refuseFlags(flags, ["file", "attempt"], `applies to one task, not to a group; ${advice}`);
   if (place === "-" || isArchiveName(place)) {
     throw invalidFlag("DIR", place, "a group is saved as folders, so name a directory");
   }
-  const saved = await untilStopped(client, () => saveGroup(client, group, place));
+  const saved = await untilStopped(client, () => saveGroup(client, group, place, flags));
+  if (flags.outputs === true && saved.members === 0) say("no member that ran declares outputs");
   const { omissions, ...counts } = saved;
   const sentence = `${savedSentence(id, place, saved)}\n`;
   await print(flags.json === true ? asJson({ id, place, ...counts }) : sentence);

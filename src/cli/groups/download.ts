@@ -21,6 +21,13 @@ export interface SavedGroup extends Unpacked {
   readonly members: number;
 }
 
+export interface Wanted {
+  /** Only the members of this array step. Their folders leave out its name. */
+  readonly step?: string | undefined;
+  /** Only declared outputs. */
+  readonly outputs?: boolean | undefined;
+}
+
 /**
  * Downloads each member's directory into a folder of its own, inside a new or empty `directory`. A
  * member whose files are unavailable counts as an omission that is a loss.
@@ -30,6 +37,7 @@ export async function saveGroup(
   client: Client,
   group: TaskView,
   directory: string,
+  { step, outputs }: Wanted = {},
 ): Promise<SavedGroup> {
   const isThere = await makeEmptyDirectory(directory);
   const progress = createProgress();
@@ -38,13 +46,16 @@ export async function saveGroup(
   const unstarted = createUnstarted();
   const rows: string[] = [];
 
-  async function save({ task, path }: Leaf): Promise<void> {
+  async function save({ task, path: whole }: Leaf): Promise<void> {
+    const path = step === undefined ? whole : whole.slice(1);
     if (group.group?.kind === "array" || task.index !== null) rows.push(itemRow({ task, path }));
+    const only = outputs === true ? task.outputs : undefined;
+    if (only?.length === 0) return;
     if (task.startedAt === null) return unstarted.add({ task, path });
     const folder = path.join("/");
     try {
       const ask = async () => (await client.archive(task.id)).bytes;
-      const { files, bytes, omissions } = await saveDirectory(ask, join(directory, folder));
+      const { files, bytes, omissions } = await saveDirectory(ask, join(directory, folder), only);
       sum.members += 1;
       sum.files += files;
       sum.bytes += bytes;
@@ -60,7 +71,7 @@ export async function saveGroup(
   }
 
   try {
-    await eachAtOnce(leavesOf(client, group), save);
+    await eachAtOnce(leavesOf(client, group, { filter: { step } }), save);
     if (rows.length > 0) await saveItems(join(directory, "items.tsv"), rows);
   } catch (error) {
     await removeDownload(directory, isThere);
@@ -68,7 +79,7 @@ export async function saveGroup(
   } finally {
     progress.end();
   }
-  unstarted.report("files", group);
+  unstarted.report("files", step === undefined ? group : undefined);
   const omissions = omitted.result();
   return { ...sum, leftOut: omissions?.count ?? 0, ...(omissions && { omissions }) };
 }

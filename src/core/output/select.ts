@@ -53,11 +53,28 @@ export async function selectOutputs(
   source: OutputSource,
 ): Promise<Selection> {
   const walk: Walk = { source, entries: [], unmatched: new Set(patterns) };
-  const rests = patterns.flatMap((pattern) =>
-    (expandBraces(pattern) ?? []).map((alternative) => compile(pattern, alternative)),
-  );
-  await visit(walk, "", withSkips(rests), false);
+  await visit(walk, "", compileAll(patterns), false);
   return { entries: walk.entries, unmatched: [...walk.unmatched] };
+}
+
+/** Makes a test for whether `patterns` name a path, or a directory above it. */
+export function outputMatcher(patterns: readonly string[]): (path: string) => boolean {
+  const all = compileAll(patterns);
+  return (path) => {
+    let rests = all;
+    return path.split("/").some((name, depth) => {
+      rests = advance(depth === 0 ? applicableAtRoot(rests, name) : rests, name);
+      return rests.some(({ segment }) => segment === undefined);
+    });
+  };
+}
+
+function compileAll(patterns: readonly string[]): readonly Rest[] {
+  return withSkips(
+    patterns.flatMap((pattern) =>
+      (expandBraces(pattern) ?? []).map((alternative) => compile(pattern, alternative)),
+    ),
+  );
 }
 
 function compile(pattern: string, alternative: string): Rest {

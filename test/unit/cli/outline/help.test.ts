@@ -67,5 +67,7 @@ EXAMPLES
   blanket get 0e4f frogs.tar.gz
   blanket get 0e4f - | tar tz
   blanket get last --file out/report.csv -o -
+  blanket get nightly results --outputs
+  blanket get nightly --step report --file report.pdf
 `);
 });
