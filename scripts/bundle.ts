@@ -14,8 +14,12 @@ writeCommit("dist/core/version.js");
 
 /** The CLI's entry point, including the fast path of `blanket ps`. */
 await bundle("dist/cli/entry.js", {
-  external: ["main", "complete/answer-line"].map((name) => resolve(`dist/cli/${name}.js`)),
+  external: ["main", "complete/answer-line", "fast/inputs"].map((name) =>
+    resolve(`dist/cli/${name}.js`),
+  ),
 });
+
+await bundle("dist/cli/fast/inputs.js", {});
 
 /** Some packages call `require`, which an ES module must create for itself. */
 const withRequire = {

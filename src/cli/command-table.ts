@@ -25,6 +25,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     rm: async () => (await import("./commands/rm.ts")).Rm,
     schedule: async () => (await import("./commands/schedule.ts")).Schedule,
     progress: async () => (await import("./commands/progress.ts")).Progress,
+    inputs: async () => (await import("./commands/inputs.ts")).Inputs,
     checkpoint: async () => (await import("./commands/checkpoint.ts")).Checkpoint,
   },
   Inspect: {

@@ -2,11 +2,11 @@ import { fastPs } from "./fast/ps.ts";
 import { isUnderNohup } from "./terminal/hangup.ts";
 
 /**
- * Entry point. `ps` and shell completion take fast paths that load almost nothing, and every other
- * command goes through oclif. scripts/bundle.ts bundles this file with everything that `ps` needs.
+ * Entry point. `ps`, `inputs` and shell completion take fast paths that load almost nothing, and
+ * every other command goes through oclif. scripts/bundle.ts bundles this file with everything that `ps` needs.
  */
 const argv = process.argv.slice(2);
-const text = argv[0] === "ps" ? await fastPs(argv.slice(1), process.env) : undefined;
+const text = await answerFast();
 
 if (text !== undefined) writeOut(text);
 else if (argv[0] === "completion" && argv[1] === "--line") {
@@ -22,8 +22,14 @@ else if (argv[0] === "completion" && argv[1] === "--line") {
   await main(argv);
 }
 
+async function answerFast(): Promise<string | Buffer | undefined> {
+  if (argv[0] === "ps") return fastPs(argv.slice(1), process.env);
+  if (argv[0] !== "inputs") return undefined;
+  return (await import("./fast/inputs.ts")).fastInputs(argv.slice(1), process.env);
+}
+
 /** Writes directly to the descriptor, which is cheaper. Falls back to the stream on EAGAIN. */
-function writeOut(whole: string): void {
+function writeOut(whole: string | Buffer): void {
   let bytes = Buffer.from(whole);
   try {
     const { writeSync } = process.getBuiltinModule("node:fs");

@@ -16,6 +16,7 @@ import { argvOf } from "../../src/core/task-type/argv.ts";
 import { checkSubmission, mergedEnvironment } from "../../src/core/task-type/environment.ts";
 import type { TaskType } from "../../src/core/task-type/task-type.ts";
 import { renderTemplate } from "../../src/core/task-type/template.ts";
+import { baseEnvironment } from "../../src/node/base-environment.ts";
 import { createManualClock } from "../doubles/manual-clock.ts";
 import { createSilentLog } from "../doubles/silent-log.ts";
 import { needs } from "../support/needs.ts";
@@ -200,7 +201,8 @@ async function runStep(name: string, cwd: string, variables = {}): Promise<strin
   const output = join(directory(), "output");
   mkdirSync(cwd, { recursive: true });
   writeFileSync(output, "");
-  const { code, stderr } = await run(name, {}, cwd, { ...variables, BLANKET_OUTPUT: output });
+  const { PATH } = baseEnvironment(process.env, []);
+  const { code, stderr } = await run(name, {}, cwd, { ...variables, PATH, BLANKET_OUTPUT: output });
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
   return readFileSync(output, "utf8");
 }
@@ -218,8 +220,9 @@ describe("the commands of the workflows", () => {
     const cwd = directory();
     const split = join(cwd, "inputs/split");
     expect(await runStep("workflow_example/split", split)).toBe("PARTS=3\n");
-    for (const part of readFileSync(join(split, "parts.txt"), "utf8").trim().split("\n")) {
-      const member = join(cwd, "inputs/count", part);
+    const parts = readFileSync(join(split, "parts.txt"), "utf8").trim().split("\n");
+    for (const [index, part] of parts.entries()) {
+      const member = join(cwd, "inputs/count", String(index + 1));
       mkdirSync(join(member, "inputs"), { recursive: true });
       symlinkSync(split, join(member, "inputs/split"));
       await runStep("workflow_example/count", member, { BLANKET_ITEM: part });

@@ -5,7 +5,22 @@
 export interface FlagRow {
   /** `switch` is a boolean, `text` takes one value, and `texts` is repeatable. */
   readonly kind: "switch" | "text" | "texts";
-  readonly char?: "a" | "d" | "e" | "f" | "l" | "n" | "o" | "p" | "q" | "s" | "t" | "u" | "w" | "y";
+  readonly char?:
+    | "0"
+    | "a"
+    | "d"
+    | "e"
+    | "f"
+    | "l"
+    | "n"
+    | "o"
+    | "p"
+    | "q"
+    | "s"
+    | "t"
+    | "u"
+    | "w"
+    | "y";
   readonly summary: string;
   /** The value's placeholder in help. */
   readonly value?: string;

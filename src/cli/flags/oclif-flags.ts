@@ -21,7 +21,8 @@ function oclifFlag(row: FlagRow) {
   const { kind, char, value } = row;
   const shown = {
     summary: flagSentence(row),
-    ...(char === undefined ? {} : { char }),
+    // oclif parses a digit too, but its types allow only letters.
+    ...(char === undefined ? {} : { char: char as Exclude<typeof char, "0"> }),
     ...(value === undefined ? {} : { helpValue: value }),
   };
   switch (kind) {

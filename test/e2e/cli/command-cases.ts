@@ -138,6 +138,11 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket checkpoint 40", 2],
     boundary: ["BLANKET_TASK_ID=$RUNNING blanket checkpoint", 2],
   },
+  inputs: {
+    right: ["mkdir -p inputs/a/1 && touch inputs/a/1/x && blanket inputs a x", 0],
+    wrong: ["blanket inputs nothing", 4],
+    boundary: ["blanket inputs ''", 2],
+  },
   progress: {
     right: ["BLANKET_TASK_ID=$RUNNING blanket progress 100", 0],
     wrong: ["blanket progress 40", 2],
