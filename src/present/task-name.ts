@@ -9,6 +9,14 @@ const shellWord = /^(?:'[^']*'?|"[^"]*"?|\\.|[^ '"])*/;
 /** Of a command, only this many characters are shown. */
 const charactersMax = 1_000;
 
+const typedComment = "# blanket run: ";
+
+/** Puts the command as it was typed in a comment before `line`, where `commandText` finds it. */
+export function withTypedCommand(line: string, typed: string): string {
+  if (typed.length > charactersMax) return line;
+  return `${typedComment}${typed.replaceAll("\n", " ")}\n${line}`;
+}
+
 /** The task's name, or else its place in a group, or else its `commandText`. Always one line. */
 export function taskName(task: TaskView): string {
   // A 0.1.0 node sends no name.
@@ -24,6 +32,9 @@ function memberName({ step, type, index, item }: TaskView): string {
 /** The command, or else the type and its variables. Always one line. */
 export function commandText(type: string, defaultEnv: TaskView["defaultEnv"]): string {
   const command = type === "bash_task" ? defaultEnv["DEFAULT_COMMAND"]?.trim() : undefined;
+  if (command?.startsWith(typedComment) === true) {
+    return oneLine(command.slice(typedComment.length).replace(/\n.*/s, ""));
+  }
   const variables = Object.entries(defaultEnv).filter(([name]) => !name.startsWith("BLANKET_"));
   return oneLine(command || [type, ...variables.map((pair) => pair.join("="))].join(" "));
 }

@@ -6,6 +6,7 @@ import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
+import type { EachFile } from "../groups/each-file.ts";
 import { sayFailures } from "../groups/failures.ts";
 import type { GroupFlags } from "../groups/flags.ts";
 import { submittedSentence, taskSentence } from "../present/sentence.ts";
@@ -44,10 +45,12 @@ export const reportFlags = {
 
 type Tell = GivenFlags<typeof reportFlags> & { readonly json?: boolean | undefined };
 
+/** `read` is the file of `--each`, if the caller has read it. */
 export async function submitAndReport(
   client: Client,
   given: NewTask,
   tell: Tell & UploadFlags & GroupFlags,
+  read?: EachFile,
 ): Promise<void> {
   await checkReportFlags(tell);
   const task = await withLastResolved(client, given);
@@ -59,8 +62,9 @@ export async function submitAndReport(
       extra,
     );
   if (tell.each === undefined) return reportSubmitted(client, await submit(task, []), tell);
-  const { withEachFile } = await import("../groups/each-file.ts");
-  const submitted = await withEachFile(client, task, tell.each, tell, (items, file) =>
+  const { readEachFile, withEachFile } = await import("../groups/each-file.ts");
+  const each = read ?? (await readEachFile(client, task, tell.each, tell));
+  const submitted = await withEachFile(client, each, tell, (items, file) =>
     submit({ ...task, array: { ...task.array, ...items } }, [file]),
   );
   await reportSubmitted(client, submitted, tell);

@@ -1,13 +1,16 @@
 import { string } from "@oclif/core/args";
 import { Command } from "@oclif/core/command";
 
+import type { NewTask } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { submitAndReport, reportFlags } from "../actions/submit.ts";
+import { withTypedCommand } from "../../present/task-name.ts";
+import { checkReportFlags, submitAndReport, reportFlags } from "../actions/submit.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { shellLine, newTaskFlags, readNewTask } from "../flags/task-flags.ts";
-import { groupFlags, readGroupFields } from "../groups/flags.ts";
+import type { EachFile } from "../groups/each-file.ts";
+import { groupFlags, readGroupFields, type GroupFlags } from "../groups/flags.ts";
 
 const runFlags = {
   tags: {
@@ -18,6 +21,10 @@ const runFlags = {
   },
   ...newTaskFlags,
   ...groupFlags,
+  "dry-run": {
+    kind: "switch",
+    summary: "Print the first 10 commands and their count, and submit nothing.",
+  },
   ...reportFlags,
   ...connectionFlags,
   ...jsonFlag,
@@ -28,7 +35,7 @@ export class Run extends Command {
   static override description = [
     "Submits the command as a task of the built-in type bash_task. Multiple arguments are quoted, so the command receives them unchanged. A single argument runs as a shell command line and can contain pipes, && and variables.",
     "The task starts in a new, empty directory on the node that runs it. Send files or directories there with -f, or use --cwd. The task's stdin is empty unless you pass --stdin. It is stopped after one hour unless you pass --timeout.",
-    "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. In the command, {} is the item as one safely quoted word. As in GNU parallel, {.} is the item without its extension, {/} its file name, {//} its directory, {/.} its file name without the extension, and {#} its number. Members also see $BLANKET_ITEM and $BLANKET_INDEX. See docs/workflows.md.",
+    "--array, --matrix, --each and --on-every-node submit an array: one id for a group of tasks, called members, with one member for each item. In the command, {} is the item as one safely quoted word. As in GNU parallel, {.} is the item without its extension, {/} its file name, {//} its directory, {/.} its file name without the extension, and {#} its number. With a table or a matrix, {1} is the first column and {NAME} the column NAME. If {} is the whole command or script, the item runs as a command line. Members also see $BLANKET_ITEM and $BLANKET_INDEX. See docs/workflows.md.",
     "--nodes N --gang starts one member on each of N nodes together. Members see $BLANKET_RANK, $BLANKET_SIZE and $BLANKET_HOSTS. See docs/gangs.md.",
   ].join("\n\n");
   static override usage = "run -- COMMAND…";
@@ -40,6 +47,8 @@ export class Run extends Command {
     "blanket run --wait -- 'cd /srv && make'",
     "blanket run --array 1-100 --max-parallel 8 --wait -- ./render.sh {}",
     "find . -name '*.jpg' | blanket run --each - --upload-items --get thumbs -- convert {} -resize 200 small.png",
+    "blanket run --each pairs.csv --dry-run -- cp {1} out/{2}",
+    "blanket run --each jobs.txt --wait -- {}",
     "blanket run --after nightly -- ./deploy.sh",
   ];
   static override args = {
@@ -64,12 +73,43 @@ export class Run extends Command {
     if (fields.array !== undefined || args.command.some((word) => word.includes(":::"))) {
       (await import("../groups/habits.ts")).checkHabits(fields, flags, args.command);
     }
-    let line = shellLine(args.command);
-    if (fields.array !== undefined) {
-      const { shellLineWithItem } = await import("../groups/item-placeholder.ts");
-      line = shellLineWithItem(args.command, flags.array !== undefined);
+    await checkReportFlags(flags);
+    const client = connect(flags);
+    const taskOf = (DEFAULT_COMMAND: string): NewTask => ({
+      ...fields,
+      type: "bash_task",
+      environment: { ...fields.environment, DEFAULT_COMMAND },
+    });
+    let file: EachFile | undefined;
+    if (flags.each !== undefined) {
+      const { readEachFile } = await import("../groups/each-file.ts");
+      file = await readEachFile(client, taskOf(""), flags.each, flags);
     }
-    const environment = { ...fields.environment, DEFAULT_COMMAND: line };
-    await submitAndReport(connect(flags), { ...fields, type: "bash_task", environment }, flags);
+    const { words, line } =
+      fields.array === undefined
+        ? { words: args.command, line: shellLine(args.command) }
+        : await fillIn(args.command, fields, flags, file);
+    if (!flags["dry-run"]) return submitAndReport(client, taskOf(line), flags, file);
+    const { plannedCommands, printPlanned } = await import("../groups/dry-run.ts");
+    await printPlanned(plannedCommands(words, fields, file), flags.json);
   }
+}
+
+/** The command line of an array's members, and the words with their columns marked. */
+async function fillIn(
+  command: readonly string[],
+  fields: Omit<NewTask, "type">,
+  flags: GroupFlags,
+  file: EachFile | undefined,
+): Promise<{ readonly words: readonly string[]; readonly line: string }> {
+  const { markColumns } = await import("../groups/column-placeholder.ts");
+  const { columnWarnings, sayWarnings } = await import("../groups/habits.ts");
+  const { shellLineWithItem, typedLine } = await import("../groups/item-placeholder.ts");
+  const columns = file?.table?.columns ?? Object.keys(fields.array?.matrix ?? {});
+  const { words, warnings } = markColumns(command, columns);
+  sayWarnings([...warnings, ...columnWarnings(fields, flags, command, columns)]);
+  const line = shellLineWithItem(words, flags.array !== undefined);
+  // With a key, the task must equal the one that an earlier release submitted.
+  const isNamedWell = line === shellLine(command) || (fields.name ?? fields.key) !== undefined;
+  return { words, line: isNamedWell ? line : withTypedCommand(line, typedLine(command)) };
 }

@@ -1,9 +1,9 @@
 import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { inputRulesOf } from "../../core/access/restriction.ts";
-import { formatOfPath, readItemFile } from "../../core/group/item-file.ts";
-import { readTable, type Heading } from "../../core/group/item-table.ts";
-import { decodeItemText } from "../../core/group/item-text.ts";
+import { orUndefined } from "../../core/errors.ts";
+import type { Heading, ItemTable } from "../../core/group/item-table.ts";
+import type { Items } from "../../core/group/items.ts";
 import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { fit } from "../present/width.ts";
@@ -14,18 +14,16 @@ const shellVariable =
 
 const cellColumnsMax = 40;
 
-/**
- * Reads the file of `--each` as the node will, so that errors have the user's name for it. Returns
- * a line that names the variables if it is a table. @throws FIELD_INVALID, COMMAND_INVALID
- */
+/** Enough lines to tell a table from a list. */
+const linesComparedMax = 20;
+
+/** Returns a line that names the variables of a table. @throws COMMAND_INVALID */
 export async function checkItems(
   client: Pick<Client, "taskType">,
   task: Pick<NewTask, "type" | "environment">,
-  bytes: Uint8Array,
+  { headings }: ItemTable,
   fileName: string,
 ): Promise<string | undefined> {
-  if (formatOfPath(fileName) === "lines") return void readItemFile(bytes, "lines", fileName);
-  const { headings } = readTable(decodeItemText(bytes, fileName));
   const harmful = await harmfulColumn(
     client,
     task,
@@ -58,4 +56,61 @@ async function harmfulColumn(
 
 function label({ name, cell }: Heading): string {
   return name === cell ? name : `${name} (from ${JSON.stringify(fit(cell, cellColumnsMax))})`;
+}
+
+/** Says so if a file does not seem to have the format that its name gives it. */
+export function formatWarning(
+  items: Items,
+  table: ItemTable | undefined,
+  fileName: string,
+): string | undefined {
+  if (table !== undefined) return headerWarning(table, fileName);
+  if (items.count === 0) return undefined;
+  const length = Math.min(items.count, linesComparedMax);
+  const lines = Array.from({ length }, (_unused, position) => items.at(position).text);
+  const otherwise = "or pass --each-format lines if each line is an item";
+  if (isJsonArray(lines[0] ?? "", items)) {
+    return `${fileName} looks like a JSON array, but is read line by line; convert it with jq -r '.[]', ${otherwise}`;
+  }
+  if (!isTable(lines)) return undefined;
+  return `${fileName} looks like a table, but is read line by line, including its header; pass --each-format table, ${otherwise}`;
+}
+
+/** A file with one array on each line is a list of items. */
+function isJsonArray(first: string, items: Items): boolean {
+  const last = items.at(items.count - 1).text;
+  if (!/^\s*\[\s*(?:$|["{[\]\d-])/.test(first) || !last.trimEnd().endsWith("]")) return false;
+  const lines = Array.from({ length: items.count }, (_unused, at) => items.at(at).text);
+  return Array.isArray(orUndefined(() => JSON.parse(lines.join("\n")) as unknown));
+}
+
+function isTable([header = "", ...rows]: readonly string[]): boolean {
+  return ["\t", ",", ";"].some((separator) => {
+    const cellsOf = (line: string) => line.replaceAll(/"[^"]*"/g, "_").split(separator);
+    const cells = cellsOf(header);
+    const isHeader =
+      cells.length > 1 && cells.every((cell) => /^\p{L}[\p{L}\w -]*$|^_$/u.test(cell));
+    return isHeader && rows.length > 0 && rows.every((row) => cellsOf(row).length === cells.length);
+  });
+}
+
+function headerWarning(table: ItemTable, fileName: string): string | undefined {
+  const first = table.count > 0 ? table.at(0).variables : undefined;
+  const value = table.headings.find(({ name, cell }) => {
+    const shape = shapeOf(cell);
+    return shape !== undefined && shape === shapeOf(first?.[name] ?? cell);
+  });
+  if (value === undefined) return undefined;
+  const shown = JSON.stringify(fit(value.cell, cellColumnsMax));
+  return `the first row of ${fileName} is the header and does not run, but ${shown} looks like a value; add a header or pass --each-format lines, or pass --each-format table if it is one`;
+}
+
+/** The kind of value that a cell has, or undefined for plain text. */
+function shapeOf(cell: string): string | undefined {
+  if (/^-?[\d.]+$/.test(cell)) return "number";
+  if (/^\S*\/\S+$/.test(cell)) return "path";
+  return (
+    /\.[a-z]\w{0,4}$/i.exec(cell)?.[0] ??
+    (/\d/.test(cell) ? cell.replaceAll(/\d+/g, "0") : undefined)
+  );
 }

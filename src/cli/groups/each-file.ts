@@ -8,14 +8,20 @@ import type { UploadFile } from "../../client/multipart.ts";
 import type { NewArray, NewTask } from "../../client/submit.ts";
 import { bytesText } from "../../core/bytes.ts";
 import { BlanketError } from "../../core/errors.ts";
+import type { ItemFormat } from "../../core/group/array.ts";
+import { formatOfPath, readItemFile } from "../../core/group/item-file.ts";
+import { readTable, type ItemTable } from "../../core/group/item-table.ts";
+import { decodeItemText } from "../../core/group/item-text.ts";
+import type { Items } from "../../core/group/items.ts";
 import { limits } from "../../core/limits.ts";
+import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { readUpload } from "../flags/task-flags.ts";
 import { stdinFile } from "../flags/user-fields.ts";
 import { say } from "../terminal/terminal.ts";
 import { whyUnreadable } from "../uploads/local-file.ts";
-import { checkItems } from "./check-items.ts";
-import type { GroupFlags } from "./flags.ts";
+import { checkItems, formatWarning } from "./check-items.ts";
+import { readEachFormat, type GroupFlags } from "./flags.ts";
 import { uploadItems } from "./upload-items.ts";
 
 type EachFlags = GroupFlags & {
@@ -23,26 +29,53 @@ type EachFlags = GroupFlags & {
   readonly quiet?: boolean | undefined;
 };
 
+/** The file of `--each`, read as the node will read it. */
+export interface EachFile {
+  /** As the user knows it. */
+  readonly name: string;
+  readonly bytes: Uint8Array;
+  readonly items: Items;
+  /** Set if it is a table. */
+  readonly table: ItemTable | undefined;
+  readonly isUploads: boolean;
+}
+
+/** Also reports its variables and likely mistakes. @throws COMMAND_INVALID, FIELD_INVALID */
+export async function readEachFile(
+  client: Pick<Client, "taskType">,
+  task: Pick<NewTask, "type" | "environment">,
+  each: string,
+  flags: EachFlags,
+): Promise<EachFile> {
+  const format = readEachFormat(flags);
+  const name = each === "-" ? "stdin" : each;
+  const bytes = await readInput(each);
+  const table = format === "table" ? readTable(decodeItemText(bytes, name)) : undefined;
+  const items = table ?? readItemFile(bytes, "lines", name);
+  const variables = table && (await checkItems(client, task, table, name));
+  if (variables !== undefined && flags.quiet !== true) say(variables);
+  const isUploads = flags["upload-items"] === true;
+  const isGuessed = flags["each-format"] === undefined && !isUploads;
+  const warning = isGuessed ? formatWarning(items, table, name) : undefined;
+  if (warning !== undefined) say(`blanket: warning: ${harmless(warning)}.`);
+  return { name, bytes, items, table, isUploads };
+}
+
 /**
  * Prepares the file of `--each`, and calls `submit` with the upload and the array's field for it.
  * @throws COMMAND_INVALID, UPLOAD_INVALID, UPLOAD_TOO_LARGE
  */
 export async function withEachFile<T>(
   client: Client,
-  task: NewTask,
-  each: string,
+  { name, bytes, table, isUploads }: EachFile,
   flags: EachFlags,
   submit: (items: NewArray, file: UploadFile) => Promise<T>,
 ): Promise<T> {
   const others = (flags.file ?? []).map(readUpload);
   if (flags.stdin === true) others.push({ path: "-", destination: stdinFile });
-  const given = await readInput(each);
-  const isUploads = flags["upload-items"] === true;
-  const name = each === "-" ? "stdin" : each;
-  const variables = isUploads ? undefined : await checkItems(client, task, given, name);
-  if (variables !== undefined && flags.quiet !== true) say(variables);
-  const content = isUploads ? await uploadItems(client, given, name, others) : given;
-  const destination = freePath(isUploads ? ".sha256" : extensionOf(each), others);
+  const content = isUploads ? await uploadItems(client, bytes, name, others) : bytes;
+  const extension = extensionOf(name, table ? "table" : "lines");
+  const destination = freePath(isUploads ? ".sha256" : extension, others);
   // An upload is read twice, which a pipe does not allow.
   const directory = await mkdtemp(join(tmpdir(), "blanket-items-"));
   try {
@@ -80,7 +113,8 @@ async function readInput(each: string): Promise<Uint8Array> {
 }
 
 /** The node chooses the format by the extension. */
-function extensionOf(path: string): string {
+function extensionOf(path: string, format: ItemFormat): string {
+  if (formatOfPath(path) !== format) return format === "table" ? ".csv" : ".txt";
   return /^\.\w{1,16}$/.exec(extname(path))?.[0] ?? "";
 }
 

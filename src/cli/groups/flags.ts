@@ -1,5 +1,7 @@
 import type { NewArray, NewTask } from "../../client/submit.ts";
 import { BlanketError } from "../../core/errors.ts";
+import type { ItemFormat } from "../../core/group/array.ts";
+import { formatOfPath } from "../../core/group/item-file.ts";
 import { limits } from "../../core/limits.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { invalidFlag, readList, readWholeNumber, refuseFlags } from "../flags/read-flag.ts";
@@ -47,6 +49,12 @@ export const groupFlags = {
     summary:
       "Run one member for each line of this file; - reads stdin. In a .csv or .tsv file, the header names the variables of each row.",
   },
+  "each-format": {
+    kind: "text",
+    value: "FORMAT",
+    summary: "How to read --each: lines, or table for CSV or TSV with a header.",
+    fallback: "table for a .csv or .tsv file, and otherwise lines",
+  },
   "upload-items": {
     kind: "switch",
     summary:
@@ -63,7 +71,10 @@ export const groupFlags = {
   },
 } as const satisfies FlagTable;
 
-export type GroupFlags = GivenFlags<typeof groupFlags> & { readonly stdin?: boolean | undefined };
+export type GroupFlags = GivenFlags<typeof groupFlags> & {
+  readonly stdin?: boolean | undefined;
+  readonly cwd?: string | undefined;
+};
 
 type GroupFields = Pick<NewTask, "after" | "afterAny" | "afterFailure" | "array" | "gang">;
 
@@ -123,7 +134,7 @@ function readArray(flags: GroupFlags): NewArray | undefined {
       `--${first} and --${second} cannot be used together; an array has one list of items.`,
     );
   }
-  if (first !== "each") refuseFlags(flags, ["upload-items"], "requires --each");
+  if (first !== "each") refuseFlags(flags, ["upload-items", "each-format"], "requires --each");
   if (first === undefined) {
     const why = "requires --array, --matrix, --each or --on-every-node";
     refuseFlags(flags, ["max-parallel", "max-failures"], why);
@@ -131,6 +142,18 @@ function readArray(flags: GroupFlags): NewArray | undefined {
   }
   if (flags.each === "-") refuseFlags(flags, ["stdin"], "and --each - cannot both read stdin");
   return { ...readItems(flags), ...readLimits(flags) };
+}
+
+/** The format of the file of `--each`. @throws COMMAND_INVALID */
+export function readEachFormat(flags: GroupFlags): ItemFormat {
+  const { each = "", "each-format": given, "upload-items": isUploads } = flags;
+  if (given === undefined) return isUploads === true ? "lines" : formatOfPath(each);
+  if (given === "lines") return given;
+  if (!["table", "csv", "tsv"].includes(given)) {
+    throw invalidFlag("--each-format", given, "use lines or table");
+  }
+  refuseFlags(flags, ["upload-items"], "reads one path from each line, and cannot read a table");
+  return "table";
 }
 
 function readItems(flags: GroupFlags): NewArray {

@@ -1,9 +1,10 @@
 import type { NewTask } from "../../client/submit.ts";
-import { formatOfPath } from "../../core/group/item-file.ts";
+import type { Columns } from "../../core/group/item-table.ts";
 import { harmless } from "../../present/harmless.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 import { say } from "../terminal/terminal.ts";
-import type { GroupFlags } from "./flags.ts";
+import { columnFormsIn } from "./column-placeholder.ts";
+import { readEachFormat, type GroupFlags } from "./flags.ts";
 import { placeholder } from "./item-placeholder.ts";
 
 // Habits from GNU parallel and Slurm that would silently do something else here.
@@ -12,9 +13,42 @@ type Fields = Pick<NewTask, "array" | "environment" | "outputs">;
 
 /** `command` is given by `run`. @throws COMMAND_INVALID */
 export function checkHabits(fields: Fields, flags: GroupFlags, command?: readonly string[]): void {
-  for (const warning of habitWarnings(fields, flags, command)) {
-    say(`blanket: warning: ${harmless(warning)}.`);
-  }
+  sayWarnings(habitWarnings(fields, flags, command));
+}
+
+export function sayWarnings(warnings: readonly string[]): void {
+  for (const warning of warnings) say(`blanket: warning: ${harmless(warning)}.`);
+}
+
+/** Uses of a column that have no effect: in a flag, or as a variable in another case. */
+export function columnWarnings(
+  { environment = {}, outputs = [] }: Fields,
+  { cwd = "" }: GroupFlags,
+  command: readonly string[],
+  columns: Columns,
+): readonly string[] {
+  const line = command.join(" ");
+  const isSet = (name: string) =>
+    columns.includes(name) ||
+    Object.hasOwn(environment, name) ||
+    /^(?:PATH|HOME|USER|SHELL|LANG|PWD|HOSTNAME|RANDOM|SECONDS|UID)$/.test(name) ||
+    new RegExp(`\\b(?:${name}=|(?:for|read(?: -r)?) ${name}\\b)`).test(line);
+  const variables = [...new Set(line.match(/(?<=\$\{?)\w+/g))].flatMap((name) => {
+    const column = columns.find((one) => one?.toLowerCase() === name.toLowerCase());
+    if (column === undefined || isSet(name)) return [];
+    return `$${name} is not set, because the column is named ${column}; write {${column}}`;
+  });
+  const texts = [
+    ["--cwd", cwd],
+    ...outputs.map((glob) => ["--output", glob]),
+    ...Object.entries(environment).map(([name, value]) => [`-e ${name}`, value]),
+  ] as const;
+  const flags = texts.flatMap(([flag, text]) =>
+    columnFormsIn(typeof text === "string" ? text : "", columns)
+      .slice(0, 1)
+      .map((form) => `${form} is replaced only in the command, and not in ${String(flag)}`),
+  );
+  return [...variables, ...flags];
 }
 
 /** @throws COMMAND_INVALID */
@@ -29,6 +63,11 @@ export function habitWarnings(
     const form = formsIn(glob)[0];
     if (form === undefined) continue;
     throw invalidFlag("--output", glob, `${form} is not replaced there, so use * instead`);
+  }
+  const [inCwd] = formsIn(flags.cwd ?? "");
+  if (inCwd !== undefined) {
+    const advice = `${inCwd} is not replaced there, so start the command with cd, as in 'cd ${inCwd} && make'`;
+    throw invalidFlag("--cwd", flags.cwd ?? "", advice);
   }
   const { range } = fields.array;
   return [
@@ -59,9 +98,7 @@ function itemWarnings(line: string, range: string | undefined, flags: GroupFlags
     const advice = "{#} counts from 1, but these members are numbered by the range; use {}";
     throw invalidFlag("--array", range, advice);
   }
-  const { each } = flags;
-  const hasLines =
-    each !== undefined && (flags["upload-items"] === true || formatOfPath(each) === "lines");
+  const hasLines = flags.each !== undefined && readEachFormat(flags) === "lines";
   if (range === undefined && !hasLines) return [];
   if (forms.length > 0 || /BLANKET_(?:ITEM|INDEX)/.test(line)) return [];
   return [

@@ -1,12 +1,19 @@
+import { posix } from "node:path";
+
 import { BlanketError } from "../../core/errors.ts";
+import type { Item } from "../../core/group/items.ts";
 import { scanShell } from "../../core/task-type/shell-scan.ts";
 import type { Place } from "../../core/task-type/shell-state.ts";
+import { harmless } from "../../present/harmless.ts";
 import { shellWord } from "../../present/shell-word.ts";
 
 // `{}` becomes a reference to a variable and never the item's text, so an item cannot run as code.
 
 /** `{}` and the forms of GNU parallel, but not `${#}` or a Go template's `{{.}}`. */
-export const placeholder = /(?<!\$)(\{\}|(?<!\{)\{(?:\.|\/|\/\/|\/\.|#)\})/;
+const itemForms = String.raw`(?<!\$)(?:\{\}|(?<!\{)\{(?:\.|/|//|/\.|#)\})`;
+export const placeholder = new RegExp(`(${itemForms})`);
+/** Also matches a {@link columnMark}. */
+const fillable = new RegExp(String.raw`(${itemForms}|\{\0\w+\})`);
 const shellName = /(?:^|\/)(?:ba|da|k|z)?sh$/;
 
 /** POSIX, because the script of `sh -c` gets them too. */
@@ -20,8 +27,21 @@ const expansions: Readonly<Record<string, string>> = {
   "{#}": "${BLANKET_INDEX}",
 };
 
+/** An item that names a file or a command stays one word, because a path may contain any character. */
+const itemAsCommand =
+  'if [ -e "$BLANKET_ITEM" ] || command -v -- "$BLANKET_ITEM" >/dev/null; then "$BLANKET_ITEM"; else eval "$BLANKET_ITEM"; fi';
+
+/** Stands for the variable `name` in a command. No argument can contain a NUL. */
+export function columnMark(name: string): string {
+  return `{\0${name}}`;
+}
+
+function expansionOf(form: string): string {
+  return expansions[form] ?? `\${${form.slice(2, -1)}}`;
+}
+
 function quotedFor(form: string): string {
-  return `"${(expansions[form] ?? "").replace(/^\$\{(\w+)\}$/, "$$$1")}"`;
+  return `"${expansionOf(form).replace(/^\$\{(\w+)\}$/, "$$$1")}"`;
 }
 
 /**
@@ -29,17 +49,62 @@ function quotedFor(form: string): string {
  * @throws COMMAND_INVALID if `{}` is in a place where it cannot be quoted
  */
 export function shellLineWithItem(words: readonly string[], isNumeric: boolean): string {
+  const fill: Fill = (form, place, before) => reference(form, place, before, isNumeric);
+  return joinWords(words, expandWord, (line) =>
+    line.trim() === "{}" ? itemAsCommand : expandLine(line, fill),
+  );
+}
+
+/** The command of one member with its values written out. For display only. */
+export function shellLineFor(words: readonly string[], item: Item, index: number): string {
+  const { text, variables } = item;
+  const name = text.slice(text.lastIndexOf("/") + 1);
+  const values: Readonly<Record<string, string>> = {
+    "{}": text,
+    "{.}": text.replace(/\.[^./]*$/, ""),
+    "{/}": name,
+    "{//}": posix.dirname(text),
+    "{/.}": name.replace(/\.[^.]*$/, ""),
+    "{#}": String(index),
+  };
+  const valueOf = (form: string) => values[form] ?? variables[form.slice(2, -1)] ?? "";
+  const fill: Fill = (form, place) => {
+    if (place === "single") return valueOf(form).replaceAll("'", `'\\''`);
+    if (place === "double") return valueOf(form).replaceAll(/["$`\\]/g, "\\$&");
+    return ["backslash", "dollar", "comment"].includes(place) ? form : shellWord(valueOf(form));
+  };
+  const shown = joinWords(
+    words,
+    (word) => shellWord(word.replaceAll(new RegExp(fillable, "g"), valueOf)),
+    (line) => (line.trim() === "{}" ? text : expandLine(line, fill)),
+  );
+  return words.some((word) => fillable.test(word)) ? shown : `${shown}  # ${harmless(text)}`;
+}
+
+/** Like `shellLine`, but leaves a placeholder without quotes, as it is usually typed. */
+export function typedLine(words: readonly string[]): string {
+  if (words.length === 1) return words.join("");
+  const plain = /^(?:[\w@%+:,./=-]|\{+[\w./#%]*\}+)+$/;
+  return words.map((word) => (plain.test(word) ? word : shellWord(word))).join(" ");
+}
+
+/** Returns the text for a placeholder. `before` is the line up to it. */
+type Fill = (form: string, place: Place, before: string) => string;
+
+function joinWords(
+  words: readonly string[],
+  ofWord: (word: string) => string,
+  ofLine: (line: string) => string,
+): string {
   const [only] = words;
-  if (words.length === 1 && only !== undefined) return expandLine(only, isNumeric);
+  if (words.length === 1 && only !== undefined) return ofLine(only);
   return words
-    .map((word, index) =>
-      isScript(words, index) ? shellWord(expandLine(word, isNumeric)) : expandWord(word),
-    )
+    .map((word, index) => (isScript(words, index) ? shellWord(ofLine(word)) : ofWord(word)))
     .join(" ");
 }
 
 /** In `sh -c SCRIPT` the inner shell must expand the variable, or it would parse the item. */
-function isScript(words: readonly string[], index: number): boolean {
+export function isScript(words: readonly string[], index: number): boolean {
   return (
     /^-[a-z]*c[a-z]*$/.test(words[index - 1] ?? "") &&
     words.slice(0, index).some((word) => shellName.test(word))
@@ -49,21 +114,20 @@ function isScript(words: readonly string[], index: number): boolean {
 function expandWord(word: string): string {
   if (word === "") return shellWord(word);
   return word
-    .split(placeholder)
+    .split(fillable)
     .map((part, at) => (at % 2 === 1 ? quotedFor(part) : part && shellWord(part)))
     .join("");
 }
 
-function expandLine(line: string, isNumeric: boolean): string {
-  const pieces = line.split(placeholder);
+function expandLine(line: string, fill: Fill): string {
+  const pieces = line.split(fillable);
   const forms = pieces.filter((_piece, at) => at % 2 === 1);
   const [first = "", ...rest] = pieces.filter((_piece, at) => at % 2 === 0);
   const places = scanShell([first, ...rest].join("\0"), "bash");
   let before = first;
   let expanded = first;
   for (const [index, part] of rest.entries()) {
-    expanded +=
-      reference(forms[index] ?? "{}", places[index] ?? "unknown", before, isNumeric) + part;
+    expanded += fill(forms[index] ?? "{}", places[index] ?? "unknown", before) + part;
     before += `\0${part}`;
   }
   return expanded;
@@ -80,10 +144,9 @@ function isUnquotable(place: Place): place is keyof typeof unquotablePlaces {
   return Object.hasOwn(unquotablePlaces, place);
 }
 
-/** `before` is the line up to this placeholder. */
 function reference(form: string, place: Place, before: string, isNumeric: boolean): string {
   if (isUnquotable(place)) throw unquotable(form, unquotablePlaces[place]);
-  const [bare = "", quoted] = [expansions[form], quotedFor(form)];
+  const [bare, quoted] = [expansionOf(form), quotedFor(form)];
   switch (place) {
     case "word":
       return quoted;

@@ -20,7 +20,7 @@ interface Table extends ItemText {
 }
 
 /** The variable of each column, or undefined if its header cell is empty. */
-type Columns = readonly (string | undefined)[];
+export type Columns = readonly (string | undefined)[];
 
 /** A header cell as it is written, and the variable that its column sets. */
 export interface Heading {
@@ -28,8 +28,13 @@ export interface Heading {
   readonly name: string;
 }
 
+export interface ItemTable extends Items {
+  readonly columns: Columns;
+  readonly headings: readonly Heading[];
+}
+
 /** @throws FIELD_INVALID */
-export function readTable(source: ItemText): Items & { readonly headings: readonly Heading[] } {
+export function readTable(source: ItemText): ItemTable {
   const { text } = source;
   if (text.includes("\0")) {
     throw source.errorAt(0, "is not CSV or TSV, because the file has NUL bytes: save it as CSV.");
@@ -57,6 +62,7 @@ export function readTable(source: ItemText): Items & { readonly headings: readon
   const names = columns ?? [];
   return {
     ...numbered(starts.count, (position) => itemOf(table, names, starts.at(position))),
+    columns: names,
     headings: names.flatMap((name, at) => (name ? { name, cell: written[at]?.trim() ?? "" } : [])),
   };
 }

@@ -84,3 +84,58 @@ test("apply and validate warn about a step's missing type, and run about foreign
   expect(jobs.err).toContain("did you mean --max-parallel?");
   expect(dependency.err).toContain("did you mean --after?");
 });
+
+test("a table fills in its columns, and a dry run shows the same commands", async () => {
+  const table = join(await tempDirectory(), "pairs.txt");
+  writeFileSync(table, "src\tDst\na.txt\tb $(c)\n");
+  const command = ["--", "echo", "{.}", "out/{2}"];
+  const guessed = await cli.blanket("run", "--each", table, "--dry-run", ...command);
+  expect(guessed.err).toMatch(/looks like a table.*\n.*\{2\} is passed on.*\nwould run 2 commands/);
+  const flags = ["run", "--each", table, "--each-format", "table", "-q"];
+  expect((await cli.blanket(...flags, "--dry-run", ...command)).out).toBe("echo a 'out/b $(c)'\n");
+  expect((await cli.blanket(...flags, "--follow", ...command)).out).toBe("a out/b $(c)\n");
+  expect(await cli.output("ps")).toContain("echo {.} out/{2}");
+  const matrix = ["--matrix", "A=1,2", "--matrix", "B=1,2,3,4,5,6", "--dry-run", "--json"];
+  const planned = JSON.parse(await cli.output("run", ...matrix, "--", "echo", "{A}-{2}"));
+  expect([planned.count, planned.commands[9]]).toEqual([12, "echo 2-4"]);
+});
+
+test("a step joins an array in item order, and get saves one step or only outputs", async () => {
+  const directory = await tempDirectory();
+  const at = (path: string) => join(directory, path);
+  writeFileSync(
+    at("joined.toml"),
+    `[steps.part]
+array = "9-10"
+command = 'echo "$BLANKET_ITEM" | tee scratch > out.txt'
+outputs = ["*.txt"]
+[steps.join]
+needs = ["part"]
+command = 'blanket inputs part out.txt -0 | xargs -0 cat > all.txt'
+outputs = ["**/*.txt"]
+[steps.unused]
+needs = ["part"]
+if = "failure"
+command = "true"
+`,
+  );
+  await cli.output("apply", at("joined.toml"));
+  await cli.output("submit", "joined", "--name", "joined", "--wait");
+  const get = (...words: string[]) => cli.blanket("get", "joined", ...words);
+  const saved = (path: string) =>
+    readdirSync(at(path), { recursive: true, encoding: "utf8" }).toSorted().join(" ");
+  expect((await get("--step", "join", "--file", "all.txt", "-o", "-")).out).toBe("9\n10\n");
+  await get(at("all"), "--outputs");
+  expect(saved("all")).toBe(
+    "items.tsv join join/all.txt part part/10 part/10/out.txt part/9 part/9/out.txt",
+  );
+  await get(at("part"), "--step", "part", "--outputs");
+  expect(saved("part")).toBe("10 10/out.txt 9 9/out.txt items.tsv");
+  await get(at("join"), "--step", "join", "--outputs");
+  expect(saved("join")).toBe("all.txt");
+  expect(await get("--step", "nothing")).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("part, join"),
+  });
+  expect((await get("--step", "unused")).code).toBe(4);
+});
