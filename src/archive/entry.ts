@@ -16,7 +16,10 @@ export type ArchiveEntry =
   /** A symbolic link; `target` is relative to the directory that it is in. */
   | { readonly kind: "link"; readonly path: string; readonly target: string };
 
-/** All permission bits of the group and of others, for each of the two that `mode` does not let read. */
+/**
+ * All permission bits of the group and of others, for each of the two that `mode` does not let
+ * read.
+ */
 export function closedBitsOf(mode: number): number {
   return (mode & 0o040 ? 0 : 0o070) | (mode & 0o004 ? 0 : 0o007);
 }

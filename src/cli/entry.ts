@@ -3,7 +3,8 @@ import { isUnderNohup } from "./terminal/hangup.ts";
 
 /**
  * Entry point. `ps`, `inputs` and shell completion take fast paths that load almost nothing, and
- * every other command goes through oclif. scripts/bundle.ts bundles this file with everything that `ps` needs.
+ * every other command goes through oclif. scripts/bundle.ts bundles this file with everything that
+ * `ps` needs.
  */
 const argv = process.argv.slice(2);
 const text = await answerFast();

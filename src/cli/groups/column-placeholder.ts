@@ -4,7 +4,8 @@ import type { Place } from "../../core/task-type/shell-state.ts";
 import { columnMark, isScript } from "./item-placeholder.ts";
 
 // `{2}`, `{NAME}` and `{{.NAME}}` also have meanings in regular expressions, awk, jq and Python. So
-// they are filled in only where those are ruled out, and otherwise stay as they are, with a warning.
+// they are filled in only where those are ruled out, and otherwise stay as they are, with a
+// warning.
 
 /** What comes before a placeholder. */
 interface Context {
@@ -32,7 +33,9 @@ const beforeCode = [
 /** `sed s/{NAME}/…/` looks for the braces themselves. */
 const beforeSedPattern = /\bsed (?:\S+ )*(?:.*; ?)?s[/|#]$/;
 const beforeTemplate = /--(?:format|template)(?: |=[^=]*)$/;
-/** A count in a regular expression needs something to repeat, which is hardly ever `out/` or `--x=`. */
+/**
+ * A count in a regular expression needs something to repeat, which is hardly ever `out/` or `--x=`.
+ */
 const beforeNumber = /^(?:[\w./=-]*\w[/=]|\.{1,2}\/)?(?:\0[\w./-]*[/=]|\0[-_.:,x ]?)*$/;
 /** As in `%{url}`, `HEAD@{u}`, `v1^{commit}`, `$hash{key}`, `$ref->{key}` and `\p{L}`. */
 const beforeOtherName = /(?:[%^]|HEAD@|[$\\]\w+|->)$/;

@@ -27,7 +27,9 @@ const expansions: Readonly<Record<string, string>> = {
   "{#}": "${BLANKET_INDEX}",
 };
 
-/** An item that names a file or a command stays one word, because a path may contain any character. */
+/**
+ * An item that names a file or a command stays one word, because a path may contain any character.
+ */
 const itemAsCommand =
   'if [ -e "$BLANKET_ITEM" ] || command -v -- "$BLANKET_ITEM" >/dev/null; then "$BLANKET_ITEM"; else eval "$BLANKET_ITEM"; fi';
 
