@@ -52,7 +52,13 @@ export type Command =
       readonly cleanup?: CleanupOrder;
     }
   /** `at` is the request time. It is only displayed, and only if the task closes immediately. */
-  | { readonly kind: "cancel"; readonly at?: number; readonly revisions?: Revisions }
+  | {
+      readonly kind: "cancel";
+      readonly at?: number;
+      readonly revisions?: Revisions;
+      /** It is rejected if an attempt is claimed, or has run. */
+      readonly isOnlyBeforeStart?: true;
+    }
   /** Pause and resume are edits too, because a toggle could be applied twice. */
   | {
       readonly kind: "edit";
@@ -64,7 +70,7 @@ export type Command =
       /** The attempt whose cleanup the proposer has seen end. */
       readonly cleaned?: number;
     }
-  /** Replaces the spec during attempt `n` with one that only requires more features. */
+  /** Replaces the spec during attempt `n` with one that asks more of later attempts' nodes. */
   | {
       readonly kind: "require";
       readonly n: number;
@@ -111,7 +117,7 @@ export function apply(value: Value | undefined, command: Command): Value | undef
     return command.kind === "create" ? initialValue(command.specHash, command.isPaused) : undefined;
   }
   if (command.kind === "require") return requireFeatures(value, command);
-  if (command.kind === "cancel" && !acceptsRevision(command.revisions, value.rev)) return undefined;
+  if (command.kind === "cancel" && !mayCancel(value, command)) return undefined;
   switch (value.phase) {
     case "OPEN":
       return applyToOpen(value, command);
@@ -121,6 +127,12 @@ export function apply(value: Value | undefined, command: Command): Value | undef
     case "MOVED":
       return undefined;
   }
+}
+
+function mayCancel(value: Value, command: Extract<Command, { kind: "cancel" }>): boolean {
+  const hasStarted = value.phase !== "OPEN" || value.ended !== undefined;
+  if (command.isOnlyBeforeStart && hasStarted) return false;
+  return acceptsRevision(command.revisions, value.rev);
 }
 
 function applyToOpen(value: OpenValue, command: PhaseCommand): Value | undefined {
