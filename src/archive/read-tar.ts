@@ -50,8 +50,13 @@ export function readTarball(archive: AsyncIterable<Uint8Array>): AsyncGenerator<
   return readTar(unzipped(archive));
 }
 
-/** Like {@link readTarball}, for an uncompressed tar file. */
-export async function* readTar(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry> {
+/**
+ * Like {@link readTarball}, for an uncompressed tar file. `onEnd` is told where each entry ends.
+ */
+export async function* readTar(
+  bytes: AsyncIterable<Uint8Array>,
+  onEnd?: (offset: number) => void,
+): AsyncGenerator<TarEntry> {
   const taker = createTaker(bytes);
   try {
     const extensions = createExtensions(taker);
@@ -60,7 +65,10 @@ export async function* readTar(bytes: AsyncIterable<Uint8Array>): AsyncGenerator
       if (isZero(header)) break;
       const typeFlag = typeOf(header);
       if ("xgLK".includes(typeFlag)) await extensions.read(header, typeFlag);
-      else yield* readEntry(taker, header, typeFlag, extensions.take());
+      else {
+        yield* readEntry(taker, header, typeFlag, extensions.take());
+        onEnd?.(taker.position());
+      }
     }
     yield* readTrailer(taker);
   } finally {

@@ -7,12 +7,15 @@ export interface Taker {
   upTo(bytesMax: number): Promise<Uint8Array>;
   /** Skips to the next byte that is not zero. Returns false if the stream ends first. */
   skipZeros(): Promise<boolean>;
+  /** The number of bytes that `exactly` and `upTo` have returned. */
+  position(): number;
   close(): Promise<void>;
 }
 
 export function createTaker(source: AsyncIterable<Uint8Array>): Taker {
   const iterator = source[Symbol.asyncIterator]();
   let there: Uint8Array = new Uint8Array();
+  let position = 0;
 
   async function upTo(bytesMax: number): Promise<Uint8Array> {
     while (there.length === 0) {
@@ -22,11 +25,13 @@ export function createTaker(source: AsyncIterable<Uint8Array>): Taker {
     }
     const taken = there.subarray(0, bytesMax);
     there = there.subarray(bytesMax);
+    position += taken.length;
     return taken;
   }
 
   return {
     upTo,
+    position: () => position,
     async exactly(bytes) {
       const parts: Uint8Array[] = [];
       for (let left = bytes; left > 0;) {
