@@ -34,6 +34,7 @@ import {
 import { createQuarantine } from "./replica/quarantine.ts";
 import { createReplica, type Replica } from "./replica/replica.ts";
 import { createSummaries, type Summaries } from "./replica/summaries/summaries.ts";
+import { createTypeVersions } from "./replica/type-versions.ts";
 import { createKeyringCatchUp, createKeyringSync } from "./rotation/keyring-sync.ts";
 import { createStatsHistory, type StatsHistory } from "./stats/history.ts";
 
@@ -57,8 +58,12 @@ export function createNodeServices(
   const lifecycle = createLifecycle();
   const external = createExternalRuns(rawPorts.clock);
   const named = lifecycle.add(createNamedIndex());
-  const types =
-    options.acceptClusterTypes === false ? rawPorts.types : withClusterTypes(rawPorts.types, named);
+  const typeVersions = createTypeVersions(
+    rawPorts.hash,
+    options.acceptClusterTypes === false ? rawPorts.types : withClusterTypes(rawPorts.types, named),
+    named,
+  );
+  const { types } = typeVersions;
   const secrets = createSecrets({ ...rawPorts, types, named });
   const summaries = createSummaries({ ports: rawPorts, options, session });
   const ports: EnginePorts = {
@@ -84,6 +89,7 @@ export function createNodeServices(
     replica,
     summaries,
     named,
+    typeVersions,
     noticeIndex: lifecycle.add(createNoticeIndex(named)),
     statsHistory: lifecycle.add(createStatsHistory(ports.clock)),
     secrets,

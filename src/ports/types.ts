@@ -4,8 +4,11 @@ import type { LoadedType, TypeEntry } from "../core/task-type/type-entry.ts";
 export interface Types {
   /** Absolute paths, in search order. */
   readonly directories: readonly string[];
-  /** The current file, or undefined if there is none. Costs one stat if it is unchanged. */
-  lookup(name: string): TypeEntry | undefined;
+  /**
+   * The current file, or undefined if there is none. Costs one stat if it is unchanged. Only the
+   * engine's `TypeVersions` heeds `version`, and gives undefined until it has fetched that one.
+   */
+  lookup(name: string, version?: string): TypeEntry | undefined;
   /** Rescans the directories and returns all types, sorted by name. */
   all(): readonly TypeEntry[];
   /** The names from the last directory scan, which is refreshed at most once per second. */

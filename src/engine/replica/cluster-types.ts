@@ -3,18 +3,23 @@ import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { Types } from "../../ports/types.ts";
 import type { NamedIndex } from "./named-index.ts";
 
+export function clusterEntry(files: Types, name: string, stored: StoredType): TypeEntry {
+  const { toml, includes, updatedAt } = stored;
+  return {
+    ...files.parse(name, toml),
+    source: "cluster",
+    configFile: `cluster:${name}`,
+    loadedAt: updatedAt,
+    includes,
+  };
+}
+
 /** Adds the types that the cluster stores to a node's own files, which take precedence. */
 export function withClusterTypes(files: Types, named: NamedIndex): Types {
   const parsed = new WeakMap<StoredType, TypeEntry>();
 
   function entryOf(name: string, stored: StoredType): TypeEntry {
-    const entry = parsed.get(stored) ?? {
-      ...files.parse(name, stored.toml),
-      source: "cluster",
-      configFile: `cluster:${name}`,
-      loadedAt: stored.updatedAt,
-      includes: stored.includes,
-    };
+    const entry = parsed.get(stored) ?? clusterEntry(files, name, stored);
     parsed.set(stored, entry);
     return entry;
   }
