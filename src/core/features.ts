@@ -8,6 +8,11 @@ export const checkpointFilesFeature = "checkpoint-files";
 /** The node compares member lists by digest, and reads probes in their compact form. */
 export const compactProbesFeature = "compact-probes";
 
+/**
+ * Workflow runs with one version of their files, and the keys of type files that came with them.
+ */
+export const pipelinesFeature = "pipelines";
+
 /** Append only: a name that was released must keep its meaning. */
 export const supportedFeatures: readonly string[] = [
   "cwd",
@@ -35,6 +40,7 @@ export const supportedFeatures: readonly string[] = [
   "drivers",
   "temporary",
   compactProbesFeature,
+  pipelinesFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -2,6 +2,7 @@ import { formatDuration } from "./duration.ts";
 import type { RunEnd } from "./journal.ts";
 import type { Command } from "./register/commands.ts";
 import type { Outcome } from "./register/value.ts";
+import { isOutOfMemory } from "./resources/breach.ts";
 import { rfc3339 } from "./rfc3339.ts";
 import type { TaskRecord } from "./task/record.ts";
 import { isSensor, type RetryPolicy } from "./task/spec.ts";
@@ -65,10 +66,16 @@ export function nextAttempt(
   return { delayMs: delayAfter(policy, tries, random01) };
 }
 
+/** Whether the next attempt gets more memory. */
+export function growsMemory({ memoryPercent }: RetryPolicy, { kind, reason }: Outcome): boolean {
+  return memoryPercent !== undefined && kind === "error" && isOutOfMemory(reason);
+}
+
 /** With `onExit`, only a normal exit with one of those codes is retried. */
-function isRetryable({ onExit }: RetryPolicy, { kind, exitCode }: Outcome): boolean {
+function isRetryable(policy: RetryPolicy, outcome: Outcome): boolean {
+  const [{ onExit }, { kind, exitCode }] = [policy, outcome];
   if (kind !== "error" && kind !== "timedout") return false;
-  if (onExit === undefined) return true;
+  if (onExit === undefined || growsMemory(policy, outcome)) return true;
   return kind === "error" && exitCode !== undefined && onExit.includes(exitCode);
 }
 

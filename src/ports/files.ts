@@ -1,8 +1,9 @@
 import type { TaskId } from "../core/ids.ts";
 import type { LogHole } from "../core/log/hole.ts";
 import type { LogTail } from "../core/log/tail.ts";
+import type { TreeEntry } from "../core/output/match-tree.ts";
 import type { ExportedTask, UnpackQuota } from "../core/task/exported-task.ts";
-import type { FileReference } from "../core/task/file-reference.ts";
+import type { FileReference, Slice } from "../core/task/file-reference.ts";
 import type { DirectoryEntry, LogStream } from "../core/task/results.ts";
 
 /** Content that is stored under its hash and is not yet part of a task. */
@@ -93,8 +94,15 @@ export interface Files {
   releaseBlob(sha256: string): Promise<void>;
   /** Opens a regular file in a local tree part. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
   openInTree(sha256: string, path: string): Promise<TreeFile | undefined>;
+  /** The entries of a local tree part, in its order. @throws UPLOAD_INVALID, STORE_UNAVAILABLE */
+  listTree(sha256: string): Promise<readonly TreeEntry[]>;
+  /** Stores the files that a type includes as uploads. @throws FILE_UNKNOWN, STORE_UNAVAILABLE */
+  storeIncludes(
+    from: string,
+    patterns: DirectoryPlan["include"],
+  ): Promise<readonly FileReference[]>;
   /** Reads a locally stored upload. @throws STORE_UNAVAILABLE during iteration */
-  readBlob(sha256: string): AsyncIterable<Uint8Array>;
+  readBlob(sha256: string, slice?: Slice): AsyncIterable<Uint8Array>;
   /** Absolute path of the task's directory, or of an earlier attempt's directory. */
   directoryOf(id: TaskId, attempt?: number): string;
   /**

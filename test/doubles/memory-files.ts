@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join, matchesGlob, posix } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 
+import { listTree } from "../../src/adapters/files-disk/trees.ts";
 import type { ArchiveEntry } from "../../src/archive/entry.ts";
 import { tarOf } from "../../src/archive/pack.ts";
 import { readTar } from "../../src/archive/read-tar.ts";
@@ -154,8 +155,10 @@ export function createMemoryFiles(
       const node = blob && nodeAt(await untarred(blob.bytes, blob.modifiedAt), path);
       return node?.kind === "file" ? node : undefined;
     },
-    async *readBlob(sha256) {
-      yield blobs.get(sha256)?.bytes ?? new Uint8Array();
+    listTree: (sha256) => listTree(files.readBlob(sha256)),
+    storeIncludes: () => Promise.reject(new Error("these files have no type directories")),
+    async *readBlob(sha256, slice = [0, Infinity]) {
+      yield blobs.get(sha256)?.bytes.subarray(...slice) ?? new Uint8Array();
     },
     directoryOf: (id, attempt) => `${root}/${nameOf(id, attempt)}`,
     async prepare(plan) {

@@ -1,5 +1,8 @@
+import { Readable } from "node:stream";
+
 import type { ArrayRequest } from "../../src/core/group/array.ts";
 import type { Condition } from "../../src/core/group/dependency.ts";
+import type { RetryOptions } from "../../src/core/group/view.ts";
 import type { TaskFilter } from "../../src/core/task/filter.ts";
 import { isFinal } from "../../src/core/task/state.ts";
 import type { Submission } from "../../src/core/task/submission.ts";
@@ -17,6 +20,8 @@ interface Behaviour {
   readonly exits?: readonly number[];
   /** The files that it writes. */
   readonly files?: Readonly<Record<string, string>>;
+  /** The lines that it writes to `$BLANKET_OUTPUT`. */
+  readonly result?: string;
 }
 
 /** A command that really started. */
@@ -104,6 +109,15 @@ export async function startGroupCluster(
         return isFinal(found.state) && found;
       }),
     retry: ({ id }, name?: string) => at((control) => control.retry(id, "test"), name),
+    retryWith: ({ id }, options: RetryOptions) =>
+      at((control) => control.retry(id, "test", false, undefined, options)),
+    /** Stores a file as an upload. */
+    async upload(path: string, text: string) {
+      const blob = await at((control) => control.upload(Readable.from([Buffer.from(text)])));
+      return { path, ...blob };
+    },
+    step: async ({ id }, name: string) =>
+      (await at((control) => control.steps(id))).find((step) => step.name === name),
     members: ({ id }, filter: TaskFilter = {}, name?: string) =>
       list({ parent: id, ...filter }, name),
     /** The state of each step, by name. */
@@ -137,7 +151,8 @@ function intercept(machine: Machine, script: Record<string, Behaviour>, runs: Ru
     const name = environment["LABEL"] ?? argv.at(-1);
     const item = environment["BLANKET_ITEM"];
     const label = item === undefined ? name : `${name}/${item}`;
-    const { runMs = 100, exits = [0], files = {} } = { ...script[name], ...script[label] };
+    const { runMs = 100, exits = [0], result, ...rest } = { ...script[name], ...script[label] };
+    const files = { ...rest.files, ...(result && { "blanket.output": result }) };
     const before = keeper.running();
     start({ ...request, environment: { ...environment, ...environmentOf(runMs, exits, false) } });
     if (keeper.running() === before) return;

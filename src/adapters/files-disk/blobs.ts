@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 
 import { syncPath } from "../../archive/sync-path.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
+import type { Slice } from "../../core/task/file-reference.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { StoredBlob } from "../../ports/files.ts";
 import type { Log } from "../../ports/log.ts";
@@ -17,7 +18,7 @@ export interface Blobs {
   has(sha256: string): Promise<boolean>;
   keep(sha256: string): Promise<number | undefined>;
   release(sha256: string): Promise<void>;
-  read(sha256: string): AsyncIterable<Uint8Array>;
+  read(sha256: string, slice?: Slice): AsyncIterable<Uint8Array>;
   prune(isNeeded: (sha256: string) => boolean): Promise<void>;
 }
 
@@ -94,7 +95,7 @@ export function createBlobs(
     release: async (sha256) => void (await protect(sha256, graceMs - releasedGraceMs)),
     prune,
     has: async (sha256) => (await stat(pathOf(sha256)).catch(() => undefined)) !== undefined,
-    read: (sha256) => readFrom(pathOf(sha256)),
+    read: (sha256, slice) => readFrom(pathOf(sha256), slice),
   };
 }
 
@@ -116,9 +117,9 @@ async function isOld(clock: Clock, path: string): Promise<boolean> {
   return found !== undefined && found.isFile() && clock.now() - found.mtimeMs > graceMs;
 }
 
-async function* readFrom(path: string): AsyncGenerator<Uint8Array> {
+async function* readFrom(path: string, slice?: Slice): AsyncGenerator<Uint8Array> {
   const handle = await guarded(path, () => open(path));
-  yield* handle.createReadStream();
+  yield* handle.createReadStream(slice && { start: slice[0], end: slice[1] - 1 });
 }
 
 async function receive(

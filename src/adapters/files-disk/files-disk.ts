@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 
 import { logName } from "../../core/log/live.ts";
 import { resultFileName } from "../../core/output/result.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
 import type { LogStream } from "../../core/task/results.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { DirectoryPlan, Files } from "../../ports/files.ts";
@@ -18,7 +19,7 @@ import { appendPart, logPlaces, logSize, readPart, readProgressLine } from "./lo
 import { createOrderNotes } from "./order-notes.ts";
 import { handOver, type TaskOwner } from "./other-user.ts";
 import { createPacking } from "./packing.ts";
-import { placeFiles, placeResult } from "./place-files.ts";
+import { findIncludes, placeFiles, placeResult } from "./place-files.ts";
 import { createTaskDirectories, type TaskDirectories } from "./task-directories.ts";
 import { checkWorkingDirectory, pathExists } from "./working-directory.ts";
 
@@ -62,10 +63,7 @@ export function createDiskFiles(
     hasBlob: blobs.has,
     keepBlob: blobs.keep,
     releaseBlob: blobs.release,
-    async openInTree(sha256, path) {
-      const { openInTree } = await import("./trees.ts");
-      return openInTree(() => blobs.read(sha256), path);
-    },
+    ...treeAccess(blobs),
     readBlob: blobs.read,
     pruneBlobs: (isNeeded) => clearStaging().then(() => blobs.prune(isNeeded)),
     directoryOf: directories.pathOf,
@@ -98,6 +96,23 @@ export function createDiskFiles(
     placeResult: async (id, { path, sha256 }, attempt) =>
       placeResult(directories.pathOf(id, attempt), path, blobs.pathOf(sha256)),
     readProgress: (id, lastMark) => readProgressLine(directories.pathOf(id), lastMark),
+  };
+}
+
+const trees = () => import("./trees.ts");
+
+function treeAccess(blobs: Blobs): Pick<Files, "openInTree" | "listTree" | "storeIncludes"> {
+  return {
+    openInTree: async (sha256, path) => (await trees()).openInTree(() => blobs.read(sha256), path),
+    listTree: async (sha256) => (await trees()).listTree(blobs.read(sha256)),
+    async storeIncludes(from, patterns) {
+      const { bundleFiles } = await import("../../archive/bundle.ts");
+      const files: FileReference[] = [];
+      for (const { read, ...part } of await bundleFiles(await findIncludes(from, patterns))) {
+        files.push({ ...part, ...(await blobs.store(read(), part.sizeBytes)) });
+      }
+      return files;
+    },
   };
 }
 

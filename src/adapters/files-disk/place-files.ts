@@ -2,7 +2,7 @@ import { constants } from "node:fs";
 import { chmod, copyFile, mkdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
-import { contained, matchIncludes } from "../../config/task-type/match-includes.ts";
+import { contained, matchIncludes, type Placement } from "../../config/task-type/match-includes.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import type { DirectoryPlan } from "../../ports/files.ts";
 import type { Blobs } from "./blobs.ts";
@@ -21,9 +21,7 @@ export async function placeFiles(
   plan: DirectoryPlan,
   blobs: Pick<Blobs, "pathOf" | "read" | "has">,
 ): Promise<void> {
-  const placement = await matchIncludes(plan.includeFrom, plan.include, (error, path) =>
-    isAbsence(error) ? undefined : diskFault(error, path),
-  );
+  const placement = await findIncludes(plan.includeFrom, plan.include);
   const singles = plan.files.filter(({ unpack }) => !unpack);
   for (const { path, sha256 } of singles) placement.set(contained(path), blobs.pathOf(sha256));
   const entries = [...placement];
@@ -38,6 +36,12 @@ export async function placeFiles(
   // Trees come last, because they may contain links.
   const { unpackTrees } = await import("./trees.ts");
   await unpackTrees(directory, plan.files, new Set(placement.keys()), blobs);
+}
+
+export function findIncludes(from: string, patterns: DirectoryPlan["include"]): Promise<Placement> {
+  return matchIncludes(from, patterns, (error, path) =>
+    isAbsence(error) ? undefined : diskFault(error, path),
+  );
 }
 
 /** Lets everyone who may read the file execute it. */

@@ -7,6 +7,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { shownName } from "../../core/file-name.ts";
 import { isReservedPath } from "../../core/input/upload-path.ts";
 import { limits } from "../../core/limits.ts";
+import type { TreeEntry } from "../../core/output/match-tree.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import type { TreeFile } from "../../ports/files.ts";
 import type { Blobs } from "./blobs.ts";
@@ -90,15 +91,29 @@ function leadsOut(link: string, target: string): boolean {
   return target.startsWith("/") || first === "..";
 }
 
-async function* readPart(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<NamedEntry> {
+async function* readPart(...args: Parameters<typeof readTar>): AsyncGenerator<NamedEntry> {
   try {
-    for await (const entry of readTar(bytes)) if (entry.kind !== "omissions") yield entry;
+    for await (const entry of readTar(...args)) if (entry.kind !== "omissions") yield entry;
   } catch (error) {
     if (!(error instanceof BlanketError) || error.code !== "UPLOAD_INVALID") throw error;
     const message =
       'an upload with "unpack" is not a complete, uncompressed tar file; create it with `tar cf`.';
     throw new BlanketError("UPLOAD_INVALID", message, {}, error);
   }
+}
+
+/** See `Files.listTree`. */
+export async function listTree(bytes: AsyncIterable<Uint8Array>): Promise<readonly TreeEntry[]> {
+  const entries: NamedEntry[] = [];
+  const offsets = [0];
+  for await (const entry of readPart(bytes, (end) => offsets.push(end))) {
+    if (entries.push(entry) > limits.treeEntriesMax) throw tooManyEntries();
+  }
+  return entries.map(({ name, kind }, place) => ({
+    path: innerPath(name) ?? "",
+    isDirectory: kind === "directory",
+    slice: [offsets[place] ?? 0, offsets[place + 1] ?? 0],
+  }));
 }
 
 /** Finds a regular file in a part. A tar file has no index, so each `read` searches again. */

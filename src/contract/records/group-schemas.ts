@@ -7,9 +7,11 @@ import {
   milliseconds,
   namedTexts,
   nodeId,
+  resources,
   taskId,
   text,
   texts,
+  userFields,
   voters,
 } from "./spec-schemas.ts";
 
@@ -82,6 +84,43 @@ const launch = Type.Object({
   inputs: Type.Optional(listOf(fileReference)),
   variables: Type.Optional(namedTexts),
   fast: Type.Optional(nodeId),
+  node: Type.Optional(text),
+  resumes: Type.Optional(Type.Literal(true)),
+  notify: userFields.properties.notify,
+});
+
+const tally = Type.Object({
+  total: count,
+  next: count,
+  succeeded: count,
+  failed: count,
+  cancelled: count,
+  skipped: Type.Optional(count),
+  later: Type.Optional(listOf(count)),
+});
+
+const approval = Type.Object({
+  question: text,
+  askedAt: milliseconds,
+  answer: Type.Optional(Type.Object({ isApproved: Type.Boolean(), by: text, at: milliseconds })),
+});
+
+const workflow = Type.Object({
+  plan: text,
+  steps: count,
+  digest: Type.Optional(text),
+  given: Type.Optional(Type.Object({ ...Type.Partial(userFields).properties, tags: texts })),
+  timeoutMs: Type.Optional(milliseconds),
+  maxRuns: Type.Optional(count),
+});
+
+const needs = Type.Object({
+  type: text,
+  tags: texts,
+  requires: Type.Optional(texts),
+  resources: Type.Optional(resources),
+  driver: Type.Optional(text),
+  step: Type.Optional(text),
 });
 
 const gangTry = Type.Object({
@@ -96,14 +135,19 @@ const gangTry = Type.Object({
 
 const progress = Type.Object({
   round: count,
+  plannedRound: Type.Optional(count),
   startedAt: milliseconds,
   launchedAt: milliseconds,
   steps: text,
   since: Type.Optional(listOf(count)),
-  tallies: Type.Record(
-    text,
-    Type.Object({ total: count, next: count, succeeded: count, failed: count, cancelled: count }),
+  redone: Type.Optional(
+    Type.Record(text, listOf(Type.Immutable(Type.Tuple([count, count, count])))),
   ),
+  earlier: Type.Optional(listOf(taskId)),
+  deadline: Type.Optional(milliseconds),
+  teardown: Type.Optional(Type.Union([Type.Literal("cancelled"), Type.Literal("timeout")])),
+  approvals: Type.Optional(Type.Record(text, approval)),
+  tallies: Type.Record(text, tally),
   problems: Type.Optional(namedTexts),
   sources: listOf(Type.Immutable(Type.Tuple([nodeId, count]))),
   active: listOf(Type.Immutable(Type.Tuple([count, count, count, count, count]))),
@@ -128,7 +172,11 @@ export const groupFields = {
   creates: Type.Optional(text),
   member: Type.Optional(member),
   array: Type.Optional(array),
-  workflow: Type.Optional(Type.Object({ plan: text, steps: count })),
+  workflow: Type.Optional(workflow),
+  resumes: Type.Optional(Type.Literal(true)),
+  typeVersion: Type.Optional(text),
+  optionalOutputs: Type.Optional(texts),
+  checksFor: Type.Optional(needs),
   progress: Type.Optional(progress),
   cancelledIn: Type.Optional(count),
 };

@@ -30,6 +30,7 @@ export const fileReference = Type.Object({
   unpack: Type.Optional(Type.Literal(true)),
   executable: Type.Optional(Type.Literal(true)),
   isList: Type.Optional(Type.Literal(true)),
+  slice: Type.Optional(Type.Immutable(Type.Tuple([count, count]))),
 });
 
 export const userFields = Type.Object({

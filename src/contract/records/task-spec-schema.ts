@@ -36,7 +36,9 @@ export const taskSpec = Type.Object({
     jitterPercent: Type.Number(),
     onExit: Type.Optional(Type.Immutable(Type.Array(Type.Integer()))),
     withinMs: Type.Optional(milliseconds),
+    memoryPercent: Type.Optional(count),
   }),
+  grownAfter: Type.Optional(count),
   concurrency: Type.Optional(
     Type.Object({
       pool: text,

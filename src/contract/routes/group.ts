@@ -139,6 +139,20 @@ export const Step = Type.Object(
     }),
     if: Condition,
     isArray: Type.Boolean({ description: "Whether it runs once for each of several items." }),
+    allowFailure: Type.Boolean({ description: "Whether the run can succeed if it fails." }),
+    approval: Type.Union(
+      [
+        Type.Object({
+          question: Type.String({ examples: ["Deploy 1.4.2?"] }),
+          askedAt: Rfc3339,
+          answer: Type.Union([Type.Enum(["approved", "rejected"]), Type.Null()]),
+          by: maybeText("The name of the access token that answered, or `local`."),
+          at: Type.Union([Rfc3339, Type.Null()]),
+        }),
+        Type.Null(),
+      ],
+      { description: "Set once a step with `approve` has asked its question." },
+    ),
     state: Type.Enum([...taskStates] as TaskState[], {
       description: "BLOCKED until the steps that it needs have ended.",
     }),

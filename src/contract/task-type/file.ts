@@ -10,10 +10,10 @@ import { checkPer } from "./concurrency.ts";
 import { checkDriverKeys } from "./drivers/keys.ts";
 import { taskTypeWords } from "./messages.ts";
 import { readSchedules } from "./schedules.ts";
-import { taskTypeSchema } from "./schema.ts";
+import { taskTypeSchema, type TaskTypeDocument } from "./schema.ts";
 import { checkExposure, checkSecrets } from "./secrets.ts";
-import { readSettings, type Settings } from "./settings.ts";
-import { relaxSteps, stepShapeProblems, type StepTables } from "./step-schema.ts";
+import { checkMemoryGrowth, readDuration, readSettings, type Settings } from "./settings.ts";
+import { relaxSteps, stepShapeProblems, type StepTable, type StepTables } from "./step-schema.ts";
 import type { Note } from "./variables.ts";
 import { readWorkflow } from "./workflow.ts";
 
@@ -63,11 +63,48 @@ export function parseTaskType(name: string, document: unknown): TaskTypeReading 
   }
   const cleanup = readCleanup(document.cleanup, settings, report);
   const schedules = readSchedules(type, document.schedule ?? [], note);
+  if (type.steps === undefined) checkMemoryGrowth(type, note);
+  const runLimits = readRunLimits(document, note);
   if (problems.length > 0) return refused(problems);
-  return {
-    kind: "type",
-    type: { ...type, ...cleanup, ...(schedules.length > 0 && { schedules }) },
+  const tables = [document, ...Object.values((document.steps ?? {}) as StepTables)];
+  const extras = {
+    ...(schedules.length > 0 && { schedules }),
+    ...(tables.some(hasPipelineKey) && ({ hasPipelineKeys: true } as const)),
   };
+  return { kind: "type", type: { ...type, ...cleanup, ...runLimits, ...extras } };
+}
+
+function readRunLimits(
+  document: TaskTypeDocument,
+  note: Note,
+): Pick<TaskType, "runTimeoutMs" | "maxRuns"> {
+  const instead = { run_timeout: "timeout", max_runs: "limit in [concurrency]" };
+  for (const [key, other] of document.steps === undefined ? Object.entries(instead) : []) {
+    if (key in document) note(key, `${key} applies only to a workflow: use ${other}.`);
+  }
+  const runTimeoutMs = readDuration("run_timeout", document.run_timeout, 0, note);
+  return {
+    ...(runTimeoutMs > 0 && { runTimeoutMs }),
+    ...(document.max_runs !== undefined && { maxRuns: document.max_runs }),
+  };
+}
+
+const pipelineKeys = [
+  "run_timeout",
+  "max_runs",
+  "strict_shell",
+  "optional_outputs",
+  "as",
+  "allow_failure",
+  "only_if",
+  "approve",
+  "same_node_as",
+];
+
+function hasPipelineKey(table: Pick<StepTable, "retry" | "each">): boolean {
+  const { retry, each = [] } = table;
+  if (retry?.memory_growth !== undefined || pipelineKeys.some((key) => key in table)) return true;
+  return !Array.isArray(each) && (each.step === undefined || each.file === undefined);
 }
 
 /** A workflow's keys are defaults for the steps that have their own command. */

@@ -99,6 +99,14 @@ const retry = Type.Object(
           "Retry only on these exit codes. Default: retry on any failure except a cancel.",
       }),
     ),
+    memory_growth: Type.Optional(
+      Type.Number({
+        minimum: 1.01,
+        maximum: 16,
+        description:
+          "Multiplies the memory limit after an attempt that ran out of memory. Default: it stays.",
+      }),
+    ),
   },
   { ...closed, description: "The retry policy for failed attempts." },
 );
@@ -136,6 +144,22 @@ export const taskTypeSchema = Type.Object(
       Type.Unsafe<Readonly<Record<string, unknown>>>({
         type: "object",
         description: "The steps of a workflow, by name.",
+      }),
+    ),
+    run_timeout: Type.Optional(
+      duration("The time after which a run of the workflow is stopped. Default: none."),
+    ),
+    max_runs: Type.Optional(
+      Type.Integer({
+        minimum: 1,
+        maximum: limits.poolLimitMax,
+        description: "The runs of the workflow that the cluster runs at once. Default: no limit.",
+      }),
+    ),
+    strict_shell: Type.Optional(
+      Type.Boolean({
+        description:
+          "Run commands in bash with `set -euo pipefail`, so that any failing part fails them. Default: false.",
       }),
     ),
     executor: Type.Optional(
@@ -201,6 +225,12 @@ export const taskTypeSchema = Type.Object(
         maxItems: limits.outputPatternsMax,
         description:
           "Files, directories or globs in the task's directory that dependent tasks receive. Default: none.",
+      }),
+    ),
+    optional_outputs: Type.Optional(
+      Type.Array(Type.String({ holds: "path" }), {
+        maxItems: limits.outputPatternsMax,
+        description: "Like outputs, but the task succeeds without them. Default: none.",
       }),
     ),
     on_lost: Type.Optional(

@@ -3,6 +3,7 @@ import { limits } from "../../core/limits.ts";
 import { outputPatternProblem } from "../../core/output/patterns.ts";
 import { readResources } from "../../core/resources/parse-resources.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
+import { posixShellOf } from "../../core/task-type/executor.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import type { RetryPolicy } from "../../core/task/spec.ts";
 import { readNotify } from "../schema/notify.ts";
@@ -24,11 +25,10 @@ export function readSettings(name: string, document: TaskTypeDocument, note: Not
     typeDefaults.killGraceMs,
     note,
   );
-  const outputs = readOutputs(document.outputs ?? [], note);
   return {
     name,
     executor: readExecutor(document, note),
-    ...(document.executor === "bash" && { requiresBash: true }),
+    ...readShell(document, note),
     timeoutMs,
     killGraceMs,
     tags: readTags(document.tags ?? [], note),
@@ -42,9 +42,10 @@ export function readSettings(name: string, document: TaskTypeDocument, note: Not
     onLost: document.on_lost ?? typeDefaults.onLost,
     ...(document.concurrency && { concurrency: readConcurrency(document.concurrency, name, note) }),
     retry: readRetry(document, note),
+    ...(document.retry?.attempts === 1 && { forbidsRetries: true }),
     retention: readRetention(document.retention ?? {}, note),
     ...(document.notify && { notify: readNotify(document.notify, note) }),
-    ...(outputs.length > 0 && { outputs }),
+    ...readOutputs(document, note),
     ...mergeResources(undefined, readResources(document.resources ?? {}, "task", note)),
     ...readDriver(document),
   };
@@ -78,6 +79,18 @@ function readExecutor(document: TaskTypeDocument, note: Note): string {
   return executor;
 }
 
+function readShell(
+  { executor, strict_shell: isStrictShell }: TaskTypeDocument,
+  note: Note,
+): Pick<Settings, "requiresBash" | "isStrictShell"> {
+  if (isStrictShell === true && posixShellOf(executor ?? "bash") !== "bash")
+    note("strict_shell", `strict_shell needs bash, not ${executor}: remove it, or the executor.`);
+  return {
+    ...((executor === "bash" || isStrictShell === true) && { requiresBash: true }),
+    ...(isStrictShell !== undefined && { isStrictShell }),
+  };
+}
+
 function readTags(tags: readonly string[], note: Note): readonly string[] {
   for (const tag of tags) {
     if (new TextEncoder().encode(tag).length > limits.tagBytesMax) {
@@ -88,12 +101,32 @@ function readTags(tags: readonly string[], note: Note): readonly string[] {
   return [...new Set(tags)].toSorted();
 }
 
-function readOutputs(patterns: readonly string[], note: Note): readonly string[] {
-  for (const pattern of patterns) {
-    const problem = outputPatternProblem(pattern);
-    if (problem !== undefined) note("outputs", `the output ${quoted(pattern)} ${problem}.`);
-  }
-  return [...new Set(patterns)];
+function readOutputs(
+  document: TaskTypeDocument,
+  note: Note,
+): Pick<Settings, "outputs" | "optionalOutputs"> {
+  const [required = [], optional = []] = (["outputs", "optional_outputs"] as const).map((key) => {
+    for (const pattern of document[key] ?? []) {
+      const problem = outputPatternProblem(pattern);
+      if (problem !== undefined) note(key, `the output ${quoted(pattern)} ${problem}.`);
+    }
+    return document[key] ?? [];
+  });
+  const outputs = [...new Set([...required, ...optional])];
+  const optionalOutputs = [...new Set(optional)].filter((each) => !required.includes(each));
+  return {
+    ...(outputs.length > 0 && { outputs }),
+    ...(optionalOutputs.length > 0 && { optionalOutputs }),
+  };
+}
+
+/** `settings` are a type's, or a step's with the workflow's defaults. */
+export function checkMemoryGrowth({ retry, resources }: Settings, note: Note): void {
+  if (retry.memoryPercent === undefined) return;
+  const key = "retry.memory_growth";
+  if (retry.attempts === 1) note(key, `${key} needs a further attempt: set retry.attempts.`);
+  if (resources?.["memory"] === undefined)
+    note(key, `${key} needs a limit to start from: set resources.memory.`);
 }
 
 function readFiles(document: TaskTypeDocument, note: Note): TaskType["filesToInclude"] {
@@ -135,6 +168,7 @@ function readRetry(document: TaskTypeDocument, note: Note): RetryPolicy {
     delayMs,
     delayMsMax,
     jitterPercent: retry.jitter ?? fallback.jitterPercent,
+    ...(retry.memory_growth && { memoryPercent: Math.round(retry.memory_growth * 100) }),
     ...(retry.on_exit === undefined
       ? {}
       : { onExit: [...new Set(retry.on_exit)].toSorted((a, b) => a - b) }),

@@ -1,12 +1,12 @@
 import { BlanketError } from "../../core/errors.ts";
-import type { Axis, InlineItems } from "../../core/group/array.ts";
+import type { Axis, InlineItems, StepItems } from "../../core/group/array.ts";
 import { inlineItems, parseRanges } from "../../core/group/inline-items.ts";
 import { limits } from "../../core/limits.ts";
 import { outputPatternProblem } from "../../core/output/patterns.ts";
 import type { Step } from "../../core/task-type/task-type.ts";
 import { isVariableName, nameAdvice, scalarText } from "../../core/task-type/variable.ts";
 import { quoted } from "./messages.ts";
-import type { EachOutput, StepTable } from "./step-schema.ts";
+import { eachForms, type StepTable } from "./step-schema.ts";
 import type { Note } from "./variables.ts";
 
 const itemKeys = ["each", "matrix", "array"] as const;
@@ -15,20 +15,38 @@ export function isArrayStep(table: StepTable): boolean {
   return table.gang !== undefined || itemKeys.some((key) => table[key] !== undefined);
 }
 
-/** The step and the file that `each` names, if it is not a list. */
-export function eachOutputOf({ each }: StepTable): EachOutput | undefined {
+/** The source of items that `each` names, if it is a table with keys that go together. */
+export function eachSourceOf({ each }: StepTable): StepItems<string> | undefined {
   if (each === undefined || Array.isArray(each)) return undefined;
-  return { step: each.step, file: each.file.replace(/^(?:\.\/+)+/, "") };
+  const { step = "", follow = "", variable = "" } = each;
+  const [file = "", files = ""] = [each.file, each.files].map((path) =>
+    path?.replace(/^(?:\.\/+)+/, ""),
+  );
+  const forms: Readonly<Record<string, StepItems<string>>> = {
+    "file,step": { kind: "output", step, file },
+    "files,step": { kind: "parts", step, files },
+    follow: { kind: "follow", step: follow },
+    file: { kind: "sheet", file },
+    files: { kind: "glob", files },
+    variable: { kind: "variable", name: variable },
+  };
+  return forms[Object.keys(each).toSorted().join()];
+}
+
+/** The step from which the items come, if any. */
+export function itemsStepOf(table: StepTable): string | undefined {
+  const source = eachSourceOf(table);
+  return source && "step" in source ? source.step : undefined;
 }
 
 /** Reads the keys that make a step an array. */
 export function readArray(
   table: StepTable,
   note: Note,
-): Pick<Step, "items" | "maxParallel" | "maxFailures"> {
+): Pick<Step, "items" | "itemName" | "maxParallel" | "maxFailures"> {
   const [key, second] = itemKeys.filter((each) => table[each] !== undefined);
   if (key === undefined) {
-    for (const limit of ["max_parallel", "max_failures"] as const) {
+    for (const limit of ["as", "max_parallel", "max_failures"] as const) {
       if (table[limit] === undefined) continue;
       note(limit, `${limit} applies only to an array: add each, matrix or array, or remove it.`);
     }
@@ -39,6 +57,7 @@ export function readArray(
   try {
     return {
       items: readItems(table, note),
+      ...(table.as !== undefined && { itemName: checkOwnName("as", table.as, note) }),
       ...(maxParallel !== undefined && { maxParallel }),
       ...(maxFailures !== undefined && { maxFailures }),
     };
@@ -53,7 +72,9 @@ export function readArray(
 export function readGang(table: StepTable, note: Note): Pick<Step, "gang"> {
   const { gang } = table;
   if (gang === undefined) return {};
-  const other = [...itemKeys, "creates" as const].find((key) => table[key] !== undefined);
+  const other = [...itemKeys, ...(["creates", "same_node_as"] as const)].find(
+    (key) => table[key] !== undefined,
+  );
   if (other !== undefined) note("gang", `gang cannot be combined with ${other}: remove one.`);
   else if (table.command === undefined && table.type === undefined) {
     note("gang", "wait_for cannot run as a gang: add command or type, or remove gang.");
@@ -63,16 +84,35 @@ export function readGang(table: StepTable, note: Note): Pick<Step, "gang"> {
 
 /** @throws FIELD_INVALID */
 function readItems(table: StepTable, note: Note): NonNullable<Step["items"]> {
-  const output = eachOutputOf(table);
-  if (output !== undefined) {
-    const isOneFile = !/[*?[\]{}]|\/$|^\.$/.test(output.file);
-    const problem = isOneFile ? outputPatternProblem(output.file) : "is not one file; name one";
-    if (problem !== undefined) note("each.file", `each.file ${quoted(output.file)} ${problem}.`);
-    return { kind: "output", ...output };
-  }
+  const source = eachSourceOf(table);
+  if (source !== undefined) return checkSource(source, note);
+  if (table.each !== undefined && !Array.isArray(table.each))
+    throw new BlanketError("FIELD_INVALID", `each must be ${eachForms}.`);
   const items = readInlineItems(table, note);
   inlineItems(items);
   return items;
+}
+
+function checkSource(source: StepItems<string>, note: Note): StepItems<string> {
+  if (source.kind === "variable") checkOwnName("each.variable", source.name, note);
+  if (source.kind === "variable" || source.kind === "follow") return source;
+  const [key, path] = "file" in source ? ["each.file", source.file] : ["each.files", source.files];
+  // The name of an upload may come from a variable.
+  const fixed = "step" in source ? path : path.replaceAll(/\{\{[^{}]*\}\}/g, "x");
+  const isGlob = "file" in source && /[*?[\]{}]|\/$|^\.$/.test(fixed);
+  const problem = isGlob ? "is not one file; name one, or use files" : outputPatternProblem(fixed);
+  if (problem !== undefined) note(key, `${key} ${quoted(path)} ${problem}.`);
+  return source;
+}
+
+/** Checks the name of a variable that is not one of Blanket's. */
+function checkOwnName(key: string, name: string, note: Note): string {
+  if (!isVariableName(name)) {
+    note(key, `${quoted(name)} is not a valid variable name: ${nameAdvice}.`);
+  } else if (name.startsWith("BLANKET_")) {
+    note(key, `${key} starts with BLANKET_, which is reserved: rename it.`);
+  }
+  return name;
 }
 
 function readInlineItems({ each, matrix, array = "" }: StepTable, note: Note): InlineItems {
@@ -85,11 +125,7 @@ function readInlineItems({ each, matrix, array = "" }: StepTable, note: Note): I
 
 function readAxis(name: string, values: unknown, note: Note): Axis {
   const key = `matrix.${name.slice(0, limits.valueCharactersMax)}`;
-  if (!isVariableName(name)) {
-    note(key, `${quoted(name)} is not a valid variable name: ${nameAdvice}.`);
-  } else if (name.startsWith("BLANKET_")) {
-    note(key, `${key} starts with BLANKET_, which is reserved: rename it.`);
-  }
+  checkOwnName(key, name, note);
   if (Array.isArray(values) && values.length > 0) {
     return { name, values: readValues(key, values, note) };
   }
@@ -97,7 +133,7 @@ function readAxis(name: string, values: unknown, note: Note): Axis {
   return { name, values: [] };
 }
 
-function readValues(key: string, values: readonly unknown[], note: Note): readonly string[] {
+export function readValues(key: string, values: readonly unknown[], note: Note): readonly string[] {
   return values.map((value, index) => {
     const at = `${key}[${index}]`;
     const reading = scalarText(value);

@@ -17,10 +17,15 @@ const text = (description: string) => Type.Optional(Type.String({ minLength: 1, 
 const count = (description: string) =>
   Type.Optional(Type.Integer({ minimum: 1, maximum: limits.arrayItemsMax, description }));
 
-export interface EachOutput {
-  readonly step: string;
-  readonly file: string;
-}
+/** `step-items.ts` checks which of these keys go together. */
+export type EachTable = Readonly<
+  Partial<Record<"step" | "file" | "files" | "follow" | "variable", string>>
+>;
+
+const word = { type: "string" };
+
+export const eachForms =
+  'a list such as ["a", "b"], { file = "samples.csv" }, { files = "data/*.fq" }, { variable = "HOSTS" }, { step = "list", file = "items.txt" }, { step = "split", files = "parts/*" } or { follow = "align" }';
 
 /** The schema of a `[steps.NAME]` table. @see docs/task-types.md#steps */
 export const stepSchema = Type.Object(
@@ -37,12 +42,11 @@ export const stepSchema = Type.Object(
     ),
     // Without `items`, a file name is not relaxed to a list with one item.
     each: Type.Optional(
-      Type.Unsafe<EachOutput | unknown[]>({
+      Type.Unsafe<EachTable | unknown[]>({
         type: ["object", "array"],
-        properties: { step: { type: "string" }, file: { type: "string" } },
-        required: ["step", "file"],
+        properties: { step: word, file: word, files: word, follow: word, variable: word },
         additionalProperties: false,
-        description: "A list of items, or a file of items that an earlier step writes.",
+        description: "A list of items, or a table that says where they come from.",
       }),
     ),
     matrix: Type.Optional(
@@ -52,6 +56,7 @@ export const stepSchema = Type.Object(
       }),
     ),
     array: text("Ranges of numbers, such as 1-10. The step runs once for each."),
+    as: text("The name of a variable that holds a member's item."),
     max_parallel: count("The members that may run at once."),
     max_failures: count("No further member starts once this many have failed."),
     gang: Type.Optional(
@@ -62,7 +67,21 @@ export const stepSchema = Type.Object(
       }),
     ),
     creates: text("The step is skipped, and counts as a success, if this path exists."),
+    allow_failure: Type.Optional(
+      Type.Boolean({ description: "The run goes on, and can succeed, if the step fails." }),
+    ),
+    only_if: Type.Optional(
+      Type.Unsafe<Readonly<Record<string, unknown>>>({
+        type: "object",
+        description:
+          "Results or variables, and the values that they must have for the step to run.",
+      }),
+    ),
+    approve: text("A question that a person must answer before the step runs."),
+    same_node_as: text("The step runs on the node that ran this step."),
     outputs: typeKeys.outputs,
+    optional_outputs: typeKeys.optional_outputs,
+    strict_shell: typeKeys.strict_shell,
     executor: typeKeys.executor,
     timeout: typeKeys.timeout,
     kill_grace: typeKeys.kill_grace,
@@ -129,10 +148,12 @@ function nameFault(name: string, byPrefix: Map<string, string>): string | undefi
 /** The words that Airflow, Slurm and GitHub Actions have for the same keys. */
 const otherNames: ReadonlyMap<string, string> = new Map([
   ["after", "needs"],
+  ["continue_on_error", "allow_failure"],
   ["depends_on", "needs"],
   ["retries", "retry"],
   ["run", "command"],
   ["trigger_rule", "if"],
+  ["when", "only_if"],
 ]);
 
 function stepWords(root: string): KeyWords {
@@ -153,9 +174,11 @@ function stepWords(root: string): KeyWords {
     if (key === "poll") return `poll is not a valid duration: ${durationAdvice}.`;
     if (key === "array") return 'array must be a string of ranges, such as "1-10".';
     if (key === "matrix") return "matrix must be a table, such as { SIZE = [320, 640] }.";
-    if (key === "each") {
-      return 'each must be a list such as ["a", "b"], or { step = "list", file = "items.txt" }.';
-    }
+    if (key === "each") return `each must be ${eachForms}.`;
+    if (key === "only_if") return 'only_if must be a table, such as { CHECK_CHANGED = "yes" }.';
+    if (key === "if")
+      return 'if must be success, failure or always; to test a result, write only_if = { CHECK_CHANGED = "yes" }.';
+    if (key === "approve") return 'approve must be a question, such as "Deploy {{.BUILD_TAG}}?".';
     // The advice names table headers, which start with the step's path here.
     return taskTypeWords.misfit(key)?.replace(/with (\[\[?)(?=\w+[\].])/, `with $1${root}.`);
   }

@@ -20,8 +20,9 @@ import { checkPer } from "./concurrency.ts";
 import { checkDriverKeys, readDriver } from "./drivers/keys.ts";
 import { quoted } from "./messages.ts";
 import { checkExposure } from "./secrets.ts";
-import { readDuration, readSettings, type Settings } from "./settings.ts";
-import { eachOutputOf, readArray, readGang } from "./step-items.ts";
+import { checkMemoryGrowth, readDuration, readSettings, type Settings } from "./settings.ts";
+import { readApproval, readConditions, readTemplates } from "./step-controls.ts";
+import { eachSourceOf, itemsStepOf, readArray, readGang } from "./step-items.ts";
 import type { StepTable } from "./step-schema.ts";
 import type { Note } from "./variables.ts";
 
@@ -54,15 +55,15 @@ export function stepSource(
   return { name, table, own: readSettings(name, table, note), note, report };
 }
 
-/** Includes the step that `each` names. */
+/** Includes the steps that `each` and `same_node_as` name. */
 export function needsOf(table: StepTable): readonly string[] {
-  const from = eachOutputOf(table)?.step;
-  return [...new Set([...(table.needs ?? []), ...(from === undefined ? [] : [from])])];
+  const named = [...(table.needs ?? []), itemsStepOf(table), table.same_node_as];
+  return [...new Set(named.filter((name) => name !== undefined))];
 }
 
 /**
  * Returns the step, after its sensor if it has both `wait_for` and work of its own. `itemFiles` are
- * the files from which later steps take their items.
+ * the files or globs from which later steps take their items.
  */
 export function readStep(
   workflow: Settings,
@@ -76,12 +77,9 @@ export function readStep(
     const message = `${name} has more than ${limits.outputPatternsMax} outputs, counting the files that each names: use fewer.`;
     note("outputs", message);
   }
-  const start = {
-    needs: needsOf(table),
-    condition: table.if ?? "success",
-    ...(table.creates !== undefined && { creates: checkCreates(table.creates, note) }),
-  };
-  const step = { name, ...start, ...readArray(table, note), ...readGang(table, note) };
+  const start = readStart(source);
+  const members = { ...readArray(table, note), ...readGang(table, note) };
+  const step = { name, ...start, ...members, ...readApproval(table, note) };
   const settings = withDefaults(workflow, source);
   checkDriverKeys(table, [settings.driver], note);
   if (own.concurrency) checkPer(own.concurrency, settings, note);
@@ -89,9 +87,10 @@ export function readStep(
   if (work === undefined) {
     const { concurrency: _shared, ...sensor } = sensorType(settings, source);
     const type = { ...sensor, ...ownPool(workflow.name, source), onLost: table.on_lost ?? "rerun" };
-    return [{ ...step, work: inline(type, outputs) }];
+    return [{ ...step, work: inline(type, outputs, own) }];
   }
   checkGangFits(work, source);
+  if (work.kind === "inline" && own.retry.memoryPercent) checkMemoryGrowth(settings, note);
   if (table.wait_for === undefined) return [{ ...step, work }];
   const sensor = `${name}.wait`;
   // The sensor runs once, so it lacks the variables that an array's items set.
@@ -104,7 +103,21 @@ export function readStep(
   ];
 }
 
-function checkGangFits(work: StepWork, { table, note }: StepSource): void {
+/** The keys that a step shares with its sensor. */
+function readStart({ table, own, note }: StepSource): Omit<Step, "name" | "work"> {
+  return {
+    needs: needsOf(table),
+    condition: table.if ?? "success",
+    ...(table.creates !== undefined && { creates: checkCreates(table.creates, note) }),
+    ...(table.same_node_as !== undefined && { sameNodeAs: table.same_node_as }),
+    ...readConditions(table, note),
+    ...readTemplates(own.variables),
+  };
+}
+
+function checkGangFits(work: StepWork, { table, own, note }: StepSource): void {
+  if (table.gang !== undefined && own.retry.memoryPercent !== undefined)
+    note("retry.memory_growth", "the memory of a gang cannot grow: remove memory_growth.");
   const { concurrency: rule } = work.kind === "inline" ? work.type : work.overrides;
   const problem = rule && table.gang !== undefined && ruleShortfall(table.gang, rule);
   if (problem) note("gang", `${problem}: lower gang, or raise the limit or rate.`);
@@ -113,6 +126,7 @@ function checkGangFits(work: StepWork, { table, note }: StepSource): void {
 /** The keys that only the file of the type itself can set. */
 const inlineKeys = [
   "executor",
+  "strict_shell",
   "kill_grace",
   "secrets",
   "files_to_include",
@@ -127,7 +141,8 @@ function checkKeys({ name, table, note }: StepSource): void {
     note("type", `the step ${name} has both command and type: remove one.`);
   }
   if (!hasWork && table.wait_for === undefined) {
-    note("", `the step ${name} has nothing to run: add command, type or wait_for.`);
+    const example = table.approve === undefined ? "" : ', such as command = "true"';
+    note("", `the step ${name} has nothing to run: add command, type or wait_for${example}.`);
   } else if (!hasWork && table.retry !== undefined) {
     note(
       "retry",
@@ -139,6 +154,13 @@ function checkKeys({ name, table, note }: StepSource): void {
   }
   if (table.poll !== undefined && table.wait_for === undefined) {
     note("poll", "poll applies only to wait_for: add wait_for, or remove poll.");
+  }
+  checkCondition(name, table, note);
+}
+
+function checkCondition(name: string, table: StepTable, note: Note): void {
+  if (eachSourceOf(table)?.kind === "follow" && (table.if ?? "success") !== "success") {
+    note("if", "a member that follows another runs only if that one succeeded: remove if.");
   }
   if (table.if === "failure" && needsOf(table).length === 0) {
     note("if", `the step ${name} would never run: list the steps that may fail in needs.`);
@@ -159,13 +181,14 @@ function checkCreates(path: string, note: Note): string {
 /** Only the run is strict, because a step also gets the variables of items and of other steps. */
 function withDefaults(workflow: Settings, source: StepSource): Settings {
   const { table, own } = source;
-  const { isStrict: _isStrict, notify: _notify, ...defaults } = workflow;
+  const { isStrict: _isStrict, notify: _notify, forbidsRetries: _once, ...defaults } = workflow;
   return {
     ...defaults,
     ...givenSettings(table, own),
     ...ownPool(workflow.name, source),
     ...(table.executor !== undefined && { executor: own.executor }),
     ...(own.requiresBash && { requiresBash: true }),
+    ...(own.isStrictShell !== undefined && { isStrictShell: own.isStrictShell }),
     ...(table.kill_grace !== undefined && { killGraceMs: own.killGraceMs }),
     ...mergeResources(workflow.resources, own.resources),
     ...readDriver(table, workflow),
@@ -189,12 +212,15 @@ function ownPool(
 function givenSettings(
   table: StepTable,
   own: Settings,
-): Pick<StepOverrides, "timeoutMs" | "priority" | "onLost" | "retry" | "resources"> {
+): Pick<Partial<Settings>, keyof StepOverrides & keyof Settings> {
   return {
     ...(table.timeout !== undefined && { timeoutMs: own.timeoutMs }),
     ...(table.priority !== undefined && { priority: own.priority }),
     ...(table.on_lost !== undefined && { onLost: own.onLost }),
-    ...(table.retry !== undefined && { retry: own.retry }),
+    ...(table.retry !== undefined && {
+      retry: own.retry,
+      forbidsRetries: own.forbidsRetries ?? false,
+    }),
     ...(own.resources && { resources: own.resources }),
   };
 }
@@ -218,7 +244,7 @@ function readWork(
   if (table.command !== undefined) {
     const command = commandOf(settings, source, "command");
     const cleanup = readCleanup(table.cleanup, settings, source.report);
-    return inline({ ...settings, command, ...cleanup }, outputs);
+    return inline({ ...settings, command, ...cleanup }, outputs, own);
   }
   if (table.type === undefined) return undefined;
   checkTypeStep(table.type, settings.name, source);
@@ -232,6 +258,7 @@ function readWork(
     ...(table.container?.image !== undefined && { image: table.container.image }),
     tags: own.tags,
     outputs,
+    ...(own.optionalOutputs && { optionalOutputs: own.optionalOutputs }),
     environment,
   };
   return { kind: "type", name: table.type, overrides };
@@ -259,8 +286,9 @@ function checkTypeStep(type: string, workflow: string, { name, table, note }: St
   }
 }
 
-function inline(type: TaskType, outputs: readonly string[]): StepWork {
-  return { kind: "inline", type: { ...type, ...(outputs.length > 0 && { outputs }) } };
+function inline(type: TaskType, outputs: readonly string[], own?: Settings): StepWork {
+  const optional = own?.optionalOutputs && { optionalOutputs: own.optionalOutputs };
+  return { kind: "inline", type: { ...type, ...(outputs.length > 0 && { outputs }), ...optional } };
 }
 
 function commandOf(settings: Settings, source: StepSource, key: "command" | "wait_for"): Template {

@@ -1,13 +1,14 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
-import { formatOfPath } from "../../core/group/item-file.ts";
+import { mayBeTable } from "../../core/group/item-file.ts";
 // Reads the `[steps]` of a type file as a whole. @see docs/task-types.md#steps
 import { variablePrefix } from "../../core/group/plan.ts";
+import { stepsAbove } from "../../core/group/step-order.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskType, TypeProblem, Variable } from "../../core/task-type/task-type.ts";
 import { quoted } from "./messages.ts";
 import { checkSecrets } from "./secrets.ts";
 import type { Settings } from "./settings.ts";
-import { eachOutputOf, isArrayStep } from "./step-items.ts";
+import { eachSourceOf, isArrayStep, itemsStepOf } from "./step-items.ts";
 import type { StepTable, StepTables } from "./step-schema.ts";
 import { needsOf, noCommand, readStep, stepSource, type StepSource } from "./step.ts";
 
@@ -28,7 +29,7 @@ export function readWorkflow(
     const message = "a workflow has no files of its own: move outputs into a step.";
     report({ key: "outputs", message });
   }
-  const all = Object.entries(tables).map(([name, table]) => stepSource(name, table, report));
+  const all = withLastSteps(tables).map(([name, table]) => stepSource(name, table, report));
   const sources = new Map(all.map((source) => [source.name, source]));
   checkReferences(sources);
   const secrets = [...new Set([settings, ...all.map(({ own }) => own)].flatMap((s) => s.secrets))];
@@ -37,14 +38,11 @@ export function readWorkflow(
     report({ key: "steps", message });
   }
   const defaults = { ...settings, filesToInclude: allIncludes(settings, all) };
-  const readers = Map.groupBy(
-    all.flatMap(({ table }) => eachOutputOf(table) ?? []),
-    ({ step }) => step,
-  );
+  const readers = Map.groupBy(all, ({ table }) => itemsStepOf(table));
   const steps = inOrder(sources).flatMap((source) =>
-    readStep(defaults, source, readers.get(source.name)?.map(({ file }) => file) ?? []),
+    readStep(defaults, source, readers.get(source.name)?.flatMap(itemFileOf) ?? []),
   );
-  const variables = runVariables(settings, all);
+  const variables = runVariables(settings, sources);
   const declared = new Set(variables.map(({ name }) => name));
   for (const { own, note } of all) checkSecrets(own.secrets, declared, note);
   checkMatrixNames(all, new Set(secrets));
@@ -57,6 +55,23 @@ export function readWorkflow(
   };
 }
 
+/** An `always` step that is linked to no other step runs after all the rest. */
+function withLastSteps(tables: StepTables): readonly (readonly [string, StepTable])[] {
+  const needed = new Set(Object.values(tables).flatMap(needsOf));
+  const isLast = ([name, table]: readonly [string, StepTable]): boolean =>
+    table.if === "always" && needsOf(table).length === 0 && !needed.has(name);
+  const entries = Object.entries(tables);
+  const needs = entries.flatMap((entry) => (isLast(entry) || needed.has(entry[0]) ? [] : entry[0]));
+  return entries.map((entry) => (isLast(entry) ? [entry[0], { ...entry[1], needs }] : entry));
+}
+
+/** The output of another step from which this one takes its items. */
+function itemFileOf({ table }: StepSource): readonly string[] {
+  const source = eachSourceOf(table);
+  if (source?.kind === "output") return [source.file];
+  return source?.kind === "parts" ? [source.files] : [];
+}
+
 function countFault(tables: readonly StepTable[]): string | undefined {
   const advice = "move some into another workflow, and run that as a step";
   const sensors = tables.filter(
@@ -65,6 +80,10 @@ function countFault(tables: readonly StepTable[]): string | undefined {
   if (tables.length + sensors > limits.stepsMax) {
     const counted = sensors === 0 ? "" : ` and ${sensors} sensors`;
     return `the workflow has ${tables.length} steps${counted}, but the limit is ${limits.stepsMax}: ${advice}.`;
+  }
+  const approvals = tables.filter(({ approve }) => approve !== undefined).length;
+  if (approvals > limits.approvalsMax) {
+    return `the workflow has ${approvals} steps with approve, but the limit is ${limits.approvalsMax}: ${advice}.`;
   }
   const arrays = tables.filter((table) => isArrayStep(table)).length;
   if (arrays <= limits.arrayStepsMax) return undefined;
@@ -80,14 +99,32 @@ function checkReferences(sources: Sources): void {
       // Each suggestion compares all names, and only the first problems are shown.
       const close = unknowns > limits.fileProblemsMax ? undefined : didYouMean(need, names);
       const advice = close === undefined ? "add it, or fix the name." : `did you mean ${close}?`;
-      const key = table.needs?.includes(need) === true ? "needs" : "each.step";
+      const other = need === table.same_node_as ? "same_node_as" : eachKeyOf(table);
+      const key = table.needs?.includes(need) === true ? "needs" : other;
       note(key, `the step ${name} needs ${quoted(need)}, which is not a step: ${advice}`);
     }
-    const from = sources.get(eachOutputOf(table)?.step ?? "");
-    if (from !== undefined && isArrayStep(from.table)) {
-      const message = `${name} cannot take its items from ${from.name}, which is an array: add a step that joins the members' files into one.`;
-      note("each.step", message);
-    }
+  }
+  for (const source of sources.values()) checkArrayLinks(source, sources);
+}
+
+function eachKeyOf(table: StepTable): string {
+  return eachSourceOf(table)?.kind === "follow" ? "each.follow" : "each.step";
+}
+
+function checkArrayLinks({ name, table, note }: StepSource, sources: Sources): void {
+  const key = eachKeyOf(table);
+  const from = sources.get(itemsStepOf(table) ?? "");
+  const followed = key === "each.follow" ? from : undefined;
+  if (followed && (!isArrayStep(followed.table) || followed.table.gang !== undefined)) {
+    note(key, `${name} cannot follow ${followed.name}, which is not an array: list it in needs.`);
+  } else if (from && !followed && isArrayStep(from.table)) {
+    const advice = `write each = { follow = "${from.name}" }, or add a step that joins the members' files into one`;
+    note(key, `${name} cannot take its items from ${from.name}, which is an array: ${advice}.`);
+  }
+  const host = sources.get(table.same_node_as ?? "");
+  if (host && isArrayStep(host.table) && (host !== followed || table.wait_for !== undefined)) {
+    const message = `${host.name} is an array, so it has no one node: name a single step, or follow the array without wait_for.`;
+    note("same_node_as", message);
   }
 }
 
@@ -127,6 +164,7 @@ function checkMatrixNames(all: readonly StepSource[], secrets: ReadonlySet<strin
     for (const name of Object.keys(table.matrix ?? {}).filter((each) => secrets.has(each))) {
       note(`matrix.${name}`, `${name} is a secret, so a matrix cannot set it: rename one.`);
     }
+    if (secrets.has(table.as ?? "")) note("as", `${table.as} is a secret: rename one.`);
   }
 }
 
@@ -140,11 +178,12 @@ function allIncludes(settings: Settings, all: readonly StepSource[]): TaskType["
  * A run may set the variables of its steps, and must set those that a step requires and cannot get
  * elsewhere. A step's default stays out, because it would reach the other steps.
  */
-function runVariables(settings: Settings, all: readonly StepSource[]): readonly Variable[] {
+function runVariables(settings: Settings, sources: Sources): readonly Variable[] {
   const variables = new Map(settings.variables.map((variable) => [variable.name, variable]));
-  for (const { table, own } of all) {
-    for (const { value: _value, ...variable } of own.variables) {
-      const isRequired = variable.presence === "required" && !isSupplied(variable.name, table);
+  for (const source of sources.values()) {
+    for (const { value: _value, ...variable } of source.own.variables) {
+      const isRequired =
+        variable.presence === "required" && !isSupplied(variable.name, source, sources);
       if (isRequired) variables.set(variable.name, variable);
       else if (!variables.has(variable.name)) {
         variables.set(variable.name, { ...variable, presence: "optional" });
@@ -154,9 +193,19 @@ function runVariables(settings: Settings, all: readonly StepSource[]): readonly 
   return [...variables.values()];
 }
 
-/** Whether the step's items, or the results of the steps that it needs, can set the variable. */
-function isSupplied(name: string, table: StepTable): boolean {
-  if (Object.hasOwn(table.matrix ?? {}, name)) return true;
-  if (formatOfPath(eachOutputOf(table)?.file ?? "") === "table") return true;
-  return needsOf(table).some((need) => name.startsWith(variablePrefix(need)));
+/** Whether the step's items, or the results of the steps above it, can set the variable. */
+function isSupplied(name: string, source: StepSource, sources: Sources): boolean {
+  const linked = (links: (table: StepTable) => readonly string[]) =>
+    stepsAbove(source, ({ table }) => links(table).flatMap((other) => sources.get(other) ?? []));
+  const followed = linked((table) =>
+    eachSourceOf(table)?.kind === "follow" ? [itemsStepOf(table) ?? ""] : [],
+  );
+  if ([source, ...followed].some(({ table }) => setsVariable(table, name))) return true;
+  return [...linked(needsOf)].some((above) => name.startsWith(variablePrefix(above.name)));
+}
+
+function setsVariable(table: StepTable, name: string): boolean {
+  if (Object.hasOwn(table.matrix ?? {}, name) || table.as === name) return true;
+  const source = eachSourceOf(table);
+  return source !== undefined && "file" in source && mayBeTable(source.file);
 }

@@ -1,14 +1,20 @@
 // How a group's progress follows from the ends of its members. @see docs/protocol.md#groups
 
+import type { Decided } from "../task/record.ts";
 import type { StateOf } from "./member-state.ts";
 import type { Plan, PlanStep } from "./plan.ts";
 import { type Active, type Progress, stepCodes, type Tally } from "./progress.ts";
 
-const { pending, running, succeeded, failed, cancelled, stranded, unneeded } = stepCodes;
+const { pending, running, succeeded, failed, excused, cancelled, stranded, unneeded } = stepCodes;
 
 export function initialProgress(plan: Plan, round: number, now: number): Progress {
   const steps = pending.repeat(plan.length);
   return { round, startedAt: now, launchedAt: 0, steps, tallies: {}, sources: [], active: [] };
+}
+
+/** False for a group that has not started, or that was retried and has not started again. */
+export function hasBegun({ spec, value }: Pick<Decided, "spec" | "value">): boolean {
+  return spec.progress?.round === value.n;
 }
 
 /**
@@ -30,28 +36,51 @@ export function countEnds(progress: Progress, stateOf: StateOf): Progress {
 }
 
 /** Ends the arrays that have nothing left to do, and skips the steps that can no longer run. */
-export function concludeSteps(progress: Progress, plan: Plan, isCancelled: boolean): Progress {
-  let { steps } = progress;
-  const tallies = { ...progress.tallies };
+export function concludeSteps(start: Progress, plan: Plan, isCancelled: boolean): Progress {
+  const progress = { ...start, tallies: { ...start.tallies } };
   const busy = new Set(progress.active.map(([, , step]) => step));
-  for (let number = 0; number < plan.length; number += 1) {
-    const step = isUnfinished(steps[number]) ? plan[number] : undefined;
-    if (step === undefined) continue;
-    if (steps[number] === pending) {
-      const verdict = isCancelled ? stranded : verdictOn(step, steps);
-      if (verdict !== "run" && verdict !== pending) steps = withCode(steps, number, verdict);
+  for (const [number, step] of plan.entries()) {
+    const before = progress.steps[number];
+    let code = before;
+    if (code === pending) code = isCancelled ? stranded : codeOfPending(progress, number, step);
+    const tally = code === running && !busy.has(number) ? progress.tallies[number] : undefined;
+    if (tally && isOver(progress, number, step, isCancelled)) {
+      progress.tallies[number] = finalTally(tally);
+      code = codeOfArray(progress, number, step);
     }
-    const tally = steps[number] === running && !busy.has(number) ? tallies[number] : undefined;
-    if (tally === undefined || (!isCancelled && hasItemsLeft(step, tally))) continue;
-    const final = finalTally(tally);
-    tallies[number] = final;
-    steps = withCode(steps, number, codeOf(final));
+    if (code === failed && step.allowsFailure) code = excused;
+    if (code !== before && code) progress.steps = withCode(progress.steps, number, code);
   }
-  return { ...progress, steps, tallies };
+  return progress;
 }
 
-export function hasItemsLeft(step: PlanStep, tally: Tally): boolean {
-  return tally.next < tally.total && !hasTooManyFailures(step, tally);
+function codeOfPending(progress: Progress, number: number, step: PlanStep): string {
+  const verdict = verdictOn(step, progress);
+  if (verdict !== "run") return verdict;
+  if (isTornDown(progress, step)) return isFollowing(step, progress) ? pending : stranded;
+  return progress.approvals?.[number]?.answer?.isApproved === false ? cancelled : pending;
+}
+
+/** Whether a teardown stops the step. A timeout is a failure, and a cancellation is not. */
+export function isTornDown({ teardown }: Progress, { condition }: PlanStep): boolean {
+  if (teardown === undefined || condition === "always") return false;
+  return condition === "success" || teardown === "cancelled";
+}
+
+function isFollowing({ follows }: PlanStep, { steps }: Progress): boolean {
+  return follows !== undefined && follows.some((other) => isUnfinished(steps[other]));
+}
+
+function isOver(progress: Progress, number: number, step: PlanStep, isCancelled: boolean): boolean {
+  return isCancelled || !(hasItemsLeft(progress, number, step) || isFollowing(step, progress));
+}
+
+export function hasItemsLeft(progress: Progress, number: number, step: PlanStep): boolean {
+  const tally = progress.tallies[number];
+  if (tally === undefined || progress.problems?.[number] !== undefined) return false;
+  return (
+    tally.next < tally.total && !hasTooManyFailures(step, tally) && !isTornDown(progress, step)
+  );
 }
 
 export function hasTooManyFailures({ maxFailures = Infinity }: PlanStep, tally: Tally): boolean {
@@ -60,13 +89,17 @@ export function hasTooManyFailures({ maxFailures = Infinity }: PlanStep, tally: 
 
 /** A retry passes over a lost member whose success was reported after it was counted as failed. */
 function finalTally(tally: Tally): Tally {
-  if (tally.next < tally.total) return tally;
-  return { ...tally, succeeded: tally.total - tally.failed - tally.cancelled };
+  const { total, next, skipped = 0 } = tally;
+  if (next < total) return tally;
+  return { ...tally, succeeded: total - tally.failed - tally.cancelled - skipped };
 }
 
-function codeOf(tally: Tally): string {
-  if (tally.succeeded === tally.total) return succeeded;
-  return tally.failed > 0 ? failed : cancelled;
+function codeOfArray({ steps, tallies, problems }: Progress, number: number, step: PlanStep) {
+  const tally = tallies[number];
+  if (tally === undefined || tally.succeeded === tally.total) return succeeded;
+  if (tally.failed > 0 || problems?.[number] !== undefined) return failed;
+  if (tally.succeeded + (tally.skipped ?? 0) < tally.total) return cancelled;
+  return step.follows?.some((other) => isBad(steps[other])) === true ? stranded : succeeded;
 }
 
 export function isBad(code: string | undefined): boolean {
@@ -78,55 +111,45 @@ export function isUnfinished(code: string | undefined): boolean {
 }
 
 /**
- * Whether a pending step may run now, or else its next code. It allocates nothing, because each
- * change of a run calls it for every pending step.
+ * Whether a pending step may run now, or else its next code. A step is skipped only when all that
+ * it needs has ended, so its own end implies that of every step above it. It allocates nothing,
+ * because each change of a run calls it for every pending step.
  */
-export function verdictOn(
-  { needs, condition, sensor }: PlanStep,
-  steps: ArrayLike<string>,
-): "run" | typeof pending | typeof stranded | typeof unneeded {
+export function verdictOn(step: PlanStep, progress: Progress): string {
+  const { steps, tallies } = progress;
   let hasFailure = false;
-  let hasUnfinished = false;
   let hasUnneeded = false;
-  for (const need of needs) {
+  for (const need of step.needs) {
     const code = steps[need];
-    if (isUnfinished(code)) hasUnfinished = true;
-    else if (isBad(code)) hasFailure = true;
-    else if (code === unneeded) hasUnneeded = true;
+    // The members of an array that it follows are judged one by one.
+    if (code !== pending && tallies[need] !== undefined && step.follows?.includes(need)) continue;
+    if (isUnfinished(code)) return pending;
+    hasFailure ||= isBad(code);
+    hasUnneeded ||= code === unneeded;
   }
-  if (condition === "success" && hasFailure) return stranded;
-  if (hasUnfinished) return pending;
-  if (condition === "success" && hasUnneeded) return unneeded;
+  const verdict = verdictAfter(step, steps, hasFailure, hasUnneeded);
+  return verdict !== "run" && isFollowing(step, progress) ? pending : verdict;
+}
+
+function verdictAfter(
+  { condition, sensor }: PlanStep,
+  steps: string,
+  hasFailure: boolean,
+  hasUnneeded: boolean,
+): string {
+  if (condition === "success" && (hasFailure || hasUnneeded))
+    return hasFailure ? stranded : unneeded;
   if (condition === "failure" && !hasFailure) return unneeded;
-  if (sensor === undefined || steps[sensor] === succeeded) return "run";
-  return isUnfinished(steps[sensor]) ? pending : stranded;
+  const check = sensor === undefined ? succeeded : steps[sensor];
+  if (check === succeeded) return "run";
+  if (check === unneeded || check === excused) return check;
+  return isUnfinished(check) ? pending : stranded;
 }
 
-/**
- * Prepares the next round of a group that is retried. Steps that did not succeed run again, and so
- * does everything after them. An array keeps its successful members if its inputs stay the same.
- */
-export function nextRound(progress: Progress, plan: Plan, round: number): Progress {
-  const { problems: _problems, ...rest } = progress;
-  const steps = progress.steps.split("");
-  const since = plan.map((_, number) => progress.since?.[number] ?? 0);
-  const tallies = { ...progress.tallies };
-  for (const [number, { needs }] of plan.entries()) {
-    const isStale = needs.some((need) => steps[need] === pending);
-    if (!isStale && (steps[number] === succeeded || steps[number] === unneeded)) continue;
-    steps[number] = pending;
-    const tally = tallies[number];
-    if (isStale || tally === undefined) {
-      delete tallies[number];
-      since[number] = round;
-    } else tallies[number] = { ...tally, next: 0, failed: 0, cancelled: 0 };
-  }
-  return { ...rest, round, steps: steps.join(""), since, tallies };
-}
-
-/** Fails a step that cannot be launched. */
+/** Fails a step that cannot be launched. An array first waits for the members that it has. */
 export function failStep(progress: Progress, step: number, problem: string): Progress {
   const problems = { ...progress.problems, [step]: problem };
+  if (progress.steps[step] === running) return { ...progress, problems };
   return { ...progress, steps: withCode(progress.steps, step, failed), problems };
 }
 

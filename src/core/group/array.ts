@@ -46,3 +46,18 @@ export type ArraySpec = ArrayLimits & {
     | { readonly kind: "uploads" }
     | { readonly kind: "nodes"; readonly names: readonly string[] };
 };
+
+/** Items that are known only once a step is due. `Step` refers to another step. */
+export type StepItems<Step> =
+  /** The lines or rows of a file among the outputs of a step. */
+  | { readonly kind: "output"; readonly step: Step; readonly file: string }
+  /** The outputs of a step that match a glob. Each member gets only its own. */
+  | { readonly kind: "parts"; readonly step: Step; readonly files: string }
+  /** The items of an array step. Each member waits only for the one with the same item. */
+  | { readonly kind: "follow"; readonly step: Step }
+  /** The lines or rows of an uploaded or included file. */
+  | { readonly kind: "sheet"; readonly file: string }
+  /** The uploaded or included files that match a glob. */
+  | { readonly kind: "glob"; readonly files: string }
+  /** The words of a variable of the run. */
+  | { readonly kind: "variable"; readonly name: string };

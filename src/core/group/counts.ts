@@ -1,6 +1,9 @@
+import { formatDuration } from "../duration.ts";
 import type { Outcome } from "../register/value.ts";
+import type { Decided } from "../task/record.ts";
 import type { TaskSpec } from "../task/spec.ts";
 import { countEnds, hasTooManyFailures, isBad, isUnfinished } from "./advance.ts";
+import { describeQuestions } from "./approval.ts";
 import type { StateOf } from "./member-state.ts";
 import type { Plan } from "./plan.ts";
 import { type Progress, stepCodes } from "./progress.ts";
@@ -57,13 +60,14 @@ export function arrayCounts(
     (each) => each[2] === step && stateOf(each).kind === "running",
   ).length;
   const left = total - succeeded - failed - cancelled - running;
-  const rest = isUnfinished(steps[step]) ? "waiting" : "skipped";
-  return { total, ...none, succeeded, failed, cancelled, running, [rest]: left };
+  const waiting = isUnfinished(steps[step]) ? left - (tally.skipped ?? 0) : 0;
+  return { total, succeeded, failed, cancelled, skipped: left - waiting, running, waiting };
 }
 
 const countedAs: Readonly<Record<string, keyof typeof none>> = {
   [stepCodes.succeeded]: "succeeded",
   [stepCodes.failed]: "failed",
+  [stepCodes.excused]: "failed",
   [stepCodes.cancelled]: "cancelled",
   [stepCodes.stranded]: "skipped",
   [stepCodes.unneeded]: "skipped",
@@ -86,6 +90,18 @@ export function describeCounts(counts: GroupCounts): string {
   return parts.length === 0 ? "no items" : parts.join(", ");
 }
 
+/** The counts of an unfinished group, and whether it is stopping or waits for a person. */
+export function describeProgress(
+  { spec, value }: Pick<Decided, "spec" | "value">,
+  counts: GroupCounts,
+): string {
+  const { teardown } = spec.progress ?? {};
+  const isCancelled = spec.cancelledIn === value.n || teardown === "cancelled";
+  const stopping = isCancelled ? "cancelling: " : teardown ? "stopping at its run_timeout: " : "";
+  const questions = describeQuestions(spec);
+  return `${stopping}${describeCounts(counts)}${questions && `; waiting for approval: ${questions}`}`;
+}
+
 const stepsNamedMax = 3;
 
 /** The outcome of a group whose steps have all ended. */
@@ -94,8 +110,13 @@ export function groupOutcome(spec: TaskSpec, plan: Plan, at: number): Outcome {
   const codes = progress?.steps.split("") ?? [];
   const summary = describeCounts(groupView(spec, true, () => ({ kind: "failed" })));
   if (!codes.some(isBad)) return { kind: "success", at, reason: summary };
-  if (cancelledIn === progress?.round) return { kind: "stopped", at, reason: summary };
-  const cause = spec.array === undefined ? failedSteps(codes, plan) : whyStopped(plan, progress);
+  if (cancelledIn === progress?.round || progress?.teardown === "cancelled")
+    return { kind: "stopped", at, reason: summary };
+  if (progress?.teardown === "timeout") {
+    const limit = formatDuration(spec.workflow?.timeoutMs ?? 0);
+    return { kind: "timedout", at, reason: `it exceeded its run_timeout of ${limit}: ${summary}` };
+  }
+  const cause = spec.array === undefined ? whyFailed(progress, plan) : whyStopped(plan, progress);
   return { kind: "error", at, reason: cause === undefined ? summary : `${cause}: ${summary}` };
 }
 
@@ -110,10 +131,16 @@ function whyStopped([step]: Plan, progress: Progress | undefined): string | unde
   return isEarly ? "stopped at its limit of failures" : progress?.problems?.[0];
 }
 
-function failedSteps(codes: readonly string[], plan: Plan): string {
-  const names = plan.flatMap(({ name }, step) =>
+/** The steps that failed or were cancelled, without those that may fail. */
+export function failedSteps(progress: Progress | undefined, plan: Plan): readonly string[] {
+  const codes = progress?.steps ?? "";
+  return plan.flatMap(({ name }, step) =>
     codes[step] === stepCodes.failed || codes[step] === stepCodes.cancelled ? name : [],
   );
+}
+
+function whyFailed(progress: Progress | undefined, plan: Plan): string {
+  const names = failedSteps(progress, plan);
   const more = names.length > stepsNamedMax ? ` and ${names.length - stepsNamedMax} more` : "";
   return `${names.slice(0, stepsNamedMax).join(", ")}${more} did not succeed`;
 }

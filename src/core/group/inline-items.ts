@@ -2,6 +2,7 @@ import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
 import type { Axis, InlineItems, Range } from "./array.ts";
 import type { Item, Items } from "./items.ts";
+import type { Plan, PlanStep } from "./plan.ts";
 
 const rangePattern = /^(\d{1,15})(?:\s*(?:-|–|\.\.)\s*(\d{1,15})(?:\s*:\s*(\d{1,15}))?)?$/;
 
@@ -47,6 +48,12 @@ export function inlineItems(source: InlineItems): Items {
     case "list":
       return numbered(source.items.length, (position) => plainItem(source.items[position] ?? ""));
   }
+}
+
+/** The `indexAt` of an array step, which does not need its items to be read. */
+export function indexesOf(plan: Plan, step: PlanStep): Items["indexAt"] {
+  const { items } = plan[step.follows?.at(-1) ?? -1] ?? step;
+  return items?.kind === "range" ? rangeItems(items.ranges).indexAt : (position) => position + 1;
 }
 
 export function plainItem(text: string): Item {

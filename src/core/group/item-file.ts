@@ -17,6 +17,11 @@ export function formatOfPath(path: string): ItemFormat {
   return /\.[ct]sv$/i.test(path) ? "table" : "lines";
 }
 
+/** The path may have placeholders. */
+export function mayBeTable(path: string): boolean {
+  return formatOfPath(path) === "table" || path.endsWith("}}");
+}
+
 /**
  * Reads and validates a whole file of items. `fileName` is only used in errors.
  * @throws FIELD_INVALID

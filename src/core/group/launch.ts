@@ -2,7 +2,7 @@
 
 import type { NodeId } from "../ids.ts";
 import { limits } from "../limits.ts";
-import { hasItemsLeft, hasTooManyFailures, verdictOn, withCode } from "./advance.ts";
+import { hasItemsLeft, hasTooManyFailures, isTornDown, verdictOn, withCode } from "./advance.ts";
 import type { Items } from "./items.ts";
 import type { StateOf } from "./member-state.ts";
 import type { Plan, PlanStep } from "./plan.ts";
@@ -12,6 +12,7 @@ import {
   type Launch,
   type Progress,
   stepCodes,
+  type Tally,
 } from "./progress.ts";
 
 /** The shortest queue of an array. It lasts while the next members are being created. */
@@ -24,7 +25,13 @@ export interface Opening {
 }
 
 /** The members of an earlier round, by their `BLANKET_INDEX`; a step that is no array has 0. */
-export type Earlier = ReadonlyMap<number, { readonly id: string; readonly isKept: boolean }>;
+export type Earlier = ReadonlyMap<
+  number,
+  { readonly id: string; readonly round: number; readonly isKept: boolean }
+>;
+
+/** What becomes of an item of an array that follows another. */
+export type Fate = "launch" | "skip" | "wait";
 
 /** Whether a member of an array with `maxParallel` counts against it. */
 function holdsPlace(member: Active, stateOf: StateOf): boolean {
@@ -80,10 +87,14 @@ export function openings(
   });
 }
 
-function isReady({ steps, tallies }: Progress, number: number, step: PlanStep): boolean {
-  if (steps[number] === stepCodes.pending) return verdictOn(step, steps) === "run";
-  const tally = steps[number] === stepCodes.running ? tallies[number] : undefined;
-  return tally !== undefined && hasItemsLeft(step, tally);
+function isReady(progress: Progress, number: number, step: PlanStep): boolean {
+  const code = progress.steps[number];
+  if (code !== stepCodes.pending) {
+    return code === stepCodes.running && hasItemsLeft(progress, number, step);
+  }
+  const approval = progress.approvals?.[number];
+  if (approval !== undefined && approval.answer?.isApproved !== true) return false;
+  return verdictOn(step, progress) === "run" && !isTornDown(progress, step);
 }
 
 /** With `maxFailures` nothing is queued ahead, or it would start before a failure is counted. */
@@ -100,18 +111,32 @@ export function takeItems(
   { step, room }: Opening,
   items: Items | undefined,
   earlier: Earlier,
+  fateOf: (position: number) => Fate = () => "launch",
 ): { readonly progress: Progress; readonly positions: readonly number[] } {
   const steps = withCode(progress.steps, step, stepCodes.running);
   if (items === undefined) return { progress: { ...progress, steps }, positions: [0] };
   const fresh = { total: items.count, next: 0, succeeded: 0, failed: 0, cancelled: 0 };
-  const tally = progress.tallies[step] ?? fresh;
+  const tally: Tally = progress.tallies[step] ?? fresh;
   const positions: number[] = [];
-  let { next } = tally;
+  let { next, skipped = 0 } = tally;
   for (; next < tally.total && positions.length < room; next += 1) {
-    if (earlier.get(items.indexAt(next))?.isKept !== true) positions.push(next);
+    const position = positionAt(tally, next);
+    if (earlier.get(items.indexAt(position))?.isKept === true) continue;
+    const fate = fateOf(position);
+    if (fate === "wait") break;
+    if (fate === "skip") skipped += 1;
+    else positions.push(position);
   }
-  const tallies = { ...progress.tallies, [step]: { ...tally, next } };
+  const counts = { ...tally, next, ...(skipped > 0 && { skipped }) };
+  const tallies = { ...progress.tallies, [step]: counts };
   return { progress: { ...progress, steps, tallies }, positions };
+}
+
+/** The position of the item that has this turn. */
+function positionAt({ total, later = [] }: Tally, turn: number): number {
+  const others = total - later.length;
+  if (turn >= others) return later[turn - others] ?? turn;
+  return later.reduce((position, passed) => position + Number(passed <= position), turn);
 }
 
 /** The node that proposes a launch, and the voters that the members get. */
@@ -156,18 +181,20 @@ export function withLaunches(
 }
 
 /**
- * The members that must not go on: all if the group is cancelled or its gang has failed, or those
- * behind too many failures.
+ * How a group ends a member. `withdraw` applies only if the member has not started, which its own
+ * register decides. `teardown` lets a nested run clean up.
  */
-export function unwanted(
+export type Stop = "cancel" | "teardown" | "withdraw";
+
+/** How the member must end, if it must not go on. */
+export function stopOf(
   progress: Progress,
   plan: Plan,
-  stateOf: StateOf,
+  [, , number]: Active,
   isCancelled: boolean,
-): readonly Active[] {
-  return progress.active.filter((member) => {
-    if (isCancelled || progress.gang?.stop !== undefined) return true;
-    const [step, tally] = [plan[member[2]], progress.tallies[member[2]]];
-    return step && tally && hasTooManyFailures(step, tally) && stateOf(member).kind !== "running";
-  });
+): Stop | undefined {
+  if (isCancelled || progress.gang?.stop !== undefined) return "cancel";
+  const [step, tally] = [plan[number], progress.tallies[number]];
+  if (step && isTornDown(progress, step)) return "teardown";
+  return step && tally && hasTooManyFailures(step, tally) ? "withdraw" : undefined;
 }

@@ -7,6 +7,7 @@ import { featuresOfFiles, type TaskSpec, withRequirements } from "../task/spec.t
 import type { Item, Items } from "./items.ts";
 import { isGroupFile, isPlanFile, type Plan, type PlanStep } from "./plan.ts";
 import type { Launch, Membership } from "./progress.ts";
+import { filled } from "./step-controls.ts";
 
 /**
  * The first records of the members in a group's outbox. Every node computes the same ones, because
@@ -33,38 +34,44 @@ export function memberRecords(
       const fast = offset === 0 ? launch.fast : undefined;
       const retryOf = (launch.replaces?.[offset] || undefined) as TaskId | undefined;
       const task = { id, origin, boot, seq, createdAt, spec, voters, fast, retryOf };
-      records.push(firstRecord(hash, task));
+      // A run that continues another counts its rounds on from there.
+      const round = launch.resumes && spec.member?.round;
+      records.push(firstRecord(hash, { ...task, ...(round && { round }) }));
     }
   }
   return records;
 }
 
-interface Place {
+export interface Place {
   readonly index: number;
   readonly item: Item;
 }
 
-function placeIn(items: Items | undefined, position: number): Place | undefined {
+export function placeIn(items: Items | undefined, position: number): Place | undefined {
   return items && { index: items.indexAt(position), item: items.at(position) };
 }
 
 function memberSpec(
   group: TaskRecord,
   step: PlanStep,
-  { inputs = [], variables }: Launch,
+  launch: Launch,
   place: Place | undefined,
 ): TaskSpec {
   const { spec } = group.decided;
-  const { file, node, variables: own } = place?.item ?? {};
+  const { inputs = [], variables } = launch;
+  const { file, node = launch.node, variables: own } = place?.item ?? {};
   const notBefore = spec.progress?.gang?.notBefore;
   const isNested = step.spec.workflow !== undefined;
   const shared = spec.files.filter((each) => !isGroupFile(each) || (isNested && isPlanFile(each)));
   const files = [...shared, ...inputs, ...(file ? [file] : [])];
   const inherited = { ...spec.inherited, ...contextOf(spec), ...variables };
   const tags = [...step.spec.tags, ...spec.tags, ...(node === undefined ? [] : [nodeTag(node)])];
+  const wired = step.templates && wiredVariables(step, stepVariables(spec, step, variables, place));
+  const given = accepted(step, spec.environment);
   const member = {
     ...step.spec,
-    environment: { ...step.spec.environment, ...accepted(step, spec.environment), ...own },
+    ...(step.spec.workflow?.given && nestedRun(spec, launch)),
+    environment: { ...step.spec.environment, ...wired, ...given, ...own },
     tags: [...new Set(tags)],
     files,
     ...(Object.keys(inherited).length > 0 && { inherited }),
@@ -73,6 +80,37 @@ function memberSpec(
   };
   const requires = step.spec.requires ?? [];
   return withRequirements(member, [...requires, "groups", ...featuresOfFiles(files)]);
+}
+
+function nestedRun({ inherits }: TaskSpec, { resumes, notify }: Launch): Partial<TaskSpec> {
+  return { ...(resumes && { resumes }), ...(notify && { notify }), ...(inherits && { inherits }) };
+}
+
+/** The variables that a step's keys can read. `results` are those of the steps above it. */
+export function stepVariables(
+  group: TaskSpec,
+  step: PlanStep,
+  results: Environment = {},
+  place?: Place,
+): Environment {
+  return {
+    ...step.defaults,
+    ...group.inherited,
+    ...contextOf(group),
+    ...results,
+    ...group.environment,
+    ...(place && { BLANKET_ITEM: place.item.text, BLANKET_INDEX: String(place.index) }),
+    ...place?.item.variables,
+  };
+}
+
+/** Fills in the step's own variables, each of which can name those before it. */
+function wiredVariables(step: PlanStep, variables: Environment): Environment {
+  const wired: Record<string, string> = {};
+  for (const [name, text] of Object.entries(step.templates ?? {})) {
+    wired[name] = filled(text, { ...wired, ...variables });
+  }
+  return accepted(step, wired);
 }
 
 /** The variables that the group would get itself if it had a command. */

@@ -1,24 +1,36 @@
 import { pickTaskDriver } from "../driver/choice.ts";
+import type { Environment } from "../task-type/environment.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import { noRetry, type TaskSpec } from "../task/spec.ts";
-import type { ArrayLimits, ArraySpec } from "./array.ts";
+import type { ArrayLimits, ArraySpec, StepItems } from "./array.ts";
 import type { Condition } from "./dependency.ts";
+import type { StepControls } from "./step-controls.ts";
 
 /** A step with its task type resolved. Steps refer to each other by their number in the plan. */
-export interface PlanStep extends ArrayLimits {
+export interface PlanStep extends ArrayLimits, StepControls {
   /** Empty in the single step of an array. */
   readonly name: string;
   readonly needs: readonly number[];
   readonly condition: Condition;
   /** A further step that must succeed first. */
   readonly sensor?: number;
-  readonly items?:
-    | ArraySpec["items"]
-    | { readonly kind: "output"; readonly step: number; readonly file: string };
+  readonly items?: ArraySpec["items"] | StepItems<number>;
   /** The spec of its members, without the group's variables and uploads. */
   readonly spec: TaskSpec;
   /** Set if its type is strict: the only variables of the group that its members get. */
   readonly declared?: readonly string[];
+  /** Changes with anything that could change its result, except variables and items. */
+  readonly digest?: string;
+  /** The arrays whose members it waits for one by one: the one that it follows, and so on. */
+  readonly follows?: readonly number[];
+  /** The steps above it whose results or files it names. */
+  readonly reads?: readonly number[];
+  /** It runs on the node that ran this step. */
+  readonly sameNodeAs?: number;
+  /** The defaults of its variables, if it has a key that reads them. */
+  readonly defaults?: Environment;
+  /** The included files of the workflow, if its items may be among them. */
+  readonly includes?: readonly FileReference[];
 }
 
 /**
@@ -46,6 +58,14 @@ export function isGroupFile(file: FileReference): boolean {
   return file.path === itemsPath || isPlanFile(file);
 }
 
+/** The directory with the files of dependencies, and the one with the tables of their members. */
+export const inputsDirectory = "inputs";
+export const tablesDirectory = "blanket.inputs";
+
+export function isInputFile({ path }: FileReference): boolean {
+  return [inputsDirectory, tablesDirectory].includes(path.split("/", 1)[0] ?? "");
+}
+
 export function isGroup({ array, workflow }: TaskSpec): boolean {
   return array !== undefined || workflow !== undefined;
 }
@@ -67,6 +87,8 @@ export function arrayPlan(group: TaskSpec, { total: _total, isGang, ...array }: 
     ...(group.concurrency && { concurrency: group.concurrency }),
     ...(group.cleanup && { cleanup: group.cleanup }),
     ...(group.step !== undefined && { step: group.step }),
+    ...(group.typeVersion !== undefined && { typeVersion: group.typeVersion }),
+    ...(group.optionalOutputs && { optionalOutputs: group.optionalOutputs }),
     submittedBy,
     environment: {},
     tags: [],

@@ -1,8 +1,23 @@
 import type { GangTry } from "../gang/try.ts";
 import type { NodeId, TaskId } from "../ids.ts";
+import type { NotifyRule } from "../notify/rule.ts";
 import type { FileReference } from "../task/file-reference.ts";
+import type { UserFields } from "../task/user-fields.ts";
 
 // The state of a group, which is stored in its spec. @see docs/protocol.md#groups
+
+/** A workflow run. The optional fields are absent if it follows the rules of release 0.2.0. */
+export type WorkflowSpec = {
+  /** The hash of one of its files. */
+  readonly plan: string;
+  readonly steps: number;
+  /** Like a step's `digest`, for all steps and their items. */
+  readonly digest?: string;
+  /** The options and tags of the submission, from which a retry plans the run again. */
+  readonly given?: Readonly<Partial<UserFields>> & { readonly tags: readonly string[] };
+  readonly timeoutMs?: number;
+  readonly maxRuns?: number;
+};
 
 /** Links a member to its group. */
 export type Membership = {
@@ -23,11 +38,26 @@ export type Membership = {
 /** The counts of an array, or of a step that is one. */
 export type Tally = {
   readonly total: number;
-  /** The position of the next item to launch. */
+  /** How many items have had their turn. Without `later`, the position of the next one. */
   readonly next: number;
   readonly succeeded: number;
   readonly failed: number;
   readonly cancelled: number;
+  /** In an array that follows another: the items whose member did not succeed there. */
+  readonly skipped?: number;
+  /** The positions that come after all others, because they have failed before. Ascending. */
+  readonly later?: readonly number[];
+};
+
+/** Members with an index from `first` to `last` count only from this round on. */
+export type Redone = readonly [first: number, last: number, round: number];
+
+/** A step's question for a person. Times are in Unix milliseconds. */
+export type Approval = {
+  readonly question: string;
+  readonly askedAt: number;
+  /** `by` is the name of an access token, or `local`. */
+  readonly answer?: { readonly isApproved: boolean; readonly by: string; readonly at: number };
 };
 
 /**
@@ -54,6 +84,13 @@ export type Launch = {
   readonly variables?: Readonly<Record<string, string>>;
   /** The node that may claim the first member with the fast ballot. */
   readonly fast?: NodeId;
+  /** The name of the only node that may run the members. */
+  readonly node?: string;
+  /**
+   * For nested runs: they continue those that they replace, and tell these channels of approvals.
+   */
+  readonly resumes?: true;
+  readonly notify?: NotifyRule;
 };
 
 /** The members that the latest change decided to create. Any node can build their records. */
@@ -69,6 +106,8 @@ export type GroupOutbox = {
 export type Progress = {
   /** The number of retries of the group that this state reflects. */
   readonly round: number;
+  /** Set by a retry once it has prepared this state for a round, which has yet to begin. */
+  readonly plannedRound?: number;
   /** Unix milliseconds. */
   readonly startedAt: number;
   /** The creation time of the newest member, so that members sort in the order of their launch. */
@@ -77,6 +116,16 @@ export type Progress = {
   readonly steps: string;
   /** For each step, the first round whose members count. Absent until the first retry. */
   readonly since?: readonly number[];
+  /** By step number: the exceptions from `since`, because their items or nested steps changed. */
+  readonly redone?: Readonly<Record<string, readonly Redone[]>>;
+  /** The runs that this nested run continues, oldest first. Their members count as its own. */
+  readonly earlier?: readonly TaskId[];
+  /** When the round exceeds its `run_timeout`, in Unix milliseconds. */
+  readonly deadline?: number;
+  /** Why the round stops all steps but those that clean up. */
+  readonly teardown?: "cancelled" | "timeout";
+  /** By step number. */
+  readonly approvals?: Readonly<Record<string, Approval>>;
   /** By step number, for arrays that have started. */
   readonly tallies: Readonly<Record<string, Tally>>;
   /** By step number: why the step failed without running. */
@@ -93,8 +142,10 @@ export const stepCodes = {
   running: "r",
   succeeded: "s",
   failed: "f",
+  /** It failed, and has `allow_failure`. */
+  excused: "a",
   cancelled: "c",
-  /** Skipped because a step before it failed. */
+  /** Skipped because a step before it failed, or because the run was stopped. */
   stranded: "u",
   /** Skipped because its condition was not met, although nothing failed. */
   unneeded: "k",

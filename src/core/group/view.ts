@@ -1,3 +1,4 @@
+import type { TaskEdit } from "../task/edit.ts";
 import type { TaskState } from "../task/state.ts";
 import type { Condition } from "./dependency.ts";
 
@@ -36,6 +37,15 @@ export interface StepView {
   readonly needs: readonly string[];
   readonly if: Condition;
   readonly isArray: boolean;
+  readonly allowFailure: boolean;
+  /** Set once a step with `approve` has asked. `by` and `at` are null until it has its answer. */
+  readonly approval: {
+    readonly question: string;
+    readonly askedAt: string;
+    readonly answer: "approved" | "rejected" | null;
+    readonly by: string | null;
+    readonly at: string | null;
+  } | null;
   /** BLOCKED until the steps that it needs have ended. */
   readonly state: TaskState;
   readonly reason: string | null;
@@ -50,6 +60,31 @@ export interface StepView {
   readonly finishedAt: string | null;
   /** The times of its task's attempts. */
   readonly attempts: readonly { readonly startedAt: string; readonly finishedAt: string | null }[];
+}
+
+/** How a retry differs from the task that it repeats. */
+export interface RetryOptions {
+  readonly edit?: TaskEdit;
+  /** Steps that run again even if they succeeded, with all steps after them. */
+  readonly from?: readonly string[];
+  /** Nothing is changed. */
+  readonly isDryRun?: boolean;
+  /** As in a spec. Set for a restricted token. */
+  readonly inherits?: readonly string[];
+}
+
+/** What the retry of a group does with one step. An array has one step, whose name is empty. */
+export interface StepRetryView {
+  readonly name: string;
+  readonly if: Condition;
+  /** `drop` is for a step that the workflow no longer has. */
+  readonly action: "run" | "keep" | "drop";
+  /** Why it runs. `unfinished` did not succeed, and `stale` comes after a step that runs. */
+  readonly why: "unfinished" | "new" | "changed" | "requested" | "stale" | null;
+  /** For an array that keeps its successful members. */
+  readonly members: { readonly total: number; readonly kept: number } | null;
+  /** It is a nested workflow, which keeps its own successful steps. */
+  readonly resumes: boolean;
 }
 
 /** Selects members of an array by their position in it, which counts from 0. */

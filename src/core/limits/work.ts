@@ -70,6 +70,9 @@ export const workLimits = {
   memberStatesMax: 1_000,
   /** Parts in the summary of an array: enough for a bar across a screen. */
   arrayPartsMax: 100,
+  /** Steps of a workflow that ask a person, and the length of a question. Its record holds them. */
+  approvalsMax: 20,
+  questionCharactersMax: 200,
   /** The spec of a group before it starts. The rest of a frame is for its progress. */
   groupSpecBytesMax: 20 * 1024,
   /** A workflow's plan in a line of an export, as JSON. The line must fit in a request body. */

@@ -42,6 +42,7 @@ const verbs: Readonly<Record<NotifyEvent, string>> = {
   lost: "was lost",
   missed: "was missed",
   overdue: "is overdue",
+  approval: "waits for approval",
 };
 
 /** How long the latest attempt ran, or has been running. Undefined if it has not started. */
@@ -60,7 +61,7 @@ export function taskMessage(
   const { name, type, schedule, scheduledAt, state, exitCode, node, attempt } = task;
   const given = task.reason ?? reasonOf(task);
   const reason = given && oneLine(given, limits.messageLineCharactersMax);
-  const isExplained = reason && (notice.event === "failure" || notice.event === "lost");
+  const isExplained = reason && ["failure", "lost", "approval"].includes(notice.event);
   const title = `${name ?? type} ${verbs[notice.event]}${isExplained ? `: ${reason}` : ""}`;
   return {
     ...heading(id, notice.event, notice.since, title),

@@ -2,6 +2,7 @@
 // @see docs/protocol.md#notifications
 
 import { canonicalText } from "../canonical.ts";
+import { openQuestions } from "../group/approval.ts";
 import { isGroup } from "../group/plan.ts";
 import type { Hash, NodeId } from "../ids.ts";
 import { valueIn } from "../named/named.ts";
@@ -12,13 +13,13 @@ import { ownerAwayMs } from "../task/lost-owner.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { isFinal, ownState, type TaskState } from "../task/state.ts";
 import { deliveryState, type Receipt, receiptOf, recoveredBy } from "./receipt.ts";
-import { type NotifyEvent, notifyEvents, type NotifyRule } from "./rule.ts";
+import { type NotifyEvent, notifyEvents, type NotifyRule, reportsApprovals } from "./rule.ts";
 
 /** One message about one record, for one channel. */
 export interface Notice {
   readonly event: NotifyEvent;
   readonly channel: string;
-  /** 0 for a task. For missed ticks, the revision of the schedule from which they were missed. */
+  /** For missed ticks, the revision of the schedule. For an approval, its time. Otherwise 0. */
   readonly about: number;
   /** When the event happened, in Unix milliseconds. */
   readonly since: number;
@@ -42,7 +43,22 @@ export const noFacts: NoticeFacts = { now: 0, followsFailure: false, awayMs: () 
 
 /** All of a record's messages so far, whether or not they were sent. */
 export function noticesOf(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
-  return [...ruleNotices(record, facts), ...outcomeNotices(record)];
+  return [...ruleNotices(record, facts), ...approvalNotices(record), ...outcomeNotices(record)];
+}
+
+/** A run has one receipt for each channel, so its message has all questions that are open. */
+function approvalNotices(record: TaskRecord): readonly Notice[] {
+  const { spec } = record.decided;
+  if (spec.notify === undefined || !reportsApprovals(spec.notify)) return [];
+  const isOpen = !isFinal(ownState(record)) && !record.removed;
+  const askedAt = Math.max(0, ...(isOpen ? openQuestions(spec) : []).map((each) => each.askedAt));
+  return spec.notify.to.flatMap((channel): Notice[] => {
+    const latest = receiptOf(record, "approval", channel);
+    const receipt = latest !== undefined && latest.about >= askedAt ? latest : undefined;
+    const about = receipt?.about ?? askedAt;
+    const notice = { event: "approval", channel, about, since: about, receipt } as const;
+    return askedAt === 0 && isOwed(notice) ? [] : [notice];
+  });
 }
 
 /** Every end is an outcome for the queue that submitted the task, even a cancellation. */
@@ -63,6 +79,7 @@ function ruleNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] 
   // An imported task was reported by the cluster in which it ran.
   const happened = record.imported === undefined ? eventTimes(record, notify, facts) : {};
   return notifyEvents.flatMap((event) => {
+    if (event === "approval") return [];
     const receipts = notify.to.map((channel) => receiptOf(record, event, channel));
     const seen = receipts.find((receipt) => receipt !== undefined)?.since;
     const since = seen ?? (notify.on.includes(event) ? happened[event] : undefined);

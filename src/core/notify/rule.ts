@@ -6,10 +6,16 @@ export const notifyEvents = [
   "lost",
   "missed",
   "overdue",
+  "approval",
 ] as const;
 export type NotifyEvent = (typeof notifyEvents)[number];
 
 export const defaultEvents: readonly NotifyEvent[] = ["failure", "recovery", "lost", "missed"];
+
+/** `approval` goes with the default events without being one, because keyed tasks store those. */
+export function reportsApprovals({ on }: NotifyRule): boolean {
+  return on.includes("approval") || defaultEvents.every((event) => on.includes(event));
+}
 
 /** Which events of a task are sent to which channels. */
 export type NotifyRule = {

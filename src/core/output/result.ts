@@ -4,7 +4,11 @@ import { isVariableName, nameAdvice } from "../task-type/variable.ts";
 export const resultFileName = "blanket.output";
 
 export type ResultReading =
-  | { readonly kind: "result"; readonly result: Readonly<Record<string, string>> }
+  | {
+      readonly kind: "result";
+      readonly result: Readonly<Record<string, string>>;
+      readonly warning?: string;
+    }
   | { readonly kind: "problem"; readonly reason: string };
 
 const quotedCharsMax = 60;

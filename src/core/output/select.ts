@@ -1,4 +1,5 @@
 import { BlanketError } from "../errors.ts";
+import { inputsDirectory, tablesDirectory } from "../group/plan.ts";
 import { limits } from "../limits.ts";
 import { logOrderName } from "../log/order.ts";
 import { expandBraces, nameMatcher } from "./glob.ts";
@@ -15,6 +16,8 @@ export interface OutputSource {
 export interface SelectedEntry {
   readonly path: string;
   readonly isDirectory: boolean;
+  /** A pattern matches it, and none of the directories above it. */
+  readonly isMatch: boolean;
 }
 
 export interface Selection {
@@ -107,7 +110,9 @@ function advance(rests: readonly Rest[], name: string): readonly Rest[] {
 
 function applicableAtRoot(rests: readonly Rest[], name: string): readonly Rest[] {
   if (name === resultFileName || name === logOrderName || ownFile.test(name)) return [];
-  return name === "inputs" ? rests.filter(({ segment }) => segment?.text === name) : rests;
+  return name === inputsDirectory || name === tablesDirectory
+    ? rests.filter(({ segment }) => segment?.text === name)
+    : rests;
 }
 
 async function visit(
@@ -125,7 +130,7 @@ async function visit(
     const isSelected = isInside || ended.length > 0;
     const path = directory === "" ? name : `${directory}/${name}`;
     const isDirectory = await source.isDirectory(path);
-    const count = entries.push({ path, isDirectory });
+    const count = entries.push({ path, isDirectory, isMatch: isSelected && !isInside });
     if (count > limits.treeEntriesMax) throw tooMany();
     if (isDirectory) await visit(walk, path, next, isSelected);
     // A directory that is not selected stays only as the parent of something that is.

@@ -14,6 +14,13 @@ export type BulkRequest =
   | { readonly kind: "archive"; readonly id: TaskId; readonly attempt?: number }
   /** An uploaded file, by the SHA-256 of its content. */
   | { readonly kind: "blob"; readonly sha256: string }
+  /** The bytes of an uploaded file from `start` to `end`. */
+  | {
+      readonly kind: "slice";
+      readonly sha256: string;
+      readonly start: number;
+      readonly end: number;
+    }
   /** Attached workers, which exist for as long as the stream stays open. */
   | { readonly kind: "workers"; readonly tags: readonly string[]; readonly count: number };
 
@@ -25,6 +32,7 @@ export function readBulkRequest(head: unknown): BulkRequest | undefined {
   if (typeof head !== "object" || head === null || !("kind" in head)) return undefined;
   const { kind, sha256, tags, count }: Fields = head;
   if (kind === "blob" && typeof sha256 === "string") return { kind, sha256 };
+  if (kind === "slice") return readSliceRequest(head);
   if (kind === "workers" && isStringArray(tags) && typeof count === "number") {
     return { kind, tags, count };
   }
@@ -32,6 +40,12 @@ export function readBulkRequest(head: unknown): BulkRequest | undefined {
 }
 
 type Fields = Partial<Record<string, unknown>>;
+
+function readSliceRequest({ sha256, start, end }: Fields): BulkRequest | undefined {
+  if (typeof sha256 !== "string" || typeof start !== "number" || typeof end !== "number")
+    return undefined;
+  return 0 <= start && start < end ? { kind: "slice", sha256, start, end } : undefined;
+}
 
 function readTaskRequest({ kind, id, path, attempt, start }: Fields): BulkRequest | undefined {
   if (typeof id !== "string" || !isTaskId(id)) return undefined;

@@ -1,18 +1,18 @@
 import { type Requirements, userTags } from "../features.ts";
 import { inOrder, type Resources } from "../resources/resources.ts";
-import type { TaskSpec } from "../task/spec.ts";
 
 /** The requirements that a worker must meet to run a task. */
-export interface Needs extends Requirements {
+export type Needs = Pick<Requirements, "requires"> & {
   readonly type: string;
   readonly tags: readonly string[];
   readonly resources?: Resources;
   readonly driver?: string;
   /** Set only with `driver`, which may be unable to pass the step's secrets. */
   readonly step?: string;
-}
+};
 
-export function needsOf({ type, tags, requires, resources, driver, step }: TaskSpec): Needs {
+/** Takes them from a spec. */
+export function needsOf({ type, tags, requires, resources, driver, step }: Needs): Needs {
   return {
     type,
     tags: userTags(tags),

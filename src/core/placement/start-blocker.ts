@@ -1,12 +1,15 @@
 import { supports } from "../features.ts";
 import { canExpire } from "../gang/gang.ts";
+import { hasBegun } from "../group/advance.ts";
 import { unended } from "../group/dependency.ts";
 import { isGroup } from "../group/plan.ts";
 import type { Restraint } from "../group/restraint.ts";
 import type { NodeId, TaskId } from "../ids.ts";
+import { permitRule } from "../pool/membership.ts";
 import { type Clocks, claimableInMs } from "../task/claimable-at.ts";
 import { traitsOf } from "../task/kind.ts";
 import type { TaskRecord } from "../task/record.ts";
+import type { TaskSpec } from "../task/spec.ts";
 
 /** Why this node must not claim a task now. Free workers, tags and types are checked elsewhere. */
 export type StartBlocker =
@@ -78,13 +81,22 @@ export function startBlocker(record: StartRecord, facts: StartFacts): StartBlock
 function waitingFor(record: StartRecord, facts: StartFacts): StartBlocker | undefined {
   const { spec } = record.decided;
   if (spec.after !== undefined && unended(spec).length > 0) return { kind: "blocked" };
-  const waitMs = spec.progress === undefined ? claimableInMs(record, facts) : 0;
+  const isUnderWay = hasBegun(record.decided);
+  const waitMs = isUnderWay ? 0 : claimableInMs(record, facts);
   if (waitMs > 0) return { kind: "delayed", waitMs };
   if (facts.restraint !== undefined) return { kind: "restrained", why: facts.restraint };
   if (facts.isTypePaused === true) return { kind: "type-paused" };
   if (facts.gang === "nowhere") return { kind: "restrained", why: "gang" };
   if (!supports(spec, facts.features)) return { kind: "unsupported" };
+  return lastBlocker(spec, isUnderWay, facts);
+}
+
+function lastBlocker(
+  spec: TaskSpec,
+  isUnderWay: boolean,
+  facts: StartFacts,
+): StartBlocker | undefined {
+  if (!isUnderWay && permitRule(spec) && facts.hasPermit !== true) return { kind: "no-permit" };
   if (isGroup(spec)) return { kind: "group" };
-  if (spec.concurrency && facts.hasPermit !== true) return { kind: "no-permit" };
   return facts.gang === "elsewhere" ? { kind: "gang-elsewhere" } : undefined;
 }

@@ -21,7 +21,22 @@ export function rulesOf(type: TaskType): readonly PoolRule[] {
   const ofSteps = (type.steps ?? []).map(({ work }) =>
     work.kind === "inline" ? ruleOf(work.type) : work.overrides.concurrency,
   );
-  return [ruleOf(type), ...ofSteps].filter((rule) => rule !== undefined);
+  return [ruleOf(type), runsRule(type.name, type.maxRuns), ...ofSteps].filter(
+    (rule) => rule !== undefined,
+  );
+}
+
+/** Follows a workflow's name in that of the pool that limits its runs. */
+export const runsPoolSuffix = ".max_runs";
+
+function runsRule(workflow: string, limit: number | undefined): PoolRule | undefined {
+  return limit === undefined ? undefined : { pool: workflow + runsPoolSuffix, limit };
+}
+
+/** The pool from which the task itself needs a permit. A group's own table is for its members. */
+export function permitRule(spec: TaskSpec): PoolRule | undefined {
+  if (!isGroup(spec)) return spec.concurrency;
+  return spec.array === undefined ? runsRule(spec.type, spec.workflow?.maxRuns) : undefined;
 }
 
 /** The type's table, with the default that counts for a task that leaves `per` unset. */
@@ -90,6 +105,10 @@ export function assertPoolKnown(
   throw new BlanketError("POOL_UNKNOWN", message, { name: rule.pool });
 }
 
+function isRun({ array, workflow }: TaskSpec): boolean {
+  return workflow !== undefined && array === undefined;
+}
+
 /** The task's value of the variable that `per` names. Empty if there is none. */
 export function perValueOf(spec: TaskSpec): string {
   const { per, perDefault = "" } = spec.concurrency ?? {};
@@ -110,6 +129,6 @@ export function perWarnings(spec: TaskSpec): readonly string[] {
  * collision would only make two values share one limit.
  */
 export function laneOf(hash: Hash, spec: TaskSpec): string {
-  const value = perValueOf(spec);
+  const value = isRun(spec) ? "" : perValueOf(spec);
   return value === "" ? "" : hash(canonicalText(["lane", value])).slice(0, 12);
 }

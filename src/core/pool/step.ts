@@ -31,6 +31,9 @@ export function permitState(permit: Permit, record: TaskRecord | undefined): Per
   if (record.createdAt > createdAt || record.forced || record.removed) return "spent";
   const decided = record.decided.value;
   const value = decided.phase === "MOVED" ? decided.carry : decided;
+  // A run holds its permit from the change that begins a round until the round ends.
+  const hasBegun = value.n + 1 === attempt && record.decided.spec.progress?.round === value.n;
+  if (hasBegun) return value.phase === "CLOSED" ? "spent" : "started";
   return value.n < attempt ? beforeClaim(permit, value) : afterClaim(permit, value, record);
 }
 

@@ -14,3 +14,8 @@ export function machineOutOfMemory(limitBytes: number): string {
 export function pidsLimitReached(pids: number | undefined): string {
   return `The task reached its limit of processes and threads (pids = ${pids}).`;
 }
+
+/** Whether the reason is that of a task that exceeded its own memory limit, also under Slurm. */
+export function isOutOfMemory(reason = ""): boolean {
+  return /out of memory \(limit|ended as OUT_OF_MEMORY/.test(reason);
+}

@@ -1,7 +1,8 @@
 import type { CleanupRule } from "../cleanup/rule.ts";
 import type { TypeDriver } from "../driver/choice.ts";
-import type { ArrayLimits, InlineItems } from "../group/array.ts";
+import type { ArrayLimits, InlineItems, StepItems } from "../group/array.ts";
 import type { Condition } from "../group/dependency.ts";
+import type { StepControls } from "../group/step-controls.ts";
 import type { NotifyRule } from "../notify/rule.ts";
 import type { PoolRule } from "../pool/rule.ts";
 import type { Resources } from "../resources/resources.ts";
@@ -44,6 +45,8 @@ export interface TaskType extends TypeDriver {
   readonly executor: string;
   /** The file names `bash`, so a container must not fall back to `sh`. */
   readonly requiresBash?: true;
+  /** Its commands run with `set -euo pipefail`. */
+  readonly isStrictShell?: boolean;
   /** 0 means none. */
   readonly timeoutMs: number;
   readonly killGraceMs: number;
@@ -61,6 +64,8 @@ export interface TaskType extends TypeDriver {
   readonly filesToInclude: readonly (readonly [glob: string, destination: string])[];
   readonly onLost: OnLost;
   readonly retry: RetryPolicy;
+  /** Its own table says `attempts = 1`, so no option of a workflow run may repeat it. */
+  readonly forbidsRetries?: boolean;
   readonly concurrency?: PoolRule;
   readonly cleanup?: TypeCleanup;
   readonly retention: RetentionRule;
@@ -69,10 +74,16 @@ export interface TaskType extends TypeDriver {
   readonly notify?: NotifyRule;
   /** Globs of the files that dependents receive. Absent if there are none. */
   readonly outputs?: readonly string[];
+  /** Those of `outputs` that need not match a file. */
+  readonly optionalOutputs?: readonly string[];
   /** Absent if there are none. */
   readonly resources?: Resources;
   /** Set in a workflow, whose own command is empty. Each step comes after those that it needs. */
   readonly steps?: readonly Step[];
+  readonly runTimeoutMs?: number;
+  readonly maxRuns?: number;
+  /** It has a key that releases before 0.3.0 refuse. */
+  readonly hasPipelineKeys?: true;
 }
 
 /** The keys of a step that replace those of the type that it runs. */
@@ -81,6 +92,7 @@ export interface StepOverrides {
   readonly priority?: number;
   readonly onLost?: OnLost;
   readonly retry?: RetryPolicy;
+  readonly forbidsRetries?: boolean;
   /** Only for a type that has none. */
   readonly concurrency?: PoolRule;
   /** Each key replaces the type's. */
@@ -90,6 +102,7 @@ export interface StepOverrides {
   /** Added to the type's. */
   readonly tags: readonly string[];
   readonly outputs: readonly string[];
+  readonly optionalOutputs?: readonly string[];
   /** The step's `environment.default`. The run's own variables take precedence. */
   readonly environment: Readonly<Record<string, string>>;
 }
@@ -100,16 +113,15 @@ export type StepWork =
   | { readonly kind: "type"; readonly name: string; readonly overrides: StepOverrides };
 
 /** A `[steps.NAME]` table. @see docs/workflows.md#workflows */
-export interface Step extends ArrayLimits {
+export interface Step extends ArrayLimits, StepControls {
   readonly name: string;
   readonly work: StepWork;
-  /** Includes the step that `each` names. */
+  /** Includes the steps that `each` and `same_node_as` name. */
   readonly needs: readonly string[];
   readonly condition: Condition;
-  /** Makes the step an array. `output` is a file among the outputs of an earlier step. */
-  readonly items?:
-    | InlineItems
-    | { readonly kind: "output"; readonly step: string; readonly file: string };
+  /** Makes the step an array. */
+  readonly items?: InlineItems | StepItems<string>;
+  readonly sameNodeAs?: string;
   /** Runs the step as a gang on this many nodes. */
   readonly gang?: number;
   /** An absolute path, in which `{{.NAME}}` stands for a variable. */

@@ -1,7 +1,6 @@
 import { BlanketError } from "../errors.ts";
 import { missingFeatures } from "../features.ts";
 import { isGang } from "../gang/gang.ts";
-import { isGroup } from "../group/plan.ts";
 import { limits } from "../limits.ts";
 import type { FileReference } from "./file-reference.ts";
 import {
@@ -39,7 +38,6 @@ export interface TaskEdit extends UserFieldChanges {
  * @throws UPLOAD_INVALID, UPLOAD_TOO_LARGE, FIELD_INVALID if the edit conflicts with the spec
  */
 export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
-  if (isGroup(spec)) assertKeepsMembers(spec, edit);
   const changed = changeUserFields(spec, edit);
   if (canNeverStart(changed)) {
     throw new BlanketError(
@@ -63,7 +61,7 @@ export function editSpec(spec: TaskSpec, edit: TaskEdit): TaskSpec {
 export const groupEditable = ["name", "labels", "notBefore", "expires", "notify"];
 
 /** Every node must build the same members from a group's spec, whenever it does so. */
-function assertKeepsMembers(spec: TaskSpec, edit: TaskEdit): void {
+export function assertKeepsMembers(spec: TaskSpec, edit: TaskEdit): void {
   const [field] = Object.entries(edit).flatMap(([name, value]) => {
     const isNoFile = /files$/i.test(name) && Array.isArray(value) && value.length === 0;
     return groupEditable.includes(name) || isNoFile ? [] : name;
@@ -72,7 +70,7 @@ function assertKeepsMembers(spec: TaskSpec, edit: TaskEdit): void {
   const [noun, other] = isGang(spec) ? ["gang", ""] : ["group", ", or edit a waiting member"];
   throw new BlanketError(
     "FIELD_INVALID",
-    `only the name, labels, start time, expiry and notifications of a ${noun} can be edited; cancel it and submit it again${other}.`,
+    `only the name, labels, start time, expiry and notifications of a ${noun} can be edited; cancel it, and pass the changes to \`blanket retry\`${other}.`,
     { field },
   );
 }

@@ -1,3 +1,5 @@
+export type Slice = readonly [start: number, end: number];
+
 /** An uploaded file: its path in the task's directory and a reference to its content. */
 export type FileReference = {
   /** Relative, separated by `/`, and never contains `..`. Only a tree can have the path `.`. */
@@ -13,6 +15,8 @@ export type FileReference = {
   readonly executable?: true;
   /** The content is a list of further references, which take this one's place. */
   readonly isList?: true;
+  /** Only the entries of the tar file between these two byte offsets are fetched and unpacked. */
+  readonly slice?: Slice;
 };
 
 // A blob that lists uploads, for tasks that have more than a spec can hold: JSON Lines.

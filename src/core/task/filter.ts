@@ -34,8 +34,10 @@ export interface TaskFilter {
   readonly step?: string;
   /** Includes the members of all groups, which are otherwise left out unless `parent` is set. */
   readonly members?: boolean;
-  /** Set by the engine: for each step of `parent`, the first round whose members still count. */
-  readonly sinceRound?: ReadonlyMap<string, number>;
+  /** Set by the engine: the first round in which a member of `parent` still counts. */
+  readonly firstRound?: (step: string, index: number) => number;
+  /** Set by the engine: the runs that `parent` continues, whose members count as its own. */
+  readonly earlierParents?: readonly TaskId[];
   /** The task has all of these labels. */
   readonly labels?: readonly LabelFilter[];
   /** Whether another task is a manual retry of this one. */

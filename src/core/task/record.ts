@@ -88,12 +88,14 @@ interface NewTask extends Pick<TaskRecord, "id" | "origin" | "boot" | "seq" | "c
   readonly fast?: NodeId | undefined;
   readonly retryOf?: TaskId | undefined;
   readonly isPaused?: boolean;
+  /** For a group: its first round, if that is not 0. */
+  readonly round?: number;
 }
 
 /** The record of a task about which nothing has been decided yet. */
 export function firstRecord(hash: Hash, task: NewTask): TaskRecord {
   const { id, origin, boot, seq, createdAt, spec, voters, fast, retryOf } = task;
-  const init = initialValue(specHash(hash, spec), task.isPaused);
+  const init = { ...initialValue(specHash(hash, spec), task.isPaused), n: task.round ?? 0 };
   return {
     id,
     origin,

@@ -1,12 +1,13 @@
 import { type Canonical, canonicalBytes, canonicalText } from "../canonical.ts";
 import type { CleanupRule, CleanupOf } from "../cleanup/rule.ts";
 import { BlanketError } from "../errors.ts";
-import { type Requirements, userTags, featureTag } from "../features.ts";
+import { type Requirements, userTags, featureTag, pipelinesFeature } from "../features.ts";
 import type { ArraySpec } from "../group/array.ts";
 import type { Dependency } from "../group/dependency.ts";
-import type { Membership, Progress } from "../group/progress.ts";
+import type { Membership, Progress, WorkflowSpec } from "../group/progress.ts";
 import type { Hash } from "../ids.ts";
 import { limits } from "../limits.ts";
+import type { Needs } from "../placement/eligible.ts";
 import type { PoolRule } from "../pool/rule.ts";
 import type { FileReference } from "./file-reference.ts";
 import type { Retention } from "./retention.ts";
@@ -27,6 +28,8 @@ export type RetryPolicy = {
   readonly onExit?: readonly number[];
   /** For a sensor: the task times out instead of retrying once it is this old, in milliseconds. */
   readonly withinMs?: number;
+  /** The memory limit after an attempt that ran out of memory, in percent of the one before. */
+  readonly memoryPercent?: number;
 };
 
 /**
@@ -51,6 +54,7 @@ export function featuresOfFiles(files: readonly FileReference[]): readonly strin
   return [
     ...(files.some(({ unpack }) => unpack) ? ["trees"] : []),
     ...(files.some(({ executable }) => executable) ? ["executable"] : []),
+    ...(files.some(({ slice }) => slice) ? [pipelinesFeature] : []),
   ];
 }
 
@@ -90,7 +94,9 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly after?: readonly Dependency[];
   /** Variables from the results of dependencies. The task's own variables take precedence. */
   readonly inherited?: Readonly<Record<string, string>>;
-  /** Set by a restricted token: the only variables that the task takes from its dependencies. */
+  /**
+   * Set by a restricted token: the only variables that dependencies and uploaded tables may set.
+   */
   readonly inherits?: readonly string[];
   /** The channel of the queue plug-in that gets the outcome. It counts only together with `key`. */
   readonly publishTo?: string;
@@ -98,6 +104,14 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly step?: string;
   /** The task succeeds without running if this path exists. `{{.NAME}}` stands for a variable. */
   readonly creates?: string;
+  /** Set in a step: the version of its type from which the run was planned. */
+  readonly typeVersion?: string;
+  /** Those of `outputs` that need not match a file. */
+  readonly optionalOutputs?: readonly string[];
+  /** Set in a sensor: what the work needs that will follow it on the same node. */
+  readonly checksFor?: Needs;
+  /** The last attempt after which the memory limit was raised. */
+  readonly grownAfter?: number;
   /** Set if the type has `[cleanup]`. */
   readonly cleanup?: CleanupRule;
   /** The task runs the cleanup command of its type, for an attempt of another task. */
@@ -105,8 +119,10 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly member?: Membership;
   /** Makes the task a group. With `workflow` as well, each member is a run of the workflow. */
   readonly array?: ArraySpec;
-  /** Makes the task a group. `plan` is the hash of one of its files. */
-  readonly workflow?: { readonly plan: string; readonly steps: number };
+  /** Makes the task a group. */
+  readonly workflow?: WorkflowSpec;
+  /** Set in a nested run that keeps the successful steps of the run that it replaces. */
+  readonly resumes?: true;
   /** Set once a group has started. */
   readonly progress?: Progress;
   /** The round in which a user cancelled the group. */
@@ -154,6 +170,11 @@ export function withRequirements(spec: TaskSpec, features: readonly string[]): T
   const tags = [...userTags(spec.tags), ...requires.map(featureTag)].toSorted();
   const { requires: _before, ...rest } = spec;
   return { ...rest, tags, ...(requires.length === 0 ? {} : { requires }) };
+}
+
+/** Returns `spec` with these requirements in addition to its own. */
+export function requiring(spec: TaskSpec, ...features: readonly string[]): TaskSpec {
+  return withRequirements(spec, [...(spec.requires ?? []), ...features]);
 }
 
 /** SHA-256 of the whole spec in hexadecimal. Register values refer to a spec by this hash. */

@@ -75,8 +75,9 @@ function openState(value: OpenValue, record: TaskRecord, facts: StartFacts): Tas
   if (blocker?.kind === "held") return "HELD";
   if (value.paused || facts.restraint === "paused") return "PAUSED";
   if (blocker?.kind === "blocked" || blocker?.kind === "cleanup") return "BLOCKED";
-  if (record.decided.spec.progress !== undefined && facts.isIdle !== true) return "RUNNING";
-  return blocker?.kind === "delayed" ? "SCHEDULED" : "WAITING";
+  if (blocker?.kind === "delayed") return "SCHEDULED";
+  const isUnderWay = record.decided.spec.progress !== undefined && blocker?.kind !== "no-permit";
+  return isUnderWay && facts.isIdle !== true ? "RUNNING" : "WAITING";
 }
 
 function closedState(value: Extract<Value, { phase: "CLOSED" }>, record: TaskRecord): TaskState {

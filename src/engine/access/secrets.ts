@@ -2,6 +2,7 @@ import { formsToMask, maskText } from "../../core/log/masker.ts";
 import type { Secret } from "../../core/named/values.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Cipher } from "../../ports/cipher.ts";
 import type { Types } from "../../ports/types.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -19,7 +20,7 @@ export interface Secrets {
   /** The values of those of the named secrets that are available. */
   environmentOf(names: readonly string[]): Environment;
   /** Replaces the values of a task type's secrets in text that one of its tasks reported. */
-  mask(type: string, text: string): string;
+  mask(task: Pick<TaskSpec, "type" | "typeVersion">, text: string): string;
 }
 
 export function createSecrets({ cipher, types, named }: SecretsDeps): Secrets {
@@ -35,10 +36,12 @@ export function createSecrets({ cipher, types, named }: SecretsDeps): Secrets {
 
   return {
     valueOf,
-    mask: (type, text) =>
+    mask: ({ type, typeVersion }, text) =>
       maskText(
         text,
-        types.lookup(type)?.type?.secrets.flatMap((name) => formsToMask(valueOf(name) ?? "")) ?? [],
+        (types.lookup(type, typeVersion) ?? types.lookup(type))?.type?.secrets.flatMap((name) =>
+          formsToMask(valueOf(name) ?? ""),
+        ) ?? [],
       ),
     environmentOf: (names) =>
       Object.fromEntries(
@@ -59,8 +62,8 @@ export function withMissingSecrets(types: Types, secrets: Secrets): Types {
 
   return {
     ...types,
-    lookup(name) {
-      const entry = types.lookup(name);
+    lookup(name, version) {
+      const entry = types.lookup(name, version);
       return entry && mark(entry);
     },
     all: () => types.all().map(mark),

@@ -1,6 +1,7 @@
 import { inputRulesOf } from "../../core/access/restriction.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { pipelinesFeature } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { namedSpec } from "../../core/named/named.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
@@ -60,6 +61,8 @@ async function applyType(deps: ApplyApiDeps, update: TypeUpdate, by: string): Pr
   assertClusterSupports(deps, { requires: ["type"] }, `the type ${name}`);
   const loaded = ports.types.parse(name, toml);
   const type = checkedType(deps, update, loaded);
+  if (type.hasPipelineKeys)
+    assertClusterSupports(deps, { requires: [pipelinesFeature] }, `the type ${name}`);
   const value = { toml, includes, updatedAt: ports.clock.now(), updatedBy: by };
   assertSpecSize(namedSpec("type", name, value));
   const wanted = { type: name, schedules: type.schedules ?? [], by };
@@ -81,7 +84,7 @@ async function applyType(deps: ApplyApiDeps, update: TypeUpdate, by: string): Pr
     versionHash: loaded.digest,
     diff: diffTypes(contentOf(before), contentOf(value)),
     schedules,
-    warnings: await warningsFor(deps, type),
+    warnings: [...(await warningsFor(deps, type)), ...(isSame(before) ? [] : runsOf(deps, name))],
   };
 }
 
@@ -172,6 +175,25 @@ async function removeType(
   throw new BlanketError("TYPE_NOT_FOUND", message, { type: name });
 }
 
+/** The unfinished runs of a workflow, which an `apply` leaves as they are or changes in part. */
+function runsOf({ replica }: ApplyApiDeps, name: string): readonly string[] {
+  const runs = [...replica.liveTasks()].filter(
+    ({ working: { decided } }) =>
+      decided.spec.type === name && decided.spec.workflow && decided.value.phase === "OPEN",
+  );
+  const byRules = Map.groupBy(runs, ({ working }) => working.decided.spec.workflow?.given && true);
+  return [...byRules].map(([isPinned, some]) => {
+    const effect = isPinned
+      ? "keep the version that they were submitted with"
+      : "began beside an older release, so they run the new commands in the old order of steps";
+    return `unfinished runs of ${name} ${effect}: ${listed(some.map(({ id }) => id.slice(0, 8)))}`;
+  });
+}
+
+function listed(names: readonly string[]): string {
+  return names.slice(0, namedUsesMax).join(", ") + (names.length > namedUsesMax ? ", …" : "");
+}
+
 function remainingUses({ replica, named }: ApplyApiDeps, name: string): readonly string[] {
   const tasks = [...replica.liveTasks()]
     .filter(
@@ -187,8 +209,7 @@ function remainingUses({ replica, named }: ApplyApiDeps, name: string): readonly
     if (names.length === 0) return [];
     const subject =
       names.length === 1 ? `1 ${kind} still uses` : `${names.length} ${kind}s still use`;
-    const more = names.length > namedUsesMax ? ", …" : "";
-    return [`${subject} the type ${name}: ${names.slice(0, namedUsesMax).join(", ")}${more}`];
+    return [`${subject} the type ${name}: ${listed(names)}`];
   };
   return [...use("waiting task", tasks), ...use("schedule", schedules)];
 }

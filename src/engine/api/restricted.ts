@@ -141,11 +141,10 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
       const rules = await fetchAllRules(deps, submission.type);
       assertInputAllowed(rules, { ...submission, files: placedFiles(submission) });
       await assertArrayAllowed(restriction, rules, submission);
-      if (submission.after === undefined) return api.submit(submission, submittedBy);
-      const after = await visibleDependencies(restriction, rules, submission.after);
-      // The token names the dependency, and so chooses the prefix of its variables.
-      const inherits = rules.variables.flatMap(({ name }) => (isPassed(rules, name) ? [] : name));
-      return api.submit({ ...submission, after, inherits }, submittedBy);
+      const after =
+        submission.after && (await visibleDependencies(restriction, rules, submission.after));
+      const inherits = settable(rules);
+      return api.submit({ ...submission, ...(after && { after }), inherits }, submittedBy);
     },
     async edit(idOrPrefix, edit, revisions) {
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
@@ -154,7 +153,7 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
       if (edit.tags !== undefined) assertTagsKept(rules, edit.tags);
       return api.edit(id, edit, revisions);
     },
-    async retry(idOrPrefix, ...rest) {
+    async retry(idOrPrefix, submittedBy, isForced, revisions, asked = {}) {
       // The copy is this token's submission, even if another caller submitted the original.
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
       const { spec } = decided;
@@ -163,9 +162,18 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
       const { driver, ...options } = spec;
       assertInputAllowed(rules, { ...(driver === rules.driver ? options : spec), files });
       assertInputAllowed(rules, await storedArrayInput(deps, spec));
-      return api.retry(id, ...rest);
+      const { edit = {} } = asked;
+      assertInputAllowed(rules, edit);
+      if (edit.tags !== undefined) assertTagsKept(rules, edit.tags);
+      const inherits = spec.workflow?.given && { inherits: settable(rules) };
+      return api.retry(id, submittedBy, isForced, revisions, { ...asked, ...inherits });
     },
   };
+}
+
+/** The token chooses the names of its dependencies and the columns of its tables. */
+function settable(rules: InputRules): readonly string[] {
+  return rules.variables.flatMap(({ name }) => (isPassed(rules, name) ? [] : name));
 }
 
 /** The node reads the file of an array's items, and no member gets it. */

@@ -34,6 +34,7 @@ import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { NamedRecords } from "../named/named-records.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
+import type { TypeVersions } from "../replica/type-versions.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
 import type { OutboxDelivery } from "../schedules/deliver.ts";
 import type { RunPlanner } from "../schedules/plan-runs.ts";
@@ -52,6 +53,7 @@ interface ScheduleApiDeps extends ScheduleStatusDeps {
   readonly runPlanner: RunPlanner;
   readonly antiEntropy: AntiEntropy;
   readonly delivery: OutboxDelivery;
+  readonly typeVersions: TypeVersions;
 }
 
 /** Schedules whose runs are read from disk at once for a list. */

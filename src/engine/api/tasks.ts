@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { firstRoundOf } from "../../core/group/rounds.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { TaskFilter } from "../../core/task/filter.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -12,14 +13,17 @@ import { writesDirectory, type Runs } from "../execution/runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Workers } from "../execution/workers.ts";
 import { openUpload } from "../files/open-upload.ts";
+import { type AnswerDeps, answerStep } from "../groups/answer.ts";
 import type { Cascade } from "../groups/cascade.ts";
 import {
   assertNotMember,
+  assertSteps,
   isResumable,
   retryGroup,
   type RetryGroupDeps,
 } from "../groups/group-actions.ts";
 import { memberViews } from "../groups/member-views.ts";
+import { revisedSpec } from "../groups/replan.ts";
 import { stepViews, type StepViewsDeps } from "../groups/step-views.ts";
 import type { Health } from "../health/health.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
@@ -32,6 +36,7 @@ import {
   type RemoveOnFullDiskDeps,
 } from "../recovery/remove-on-full-disk.ts";
 import type { Lookup } from "../replication/lookup.ts";
+import { assertSpecSize } from "../submission/submission-spec.ts";
 import type { Submitter } from "../submission/submit.ts";
 import { assertRevisionOf } from "../tasks/change-task.ts";
 import type { Checkpoints } from "../tasks/checkpoint.ts";
@@ -40,7 +45,8 @@ import type { TaskActions } from "../tasks/task-actions.ts";
 import { explainTask } from "./explain.ts";
 import { assertDeclared, isStrict } from "./input-rules.ts";
 
-interface TaskApiDeps extends RemoveOnFullDiskDeps, RetryGroupDeps, StepViewsDeps, PoolViewDeps {
+interface TaskApiDeps
+  extends RemoveOnFullDiskDeps, RetryGroupDeps, StepViewsDeps, PoolViewDeps, AnswerDeps {
   readonly cascade: Cascade;
   readonly health: Health;
   readonly ports: EnginePorts;
@@ -94,6 +100,10 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
     },
     cancel: async (idOrPrefix, isForced, revisions) =>
       change(idOrPrefix, (id) => taskActions.cancel(id, isForced, revisions)),
+    teardown: async (idOrPrefix, revisions) =>
+      change(idOrPrefix, (id) => taskActions.teardown(id, revisions)),
+    answer: async (idOrPrefix, answer) =>
+      change(idOrPrefix, async (id) => answerStep(deps, await deps.lookup.record(id), answer)),
     async remove(idOrPrefix, isForced, revisions) {
       const remove = () =>
         change(idOrPrefix, (id) => removeWithMembers(deps, id, isForced, revisions));
@@ -154,38 +164,49 @@ async function removeWithMembers(
 async function resolved({ lookup, plans }: TaskApiDeps, filter: TaskFilter): Promise<TaskFilter> {
   if (filter.parent === undefined) return filter;
   const { id, decided } = await lookup.record(filter.parent);
-  const since = decided.spec.progress?.since;
-  if (since === undefined || filter.retried === undefined) return { ...filter, parent: id };
-  const plan = await plans.of(decided.spec);
-  const sinceRound = new Map(plan.map(({ name }, step) => [name, since[step] ?? 0]));
-  return { ...filter, parent: id, sinceRound };
+  const { progress } = decided.spec;
+  if (progress?.since === undefined) return { ...filter, parent: id };
+  const parents = { parent: id, ...(progress.earlier && { earlierParents: progress.earlier }) };
+  if (filter.retried === undefined) return { ...filter, ...parents };
+  const numbers = new Map((await plans.of(decided.spec)).map(({ name }, step) => [name, step]));
+  function firstRound(step: string, index: number): number {
+    const number = numbers.get(step);
+    return number === undefined ? Infinity : firstRoundOf(progress, number, index);
+  }
+  return { ...filter, ...parents, firstRound };
 }
 
 async function retry(
   deps: TaskApiDeps,
-  ...[idOrPrefix, submittedBy, isForced, revisions]: Parameters<TaskControl["retry"]>
+  ...[idOrPrefix, submittedBy, isForced, revisions, options = {}]: Parameters<TaskControl["retry"]>
 ): ReturnType<TaskControl["retry"]> {
-  const { presenter, taskActions } = deps;
+  const { presenter, taskActions, submitter } = deps;
+  const { edit = {}, from = [], inherits } = options;
   assertReady(deps);
   const found = await deps.lookup.record(idOrPrefix);
+  const { spec, value } = found.decided;
   assertNotMember(deps, found.id, "retry");
-  if (isResumable(found)) {
-    assertRevisionOf(found, revisions);
-    return presenter.show(await retryGroup(deps, found));
-  }
-  if (isStrict(deps, found.decided.spec.type)) await assertDeclared(deps, found.decided.spec);
-  const isFinished = found.decided.value.phase === "CLOSED" || found.forced;
-  const resubmit = async (original: TaskRecord) =>
-    presenter.show((await deps.submitter.retry(original, submittedBy)).record);
-  if (isFinished) {
-    assertRevisionOf(found, revisions);
-    return resubmit(found);
-  }
-  if (isForced !== true)
+  if (deps.options.strictEnvironment) await assertDeclared(deps, { ...edit, type: spec.type });
+  const isFinished = value.phase === "CLOSED" || found.forced;
+  if (isFinished) assertRevisionOf(found, revisions);
+  else if (isForced !== true)
     throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
-  // Checked before the task is given up, which cannot be undone.
-  assertClusterSupports(deps, found.decided.spec);
-  return taskActions.replace(found.id, resubmit, revisions);
+  if (isResumable(found)) {
+    const { record, steps } = await retryGroup(deps, found, options);
+    return { ...presenter.show(record), steps };
+  }
+  // All is checked before an unfinished task is given up, which cannot be undone.
+  assertClusterSupports(deps, spec);
+  const plain = { ...(await submitter.copyOf(found, submittedBy)), ...(inherits && { inherits }) };
+  const copy = await revisedSpec(deps, found, plain, edit);
+  assertSpecSize(copy);
+  if (isStrict(deps, spec.type)) await assertDeclared(deps, copy);
+  if (from.length > 0) assertSteps(spec.workflow ? await deps.plans.of(copy) : [], from);
+  if (options.isDryRun) return { ...presenter.show(found), steps: [] };
+  async function resubmit(original: TaskRecord) {
+    return { ...presenter.show((await submitter.retry(original, copy)).record), steps: [] };
+  }
+  return isFinished ? resubmit(found) : taskActions.replace(found.id, resubmit, revisions);
 }
 
 /** Rejects requests from a finished attempt, so that they do not affect the attempt after it. */

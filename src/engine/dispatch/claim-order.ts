@@ -3,10 +3,12 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import { needsKey } from "../../core/placement/eligible.ts";
 import { rankOf } from "../../core/placement/rank.ts";
 import type { ClaimTurn, WaitingTask } from "../../core/placement/ready-queue.ts";
+import { isSensor } from "../../core/task/spec.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Health } from "../health/health.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
+import { sensorNodes } from "./sensor-nodes.ts";
 
 interface ClaimOrderDeps {
   readonly ports: EnginePorts;
@@ -68,7 +70,7 @@ export function createClaimOrder(deps: ClaimOrderDeps): ClaimOrder {
     const version = members.version();
     if (known?.version === version) return known;
     const seenAt = known?.seenAt ?? clock.monotonic();
-    const waitMs = waitMsFor(deps, task, eligibleNodes(task));
+    const waitMs = sensorWaitMs(deps, task) ?? waitMsFor(deps, task, eligibleNodes(task));
     const from = waitMs === 0 ? 0 : seenAt + waitMs;
     const turn = { from, version, seenAt };
     turns.set(task.id, turn);
@@ -114,4 +116,13 @@ function waitMsFor(deps: ClaimOrderDeps, task: WaitingTask, nodes: readonly Node
   const hasPermit = task.needs.requires?.includes("pool") === true && !isLast;
   const stepMs = hasPermit ? permitRankWaitMs : rankWaitMs;
   return Math.min((rank + Number(isNamed)) * stepMs, rankWaitMsMax);
+}
+
+/** The checks of a sensor go round, because its condition may hold on only one node. */
+function sensorWaitMs(deps: ClaimOrderDeps, { id }: WaitingTask): number | undefined {
+  const decided = deps.replica.live(id)?.working.decided;
+  if (!decided?.value.n || !isSensor(decided.spec.retry)) return undefined;
+  const nodes = sensorNodes(deps.members, decided.spec);
+  const rank = (nodes.indexOf(deps.options.nodeId) + decided.value.n) % nodes.length;
+  return Math.min((rank || 0) * rankWaitMs, rankWaitMsMax);
 }

@@ -13,6 +13,7 @@ import type { Runs } from "../execution/runs.ts";
 import type { Worker, Workers } from "../execution/workers.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
+import type { TypeVersions } from "../replica/type-versions.ts";
 import type { Picker } from "./picker.ts";
 
 interface ClaimerDeps {
@@ -27,6 +28,7 @@ interface ClaimerDeps {
   readonly drivers: Drivers;
   readonly runs: Runs;
   readonly picker: Picker;
+  readonly typeVersions: TypeVersions;
 }
 
 /**

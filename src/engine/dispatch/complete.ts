@@ -2,7 +2,7 @@ import type { TaskId } from "../../core/ids.ts";
 import { attemptKey, type RunEnd } from "../../core/journal.ts";
 import { neverStarted, type Command } from "../../core/register/commands.ts";
 import { isClaimedBy, isStopping, type Outcome } from "../../core/register/value.ts";
-import { backoffMs, commandAfter, outcomeOf } from "../../core/retry.ts";
+import { backoffMs, commandAfter, growsMemory, outcomeOf } from "../../core/retry.ts";
 import { sleep } from "../../core/sleep.ts";
 import { withAttemptEnd } from "../../core/task/late-outcome.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -20,6 +20,7 @@ import type { Health } from "../health/health.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { ClaimAhead } from "./claim-ahead.ts";
+import { growMemory } from "./grow-memory.ts";
 import type { Picker } from "./picker.ts";
 
 interface CompleterDeps {
@@ -113,7 +114,8 @@ function ended(
     return reportLateOutcome(deps, id, attempt, collectLate(deps, id, attempt, outcome));
   }
   if (collected.get(task) === attempt) return;
-  if (!hasAnythingToCollect(deps, task.working, outcome)) {
+  const grows = growsMemory(task.working.decided.spec.retry, outcome);
+  if (!grows && !hasAnythingToCollect(deps, task.working, outcome)) {
     return concludeWith(deps, task, attempt, outcome);
   }
   collected.set(task, attempt);
@@ -142,6 +144,11 @@ async function collectAndConclude(
     !isStopping(task.working.decided.value);
   const record = task.working;
   const outcome = await collectOutputs(deps, { record, attempt, outcome: exit, isWanted });
+  if (growsMemory(record.decided.spec.retry, outcome) && isWanted()) {
+    await growMemory(deps, task, attempt).catch((error: unknown) =>
+      deps.ports.log.warn("could not raise a memory limit", { task: task.id, error }),
+    );
+  }
   if (!isCurrent()) return;
   const current = claimedHere(deps, task.id, attempt);
   if (current === undefined) reportLateOutcome(deps, task.id, attempt, outcome);

@@ -25,6 +25,7 @@ import type { LiveTask, Replica } from "../replica/replica.ts";
 import type { ClaimAhead } from "./claim-ahead.ts";
 import { createClaimOrder, type ClaimOrder } from "./claim-order.ts";
 import { createHoldBack, type HoldBack } from "./hold-back.ts";
+import { sensorNodes } from "./sensor-nodes.ts";
 
 interface PickerDeps {
   readonly ports: EnginePorts;
@@ -145,12 +146,18 @@ function reconsider(state: State, id: TaskId): void {
   const blocker = deps.startGate.blocker(working);
   if (blocker !== undefined) return waitFor(state, task, blocker);
   watchExpiry(state, task);
-  if (declines(deps, working)) return void state.held.add(id);
+  if (leavesToOthers(deps, working)) return void state.held.add(id);
   if (waiting.has(id)) return;
   const entry = waitingTask(working);
   waiting.set(id, entry);
   queues.add(entry);
   pick(state);
+}
+
+function leavesToOthers(deps: PickerDeps, record: TaskRecord): boolean {
+  const { spec } = record.decided;
+  const nodes = spec.checksFor && sensorNodes(deps.members, spec);
+  return nodes?.includes(deps.options.nodeId) === false || declines(deps, record);
 }
 
 /** The blockers that end with a change to the task, or to the record that blocks it. */
@@ -285,7 +292,7 @@ function pickFor(
     // Check again: timers can fire late, and an edit may just have changed what the task needs.
     const blocker = deps.startGate.blocker(task.working);
     if (blocker !== undefined) waitFor(state, task, blocker);
-    else if (declines(deps, task.working)) reconsider(state, task.id);
+    else if (leavesToOthers(deps, task.working)) reconsider(state, task.id);
     else if (fits(task, waiting, worker) && callbacks.take(task, worker)) return true;
     else state.timers.at(deps.ports.clock.now() + claimRetryMs, task.id);
     return false;

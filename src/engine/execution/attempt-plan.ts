@@ -1,25 +1,29 @@
 import { keeperDriverName } from "../../core/driver/names.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { isInputFile } from "../../core/group/plan.ts";
 import { attemptKey, type JournalStarting, markBootId, noBootId } from "../../core/journal.ts";
 import { namedId } from "../../core/named/named.ts";
 import type { TypeFault } from "../../core/placement/why.ts";
 import { sleep } from "../../core/sleep.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
-import { votersOf } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { StoreOperation } from "../../ports/store.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, startsFrom, type Session } from "../base/session.ts";
 import type { Drivers } from "../drivers/drivers.ts";
+import { everyNode } from "../files/fetch-blobs.ts";
+import { fetchSlice } from "../files/fetch-slice.ts";
 import { fetchFiles } from "../files/file-lists.ts";
 import type { Members } from "../membership/members.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
+import { fetchTypeVersion, type FetchTypeDeps } from "./fetch-type.ts";
 import { planRun, type RunPlan } from "./run-plan.ts";
 import type { Prepared } from "./start-hooks.ts";
 import type { Worker, Workers } from "./workers.ts";
 
-interface AttemptPlanDeps {
+interface AttemptPlanDeps extends FetchTypeDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -42,8 +46,8 @@ export interface AttemptPlan {
 }
 
 /**
- * Plans an attempt on a free local worker, using the current version of the task type. Returns
- * undefined if this node cannot start tasks now, or if the type is missing or invalid.
+ * Plans an attempt on a free local worker. Returns undefined if this node cannot start tasks now,
+ * or if the task's version of its type is missing or invalid.
  */
 export function planAttempt(
   deps: AttemptPlanDeps,
@@ -51,9 +55,9 @@ export function planAttempt(
   attempt: number,
   worker: Worker,
 ): AttemptPlan | undefined {
-  const { ports, session } = deps;
+  const { session } = deps;
   const { working } = task;
-  const entry = ports.types.lookup(working.decided.spec.type);
+  const entry = entryFor(deps, working);
   const served = startsFrom(session);
   if (served === undefined || entry?.type === undefined || entry.missingSecrets) return undefined;
   const { resources, driver = keeperDriverName } = working.decided.spec;
@@ -78,6 +82,17 @@ export function planAttempt(
   const key = attemptKey(task.id, attempt);
   const operations = [{ kind: "put", table: "journal", key, value: journal }] as const;
   return { task, attempt, worker, journal, operations, plan };
+}
+
+/** Begins to fetch the version if it is not here. The picker tries the task again soon. */
+function entryFor(deps: AttemptPlanDeps, task: TaskRecord): TypeEntry | undefined {
+  const { type, typeVersion } = task.decided.spec;
+  const entry = deps.ports.types.lookup(type, typeVersion);
+  if (entry !== undefined) return entry;
+  fetchTypeVersion(deps, task).catch((error: unknown) =>
+    deps.ports.log.warn("could not fetch a version of a task type", { type, error }),
+  );
+  return undefined;
 }
 
 /** The retry delay after a temporary failure, such as a full disk or too many open files. */
@@ -131,15 +146,19 @@ export async function makeDirectory(
 async function fetchUploads(
   deps: AttemptPlanDeps,
   { id, working }: LiveTask,
-  files: readonly FileReference[],
+  wanted: readonly FileReference[],
 ): Promise<readonly FileReference[] | undefined> {
-  if (files.length === 0) return files;
+  if (wanted.length === 0) return wanted;
+  const files: FileReference[] = [];
+  for (const file of wanted) {
+    const whole = file.slice ? await fetchSlice(deps, file) : file;
+    if (whole === undefined) return undefined;
+    files.push(whole);
+  }
   // A cluster type's included files are on the voters of its own record.
   const type = deps.replica.live(namedId(deps.ports.hash, "type", working.decided.spec.type));
   const likely = [working.origin, ...votersOf(working), ...(type ? votersOf(type.working) : [])];
-  // Any node may have the outputs of a dependency, also one that is unreachable now.
-  if (files.some(({ path }) => path.split("/")[0] === "inputs"))
-    likely.push(...deps.members.all().map(({ member }) => member.id));
+  if (files.some(isInputFile)) likely.push(...everyNode(deps));
   const { expanded, unreachable } = await fetchFiles(deps, files, likely);
   if (unreachable.length === 0) {
     const path = expanded.find(({ isList }) => isList)?.path;

@@ -10,7 +10,7 @@ import { backoffMs } from "../../core/retry.ts";
 import { sleep } from "../../core/sleep.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
-import type { StoredBlob } from "../../ports/files.ts";
+import type { PackedOutputs, StoredBlob } from "../../ports/files.ts";
 import type { Secrets } from "../access/secrets.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
@@ -40,6 +40,9 @@ const peerWaitMs = 3_000;
 const patternsNamedMax = 3;
 const patternCharsMax = 100;
 
+const secretInResult =
+  "warning: its result contained a secret, so dependents get *** in its place; give them the secret itself";
+
 /** Whether the task's current attempt left anything to collect. It runs for every task. */
 export function hasAnythingToCollect(
   { ports }: CollectDeps,
@@ -63,14 +66,16 @@ export async function collectOutputs(deps: CollectDeps, run: EndedRun): Promise<
   if (reading.kind === "problem") {
     return outcome.kind === "success" ? failed(outcome, reading.reason) : outcome;
   }
-  const { result } = reading;
-  const reported = Object.keys(result).length === 0 ? outcome : { ...outcome, result };
+  const { result, warning } = reading;
+  const reported =
+    Object.keys(result).length === 0
+      ? outcome
+      : { ...(warning && outcome.kind === "success" && { reason: warning }), ...outcome, result };
   const { spec } = record.decided;
   if (outcome.kind !== "success" || spec.outputs === undefined) return reported;
   const { uploadBytesMax } = deps.options;
   try {
-    const { files } = deps.ports;
-    const packed = await files.packOutputs(record.id, run.attempt, spec.outputs, uploadBytesMax);
+    const packed = await pack(deps, run, spec.outputs);
     if (packed.kind === "unmatched") return failed(reported, unmatched(spec, packed.patterns));
     await copyToSecondNode(deps, run, packed.blob);
     return { ...reported, outputs: packed.blob };
@@ -78,9 +83,28 @@ export async function collectOutputs(deps: CollectDeps, run: EndedRun): Promise<
     const reason =
       error instanceof BlanketError && "bytesMax" in error.details
         ? `its outputs exceed ${bytesText(uploadBytesMax)}; declare fewer, or raise upload_bytes_max`
-        : `its outputs cannot be packed: ${deps.secrets.mask(spec.type, errorMessage(error))}`;
+        : `its outputs cannot be packed: ${deps.secrets.mask(spec, errorMessage(error))}`;
     return failed(reported, reason);
   }
+}
+
+/** Leaves out the optional patterns that match nothing. */
+async function pack(
+  deps: CollectDeps,
+  run: EndedRun,
+  patterns: readonly string[],
+): Promise<PackedOutputs> {
+  const { id, decided } = run.record;
+  const { uploadBytesMax } = deps.options;
+  const packed = await deps.ports.files.packOutputs(id, run.attempt, patterns, uploadBytesMax);
+  const absent = packed.kind === "unmatched" ? packed.patterns : [];
+  const optional = absent.filter((pattern) => decided.spec.optionalOutputs?.includes(pattern));
+  if (optional.length === 0) return packed;
+  return pack(
+    deps,
+    run,
+    patterns.filter((pattern) => !optional.includes(pattern)),
+  );
 }
 
 /** Drops the exit code, because callers take 0 to mean success. */
@@ -122,7 +146,11 @@ async function readResult(
     return problem(`line ${line} of $BLANKET_OUTPUT is not UTF-8; pass binary data in outputs`);
   }
   // Mask first, because a secret may span lines and an error quotes its line.
-  return parseResult(secrets.mask(decided.spec.type, lines.join("\n")));
+  const masked = secrets.mask(decided.spec, lines.join("\n"));
+  const reading = parseResult(masked);
+  return masked === lines.join("\n") || reading.kind === "problem"
+    ? reading
+    : { ...reading, warning: secretInResult };
 }
 
 function isUtf8(bytes: Uint8Array): boolean {

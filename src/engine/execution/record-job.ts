@@ -22,7 +22,7 @@ export function recordJob(
   const task = replica.live(id);
   if (task === undefined || !runs.has(id, attempt)) return;
   const { working } = task;
-  const status = secrets.mask(working.decided.spec.type, reported.status);
+  const status = secrets.mask(working.decided.spec, reported.status);
   const job = nextJob(working.job, attempt, { id: reported.id, status });
   if (job === undefined) return;
   replica

@@ -4,6 +4,8 @@ import { resultFileName } from "../../core/output/result.ts";
 import { gpuVariables, type Reservation, runLimits } from "../../core/resources/ledger.ts";
 import { scheduleVariables } from "../../core/schedule/runs.ts";
 import { argvOf, withStdinAndCwd } from "../../core/task-type/argv.ts";
+import type { Environment } from "../../core/task-type/environment.ts";
+import { posixShellOf } from "../../core/task-type/executor.ts";
 import { checkRunVariables, runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import { renderTemplate } from "../../core/task-type/template.ts";
@@ -48,8 +50,8 @@ interface PlannedRun {
 }
 
 /**
- * Builds the command, its environment and its limits from the current task type, which may have
- * been edited since the task was submitted.
+ * Builds the command, its environment and its limits from the task type. Unless the task is a step,
+ * that may have been edited since the task was submitted.
  */
 export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): RunPlan {
   const { ports, options } = deps;
@@ -88,7 +90,7 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
     request: {
       id: record.id,
       attempt,
-      argv: withStdinAndCwd(argvOf(type.executor, renderTemplate(type.command, merged)), spec),
+      argv: withStdinAndCwd(argvOf(type.executor, commandOf(type, merged)), spec),
       environment: { ...options.baseEnvironment, ...own },
       ...(type.secrets.length === 0 ? {} : { masked: type.secrets }),
       directory,
@@ -98,6 +100,12 @@ export function planRun(deps: RunPlanDeps, served: ServedAt, run: PlannedRun): R
       ...(tableOf(spec.driver) && { input: driverInput(type, spec, inherited()) }),
     },
   };
+}
+
+/** On the command's first line, so that the shell's messages keep their line numbers. */
+function commandOf(type: TaskType, variables: Environment): string {
+  const isStrict = type.isStrictShell === true && posixShellOf(type.executor) === "bash";
+  return (isStrict ? "set -euo pipefail; " : "") + renderTemplate(type.command, variables);
 }
 
 function blanketVariables(
@@ -148,7 +156,9 @@ function failedDirectory({ ports, options }: RunPlanDeps, { record, traits }: Pl
   return isHere ? { BLANKET_FAILED_DIRECTORY: ports.files.directoryOf(cleanupOf.id) } : {};
 }
 
-function whyNoCommand({ type, step, cleanupOf }: TaskSpec): string {
+function whyNoCommand({ type, step, cleanupOf, typeVersion }: TaskSpec): string {
+  if (typeVersion !== undefined)
+    return `this node does not have the version of ${type} that the run started with; retry the run.`;
   if (cleanupOf !== undefined) return `its task type ${type} no longer has a cleanup command.`;
   return step === undefined
     ? `its task type ${type} has become a workflow; submit the task again.`

@@ -106,7 +106,7 @@ export function createRuns(deps: RunsDeps, callbacks: RunCallbacks): Runs {
   const finished: Pick<Run, "id" | "attempt">[] = [];
   const launched = (): TaskId[] => [...runs.values()].filter(writesDirectory).map((run) => run.id);
   const mask = (id: TaskId, note: string): string =>
-    deps.secrets.mask(deps.replica.live(id)?.working.decided.spec.type ?? "", note);
+    deps.secrets.mask(deps.replica.live(id)?.working.decided.spec ?? { type: "" }, note);
   const progress = createProgressBoard(deps.ports, launched, callbacks.progressed, mask);
   const state: State = { ...callbacks, deps, runs, progress };
   return {

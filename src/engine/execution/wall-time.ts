@@ -21,7 +21,7 @@ export function timeoutOf(
   spec: TaskSpec,
 ): number | undefined {
   if (spec.timeoutMs !== undefined) return spec.timeoutMs;
-  const type = types.lookup(spec.type)?.type;
+  const type = (types.lookup(spec.type, spec.typeVersion) ?? types.lookup(spec.type))?.type;
   return type && typeToRun(type, spec)?.timeoutMs;
 }
 

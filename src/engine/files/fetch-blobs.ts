@@ -36,6 +36,11 @@ export async function fetchBlobs(
   return [...unreachable];
 }
 
+/** For a file that any node may have, also one that is unreachable now. */
+export function everyNode({ members }: Pick<FetchBlobsDeps, "members">): readonly NodeId[] {
+  return members.all().map(({ member }) => member.id);
+}
+
 async function fetchBlob(
   deps: FetchBlobsDeps,
   file: Wanted,

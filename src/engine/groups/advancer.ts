@@ -1,30 +1,26 @@
 import { sameData } from "../../core/compare.ts";
 import { isGang } from "../../core/gang/gang.ts";
-import {
-  concludeSteps,
-  countEnds,
-  hasEnded,
-  initialProgress,
-  nextRound,
-} from "../../core/group/advance.ts";
+import { concludeSteps, countEnds, hasBegun, hasEnded } from "../../core/group/advance.ts";
 import { groupOutcome } from "../../core/group/counts.ts";
 import type { Items } from "../../core/group/items.ts";
-import { grantPlaces, unwanted, withLaunches } from "../../core/group/launch.ts";
+import { grantPlaces, stopOf, withLaunches } from "../../core/group/launch.ts";
 import { memberRecords } from "../../core/group/member-records.ts";
+import type { StateOf } from "../../core/group/member-state.ts";
 import type { Plan } from "../../core/group/plan.ts";
-import type { GroupOutbox } from "../../core/group/progress.ts";
+import type { GroupOutbox, Progress } from "../../core/group/progress.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { MemberStates } from "../query/member-states.ts";
 import type { Stalls } from "../query/stalls.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import { type StoreOnQuorumDeps, storeOutbox } from "../replication/store-on-quorum.ts";
-import { causeOf, isTemporary, problemOf } from "./availability.ts";
+import { problemOf } from "./availability.ts";
+import { beginRound } from "./begin-round.ts";
 import type { Cascade } from "./cascade.ts";
 import { type GangChangeDeps, nextGangChange } from "./gang-change.ts";
 import { type LauncherDeps, planLaunches, type Planned, type PreparedSteps } from "./launcher.ts";
-import { readItems } from "./plans.ts";
 import { type Proposal, propose } from "./propose.ts";
+import { readItems } from "./read-items.ts";
 
 interface AdvancerDeps extends LauncherDeps, GangChangeDeps, StoreOnQuorumDeps {
   readonly memberStates: MemberStates;
@@ -61,7 +57,6 @@ export function createGroupAdvancer(deps: AdvancerDeps): GroupAdvancer {
       try {
         return await advance(deps, group, memory);
       } catch (error) {
-        if (isTemporary(error)) deps.stalls.note(group.id, causeOf(error));
         const outcome = {
           kind: "error",
           at: deps.ports.clock.now(),
@@ -82,19 +77,14 @@ export function createGroupAdvancer(deps: AdvancerDeps): GroupAdvancer {
 }
 
 async function advance(deps: AdvancerDeps, group: TaskRecord, memory: Memory): Promise<boolean> {
-  const { memberStates, cascade, plans } = deps;
-  const { spec, value } = group.decided;
+  const { memberStates, plans } = deps;
+  const { spec } = group.decided;
   const { progress } = spec;
   const plan = await plans.of(spec);
   const hasArrived =
     progress?.active.every((member) => memberStates.hasArrived(progress, member)) ?? true;
   if (!hasArrived && !(await deliver(deps, group, plan, memory))) return false;
-  if (progress !== undefined) {
-    // Members that are still active when a new round begins belong to one that was cut short.
-    const isCancelled = spec.cancelledIn === value.n || progress.round < value.n;
-    const stopped = unwanted(progress, plan, memberStates.snapshot(progress), isCancelled);
-    cascade.cancel(stopped.map((member) => memberStates.idOf(progress, member)));
-  }
+  stopUnwanted(deps, group, plan);
   const proposal = await (isGang(spec)
     ? nextGangChange(deps, group, plan)
     : nextChange(deps, group, plan, memory));
@@ -104,6 +94,38 @@ async function advance(deps: AdvancerDeps, group: TaskRecord, memory: Memory): P
   if (!(await deliver(deps, group, plan, memory))) return false;
   const next = await propose(deps, group, proposal);
   return next !== undefined && deliver(deps, next, plan, memory);
+}
+
+function stopUnwanted(
+  { memberStates, cascade }: AdvancerDeps,
+  group: TaskRecord,
+  plan: Plan,
+): void {
+  const { progress, cancelledIn } = group.decided.spec;
+  // Members that are still active when a new round begins belong to one that was cut short.
+  const isCancelled = cancelledIn === group.decided.value.n || !hasBegun(group.decided);
+  for (const member of progress?.active ?? []) {
+    const stop = progress && stopOf(progress, plan, member, isCancelled);
+    if (progress && stop) cascade.stop(memberStates.idOf(progress, member), stop);
+  }
+}
+
+/** The progress of the current round with all ends counted. Undefined if it cannot begin yet. */
+async function currentProgress(
+  deps: AdvancerDeps,
+  group: TaskRecord,
+  plan: Plan,
+  stateOf: StateOf,
+): Promise<Progress | undefined> {
+  const { spec, value } = group.decided;
+  const counted = spec.progress && countEnds(spec.progress, stateOf);
+  if (counted !== undefined && hasBegun(group.decided)) {
+    const isLate = deps.members.time() >= (counted.deadline ?? Infinity);
+    return isLate ? { teardown: "timeout", ...counted } : counted;
+  }
+  const mayBegin = spec.cancelledIn === value.n || deps.startGate.blocker(group)?.kind === "group";
+  const isClear = counted === undefined || counted.active.length === 0;
+  return mayBegin && isClear ? beginRound(deps, group, plan, counted) : undefined;
 }
 
 async function nextChange(
@@ -116,14 +138,10 @@ async function nextChange(
   const { spec, value } = group.decided;
   const isCancelled = spec.cancelledIn === value.n;
   const now = ports.clock.now();
-  const before = spec.progress ?? initialProgress(plan, value.n, now);
-  const stateOf = memberStates.snapshot(before);
-  let counted = countEnds(before, stateOf);
-  if (counted.round < value.n) {
-    if (counted.active.length > 0) return undefined;
-    counted = nextRound(counted, plan, value.n);
-  }
-  counted = concludeSteps(counted, plan, isCancelled);
+  const stateOf = memberStates.snapshot(spec.progress);
+  const current = await currentProgress(deps, group, plan, stateOf);
+  if (current === undefined) return undefined;
+  const counted = concludeSteps(current, plan, isCancelled);
   const mayLaunch = !isCancelled && startGate.blocker(group)?.kind === "group";
   const planned: Planned = mayLaunch
     ? await planLaunches(deps, group, grantPlaces(counted, plan, stateOf), {

@@ -3,7 +3,7 @@ import { limits } from "../../core/limits.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
-import { fetchBlobs } from "../files/fetch-blobs.ts";
+import { everyNode, fetchBlobs } from "../files/fetch-blobs.ts";
 import { holdersAway } from "../files/result-files.ts";
 import type { Members } from "../membership/members.ts";
 
@@ -28,8 +28,7 @@ export async function requireBlob(
   what: string,
 ): Promise<void> {
   if (await deps.ports.files.hasBlob(blob.sha256)) return;
-  const everyone = deps.members.all().map(({ member }) => member.id);
-  const unreachable = await fetchBlobs(deps, [blob], everyone);
+  const unreachable = await fetchBlobs(deps, [blob], everyNode(deps));
   if (unreachable.length > 0) throw holdersAway(deps, unreachable);
   if (await deps.ports.files.hasBlob(blob.sha256)) return;
   throw new BlanketError("FILES_GONE", `no node has ${what} any longer.`);

@@ -1,3 +1,4 @@
+import type { Stop } from "../../core/group/launch.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
@@ -17,8 +18,8 @@ interface CascadeDeps {
 
 /** Passes a cancellation or removal on from a group to its members. */
 export interface Cascade {
-  /** Cancels in the background. The caller repeats it for the members that are still there. */
-  cancel(members: readonly TaskId[]): void;
+  /** Acts in the background. The caller repeats it for as long as the member is there. */
+  stop(member: TaskId, how: Stop): void;
   /** The unfinished members of a group that was closed or given up without waiting for them. */
   orphansOf(group: TaskRecord): readonly TaskId[];
   /**
@@ -40,20 +41,15 @@ export function createCascade({ ports, replica, taskActions }: CascadeDeps): Cas
   }
 
   return {
-    cancel(members) {
-      for (const id of members) {
-        const member = replica.live(id)?.working;
-        // Another cancellation would be decided again, and would wake the group for the next.
-        if (cancelling.has(id) || member === undefined || isStopping(member.decided.value))
-          continue;
-        cancelling.add(id);
-        taskActions
-          .cancel(id)
-          .catch((error: unknown) =>
-            ports.log.debug("could not cancel a member", { task: id, reason: errorMessage(error) }),
-          )
-          .finally(() => cancelling.delete(id));
-      }
+    stop(id, how) {
+      const member = replica.live(id)?.working;
+      if (cancelling.has(id) || member === undefined || isPointless(member, how)) return;
+      cancelling.add(id);
+      (how === "cancel" ? taskActions.cancel(id) : taskActions[how](id))
+        .catch((error: unknown) =>
+          ports.log.debug("could not cancel a member", { task: id, reason: errorMessage(error) }),
+        )
+        .finally(() => cancelling.delete(id));
     },
     orphansOf: ({ id, decided }) =>
       replica.rows
@@ -70,4 +66,11 @@ export function createCascade({ ports, replica, taskActions }: CascadeDeps): Cas
         await mapConcurrent(ids, limits.bulkAtOnceMax, removeMember);
       }),
   };
+}
+
+/** Another cancellation would be decided again, and would wake the group for the next. */
+function isPointless({ decided: { spec, value } }: TaskRecord, how: Stop): boolean {
+  if (how === "withdraw") return value.phase !== "OPEN" || Boolean(value.ended ?? spec.progress);
+  if (how === "teardown" && spec.progress?.teardown !== undefined) return true;
+  return isStopping(value);
 }

@@ -1,7 +1,9 @@
 import { supports } from "../../core/features.ts";
+import { hasBegun } from "../../core/group/advance.ts";
 import { unended } from "../../core/group/dependency.ts";
 import { isGroup } from "../../core/group/plan.ts";
 import type { TaskId } from "../../core/ids.ts";
+import { runsPoolSuffix } from "../../core/pool/membership.ts";
 import { claimableInMs } from "../../core/task/claimable-at.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";
@@ -9,10 +11,12 @@ import { errorMessage, isCaughtUp, type Session } from "../base/session.ts";
 import { createTurns, type Turns } from "../base/turns.ts";
 import { type AgainInMs, createWorkQueue, type WorkQueue } from "../base/work-queue.ts";
 import type { MemberStates } from "../query/member-states.ts";
+import type { Stalls } from "../query/stalls.ts";
 import type { StartGate } from "../query/start-gate.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import type { RecordChange } from "../replica/replica.ts";
 import type { GroupAdvancer } from "./advancer.ts";
-import { isTemporary } from "./availability.ts";
+import { causeOf, isTemporary } from "./availability.ts";
 import type { Cascade } from "./cascade.ts";
 import { propose, type ProposeDeps } from "./propose.ts";
 import { mayBeReleased, release, type ReleaseDeps } from "./release.ts";
@@ -21,6 +25,8 @@ interface DriverDeps extends ReleaseDeps, ProposeDeps {
   readonly session: Session;
   readonly memberStates: MemberStates;
   readonly startGate: StartGate;
+  readonly stalls: Stalls;
+  readonly named: NamedIndex;
   readonly cascade: Cascade;
   readonly groupAdvancer: GroupAdvancer;
 }
@@ -43,6 +49,8 @@ const recheckMs = 2_000;
  * How long the ends of members may pile up while the queue is long, so that they share a change.
  */
 const batchMs = 500;
+/** How long a reopened group waits for the node that retried it to store the next round's plan. */
+const planWaitMs = 5_000;
 const queueMin = 16;
 /** Changes in flight. More would delay the first without helping the last. */
 const workingMax = 128;
@@ -53,6 +61,8 @@ interface State {
   readonly turns: Turns;
   /** How many more members of a group may end before its queue needs refilling. */
   readonly slack: Map<TaskId, number>;
+  /** When this node first saw a group wait for that plan (monotonic). */
+  readonly reopenedAt: Map<TaskId, number>;
 }
 
 export function createGroupDriver(deps: DriverDeps): GroupDriver {
@@ -62,13 +72,24 @@ export function createGroupDriver(deps: DriverDeps): GroupDriver {
     scan: () => scan(state),
     work: (id) => workInTurn(state, id),
     onError(error, task) {
+      if (isTemporary(error)) deps.stalls.note(task, causeOf(error));
       const level = isTemporary(error) ? "debug" : "warn";
       const reason = errorMessage(error);
       deps.ports.log[level]("could not advance a group or dependent", { task, reason });
       return retryMs;
     },
   });
-  const state: State = { deps, queue, turns: createTurns(deps), slack: new Map() };
+  const state: State = {
+    deps,
+    queue,
+    turns: createTurns(deps),
+    slack: new Map(),
+    reopenedAt: new Map(),
+  };
+  deps.named.onChange("pool", (name) => {
+    if (!name.endsWith(runsPoolSuffix)) return;
+    for (const [id] of deps.named.get("pool", name)?.permits ?? []) queue.add(id);
+  });
   deps.replica.onPublished((change) => onPublished(state, change));
   return {
     start: queue.start,
@@ -77,6 +98,7 @@ export function createGroupDriver(deps: DriverDeps): GroupDriver {
       queue.reset();
       state.turns.clear();
       state.slack.clear();
+      state.reopenedAt.clear();
     },
     settled: queue.settled,
     wake: queue.add,
@@ -105,6 +127,7 @@ function onPublished(state: State, { record, before }: RecordChange): void {
   state.turns.forget(id);
   state.slack.delete(id);
   if (isOver(record)) groupAdvancer.forget(id);
+  if (isOver(record) || hasBegun(record.decided)) state.reopenedAt.delete(id);
   if (isGroup(spec)) reconsiderMembers(state, record, isPaused(before) && !isPaused(record));
   state.queue.add(id);
 }
@@ -182,7 +205,7 @@ function hasWork(deps: DriverDeps, { decided: { spec, value } }: TaskRecord): bo
 /** Returns when to look at the task again, in milliseconds, if no record will announce that. */
 async function workOn(state: State, id: TaskId): Promise<AgainInMs> {
   const { deps } = state;
-  const { replica, ports, members, startGate, groupAdvancer } = deps;
+  const { replica, ports, groupAdvancer } = deps;
   state.slack.delete(id);
   const record = replica.live(id)?.published ?? (await replica.fetch(id));
   if (record === undefined) return undefined;
@@ -192,14 +215,28 @@ async function workOn(state: State, id: TaskId): Promise<AgainInMs> {
   const { spec } = record.decided;
   if (unended(spec).length > 0) {
     const proposal = await release(deps, record);
+    deps.stalls.note(id, undefined);
     if (proposal === undefined) return recheckMs;
     return (await propose(deps, record, proposal)) === undefined ? backoffMs : undefined;
   }
-  if (spec.progress === undefined && startGate.blocker(record)?.kind !== "group") {
-    const delayMs = claimableInMs(record, { now: ports.clock.now(), time: members.time });
+  const waitMs = beginsInMs(state, record);
+  if (waitMs > 0) return waitMs;
+  return (await groupAdvancer.advance(record)) ? pace(state, id) : backoffMs;
+}
+
+/** The time until a group may begin its round, or until it should be checked again. */
+function beginsInMs({ deps, reopenedAt }: State, group: TaskRecord): number {
+  const { ports, members, startGate } = deps;
+  const { spec, value } = group.decided;
+  if (hasBegun(group.decided) || (spec.progress && spec.cancelledIn === value.n)) return 0;
+  if (startGate.blocker(group)?.kind !== "group") {
+    const delayMs = claimableInMs(group, { now: ports.clock.now(), time: members.time });
     return delayMs > 0 ? delayMs : recheckMs;
   }
-  return (await groupAdvancer.advance(record)) ? pace(state, id) : backoffMs;
+  if (spec.progress === undefined || spec.progress.plannedRound === value.n) return 0;
+  const since = reopenedAt.get(group.id) ?? ports.clock.monotonic();
+  reopenedAt.set(group.id, since);
+  return since + planWaitMs - ports.clock.monotonic();
 }
 
 async function cleanUp(deps: DriverDeps, group: TaskRecord): Promise<AgainInMs> {
@@ -209,7 +246,7 @@ async function cleanUp(deps: DriverDeps, group: TaskRecord): Promise<AgainInMs> 
     return undefined;
   if (group.removed) await cascade.remove(group.id);
   const orphans = cascade.orphansOf(group);
-  cascade.cancel(orphans);
+  for (const orphan of orphans) cascade.stop(orphan, "cancel");
   return orphans.length > 0 ? recheckMs : undefined;
 }
 
@@ -226,5 +263,6 @@ function pace({ deps, slack }: State, id: TaskId): number | undefined {
       replica.live(memberStates.idOf(progress, member))?.published;
     return record ? claimableInMs(record, clocks) : [];
   });
-  return Math.min(slack.has(id) ? batchMs : recheckMs, ...delaysMs);
+  const leftMs = (progress.deadline ?? 0) - members.time();
+  return Math.min(slack.has(id) ? batchMs : recheckMs, leftMs > 0 ? leftMs : Infinity, ...delaysMs);
 }

@@ -1,14 +1,40 @@
+import { sameData } from "../../core/compare.ts";
+import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { pipelinesFeature } from "../../core/features.ts";
+import { isGang } from "../../core/gang/gang.ts";
+import { countEnds, hasBegun } from "../../core/group/advance.ts";
+import type { Plan } from "../../core/group/plan.ts";
+import type { Progress } from "../../core/group/progress.ts";
 import { reopened } from "../../core/group/reopen.ts";
+import { plannedProgress, retryViews, type StepChange } from "../../core/group/rounds.ts";
+import type { RetryOptions, StepRetryView } from "../../core/group/view.ts";
 import { shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { requiring, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
-import { assertClusterSupports } from "../membership/feature-gate.ts";
+import { withoutTimes } from "../../core/task/user-fields.ts";
+import { replicateBlobs } from "../files/replicate-blobs.ts";
+import { assertClusterSupports, featuresSomeNodeLacks } from "../membership/feature-gate.ts";
+import type { MemberStates } from "../query/member-states.ts";
 import { type StoreOnQuorumDeps, storeOnQuorum } from "../replication/store-on-quorum.ts";
+import { assertSpecSize } from "../submission/submission-spec.ts";
 import type { InputsDeps } from "./inputs.ts";
-import { successfulRows } from "./member-rows.ts";
+import { propose, type ProposeDeps } from "./propose.ts";
+import { type ReplanDeps, revisedSpec } from "./replan.ts";
+import { stepChanges } from "./step-changes.ts";
 
-export type RetryGroupDeps = InputsDeps & StoreOnQuorumDeps;
+export interface RetryGroupDeps extends ReplanDeps, StoreOnQuorumDeps, ProposeDeps {
+  readonly memberStates: MemberStates;
+}
+
+interface Retried {
+  readonly record: TaskRecord;
+  readonly steps: readonly StepRetryView[];
+}
+
+/** Tries to store a round's plan. A try fails only if it collides with another change. */
+const planTriesMax = 4;
 
 /** Other nodes may delete a group that is this close to the end of its retention. */
 const retentionMarginMs = 600_000;
@@ -23,33 +49,123 @@ export function isResumable({ decided, forced, imported }: TaskRecord): boolean 
 }
 
 /**
- * Reopens an ended group, which then runs what did not succeed.
- * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED, NODE_SYNCING, FEATURE_UNSUPPORTED
+ * Reopens an ended group, which then runs what did not succeed and what has changed.
+ * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED, NODE_SYNCING, and the errors of `revisedSpec`
  */
-export async function retryGroup(deps: RetryGroupDeps, group: TaskRecord): Promise<TaskRecord> {
-  const { replica, members, plans } = deps;
+export async function retryGroup(
+  deps: RetryGroupDeps,
+  group: TaskRecord,
+  options: RetryOptions,
+): Promise<Retried> {
+  const { replica, members } = deps;
   const { id, decided } = group;
-  const refuse = (problem: string): BlanketError =>
-    new BlanketError("TRANSITION_ILLEGAL", `${id} ${problem}.`, { id, state: ownState(group) });
-  if (ownState(group) === "SUCCESS")
-    throw refuse("succeeded, so it has nothing to retry; submit it again to repeat it");
   if (replica.isOver(id, members.time() + retentionMarginMs))
-    throw refuse("is about to be deleted; submit it again");
+    throw refused(group, "is about to be deleted; submit it again");
   const noQuorum = members.whyUndecided(votersOf(group));
   if (noQuorum !== undefined)
-    throw refuse(`cannot be retried now: ${noQuorum}; try again later, or submit it again`);
+    throw refused(group, `cannot be retried now: ${noQuorum}; try again later, or submit it again`);
   assertClusterSupports(deps, decided.spec);
-  // A group whose successful members are missing could not tell them from the others.
-  for (const [number, step] of (await plans.of(decided.spec)).entries()) {
-    if (step.items !== undefined) successfulRows(replica, { group, number, step });
+  const { spec, steps, isPlain } = await planRetry(deps, group, options);
+  if (ownState(group) === "SUCCESS" && !steps.some(({ action }) => action === "run")) {
+    const again = spec.array ? "submit it again" : "use --from STEP, or submit it again";
+    throw refused(group, `succeeded, so it has nothing to retry; ${again} to repeat it`);
   }
+  if (options.isDryRun) return { record: group, steps };
   const next = reopened(group);
-  if (await storeOnQuorum(deps, [next], votersOf(next))) return (await replica.fetch(id)) ?? next;
+  const added = spec.files.filter((file) => !decided.spec.files.some((old) => sameData(old, file)));
+  const isStored =
+    (await replicateBlobs(deps, votersOf(next), added)) &&
+    (await storeOnQuorum(deps, [next], votersOf(next)));
+  if (isStored && ((await storePlan(deps, next, spec)) || isPlain))
+    return { record: (await replica.fetch(id)) ?? next, steps };
   throw new BlanketError(
     "TASK_UNDECIDED",
-    `too few nodes confirmed the retry of ${id}, but it may still run; check the group before you try again.`,
+    `too few nodes confirmed the retry of ${id}, but it may still run${isPlain ? "" : ", perhaps without your changes"}; check the group before you try again.`,
     { id },
   );
+}
+
+function refused(group: TaskRecord, problem: string): BlanketError {
+  const { id } = group;
+  return new BlanketError("TRANSITION_ILLEGAL", `${id} ${problem}.`, {
+    id,
+    state: ownState(group),
+  });
+}
+
+/** `isPlain` says that the group's voters would do the same without this plan. */
+async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: RetryOptions) {
+  const { edit = {}, from = [], inherits } = options;
+  if (edit.expires) throw refused(group, "has started, so it cannot expire; leave out expires");
+  const timeless = withoutTimes(group.decided.spec);
+  const spec = await revisedSpec(deps, group, { ...timeless, ...(inherits && { inherits }) }, edit);
+  const { progress: last, ...definition } = spec;
+  if (last === undefined) throw refused(group, "has not started");
+  assertSteps(await deps.plans.of(spec), from);
+  const progress = countEnds(last, deps.memberStates.snapshot(last));
+  const isPlain = from.length === 0 && sameData(spec, timeless);
+  if (!isPlain) {
+    assertSpecSize(definition);
+    assertClusterSupports(deps, { requires: [pipelinesFeature] }, "a retry with changes");
+    if (progress.active.length > 0)
+      throw refused(group, "has members that have not ended; try again when they have");
+  }
+  const changes = isGang(spec)
+    ? [{ was: 0 }]
+    : await stepChanges(deps, group, progress, { spec, from });
+  const plans = [await deps.plans.of(timeless), await deps.plans.of(spec)] as const;
+  // A gang keeps none of its members.
+  const steps = retryViews(isGang(spec) ? { ...last, tallies: {} } : progress, ...plans, changes);
+  return { spec: plannedSpec(deps, group, withProgress(spec, progress), changes), steps, isPlain };
+}
+
+/** The group's own spec if its voters must plan the round. */
+function plannedSpec(
+  deps: RetryGroupDeps,
+  { decided }: TaskRecord,
+  spec: TaskSpec,
+  changes: readonly StepChange[],
+): TaskSpec {
+  const [{ progress }, round] = [spec, decided.value.n + 1];
+  // An older node would ignore the order of the members.
+  const isMixed = featuresSomeNodeLacks(deps, { requires: [pipelinesFeature] }).length > 0;
+  if (progress === undefined) return decided.spec;
+  if (isGang(spec)) return withProgress(spec, { ...progress, plannedRound: round });
+  if (isMixed || progress.active.length > 0) return decided.spec;
+  return requiring(withProgress(spec, plannedProgress(progress, changes, round)), pipelinesFeature);
+}
+
+function withProgress(spec: TaskSpec, progress: Progress): TaskSpec {
+  return { ...spec, progress };
+}
+
+/** @throws FIELD_INVALID */
+export function assertSteps(plan: Plan, from: readonly string[]): void {
+  const names = plan.flatMap(({ name }) => name || []);
+  const unknown = from.find((name) => !names.includes(name));
+  if (unknown === undefined) return;
+  const close = didYouMean(unknown, names);
+  const advice = close === undefined ? "see `blanket show`." : `did you mean ${close}?`;
+  const message =
+    names.length === 0
+      ? "only a workflow run has steps; leave out from."
+      : `the workflow has no step ${JSON.stringify(unknown.slice(0, 80))}; ${advice}`;
+  throw new BlanketError("FIELD_INVALID", message, { field: "from" });
+}
+
+/** The voters wait for this change before they begin the round. Returns whether it was decided. */
+async function storePlan(deps: RetryGroupDeps, next: TaskRecord, spec: TaskSpec): Promise<boolean> {
+  for (let tries = 0; tries < planTriesMax && spec !== next.decided.spec; tries += 1) {
+    const base = deps.replica.live(next.id)?.working ?? (await deps.replica.fetch(next.id));
+    if (base === undefined) return false;
+    const { spec: current, value } = base.decided;
+    if (value.specHash !== next.decided.value.specHash || hasBegun(base.decided)) {
+      // A concurrent retry has the same effect if it had the same plan.
+      return sameData({ ...current, progress: 0 }, { ...spec, progress: 0 });
+    }
+    if ((await propose(deps, base, { spec })) !== undefined) return true;
+  }
+  return false;
 }
 
 /** A group counts on the records of its members, so they are retried and removed only with it. */

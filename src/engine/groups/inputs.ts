@@ -1,17 +1,26 @@
 import { canonicalBytes } from "../../core/canonical.ts";
 import { BlanketError } from "../../core/errors.ts";
-import { isGroup, variablePrefix } from "../../core/group/plan.ts";
-import type { NodeId } from "../../core/ids.ts";
+import {
+  inputsDirectory,
+  isGroup,
+  type Plan,
+  tablesDirectory,
+  variablePrefix,
+} from "../../core/group/plan.ts";
+import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
 import { formatFileList, type FileReference } from "../../core/task/file-reference.ts";
 import { finalOutcome } from "../../core/task/late-outcome.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import { chunksOf } from "../base/chunks.ts";
 import { storeText } from "../files/blob-text.ts";
+import { tarEndBytes } from "../files/fetch-slice.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
 import { lagging } from "./availability.ts";
-import { currentRows, type StepOf, successfulRows } from "./member-rows.ts";
+import { currentRows, indexOf, type StepOf, successfulRows } from "./member-rows.ts";
+import { membersTable } from "./members-table.ts";
 import type { Plans, PlansDeps } from "./plans.ts";
 
 export interface InputsDeps extends PlansDeps {
@@ -22,6 +31,10 @@ export interface InputsDeps extends PlansDeps {
 export interface Inputs {
   readonly files: readonly FileReference[];
   readonly variables: Environment;
+  /** The tables of the arrays among them, by the path of the array's directory. */
+  readonly tables?: readonly FileReference[];
+  /** Set if a task had `creates`, and so has no data: its reason. */
+  readonly skipped?: string | undefined;
 }
 
 /** More outputs go into a list, so that a spec stays small. */
@@ -31,21 +44,27 @@ export function joinInputs(all: readonly Inputs[]): Inputs {
   return {
     files: all.flatMap(({ files }) => files),
     variables: Object.fromEntries(all.flatMap(({ variables }) => Object.entries(variables))),
+    tables: all.flatMap(({ tables = [] }) => tables),
   };
 }
 
 /** Puts the files into the directory `name`, and prefixes the variables with it. */
-export function named(name: string, { files, variables }: Inputs): Inputs {
+export function named(name: string, { files, variables, tables = [], skipped }: Inputs): Inputs {
   const prefix = variablePrefix(name);
   return {
     files: below(name, files),
     variables: Object.fromEntries(
       Object.entries(variables).map(([key, value]) => [prefix + key, value]),
     ),
+    tables: below(name, tables),
+    skipped,
   };
 }
 
-function below(directory: string, files: readonly FileReference[]): readonly FileReference[] {
+export function below(
+  directory: string,
+  files: readonly FileReference[],
+): readonly FileReference[] {
   return files.map((file) => ({
     ...file,
     path: file.path === "." ? directory : `${directory}/${file.path}`,
@@ -56,76 +75,102 @@ function below(directory: string, files: readonly FileReference[]): readonly Fil
 export async function inputsFrom(deps: InputsDeps, record: TaskRecord): Promise<Inputs> {
   const { spec } = record.decided;
   if (isGroup(spec)) {
+    const plan = spec.progress ? await deps.plans.of(spec) : [];
     const all: Inputs[] = [];
-    for (const [number, step] of spec.progress ? (await deps.plans.of(spec)).entries() : []) {
-      all.push(await inputsFromStep(deps, { group: record, number, step }));
+    for (const [number, step] of plan.entries()) {
+      all.push(await inputsFromStep(deps, { group: record, number, step }, plan));
     }
     return joinInputs(all);
   }
   const outputs = outputsOf(record);
-  const outcome = finalOutcome(record);
+  const { result = {}, reason } = finalOutcome(record) ?? {};
   return {
     files: outputs
       ? [{ path: ".", sha256: outputs.sha256, sizeBytes: outputs.sizeBytes, unpack: true }]
       : [],
-    variables: outcome?.result ?? {},
+    variables: result,
+    skipped: spec.creates !== undefined && reason?.startsWith("skipped: ") ? reason : undefined,
   };
 }
 
-/**
- * An array passes on only the files of its members, because their results would have equal names.
- */
-export async function inputsFromStep(deps: InputsDeps, of: StepOf): Promise<Inputs> {
-  const { replica } = deps;
-  const { name, items, spec } = of.step;
-  if (items !== undefined && spec.outputs === undefined && !isGroup(spec)) return joinInputs([]);
-  const successful = successfulRows(replica, of);
-  // A step that failed has no outputs, but its results may say why.
-  const rows =
-    items === undefined && successful.length === 0 ? currentRows(replica, of) : successful;
-  const all: Inputs[] =
-    items !== undefined && rows.length === 0 ? [await emptyDirectory(deps, of)] : [];
-  for (const row of rows) {
-    const record = await replica.fetch(row.id);
-    if (record === undefined) throw lagging(`the member ${row.id}`);
-    const own = await inputsFrom(deps, record);
-    const index = record.decided.spec.member?.index;
-    all.push(index === undefined ? own : { files: below(String(index), own.files), variables: {} });
-  }
-  return name === "" ? joinInputs(all) : named(name, joinInputs(all));
+/** @throws NODE_SYNCING, NODE_AWAY */
+export async function inputsFromMember(deps: InputsDeps, id: TaskId): Promise<Inputs> {
+  const record = await deps.replica.fetch(id);
+  if (record === undefined) throw lagging(`the member ${id}`);
+  return inputsFrom(deps, record);
 }
 
-/** A tar file ends with two blocks of zeros. */
-const emptyTar = "\0".repeat(1_024);
+export async function inputsFromStep(deps: InputsDeps, of: StepOf, plan: Plan): Promise<Inputs> {
+  const { replica } = deps;
+  const { name, items } = of.step;
+  if (items !== undefined) {
+    const inputs = await inputsFromArray(deps, of, plan);
+    return name === "" ? inputs : named(name, inputs);
+  }
+  // A step that failed has no outputs, but its results may say why.
+  const row = successfulRows(replica, of)[0] ?? currentRows(replica, of)[0];
+  return named(name, row ? await inputsFromMember(deps, row.id) : joinInputs([]));
+}
+
+/** The results of its members would have equal names, so they are only in its table. */
+async function inputsFromArray(deps: InputsDeps, of: StepOf, plan: Plan): Promise<Inputs> {
+  const { spec } = of.step;
+  const hasFiles = spec.outputs !== undefined || isGroup(spec);
+  const rows = successfulRows(deps.replica, of);
+  const files: (readonly FileReference[])[] = [];
+  const results = new Map<number, Environment>();
+  let skipped: string | undefined;
+  if (hasFiles && rows.length === 0) files.push(await emptyDirectory(deps, of));
+  for (const row of rows) {
+    const own = await inputsFromMember(deps, row.id);
+    files.push(below(String(indexOf(row)), own.files));
+    results.set(indexOf(row), own.variables);
+    skipped ??= own.skipped;
+  }
+  const text = await membersTable(deps, of, plan, results);
+  const { sha256, sizeBytes } = await storeText(deps.ports, text);
+  return {
+    files: files.flat(),
+    variables: {},
+    tables: [{ path: ".", sha256, sizeBytes }],
+    skipped,
+  };
+}
 
 /** A join finds the directory of an array even if no member has succeeded. @throws NODE_AWAY */
-async function emptyDirectory(deps: InputsDeps, { group }: StepOf): Promise<Inputs> {
-  const { sha256, sizeBytes } = await storeText(deps.ports, emptyTar);
+async function emptyDirectory(deps: InputsDeps, { group }: StepOf): Promise<Inputs["files"]> {
+  const { sha256, sizeBytes } = await storeText(deps.ports, "\0".repeat(tarEndBytes));
   const files = [{ path: ".", sha256, sizeBytes, unpack: true }] as const;
-  const voters = deps.members.votersFor(group.id, {}, new Set());
-  if (await replicateBlobs(deps, voters, files)) return { files, variables: {} };
+  if (await replicateBlobs(deps, deps.members.votersFor(group.id, {}, new Set()), files))
+    return files;
   throw new BlanketError("NODE_AWAY", "an input could not be copied to a quorum.");
 }
 
 /**
- * Places the files under `inputs/`, in a list on a quorum of `voters` if there are many.
- * @throws NODE_AWAY, SPEC_TOO_LARGE
+ * Places the files under `inputs/`, in a list if there are many. That and the tables are copied to
+ * a quorum of `voters`. @throws NODE_AWAY, SPEC_TOO_LARGE
  */
 export async function placeInputs(
   deps: InputsDeps,
   inputs: Inputs,
   voters: readonly NodeId[],
 ): Promise<Inputs> {
-  const { variables } = inputs;
+  const { variables, tables = [] } = inputs;
   assertInheritable(variables);
-  const files = below("inputs", inputs.files);
-  if (files.length <= inlineFilesMax) return { files, variables };
-  const { sha256, sizeBytes } = await storeText(deps.ports, formatFileList(files));
-  const list = { path: "inputs", sha256, sizeBytes };
-  // Copied as a plain file, because the outputs that it lists are on two nodes already.
-  if (await replicateBlobs(deps, voters, [list]))
-    return { files: [{ ...list, isList: true }], variables };
-  throw new BlanketError("NODE_AWAY", "a list of inputs could not be copied to a quorum.");
+  const made = tables.map((file) => ({ ...file, path: `${tablesDirectory}/${file.path}.tsv` }));
+  let files: Inputs["files"] = [...below(inputsDirectory, inputs.files), ...made];
+  if (Math.max(inputs.files.length, tables.length) > inlineFilesMax) {
+    const { sha256, sizeBytes } = await storeText(deps.ports, formatFileList(files));
+    const list = { path: inputsDirectory, sha256, sizeBytes };
+    // Copied as a plain file, because the outputs that it lists are on two nodes already.
+    made.push(list);
+    files = [{ ...list, isList: true }];
+  }
+  for (const batch of chunksOf(made, limits.uploadFilesMax)) {
+    if (!(await replicateBlobs(deps, voters, batch)))
+      throw new BlanketError("NODE_AWAY", "a list of inputs could not be copied to a quorum.");
+  }
+  return { files, variables };
 }
 
 /** @throws SPEC_TOO_LARGE */

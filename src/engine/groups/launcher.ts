@@ -1,34 +1,37 @@
 import { canonicalBytes } from "../../core/canonical.ts";
 import { failStep } from "../../core/group/advance.ts";
-import type { Items } from "../../core/group/items.ts";
-import { type Earlier, type Opening, openings, takeItems } from "../../core/group/launch.ts";
+import { type Fate, type Opening, openings, takeItems } from "../../core/group/launch.ts";
+import { placeIn, stepVariables } from "../../core/group/member-records.ts";
 import type { StateOf } from "../../core/group/member-state.ts";
-import type { Plan, PlanStep } from "../../core/group/plan.ts";
+import { type Plan, variablePrefix } from "../../core/group/plan.ts";
 import type { Launch, Progress } from "../../core/group/progress.ts";
+import { assertDefined, placeholdersIn } from "../../core/group/step-controls.ts";
 import { type NodeId, taskIdOf } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { type Needs, needsOf } from "../../core/placement/eligible.ts";
+import { reportsApprovals } from "../../core/notify/rule.ts";
 import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { Session } from "../base/session.ts";
 import type { Picker } from "../dispatch/picker.ts";
 import { slotsFor } from "../execution/worker-groups.ts";
 import type { Workers } from "../execution/workers.ts";
 import { causeOf, isTemporary, problemOf } from "./availability.ts";
-import { type Inputs, type InputsDeps, inputsFromStep, joinInputs, placeInputs } from "./inputs.ts";
-import { earlierMembers, type StepOf } from "./member-rows.ts";
-import { readItems } from "./plans.ts";
+import {
+  assertInheritable,
+  below,
+  type Inputs,
+  type InputsDeps,
+  inputsFromMember,
+  joinInputs,
+  named,
+  placeInputs,
+} from "./inputs.ts";
+import { roundOf, type StepOf } from "./member-rows.ts";
+import { assertNotSkipped, needsFor, type Prepared, prepareStep } from "./prepare-step.ts";
 
 export interface LauncherDeps extends InputsDeps {
   readonly session: Session;
   readonly workers: Workers;
   readonly picker: Picker;
-}
-
-/** All that a step's members need. It stays the same during a round. */
-interface Prepared {
-  readonly items: Items | undefined;
-  readonly inputs: Inputs;
-  readonly earlier: Earlier;
 }
 
 /** The prepared arrays of a group's current round, by step number. */
@@ -45,6 +48,14 @@ export interface Planned {
   readonly stall?: string | undefined;
 }
 
+/** An outbox that is being filled. `members` and `bytes` are the room that is left. */
+interface Draft {
+  progress: Progress;
+  readonly launches: Launch[];
+  members: number;
+  bytes: number;
+}
+
 /** Chooses the next members of a group, whose `progress` has counted all ends. */
 export async function planLaunches(
   deps: LauncherDeps,
@@ -57,62 +68,91 @@ export async function planLaunches(
     ...base,
     decided: { ...base.decided, spec: { ...base.decided.spec, progress: start } },
   };
-  const launches: Launch[] = [];
-  let progress = start;
-  let members = Math.min(outboxMembersMax, limits.activeMembersMax - start.active.length);
-  let bytes = 0;
+  const members = Math.min(outboxMembersMax, limits.activeMembersMax - start.active.length);
+  const draft: Draft = { progress: start, launches: [], members, bytes: outboxBytesMax };
   let stall: string | undefined;
   for (const opening of openings(start, plan, stateOf, (step) =>
-    slotsFor(deps, needsFor(group, step)),
+    slotsFor(deps, needsFor({ group, step })),
   )) {
     const step = plan[opening.step];
-    if (step === undefined || members <= 0 || bytes >= outboxBytesMax) break;
+    if (step === undefined || draft.members <= 0 || draft.bytes <= 0) break;
     const of = { group, number: opening.step, step };
     try {
-      const ready = prepared.get(opening.step) ?? (await prepare(deps, of, plan));
-      if (ready.items !== undefined) prepared.set(opening.step, ready);
-      const room: Opening = { ...opening, room: Math.min(opening.room, members) };
-      const taken = takeItems(progress, room, ready.items, ready.earlier);
-      progress = taken.progress;
-      if (taken.positions.length === 0) continue;
-      const launch = launchOf(deps, of, ready, taken.positions);
-      launches.push(launch);
-      members -= taken.positions.length;
-      bytes += canonicalBytes(launch).length;
+      const ready =
+        prepared.get(opening.step) ?? (await prepareStep(deps, of, plan, draft.progress));
+      if ("steps" in ready) draft.progress = ready;
+      else {
+        if (ready.items !== undefined) prepared.set(opening.step, ready);
+        await fill(deps, draft, { of, ready, plan, start }, opening);
+      }
     } catch (error) {
       // Other steps go on while this one waits for its data.
       if (isTemporary(error)) stall ??= [step.name, causeOf(error)].filter(Boolean).join(": ");
-      else progress = failStep(progress, opening.step, problemOf(error));
+      else draft.progress = failStep(draft.progress, opening.step, problemOf(error));
     }
   }
-  return { progress, launches, stall };
+  return { progress: draft.progress, launches: draft.launches, stall };
 }
 
-async function prepare(deps: LauncherDeps, of: StepOf, plan: Plan): Promise<Prepared> {
-  const all: Inputs[] = [];
-  for (const number of of.step.needs) {
-    const step = plan[number];
-    if (step !== undefined) all.push(await inputsFromStep(deps, { group: of.group, number, step }));
+/** A step that may create members, and the progress before this change. */
+interface Due {
+  readonly of: StepOf;
+  readonly ready: Prepared;
+  readonly plan: Plan;
+  readonly start: Progress;
+}
+
+/** Members that follow others each get a launch, because each has its own inputs. */
+async function fill(deps: LauncherDeps, draft: Draft, due: Due, opening: Opening): Promise<void> {
+  const { items, earlier, followed } = due.ready;
+  for (let left = opening.room; left > 0 && draft.members > 0 && draft.bytes > 0;) {
+    const room = followed.length > 0 ? 1 : Math.min(left, draft.members);
+    const { progress, positions } = takeItems(
+      draft.progress,
+      { ...opening, room },
+      items,
+      earlier,
+      (position) => fateOf(due, position),
+    );
+    const launch = positions.length > 0 ? await launchOf(deps, due, positions) : undefined;
+    draft.progress = progress;
+    if (launch === undefined) return;
+    draft.launches.push(launch);
+    draft.members -= positions.length;
+    draft.bytes -= canonicalBytes(launch).length;
+    left = followed.length > 0 ? left - 1 : 0;
   }
-  return {
-    items: await readItems(deps, of, plan),
-    inputs: await placeInputs(deps, joinInputs(all), votersOf(of.group)),
-    earlier: earlierMembers(deps.replica, of),
-  };
 }
 
-function launchOf(
+/**
+ * From the first array of the chain, because a later one has no member if an earlier one failed.
+ */
+function fateOf({ ready: { items, followed }, start }: Due, position: number): Fate {
+  for (let place = followed.length - 1; place >= 0; place -= 1) {
+    const fate = followed[place]?.fateOf(start, position, items?.indexAt(position) ?? 0);
+    if (fate !== "launch") return fate ?? "wait";
+  }
+  return "launch";
+}
+
+async function launchOf(
   deps: LauncherDeps,
-  of: StepOf,
-  { items, inputs, earlier }: Prepared,
+  due: Due,
   positions: readonly number[],
-): Launch {
+): Promise<Launch> {
+  const { of, ready } = due;
+  const indexes = positions.map((position) => ready.items?.indexAt(position) ?? 0);
+  const [index = 0] = indexes;
+  const inputs = await withFollowed(deps, due, index);
+  assertWired(due, inputs, positions[0] ?? 0);
   const seq = deps.session.seq + 1;
   deps.session.seq += positions.length;
-  const replaces = positions.map(
-    (position) => earlier.get(items?.indexAt(position) ?? 0)?.id ?? "",
-  );
-  const fast = of.step.items?.kind === "nodes" ? undefined : runnerFor(deps, of, seq);
+  const replaces = indexes.map((each) => ready.earlier.get(each)?.id ?? "");
+  const host = ready.followed.find((other) => other.of.number === of.step.sameNodeAs);
+  const owner = host?.rowAt(index)?.owner;
+  const node = owner === undefined ? ready.node : deps.members.nameOf(owner);
+  const isPinned = node !== undefined || of.step.items?.kind === "nodes";
+  const fast = isPinned ? undefined : runnerFor(deps, of, seq);
   return {
     step: of.number,
     seq,
@@ -121,18 +161,73 @@ function launchOf(
     ...(inputs.files.length > 0 && { inputs: inputs.files }),
     ...(Object.keys(inputs.variables).length > 0 && { variables: inputs.variables }),
     ...(fast !== undefined && { fast }),
+    ...(node !== undefined && { node }),
+    ...nestedFields(due, indexes),
   };
 }
 
-function needsFor({ decided: { spec } }: TaskRecord, step: PlanStep): Needs {
-  return needsOf({ ...step.spec, tags: [...step.spec.tags, ...spec.tags] });
+/**
+ * Adds the files and results of the members with this index in the arrays that the step follows.
+ */
+async function withFollowed(
+  deps: LauncherDeps,
+  { of, ready }: Due,
+  index: number,
+): Promise<Inputs> {
+  if (ready.followed.length === 0) return ready.inputs;
+  const all: Inputs[] = [];
+  for (const other of ready.followed) {
+    const isNeeded = of.step.needs.includes(other.of.number);
+    const row = other.rowAt(index);
+    if (row === undefined || !(isNeeded || of.step.reads?.includes(other.of.number))) continue;
+    const own = await inputsFromMember(deps, row.id);
+    assertNotSkipped(of, other.of, own);
+    const files = isNeeded ? below(String(index), own.files) : [];
+    all.push(named(other.of.step.name, { files, variables: own.variables }));
+  }
+  const inputs = joinInputs([
+    ready.inputs,
+    await placeInputs(deps, joinInputs(all), votersOf(of.group)),
+  ]);
+  assertInheritable(inputs.variables);
+  return inputs;
+}
+
+/** @throws VARIABLE_MISSING if one of the step's variables names a result that was not written */
+function assertWired({ of, ready, plan }: Due, inputs: Inputs, position: number): void {
+  const { group, step } = of;
+  if (step.templates === undefined) return;
+  const { spec } = group.decided;
+  const variables = stepVariables(spec, step, inputs.variables, placeIn(ready.items, position));
+  const prefixes = (step.reads ?? []).map((number) => variablePrefix(plan[number]?.name ?? ""));
+  for (const [name, text] of Object.entries(step.templates)) {
+    const results = placeholdersIn(text).filter((one) => prefixes.some((p) => one.startsWith(p)));
+    if (!Object.hasOwn(spec.environment, name))
+      assertDefined(name, results, { ...step.templates, ...variables });
+  }
+}
+
+/** A nested run continues the one that it replaces, unless something above it has run since. */
+function nestedFields({ of, ready, start }: Due, indexes: readonly number[]): Partial<Launch> {
+  if (of.step.spec.workflow?.given === undefined) return {};
+  const since = start.since?.[of.number] ?? 0;
+  const resumes = indexes.every((index) => {
+    const rows = ready.followed.flatMap((other) => other.rowAt(index) ?? []);
+    return (ready.earlier.get(index)?.round ?? Infinity) >= Math.max(since, ...rows.map(roundOf));
+  });
+  const { notify, workflow } = of.group.decided.spec;
+  const asks = notify && reportsApprovals(notify);
+  return {
+    ...(resumes && start.round > 0 && workflow?.given && { resumes }),
+    ...(asks && { notify: { on: ["approval"], to: notify.to } }),
+  };
 }
 
 /** A node with a free worker, so that a step does not wait for the turn of a busy one. */
-function runnerFor(deps: LauncherDeps, { group, step }: StepOf, seq: number): NodeId | undefined {
+function runnerFor(deps: LauncherDeps, of: StepOf, seq: number): NodeId | undefined {
   const { ports, options, session, members, picker } = deps;
   if (members.isAlone()) return undefined;
-  const needs = needsFor(group, step);
+  const needs = needsFor(of);
   if (picker.freeWorkerFor(needs) !== undefined) return options.nodeId;
   const id = taskIdOf(ports.hash, {
     kind: "origin",

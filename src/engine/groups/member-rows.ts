@@ -2,8 +2,10 @@ import { BlanketError } from "../../core/errors.ts";
 import type { Earlier } from "../../core/group/launch.ts";
 import type { PlanStep } from "../../core/group/plan.ts";
 import { stepCodes } from "../../core/group/progress.ts";
+import { firstRoundOf } from "../../core/group/rounds.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { RowList } from "../replica/rows/row-list.ts";
 import type { Row } from "../replica/rows/row.ts";
 import { lagging } from "./availability.ts";
 
@@ -14,13 +16,35 @@ export interface StepOf {
   readonly step: PlanStep;
 }
 
-function indexOf(row: Row): number {
+export function indexOf(row: Row): number {
   return row.details?.member?.index ?? 0;
 }
 
+export function roundOf(row: Row): number {
+  return row.details?.member?.round ?? 0;
+}
+
+/** The members of the runs that the group continues, and then its own. */
+function listsOf({ rows }: Replica, { group }: StepOf): readonly RowList[] {
+  return [...(group.decided.spec.progress?.earlier ?? []), group.id].map(rows.membersOf);
+}
+
 /** The step's members of all rounds, oldest first. */
-function rowsOf({ rows }: Replica, of: StepOf): readonly Row[] {
-  return rows.membersOf(of.group.id).filter((row) => belongsTo(of, row));
+function rowsOf(replica: Replica, of: StepOf): readonly Row[] {
+  return listsOf(replica, of).flatMap((list) => list.filter((row) => belongsTo(of, row)));
+}
+
+/** Visits the step's members that count, newest first, until `isWanted` accepts one. */
+export function findNewest(
+  replica: Replica,
+  of: StepOf,
+  isWanted: (row: Row) => boolean,
+): Row | undefined {
+  for (const list of listsOf(replica, of).toReversed()) {
+    const found = list.findLast((row) => belongsTo(of, row) && counts(of, row) && isWanted(row));
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }
 
 function belongsTo({ step }: StepOf, row: Row): boolean {
@@ -29,15 +53,14 @@ function belongsTo({ step }: StepOf, row: Row): boolean {
 
 /** Members no longer count if their step runs anew with other inputs, or their gang tries again. */
 function counts({ group, number }: StepOf, row: Row): boolean {
-  const { since, gang } = group.decided.spec.progress ?? {};
-  const member = row.details?.member;
-  if (gang !== undefined) return member?.gang?.number === gang.number;
-  return (member?.round ?? 0) >= (since?.[number] ?? 0);
+  const { progress } = group.decided.spec;
+  if (progress?.gang) return row.details?.member?.gang?.number === progress.gang.number;
+  return roundOf(row) >= firstRoundOf(progress, number, indexOf(row));
 }
 
 /** The step's newest member for each index. */
 export function currentRows(replica: Replica, of: StepOf): readonly Row[] {
-  return newestRows(replica, of, (row) => counts(of, row));
+  return newestRows(replica, of, () => true);
 }
 
 /**
@@ -45,27 +68,29 @@ export function currentRows(replica: Replica, of: StepOf): readonly Row[] {
  * no list, because there can be a million.
  */
 export function forEachStanding(
-  { rows }: Replica,
+  replica: Replica,
   of: StepOf,
   visit: (row: Row, index: number) => void,
 ): void {
-  const round = of.group.decided.spec.progress?.round ?? 0;
-  for (const row of rows.membersOf(of.group.id)) {
-    if (!belongsTo(of, row) || !counts(of, row)) continue;
-    const isEarlier = (row.details?.member?.round ?? 0) < round;
-    if (isEarlier && (row.bucket !== "SUCCESS" || rows.retriedBy(row.id) !== undefined)) continue;
-    visit(row, indexOf(row));
+  const { round = 0, steps = "" } = of.group.decided.spec.progress ?? {};
+  const isExcused = steps[of.number] === stepCodes.excused;
+  const isReplaced = (row: Row): boolean =>
+    (row.bucket !== "SUCCESS" && !isExcused) || replica.rows.retriedBy(row.id) !== undefined;
+  for (const list of listsOf(replica, of)) {
+    for (const row of list) {
+      if (!belongsTo(of, row) || !counts(of, row)) continue;
+      if (roundOf(row) >= round || !isReplaced(row)) visit(row, indexOf(row));
+    }
   }
 }
 
 function newestRows(replica: Replica, of: StepOf, isWanted: (row: Row) => boolean): readonly Row[] {
   if (of.step.items === undefined) {
     // A step that has just ended is near the end, so a long chain does not scan all its members.
-    const members = replica.rows.membersOf(of.group.id);
-    const newest = members.findLast((row) => belongsTo(of, row) && isWanted(row));
+    const newest = findNewest(replica, of, isWanted);
     return newest === undefined ? [] : [newest];
   }
-  const rows = rowsOf(replica, of).filter(isWanted);
+  const rows = rowsOf(replica, of).filter((row) => counts(of, row) && isWanted(row));
   return [...new Map(rows.map((row) => [indexOf(row), row])).values()];
 }
 
@@ -75,7 +100,7 @@ function newestRows(replica: Replica, of: StepOf, isWanted: (row: Row) => boolea
  */
 export function successfulRows(replica: Replica, of: StepOf): readonly Row[] {
   const { progress } = of.group.decided.spec;
-  const found = newestRows(replica, of, (row) => row.bucket === "SUCCESS" && counts(of, row));
+  const found = newestRows(replica, of, (row) => row.bucket === "SUCCESS");
   const isDone = progress?.steps[of.number] === stepCodes.succeeded;
   const expected = progress?.tallies[of.number]?.succeeded ?? Number(isDone);
   if (found.length >= expected) return found;
@@ -91,8 +116,12 @@ export function earlierMembers(replica: Replica, of: StepOf): Earlier {
   const round = of.group.decided.spec.progress?.round ?? 0;
   if (round === 0) return new Map();
   const kept = of.step.items === undefined ? [] : successfulRows(replica, of);
-  return new Map<number, { id: string; isKept: boolean }>([
-    ...rowsOf(replica, of).map((row) => [indexOf(row), { id: row.id, isKept: false }] as const),
-    ...kept.map((row) => [indexOf(row), { id: row.id, isKept: true }] as const),
+  return new Map([
+    ...rowsOf(replica, of).map((row) => earlierEntry(row, false)),
+    ...kept.map((row) => earlierEntry(row, true)),
   ]);
+}
+
+function earlierEntry(row: Row, isKept: boolean) {
+  return [indexOf(row), { id: row.id, round: roundOf(row), isKept }] as const;
 }

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isUnfinished } from "../../core/group/advance.ts";
-import { inlineItems } from "../../core/group/inline-items.ts";
-import { isGroup } from "../../core/group/plan.ts";
+import { indexesOf } from "../../core/group/inline-items.ts";
+import { isGroup, type Plan } from "../../core/group/plan.ts";
 import { stepCodes } from "../../core/group/progress.ts";
 import type { GroupCounts, MembersQuery, MembersView, MemberView } from "../../core/group/view.ts";
 import { limits } from "../../core/limits.ts";
@@ -34,8 +34,10 @@ export async function memberViews(
 ): Promise<MembersView> {
   if (!isGroup(group.decided.spec) && step === undefined)
     return { total: 0, members: [], parts: [] };
-  const of = await arrayOf(deps, group, step);
-  const { total, indexAt, isGoing } = extentOf(deps, of);
+  const plan = isGroup(group.decided.spec) ? await deps.plans.of(group.decided.spec) : [];
+  const of = arrayOf(plan, group, step);
+  const { total, isGoing } = extentOf(deps, of);
+  const indexAt = indexesOf(plan, of.step);
   const [unlaunched, rest] = isGoing
     ? (["WAITING", "waiting"] as const)
     : (["SKIPPED", "skipped"] as const);
@@ -69,22 +71,16 @@ export async function memberViews(
   return { total, members: [...page.values()], parts };
 }
 
-function extentOf({ presenter }: MemberViewsDeps, { group, number, step: { items } }: StepOf) {
+function extentOf({ presenter }: MemberViewsDeps, { group, number }: StepOf) {
   const { array, progress } = group.decided.spec;
   const code = progress?.steps[number] ?? stepCodes.pending;
   return {
     total: array?.total ?? progress?.tallies[number]?.total ?? 0,
-    indexAt: items?.kind === "range" ? inlineItems(items).indexAt : (at: number) => at + 1,
     isGoing: isUnfinished(code) && !isFinal(presenter.stateOf(group)),
   };
 }
 
-async function arrayOf(
-  { plans }: MemberViewsDeps,
-  group: TaskRecord,
-  name: string | undefined,
-): Promise<StepOf> {
-  const plan = isGroup(group.decided.spec) ? await plans.of(group.decided.spec) : [];
+function arrayOf(plan: Plan, group: TaskRecord, name: string | undefined): StepOf {
   const number = plan.findIndex((each) => each.name === (name ?? ""));
   const step = plan[number];
   if (step?.items !== undefined) return { group, number, step };

@@ -1,17 +1,9 @@
 import { BlanketError } from "../../core/errors.ts";
-import { inlineItems, numbered, plainItem } from "../../core/group/inline-items.ts";
-import { formatOfPath, readItemFile } from "../../core/group/item-file.ts";
-import type { Items } from "../../core/group/items.ts";
-import { arrayPlan, itemsPath, type Plan, planPath } from "../../core/group/plan.ts";
-import { limits } from "../../core/limits.ts";
-import { outputsOf } from "../../core/output/referenced-files.ts";
-import { parseFileList } from "../../core/task/file-reference.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { arrayPlan, type Plan, planPath } from "../../core/group/plan.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { readWhole } from "../files/blob-text.ts";
 import type { Replica } from "../replica/replica.ts";
 import { type BlobDeps, requireBlob } from "./availability.ts";
-import { type StepOf, successfulRows } from "./member-rows.ts";
 
 export interface PlansDeps extends BlobDeps {
   readonly replica: Replica;
@@ -43,7 +35,7 @@ export function createPlans(deps: PlansDeps): Plans {
   };
 }
 
-async function readOwnFile(
+export async function readOwnFile(
   deps: PlansDeps,
   spec: TaskSpec,
   path: string,
@@ -53,65 +45,4 @@ async function readOwnFile(
   if (file === undefined) throw new BlanketError("FILES_GONE", `${what} is missing.`);
   await requireBlob(deps, file, what);
   return readWhole(deps.ports.files.readBlob(file.sha256), file.sizeBytes);
-}
-
-/**
- * The items of a step, which are the same on every node. Undefined if it is a single task.
- * @throws NODE_AWAY, NODE_SYNCING, FILES_GONE, FILE_UNKNOWN, FIELD_INVALID
- */
-export async function readItems(
-  deps: PlansDeps,
-  of: StepOf,
-  plan: Plan,
-): Promise<Items | undefined> {
-  const { items } = of.step;
-  const read = () => readOwnFile(deps, of.group.decided.spec, itemsPath, "the file of items");
-  switch (items?.kind) {
-    case undefined:
-      return undefined;
-    case "range":
-    case "matrix":
-    case "list":
-      return inlineItems(items);
-    case "nodes":
-      return numbered(items.names.length, (position) => {
-        const node = items.names[position] ?? "";
-        return { ...plainItem(node), node };
-      });
-    case "file":
-      return readItemFile(await read(), items.format, "the file of items");
-    case "uploads": {
-      const files = parseFileList(new TextDecoder().decode(await read()));
-      return numbered(files.length, (position) => {
-        const file = files[position];
-        // A command would take a path that starts with a dash for an option.
-        return { ...plainItem(file?.path.replace(/^-/, "./-") ?? ""), ...(file && { file }) };
-      });
-    }
-    case "output":
-      return readOutput(deps, of.group, plan, items);
-  }
-}
-
-async function readOutput(
-  deps: PlansDeps,
-  group: TaskRecord,
-  plan: Plan,
-  { step: number, file }: { readonly step: number; readonly file: string },
-): Promise<Items> {
-  const step = plan[number];
-  const [row] = step ? successfulRows(deps.replica, { group, number, step }) : [];
-  const record = row && (await deps.replica.fetch(row.id));
-  const outputs = record && outputsOf(record);
-  if (outputs) await requireBlob(deps, outputs, `the outputs of ${step?.name}`);
-  const found = outputs && (await deps.ports.files.openInTree(outputs.sha256, file));
-  if (!found)
-    throw new BlanketError("FILE_UNKNOWN", `${step?.name} did not produce the file ${file}.`);
-  if (found.sizeBytes > limits.itemsBytesMax) {
-    throw new BlanketError(
-      "FIELD_INVALID",
-      `${file} is larger than ${limits.itemsBytesMax / 2 ** 20} MiB.`,
-    );
-  }
-  return readItemFile(await readWhole(found.read(), found.sizeBytes), formatOfPath(file), file);
 }

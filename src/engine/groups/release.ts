@@ -9,10 +9,9 @@ import { accepted } from "../../core/group/member-records.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { hasFailed, isFinal, ownState, type TaskState } from "../../core/task/state.ts";
-import type { Stalls } from "../query/stalls.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
-import { causeOf, isTemporary, problemOf } from "./availability.ts";
+import { problemOf } from "./availability.ts";
 import {
   assertInheritable,
   type Inputs,
@@ -26,7 +25,6 @@ import type { Proposal } from "./propose.ts";
 
 export interface ReleaseDeps extends InputsDeps {
   readonly gone: GoneNumbers;
-  readonly stalls: Stalls;
 }
 
 /** The end of a dependency. `record` is undefined if the task was deleted. */
@@ -50,17 +48,6 @@ export function mayBeReleased({ replica }: ReleaseDeps, spec: TaskSpec): boolean
  * @see docs/protocol.md#dependencies
  */
 export async function release(deps: ReleaseDeps, task: TaskRecord): Promise<Proposal | undefined> {
-  try {
-    const proposal = await nextChange(deps, task);
-    deps.stalls.note(task.id, undefined);
-    return proposal;
-  } catch (error) {
-    if (isTemporary(error)) deps.stalls.note(task.id, causeOf(error));
-    throw error;
-  }
-}
-
-async function nextChange(deps: ReleaseDeps, task: TaskRecord): Promise<Proposal | undefined> {
   const { spec } = task.decided;
   const found = await Promise.all(unended(spec).map((each) => endOf(deps, each)));
   const ends = new Map(found.flatMap((end) => (end ? [[end.dependency.id, end] as const] : [])));

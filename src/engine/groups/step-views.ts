@@ -1,10 +1,13 @@
 import { countEnds, isBad, isUnfinished } from "../../core/group/advance.ts";
+import { describeAnswer, openQuestions } from "../../core/group/approval.ts";
 import { arrayCounts, describeCounts } from "../../core/group/counts.ts";
-import type { Plan } from "../../core/group/plan.ts";
-import { type Progress, stepCodes } from "../../core/group/progress.ts";
+import type { Plan, PlanStep } from "../../core/group/plan.ts";
+import { type Approval, type Progress, stepCodes } from "../../core/group/progress.ts";
+import { describeCondition } from "../../core/group/step-controls.ts";
 import type { GroupCounts, StepView } from "../../core/group/view.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
 import type { MemberStates } from "../query/member-states.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
@@ -22,6 +25,7 @@ type Status = Pick<StepView, "state" | "reason"> & Partial<StepView>;
 const states: Readonly<Record<string, TaskState>> = {
   [stepCodes.succeeded]: "SUCCESS",
   [stepCodes.failed]: "ERROR",
+  [stepCodes.excused]: "ERROR",
   [stepCodes.cancelled]: "STOPPED",
 };
 
@@ -41,7 +45,7 @@ export async function stepViews(
     const of = { group, number, step };
     const needs = step.sensor === undefined ? step.needs : [...step.needs, step.sensor];
     const status =
-      (progress && (await launched(deps, of, progress))) ??
+      (progress && (endedByRun(progress, number) ?? (await launched(deps, of, progress)))) ??
       unlaunched(of, needs, plan, progress, isOver);
     views.push({
       name: step.name,
@@ -49,6 +53,8 @@ export async function stepViews(
       needs: needs.map((need) => plan[need]?.name ?? ""),
       if: step.condition,
       isArray: step.items !== undefined,
+      allowFailure: step.allowsFailure === true,
+      approval: approvalView(progress?.approvals?.[number]),
       task: null,
       node: null,
       counts: null,
@@ -62,6 +68,25 @@ export async function stepViews(
   return views;
 }
 
+function approvalView(approval: Approval | undefined): StepView["approval"] {
+  if (approval === undefined) return null;
+  const { question, askedAt, answer } = approval;
+  return {
+    question,
+    askedAt: rfc3339(askedAt),
+    answer: answer ? (answer.isApproved ? "approved" : "rejected") : null,
+    by: answer?.by ?? null,
+    at: answer ? rfc3339(answer.at) : null,
+  };
+}
+
+/** The end of a step that the run itself has ended. */
+function endedByRun({ problems, approvals }: Progress, number: number): Status | undefined {
+  const [problem, answer] = [problems?.[number], approvals?.[number]?.answer];
+  if (answer?.isApproved === false) return { state: "STOPPED", reason: describeAnswer(answer) };
+  return problem === undefined ? undefined : { state: "ERROR", reason: problem };
+}
+
 async function launched(
   deps: StepViewsDeps,
   of: StepOf,
@@ -69,9 +94,7 @@ async function launched(
 ): Promise<Status | undefined> {
   const { replica, presenter, memberStates } = deps;
   const code = progress.steps[of.number] ?? stepCodes.pending;
-  const problem = progress.problems?.[of.number];
-  if (problem !== undefined) return { state: "ERROR", reason: problem };
-  if (code !== stepCodes.running && states[code] === undefined) return undefined;
+  if (!hasMembers(progress, of.number, code)) return undefined;
   const rows = currentRows(replica, of);
   const record = rows[0] && (await replica.fetch(rows[0].id));
   const first = record && presenter.show(record);
@@ -89,8 +112,15 @@ async function launched(
   return { ...arrayStatus(code, counts, rows), launchedAt, startedAt: first?.startedAt ?? null };
 }
 
+/** An array that follows another is stranded if some of its members are. */
+function hasMembers({ tallies }: Progress, step: number, code: string): boolean {
+  if (code === stepCodes.stranded) return tallies[step]?.skipped !== undefined;
+  return code === stepCodes.running || states[code] !== undefined;
+}
+
 function arrayStatus(code: string, counts: GroupCounts, rows: readonly Row[]): Status {
-  const state = states[code] ?? (counts.waiting < counts.total ? "RUNNING" : "WAITING");
+  const unfinished = counts.waiting < counts.total ? "RUNNING" : "WAITING";
+  const state = states[code] ?? (code === stepCodes.stranded ? "SKIPPED" : unfinished);
   const endedAt = isFinal(state)
     ? rows.reduce((last, row) => Math.max(last, row.finishedAt), 0)
     : 0;
@@ -108,22 +138,32 @@ function unlaunched(
   const codeOf = (each: number): string => progress?.steps[each] ?? stepCodes.pending;
   const those = (matches: (code: string) => boolean): string =>
     needs.flatMap((need) => (matches(codeOf(need)) ? (plan[need]?.name ?? "") : [])).join(", ");
-  if (codeOf(number) === stepCodes.unneeded) {
-    return skipped(
-      step.condition === "failure"
-        ? "no step that it needs failed"
-        : `${those((code) => code === stepCodes.unneeded)} did not run`,
-    );
-  }
-  if (codeOf(number) === stepCodes.stranded) {
-    const isCancelled = group.decided.spec.cancelledIn === progress?.round;
-    return skipped(isCancelled ? "the run was cancelled" : `${those(isBad)} did not succeed`);
-  }
+  if (codeOf(number) === stepCodes.unneeded) return skipped(whyUnneeded(step, those));
+  if (codeOf(number) === stepCodes.stranded)
+    return skipped(whyStopped(group.decided.spec) ?? `${those(isBad)} did not succeed`);
   if (isOver) return skipped("the run ended before this step");
+  const asked = openQuestions(group.decided.spec).find((open) => open.step === number);
+  if (asked) return { state: "BLOCKED", reason: `waiting for approval: ${asked.question}` };
   const awaited = those(isUnfinished);
   return awaited === ""
     ? { state: "WAITING", reason: null }
     : { state: "BLOCKED", reason: `waiting for ${awaited}` };
+}
+
+function whyUnneeded(
+  step: PlanStep,
+  those: (matches: (code: string) => boolean) => string,
+): string {
+  if (step.condition === "failure" && those(isBad) === "") return "no step that it needs failed";
+  const absent = step.condition === "success" ? those((code) => code === stepCodes.unneeded) : "";
+  const isOwn = step.onlyIf !== undefined && (absent === "" || absent === `${step.name}.wait`);
+  return isOwn ? `it runs only if ${describeCondition(step)}` : `${absent} did not run`;
+}
+
+function whyStopped({ cancelledIn, progress }: TaskSpec): string | undefined {
+  if (cancelledIn === progress?.round || progress?.teardown === "cancelled")
+    return "the run was cancelled";
+  return progress?.teardown && "the run exceeded its run_timeout";
 }
 
 function skipped(reason: string): Status {

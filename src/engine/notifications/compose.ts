@@ -1,3 +1,5 @@
+import { describeQuestions } from "../../core/group/approval.ts";
+import { shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import {
   attemptDurationMs,
@@ -50,14 +52,12 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
 
 function messageOf({ ports, presenter }: ComposeDeps, { id, record, notice }: Owed): Message {
   const { missed } = notice;
-  if (missed === undefined)
-    return taskMessage(
-      id,
-      notice,
-      presenter.show(record),
-      attemptDurationMs(record, ports.clock.now()),
-    );
-  return missedMessage(id, notice, record.decided.spec.named?.name ?? "", missed);
+  const { spec } = record.decided;
+  if (missed !== undefined) return missedMessage(id, notice, spec.named?.name ?? "", missed);
+  const task = presenter.show(record);
+  const answer = `Run \`blanket approve ${record.id.slice(0, shortIdDigits)}\`, or \`reject\`.`;
+  const reason = notice.event === "approval" ? `${describeQuestions(spec)} ${answer}` : task.reason;
+  return taskMessage(id, notice, { ...task, reason }, attemptDurationMs(record, ports.clock.now()));
 }
 
 /** A missing log must not delay the message. */

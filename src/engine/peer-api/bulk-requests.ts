@@ -24,9 +24,11 @@ export function createBulkHandler(deps: BulkRequestsDeps): BulkHandler {
     if (request.kind === "workers") {
       return { head: bytes, body: serveWorkers(from, request, signal) };
     }
-    if (request.kind === "blob") {
+    if (request.kind === "blob" || request.kind === "slice") {
       const { sha256 } = request;
-      return (await files.hasBlob(sha256)) ? { head: bytes, body: files.readBlob(sha256) } : absent;
+      const slice = request.kind === "slice" ? ([request.start, request.end] as const) : undefined;
+      if (!(await files.hasBlob(sha256))) return absent;
+      return { head: bytes, body: files.readBlob(sha256, slice) };
     }
     if (request.kind === "archive") {
       const body = await files.pack(request.id, request.attempt);

@@ -12,6 +12,7 @@ import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts
 import { fetchFiles } from "../files/file-lists.ts";
 import type { Members } from "../membership/members.ts";
 import { type SendDeps, sendTest } from "../notifications/send.ts";
+import type { TypeVersions } from "../replica/type-versions.ts";
 import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import type { UsageMeter } from "../stats/usage-meter.ts";
 import { localSpec } from "../submission/checked-spec.ts";
@@ -29,6 +30,7 @@ interface NodeRequestsDeps extends ProgressDeps, SendDeps {
   readonly keyringSync: KeyringSync;
   readonly localStatus: LocalStatus;
   readonly usageMeter: UsageMeter;
+  readonly typeVersions: TypeVersions;
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
-import { laneOf } from "../../core/pool/membership.ts";
+import { laneOf, permitRule } from "../../core/pool/membership.ts";
 import { createWaiters, type Waiter, type Waiters } from "../../core/pool/waiters.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
@@ -60,11 +60,11 @@ export function createPoolQueues(deps: PoolQueuesDeps): PoolQueues {
 
   deps.replica.onReplaced((record, before) => {
     // An edit may have taken the task out of its pool.
-    touch(record.id, before?.decided.spec.concurrency?.pool);
-    touch(record.id, record.decided.spec.concurrency?.pool);
+    touch(record.id, before && permitRule(before.decided.spec)?.pool);
+    touch(record.id, permitRule(record.decided.spec)?.pool);
   });
   return {
-    touch: ({ id, decided }) => touch(id, decided.spec.concurrency?.pool),
+    touch: ({ id, decided }) => touch(id, permitRule(decided.spec)?.pool),
     recheck: (id) => touch(id, poolOf.get(id)),
     of(pool) {
       update();
@@ -86,8 +86,9 @@ function waiterOf({ ports, replica, startGate }: PoolQueuesDeps, id: TaskId): Wa
   const record = task?.hidden ?? task?.published;
   if (record === undefined || startGate.blocker(record)?.kind !== "no-permit") return undefined;
   const { value, spec } = record.decided;
+  const rule = permitRule(spec);
   return (
-    spec.concurrency && {
+    rule && {
       id,
       priority: spec.priority,
       createdAt: record.createdAt,
@@ -95,7 +96,7 @@ function waiterOf({ ports, replica, startGate }: PoolQueuesDeps, id: TaskId): Wa
       attempt: value.n + 1,
       revision: value.rev,
       lane: laneOf(ports.hash, spec),
-      rule: spec.concurrency,
+      rule,
     }
   );
 }

@@ -4,6 +4,7 @@ import { limits } from "../../core/limits.ts";
 import {
   declaredRule,
   laneOf,
+  permitRule,
   perValueOf,
   rulesOf,
   strictest,
@@ -91,7 +92,9 @@ function showLimits(override: number | undefined, rule: Partial<PoolRule> = {}) 
 /** Tasks keep the table that they were submitted with, and the smallest limit applies. */
 function ruleInForce({ replica }: PoolViewDeps, ids: readonly TaskId[]): PoolRule | undefined {
   return strictest(
-    ids.flatMap((id) => replica.rows.get(id)?.record?.decided.spec.concurrency ?? []),
+    ids
+      .flatMap((id) => replica.rows.get(id)?.record ?? [])
+      .flatMap(({ decided }) => permitRule(decided.spec) ?? []),
   );
 }
 
@@ -112,7 +115,7 @@ function showTask({ replica, startGate, members }: PoolViewDeps, id: TaskId): Po
 }
 
 function shownValue({ decided: { spec } }: TaskRecord): string | null {
-  const per = spec.concurrency?.per;
+  const per = permitRule(spec)?.per;
   if (per === undefined) return null;
   return maskSecrets({ [per]: perValueOf(spec) })[per]?.slice(0, limits.labelBytesMax) ?? null;
 }
@@ -120,9 +123,10 @@ function shownValue({ decided: { spec } }: TaskRecord): string | null {
 /** The holders that a task without a permit waits for. */
 export function holdersAhead(deps: PoolViewDeps, record: TaskRecord): readonly PoolTaskView[] {
   const { spec } = record.decided;
-  if (!spec.concurrency || deps.startGate.blocker(record)?.kind !== "no-permit") return [];
+  const rule = permitRule(spec);
+  if (!rule || deps.startGate.blocker(record)?.kind !== "no-permit") return [];
   const own = laneOf(deps.ports.hash, spec);
-  const { permits } = deps.named.get("pool", spec.concurrency.pool) ?? emptyPool;
+  const { permits } = deps.named.get("pool", rule.pool) ?? emptyPool;
   return permits.flatMap(([id, , , , lane]) =>
     lane === own && id !== record.id ? showTask(deps, id) : [],
   );

@@ -134,7 +134,7 @@ interface Source {
 }
 
 function sourcesFor(rows: TaskIndex, filter: TaskFilter): readonly Source[] {
-  const { ids, states, parent, members, ...others } = filter;
+  const { ids, states, parent, earlierParents = [], members, ...others } = filter;
   if (ids !== undefined) {
     const list = [...new Set(ids)]
       .flatMap((id) => rows.get(id) ?? [])
@@ -143,7 +143,11 @@ function sourcesFor(rows: TaskIndex, filter: TaskFilter): readonly Source[] {
   }
   const isPlain = Object.values(others).every((value) => value === undefined);
   if (parent !== undefined) {
-    return [{ list: rows.membersOf(parent as TaskId), isWhole: isPlain && states === undefined }];
+    const isWhole = isPlain && states === undefined;
+    return [...earlierParents, parent as TaskId].map((id) => ({
+      list: rows.membersOf(id),
+      isWhole,
+    }));
   }
   return bucketsFor(rows, states).map((bucket) => ({
     list: members === true ? rows.bucket(bucket) : rows.topLevel(bucket),
@@ -199,9 +203,9 @@ function rowMatches(deps: ListingDeps, row: Row, filter: TaskFilter): boolean {
 }
 
 /** A retry also replaces the members of a step that then runs with fewer items, or not at all. */
-function isRetried({ replica }: ListingDeps, row: Row, { sinceRound }: TaskFilter): boolean {
-  const { round = 0, step = "" } = row.details?.member ?? {};
-  return round < (sinceRound?.get(step) ?? 0) || replica.rows.retriedBy(row.id) !== undefined;
+function isRetried({ replica }: ListingDeps, row: Row, { firstRound }: TaskFilter): boolean {
+  const { round = 0, step = "", index = 0 } = row.details?.member ?? {};
+  return round < (firstRound?.(step, index) ?? 0) || replica.rows.retriedBy(row.id) !== undefined;
 }
 
 /** The state of an open or claimed task is computed, so its row holds the whole record. */

@@ -1,5 +1,5 @@
 import { namedId } from "../../core/named/named.ts";
-import { laneOf } from "../../core/pool/membership.ts";
+import { laneOf, permitRule } from "../../core/pool/membership.ts";
 import { emptyPool, shortageOf, useOf } from "../../core/pool/pool.ts";
 import { describeShortage } from "../../core/pool/view.ts";
 import { votersOf } from "../../core/task/record.ts";
@@ -22,7 +22,7 @@ export interface PoolReasonDeps {
 
 /** Why a task that lacks only a permit has none. */
 export function whyNoPermit(deps: PoolReasonDeps, spec: TaskSpec): string | null {
-  const { concurrency: rule } = spec;
+  const rule = permitRule(spec);
   if (rule === undefined) return null;
   const held = whyPoolHeld(deps, rule.pool);
   if (held !== undefined) return `the pool ${rule.pool} cannot grant permits: ${held}`;

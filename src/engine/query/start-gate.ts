@@ -5,6 +5,7 @@ import {
   type StartFacts,
   startBlocker,
 } from "../../core/placement/start-blocker.ts";
+import { permitRule } from "../../core/pool/membership.ts";
 import { isPermitted } from "../../core/pool/pool.ts";
 import { type Value, initialValue } from "../../core/register/value.ts";
 import { whyLeased, whyOwnerAway } from "../../core/task/lost-owner.ts";
@@ -89,8 +90,8 @@ export function createStartGate(deps: StartGateDeps): StartGate {
 }
 
 function hasPermit({ named }: StartGateDeps, record: TaskRecord): boolean {
-  const { concurrency } = record.decided.spec;
-  const pool = concurrency && named.get("pool", concurrency.pool);
+  const rule = permitRule(record.decided.spec);
+  const pool = rule && named.get("pool", rule.pool);
   return pool !== undefined && isPermitted(pool, record);
 }
 

@@ -2,7 +2,8 @@ import { imageFor } from "../../core/driver/choice.ts";
 import { jobStatusOf } from "../../core/driver/job.ts";
 import { describeFeatures } from "../../core/features.ts";
 import { canExpire, isGang } from "../../core/gang/gang.ts";
-import { describeCounts, groupView } from "../../core/group/counts.ts";
+import { openQuestions } from "../../core/group/approval.ts";
+import { describeProgress, groupView } from "../../core/group/counts.ts";
 import { describeDependencies, unended } from "../../core/group/dependency.ts";
 import { isGroup } from "../../core/group/plan.ts";
 import type { Restraint } from "../../core/group/restraint.ts";
@@ -85,7 +86,8 @@ export function createTaskPresenter(deps: PresenterDeps): TaskPresenter {
 function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): TaskView {
   const { spec } = record.decided;
   const state = deps.startGate.stateOf(record);
-  const entry = lookup(spec.type);
+  const pinned = spec.typeVersion && deps.ports.types.lookup(spec.type, spec.typeVersion);
+  const entry = pinned || lookup(spec.type);
   const type = entry?.type && typeToRun(entry.type, spec);
   const { defaults, given } = runVariables(type, spec, deps.options.strictEnvironment);
   const group = groupOf(deps, record, state);
@@ -174,7 +176,7 @@ function reasonFor(
   if (state === "HELD") return deps.startGate.heldReason(record) ?? null;
   const { spec, value } = record.decided;
   if (state === "LOST" && value.phase !== "CLOSED") return givenUpReason;
-  if (state === "SCHEDULED") return value.n > 0 ? whyDelayed(deps, record) : null;
+  if (state === "SCHEDULED") return value.n > 0 && !group ? whyDelayed(deps, record) : null;
   if (state === "BLOCKED")
     return deps.stalls.explain(record.id, `waiting for ${describeDependencies(unended(spec))}`);
   if (isFinal(state)) return null;
@@ -200,9 +202,9 @@ function whyUnfinished(
   if (inGang !== undefined) return deps.stalls.explain(record.id, inGang);
   if (blocker?.kind === "restrained" && !isOrHasHeldAttempt(deps, record))
     return whyRestrained(deps, spec, blocker.why);
-  if (group !== undefined) return groupReason(deps, record, state, group);
+  if (group && kind !== "no-permit") return groupReason(deps, record, state, group);
   if (state !== "WAITING") return null;
-  const lacksPermit = kind === "no-permit" && isRunnable(deps, needsOf(spec));
+  const lacksPermit = kind === "no-permit" && (group || isRunnable(deps, needsOf(spec)));
   return lacksPermit ? whyNoPermit(deps, spec) : whyUnclaimed(deps, record);
 }
 
@@ -225,7 +227,7 @@ function groupReason(
   state: TaskState,
   group: GroupView,
 ): string {
-  const counts = `${spec.cancelledIn === value.n ? "cancelling: " : ""}${describeCounts(group)}`;
+  const counts = describeProgress({ spec, value }, group);
   const unfinished = state === "PAUSED" ? [] : unfinishedMembers(deps, spec);
   const held = unfinished.find((member) => isOrHasHeldAttempt(deps, member));
   const stalled = unfinished.find((member) => isStalled(deps, member));
@@ -256,8 +258,9 @@ function isOrHasHeldAttempt(deps: PresenterDeps, record: TaskRecord): boolean {
   return unfinishedMembers(deps, spec).some((member) => isOrHasHeldAttempt(deps, member));
 }
 
-/** Whether the member is a group that lacks a record or data, or has such a member. */
+/** Whether the member is a group that lacks a record, data or an approval, or has such a member. */
 function isStalled(deps: PresenterDeps, { id, decided: { spec } }: TaskRecord): boolean {
+  if (openQuestions(spec).length > 0) return true;
   if (deps.stalls.has(id) || deps.memberStates.damagedMember(spec.progress)) return true;
   return unfinishedMembers(deps, spec).some((member) => isStalled(deps, member));
 }

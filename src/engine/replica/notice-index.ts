@@ -102,9 +102,11 @@ function unsettle({ unsettled, listeners }: State, id: TaskId): void {
 }
 
 function endingOf(record: TaskRecord): Ending | undefined {
-  const { type, name, schedule, tags, notify } = record.decided.spec;
+  const { type, name, schedule, tags, notify, workflow, member } = record.decided.spec;
   const [at, state] = [finishedAt(record), ownState(record)];
   if (at === 0 || state === "STOPPED" || record.imported !== undefined) return undefined;
+  // A nested run reports only its approvals.
+  if (workflow && member) return undefined;
   // A success on one node says nothing about the runs that are pinned to another.
   const series = schedule ? [schedule.name, pinnedNode(tags)] : { type, name };
   // A deep copy, because a decoded string is a slice that keeps its whole record in memory.

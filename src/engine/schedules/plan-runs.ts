@@ -13,6 +13,7 @@ import type { Workers } from "../execution/workers.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
 import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { TypeVersions } from "../replica/type-versions.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
 import { assertQueueNotFull } from "../submission/submit.ts";
 import { whyUnrunnable } from "./why-unrunnable.ts";
@@ -24,6 +25,7 @@ interface RunPlannerDeps {
   readonly replica: Replica;
   readonly members: Members;
   readonly workers: Workers;
+  readonly typeVersions: TypeVersions;
 }
 
 /** Constraints on the nodes that a tick's runs are pinned to, by node name. */

@@ -6,20 +6,15 @@ import { mergeResources } from "../../core/resources/resources.ts";
 import { type TaskSpec, withOptionsApplied } from "../../core/task/spec.ts";
 import type { CheckContext, PlainSubmission } from "../../core/task/submission.ts";
 import { pickUserFields } from "../../core/task/user-fields.ts";
-import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import { fetchBlobs } from "../files/fetch-blobs.ts";
+import { fetchFiles } from "../files/file-lists.ts";
 import { callNode, nodeAway } from "../membership/call-node.ts";
 import { assertDriverRunsGangs, assertDriverSpelled } from "../membership/known-drivers.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
-import type { Members } from "../membership/members.ts";
+import type { PinPlanDeps } from "./pin-plan.ts";
 import { planWorkflow } from "./plan-workflow.ts";
 import { specOf } from "./submission-spec.ts";
 
-interface CheckedSpecDeps {
-  readonly ports: EnginePorts;
-  readonly options: EngineOptions;
-  readonly members: Members;
-}
+export type CheckedSpecDeps = PinPlanDeps;
 
 /**
  * Builds a submission's spec and validates it against its task type. If the type is not installed
@@ -36,7 +31,7 @@ export async function checkedSpec(
   if (validator === undefined) return localSpec(deps, submission, submittedBy, context);
   const request = { kind: "check", submission, submittedBy, ...(context && { context }) } as const;
   const { spec } = await callNode(deps, validator, request, "spec");
-  const unreachable = await fetchBlobs(deps, spec.files.filter(isPlanFile), [validator]);
+  const { unreachable } = await fetchFiles(deps, spec.files.filter(isPlanFile), [validator]);
   if (unreachable.length > 0) throw nodeAway(deps, validator, false);
   // An older node drops the fields that it does not know, so restore them.
   return withOptionsApplied({
@@ -66,7 +61,7 @@ export async function localSpec(
   const planned =
     type?.steps === undefined || context.step !== undefined
       ? spec
-      : await planWorkflow(deps.ports, { type, submission, spec, context }, (step, stepContext) =>
+      : await planWorkflow(deps, { type, submission, spec, context }, (step, stepContext) =>
           checkedSpec(deps, step, submittedBy, stepContext),
         );
   return gang === undefined ? planned : asGang(planned, gang);

@@ -27,6 +27,7 @@ import type { Members } from "../membership/members.ts";
 import type { StartGate } from "../query/start-gate.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
+import type { TypeVersions } from "../replica/type-versions.ts";
 import { moveVoters } from "../replication/move-voters.ts";
 
 interface CreatorDeps {
@@ -45,6 +46,7 @@ interface CreatorDeps {
   readonly startGate: StartGate;
   readonly health: Health;
   readonly picker: Picker;
+  readonly typeVersions: TypeVersions;
 }
 
 /** Creates tasks that have no idempotency key. */

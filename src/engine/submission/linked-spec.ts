@@ -28,11 +28,11 @@ import type { Members } from "../membership/members.ts";
 import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
-import { checkedSpec } from "./checked-spec.ts";
-import { itemVariables } from "./plan-workflow.ts";
+import { checkedSpec, type CheckedSpecDeps } from "./checked-spec.ts";
+import { itemVariables } from "./plan-step.ts";
 import { assertSpecSize, givenHash } from "./submission-spec.ts";
 
-export interface LinkedSpecDeps {
+export interface LinkedSpecDeps extends CheckedSpecDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
@@ -64,7 +64,7 @@ export async function linkedSpec(
   submission: Submission,
   submittedBy: string,
 ): Promise<TaskSpec> {
-  const { after: wanted = [], array, key, environment, inherits } = submission;
+  const { after: wanted = [], array, key, environment } = submission;
   if (wanted.length === 0 && array === undefined) {
     return checkedGroup(submission, await checkedSpec(deps, submission, submittedBy));
   }
@@ -79,7 +79,7 @@ export async function linkedSpec(
     ...checked,
     environment,
     ...(key !== undefined && { givenHash: givenHash(deps.ports.hash, submission) }),
-    ...(after.length > 0 && { after, ...(inherits && { inherits }) }),
+    ...(after.length > 0 && { after }),
     ...(array && source && arrayFields(deps, array, source, checked)),
   };
   assertSpecSize(spec);
@@ -112,7 +112,9 @@ function itemsUploadOf(array: ArrayRequest | undefined): string | undefined {
   return array && "path" in array.items ? array.items.path : undefined;
 }
 
-function checkedGroup({ files, array }: Submission, spec: TaskSpec): TaskSpec {
+function checkedGroup({ files, array, inherits }: Submission, checked: TaskSpec): TaskSpec {
+  const spec =
+    inherits && (checked.after ?? checked.workflow?.given) ? { ...checked, inherits } : checked;
   if (!isGroup(spec)) return spec;
   const reserved = files.find(
     (file) => isGroupFile(file) && file.path !== itemsUploadOf(array),

@@ -1,76 +1,63 @@
-import { keeperDriverName } from "../../core/driver/names.ts";
 import { BlanketError } from "../../core/errors.ts";
-import type { InlineItems } from "../../core/group/array.ts";
-import { inlineItems } from "../../core/group/inline-items.ts";
-import { formatOfPath } from "../../core/group/item-file.ts";
-import { accepted } from "../../core/group/member-records.ts";
-import { isPlanFile, planPath, type PlanStep, variablePrefix } from "../../core/group/plan.ts";
+import { pipelinesFeature } from "../../core/features.ts";
+import { isPlanFile, type Plan, planPath, type PlanStep } from "../../core/group/plan.ts";
+import { stepsAbove } from "../../core/group/step-order.ts";
+import { amongAbove, createStepFinder, textOf } from "../../core/group/step-text.ts";
 import { limits } from "../../core/limits.ts";
-import { ownRule, ruleOf, withPool } from "../../core/pool/membership.ts";
-import type { PoolRule } from "../../core/pool/rule.ts";
-import { mergeResources } from "../../core/resources/resources.ts";
-import { type Environment, mergedEnvironment } from "../../core/task-type/environment.ts";
-import type { Step, TaskType } from "../../core/task-type/task-type.ts";
+import type { Step } from "../../core/task-type/task-type.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
-import {
-  isSensor,
-  type RetryPolicy,
-  type TaskSpec,
-  withOptionsApplied,
-  withRequirements,
-} from "../../core/task/spec.ts";
-import type { CheckContext, PlainSubmission } from "../../core/task/submission.ts";
-import {
-  changeUserFields,
-  featuresOfFields,
-  pickUserFields,
-  withoutTimes,
-} from "../../core/task/user-fields.ts";
-import type { EnginePorts } from "../base/ports.ts";
+import { requiring, type TaskSpec } from "../../core/task/spec.ts";
 import { storeText } from "../files/blob-text.ts";
-
-/** A submission of a workflow, and its spec before it has a plan. */
-interface Run {
-  readonly type: TaskType;
-  readonly submission: PlainSubmission;
-  readonly spec: TaskSpec;
-  readonly context: CheckContext;
-}
-
-type CheckStep = (submission: PlainSubmission, context: CheckContext) => Promise<TaskSpec>;
-
-/** The variables that every member of an array gets. */
-export const itemVariables: readonly string[] = ["BLANKET_ITEM", "BLANKET_INDEX"];
+import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
+import { pinPlan, type PinPlanDeps } from "./pin-plan.ts";
+import { type CheckStep, planStep, type Run, type StepInRun } from "./plan-step.ts";
 
 /**
- * Checks every step as if it were submitted now, and stores the result as the run's plan.
+ * Checks every step as if it were submitted now, and stores the result as the run's plan. While an
+ * older node is live, a workflow without new keys is planned as release 0.2.0 would.
  * @throws the errors of `check`, naming the step
  */
 export async function planWorkflow(
-  ports: EnginePorts,
+  deps: PinPlanDeps,
   run: Run,
   check: CheckStep,
 ): Promise<TaskSpec> {
   const { type, spec } = run;
   assertPlannable(run);
-  const steps = type.steps ?? [];
-  const numbers = new Map(steps.map(({ name }, number) => [name, number]));
-  const plan: PlanStep[] = [];
+  const isPinned =
+    type.hasPipelineKeys === true ||
+    featuresSomeNodeLacks(deps, { requires: [pipelinesFeature] }).length === 0;
+  const steps = stepsInRun(deps, type.steps ?? []);
+  const numbers = new Map(steps.map(({ step }, number) => [step.name, number]));
+  // Before the first wait, so that the versions are those that were read.
+  const pin = isPinned ? pinPlan(deps, run, steps) : undefined;
+  const checked: PlanStep[] = [];
   const nested = new Map<string, FileReference>();
-  for (const step of steps) {
-    const planned = await planStep(ports, run, step, check).catch((error: unknown) => {
+  for (const inRun of steps) {
+    const { name } = inRun.step;
+    const planned = await planStep(run, inRun, check).catch((error: unknown) => {
       if (!(error instanceof BlanketError)) throw error;
-      const message = `step ${step.name} of ${type.name}: ${error.message}`;
-      throw new BlanketError(error.code, message, { ...error.details, step: step.name });
+      const message = `step ${name} of ${type.name}: ${error.message}`;
+      throw new BlanketError(error.code, message, { ...error.details, step: name });
     });
     for (const file of planned.spec.files.filter(isPlanFile)) nested.set(file.path, file);
-    plan.push({ ...planned, ...linksOf(step, numbers), spec: { ...planned.spec, files: [] } });
+    const links = linksOf(inRun.step, numbers);
+    checked.push({ ...planned, ...links, spec: { ...planned.spec, files: [] } });
   }
-  const { sha256, sizeBytes } = await storeText(ports, JSON.stringify(plan));
-  const files = [...spec.files, ...nested.values(), { path: planPath(sha256), sha256, sizeBytes }];
-  const workflow = { plan: sha256, steps: plan.length };
-  const requires = [spec, ...plan.map((step) => step.spec)].flatMap((each) => each.requires ?? []);
-  return withRequirements({ ...spec, files, workflow }, [...requires, "groups"]);
+  const { plan = checked, kept = [], workflow = {} } = (await pin?.(checked)) ?? {};
+  const { sha256, sizeBytes } = await storeText(deps.ports, JSON.stringify(plan));
+  for (const file of [...kept, { path: planPath(sha256), sha256, sizeBytes }])
+    nested.set(file.path, file);
+  const files = [...spec.files, ...nested.values()];
+  return requiring(
+    { ...spec, files, workflow: { plan: sha256, steps: plan.length, ...workflow } },
+    ...featuresOf(plan),
+    ...(isPinned ? [pipelinesFeature] : []),
+  );
+}
+
+function featuresOf(plan: Plan): readonly string[] {
+  return [...new Set(["groups", ...plan.flatMap(({ spec }) => spec.requires ?? [])])];
 }
 
 function assertPlannable({ type, submission, context: { within = [] } }: Run): void {
@@ -87,6 +74,18 @@ function assertPlannable({ type, submission, context: { within = [] } }: Run): v
   }
 }
 
+function stepsInRun({ ports }: PinPlanDeps, steps: readonly Step[]): readonly StepInRun[] {
+  const byName = new Map(steps.map((step) => [step.name, step]));
+  const findNamed = createStepFinder(steps);
+  const followed = ({ items }: Step) =>
+    items?.kind === "follow" ? [byName.get(items.step) ?? []].flat() : [];
+  return steps.map((step) => {
+    const target = step.work.kind === "type" ? ports.types.lookup(step.work.name)?.type : undefined;
+    const reads = amongAbove(step, findNamed(textOf(step, target)), byName);
+    return { step, target, reads, follows: [...stepsAbove(step, followed)] };
+  });
+}
+
 function linksOf(step: Step, numbers: ReadonlyMap<string, number>): Omit<PlanStep, "spec"> {
   const { name, condition, sensor, items, maxParallel, maxFailures } = step;
   const numberOf = (other: string): number => numbers.get(other) ?? 0;
@@ -95,113 +94,8 @@ function linksOf(step: Step, numbers: ReadonlyMap<string, number>): Omit<PlanSte
     condition,
     needs: step.needs.map(numberOf),
     ...(sensor !== undefined && { sensor: numberOf(sensor) }),
-    ...(items && {
-      items: items.kind === "output" ? { ...items, step: numberOf(items.step) } : items,
-    }),
+    ...(items && { items: "step" in items ? { ...items, step: numberOf(items.step) } : items }),
     ...(maxParallel !== undefined && { maxParallel }),
     ...(maxFailures !== undefined && { maxFailures }),
   };
-}
-
-async function planStep(
-  { types }: EnginePorts,
-  run: Run,
-  step: Step,
-  check: CheckStep,
-): Promise<Pick<PlanStep, "spec" | "declared">> {
-  const { work, creates } = step;
-  const { deferred = [], within = [] } = run.context;
-  const context = {
-    deferred: [...deferred, ...deferredIn(step)],
-    within: [...within, run.type.name],
-  };
-  const own = creates === undefined ? {} : { creates };
-  if (work.kind === "inline") {
-    // It reads the defaults of its variables from the type when it runs.
-    const checked = await check(submissionOf(run, step, run.submission.environment), {
-      ...context,
-      step: step.name,
-    });
-    const spec = isSensor(work.type.retry) ? asSensor(checked, work.type.retry) : checked;
-    return { spec: { ...spec, ...own, environment: {}, step: step.name } };
-  }
-  const target = types.lookup(work.name)?.type;
-  const strict = target?.isStrict ? { declared: target.variables.map(({ name }) => name) } : {};
-  const { retry, outputs, environment, concurrency, image, ...fields } = work.overrides;
-  const defaults = accepted(strict, { ...mergedEnvironment(run.type, {}), ...environment });
-  const given = submissionOf(run, step, {
-    ...defaults,
-    ...accepted(strict, run.submission.environment),
-  });
-  const resources = mergeResources(fields.resources, given.resources);
-  // As for a step with its own command, a run with the driver `local` uses no containers.
-  const container = image === undefined || given.driver === keeperDriverName ? {} : { image };
-  const checked = await check(
-    { ...fields, ...container, ...given, ...resources, type: work.name, tags: fields.tags },
-    context,
-  );
-  const spec = withOptionsApplied({
-    ...(concurrency ? inStepPool(checked, concurrency, target) : checked),
-    ...own,
-    environment: defaults,
-    retry: retry ?? checked.retry,
-    outputs: [...new Set([...(checked.outputs ?? []), ...outputs])],
-  });
-  return {
-    ...strict,
-    spec: withRequirements(spec, [...(spec.requires ?? []), ...featuresOfFields(spec)]),
-  };
-}
-
-/** @throws FIELD_INVALID if the step's table would replace the type's, or have no effect */
-function inStepPool(spec: TaskSpec, concurrency: PoolRule, type: TaskType | undefined): TaskSpec {
-  if (ownRule(spec) === undefined && spec.workflow === undefined) {
-    const rule = ruleOf({ concurrency, variables: type?.variables ?? [] });
-    return withPool(spec, rule, () => []);
-  }
-  const problem = spec.workflow ? "is a workflow" : "has its own [concurrency] table";
-  const message = `${spec.type} ${problem}; remove concurrency from the step, and set it in the file of ${spec.type}.`;
-  throw new BlanketError("FIELD_INVALID", message, { field: "concurrency" });
-}
-
-/**
- * A sensor's retries are its tries, so the run's `retries` does not apply, and its timeout ends
- * them.
- */
-function asSensor({ retries: _retries, ...spec }: TaskSpec, policy: RetryPolicy): TaskSpec {
-  const { withinMs: own, ...retry } = policy;
-  const withinMs = spec.timeoutMs ?? own;
-  return { ...spec, retry: { ...retry, ...(withinMs ? { withinMs } : {}) } };
-}
-
-/** The step's first member. Options that were given for the run apply to each of its steps. */
-function submissionOf(
-  { type, submission }: Run,
-  { items, gang }: Step,
-  environment: Environment,
-): PlainSubmission {
-  const options = withoutTimes(pickUserFields(submission));
-  return {
-    ...changeUserFields(options, { name: null, labels: null, notify: null }),
-    type: type.name,
-    environment: { ...environment, ...(items && items.kind !== "output" && firstVariables(items)) },
-    tags: [],
-    files: submission.files,
-    ...(gang !== undefined && { gang }),
-  };
-}
-
-function firstVariables(source: InlineItems): Environment {
-  const items = inlineItems(source);
-  return items.count === 0 ? {} : items.at(0).variables;
-}
-
-function deferredIn({ needs, items }: Step): readonly string[] {
-  // A table's columns are not known until the step that writes it has run.
-  const hasColumns = items?.kind === "output" && formatOfPath(items.file) === "table";
-  return [
-    ...needs.map(variablePrefix),
-    ...(items ? itemVariables : []),
-    ...(hasColumns ? [""] : []),
-  ];
 }

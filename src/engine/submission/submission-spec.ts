@@ -2,6 +2,7 @@ import { canonicalText } from "../../core/canonical.ts";
 import { assertDriverFits } from "../../core/driver/check-choice.ts";
 import { chooseDriver } from "../../core/driver/choice.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { pipelinesFeature } from "../../core/features.ts";
 import { limits } from "../../core/limits.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
 import { ruleOf, withPool } from "../../core/pool/membership.ts";
@@ -48,6 +49,9 @@ export function specOf(
     ...requiredBy(submission),
     ...featuresOfFields(applied),
     ...(applied.cleanup ? ["cleanup"] : []),
+    ...(type.hasPipelineKeys || applied.optionalOutputs || applied.retry.memoryPercent
+      ? [pipelinesFeature]
+      : []),
   ];
   const spec = withPool(withRequirements(applied, features), ruleOf(type), ports.types.all);
   assertSpecSize(spec);
@@ -136,6 +140,7 @@ function specFrom(
     onLost: type.onLost,
     ...(type.notify && { notify: type.notify }),
     ...(type.outputs && { outputs: type.outputs }),
+    ...(type.optionalOutputs && { optionalOutputs: type.optionalOutputs }),
     ...pickUserFields(submission),
     ...mergeResources(type.resources, submission.resources),
     ...(driver !== undefined && { driver }),

@@ -56,8 +56,10 @@ export interface Accepted {
 
 export interface Submitter {
   submit(submission: QueuedSubmission, submittedBy: string): Promise<Accepted>;
-  /** Creates a copy of a finished task. @throws NODE_AWAY if no reachable node has its files */
-  retry(original: TaskRecord, submittedBy: string): Promise<Accepted>;
+  /** The spec for a copy of a finished task. */
+  copyOf(original: TaskRecord, submittedBy: string): Promise<TaskSpec>;
+  /** Creates that copy. @throws NODE_AWAY if no reachable node has its files */
+  retry(original: TaskRecord, copy: TaskSpec): Promise<Accepted>;
   /** Creates a task from a spec that has been checked, and has no key. */
   submitSpec(spec: TaskSpec): Promise<Accepted>;
   /** Reasons why a task with this spec may not start soon, or may not be reported. */
@@ -67,7 +69,13 @@ export interface Submitter {
 export function createSubmitter(deps: SubmitterDeps): Submitter {
   return {
     submit: async (submission, submittedBy) => submit(deps, submission, submittedBy),
-    retry: async (original, submittedBy) => retry(deps, original, submittedBy),
+    copyOf: async (original, submittedBy) => copyOf(deps, original, submittedBy),
+    async retry(original, copy) {
+      assertQueueNotFull(deps);
+      assertClusterSupports(deps, copy);
+      await fetchUploads(deps, original, copy.files);
+      return accept(deps, afterCleanup(deps, original, copy), original.id);
+    },
     async submitSpec(spec) {
       assertQueueNotFull(deps);
       assertClusterSupports(deps, spec);
@@ -112,20 +120,17 @@ async function accept(deps: SubmitterDeps, spec: TaskSpec, retryOf?: TaskId): Pr
   return { record, created: true, warnings: warningsOnNew(deps, spec, record) };
 }
 
-async function retry(
+async function copyOf(
   deps: SubmitterDeps,
   original: TaskRecord,
   submittedBy: string,
-): Promise<Accepted> {
-  assertQueueNotFull(deps);
-  assertClusterSupports(deps, original.decided.spec);
-  await fetchUploads(deps, original, original.decided.spec.files);
+): Promise<TaskSpec> {
   const { key: _key, givenHash: _givenHash, ...spec } = withoutTimes(original.decided.spec);
-  const { progress: _progress, cancelledIn: _cancelledIn, member: _member, ...rest } = spec;
+  const { progress: _progress, cancelledIn: _cancelledIn, grownAfter: _grown, ...own } = spec;
+  const { member: _member, typeVersion: _version, resumes: _resumes, ...rest } = own;
   const after = spec.after && (await Promise.all(spec.after.map((each) => latestOf(deps, each))));
   const times = timesToKeep(original, deps.ports.clock.now());
-  const copy = { ...rest, ...times, ...(after && { after }), submittedBy };
-  return accept(deps, afterCleanup(deps, original, copy), original.id);
+  return { ...rest, ...times, ...(after && { after }), submittedBy };
 }
 
 /** A retry waits for the cleanup of the original, as a further attempt would. */
@@ -164,6 +169,9 @@ function timesToKeep({ forced, decided }: TaskRecord, now: number): Partial<Task
   return { ...(notBefore > now && { notBefore }), ...(expires > now && { expires }) };
 }
 
+const olderRules =
+  "a node runs a release before 0.3.0, so this run reads each command when it starts, and fills in no placeholders in variables";
+
 function warningsOnNew(deps: SubmitterDeps, spec: TaskSpec, record: TaskRecord): readonly string[] {
   const [first, second] = votersOf(record);
   const few = first && !second ? voterWarnings(first, deps.members.all()) : [];
@@ -175,6 +183,7 @@ function warningsFor(deps: SubmitterDeps, spec: TaskSpec): readonly string[] {
   return [
     ...startWarnings(deps, spec),
     ...perWarnings(spec),
+    ...(spec.workflow && !spec.workflow.given ? [olderRules] : []),
     ...(deps.named.get("pause", spec.type) ? [describePausedType(spec.type)] : []),
     ...unknown.map(
       (name) => `${describeNoChannel(name)}, so its messages will wait; see \`blanket notify ls\``,

@@ -3,17 +3,11 @@ import { isGroup, variablePrefix } from "../../core/group/plan.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { changeUserFields } from "../../core/task/user-fields.ts";
-import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
-import type { Members } from "../membership/members.ts";
-import { checkedSpec } from "../submission/checked-spec.ts";
-import { itemVariables } from "../submission/plan-workflow.ts";
+import { checkedSpec, type CheckedSpecDeps } from "../submission/checked-spec.ts";
+import { itemVariables } from "../submission/plan-step.ts";
 
-interface CheckEditDeps {
-  readonly ports: EnginePorts;
-  readonly options: EngineOptions;
-  readonly members: Members;
-}
+export type CheckEditDeps = CheckedSpecDeps;
 
 /** Validates the edited `spec` against its type and the cluster. @throws as `checkedSpec` does */
 export async function checkEdited(

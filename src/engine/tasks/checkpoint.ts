@@ -89,7 +89,7 @@ async function storeCheckpoint(
   const { id, attempt, text, files } = request;
   const task = ownedTask(deps, request);
   if (task === undefined) throw attemptNotOwned(deps, await recordOf(deps, id), attempt);
-  if (text !== undefined && deps.secrets.mask(task.working.decided.spec.type, text) !== text) {
+  if (text !== undefined && deps.secrets.mask(task.working.decided.spec, text) !== text) {
     const message =
       "the checkpoint contains the value of a secret, and anyone who can read the task would see it; leave the value out.";
     throw new BlanketError("FIELD_INVALID", message, { id });

@@ -1,13 +1,16 @@
 import { BlanketError } from "../../core/errors.ts";
-import { missingFeatures } from "../../core/features.ts";
+import { missingFeatures, pipelinesFeature } from "../../core/features.ts";
+import { answered } from "../../core/group/approval.ts";
+import { isGroup } from "../../core/group/plan.ts";
+import type { Approval } from "../../core/group/progress.ts";
 import { hexOf, shortIdDigits, type TaskId } from "../../core/ids.ts";
 import { assertPoolKnown, cannotLeavePool, ownRule, withPool } from "../../core/pool/membership.ts";
 import type { Revisions } from "../../core/register/revision.ts";
 import type { Content, OpenValue } from "../../core/register/value.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import { editSpec, type TaskEdit } from "../../core/task/edit.ts";
+import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edit.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
-import { specHash, type TaskSpec } from "../../core/task/spec.ts";
+import { requiring, specHash, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import type { Decisions } from "../consensus/decisions.ts";
@@ -22,9 +25,9 @@ import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import { assertRevisionOf, decide, illegal, liveTask, type Action } from "./change-task.ts";
-import { checkEdited, withDriverChosen } from "./check-edit.ts";
+import { checkEdited, type CheckEditDeps, withDriverChosen } from "./check-edit.ts";
 
-interface EditorDeps {
+interface EditorDeps extends CheckEditDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
@@ -51,6 +54,12 @@ export interface Editor {
   setPaused(id: TaskId, paused: boolean, revisions?: Revisions): Promise<TaskRecord>;
   /** Decides that a group is cancelled. Its voters then cancel the members, and close it. */
   cancelGroup(id: TaskId, revisions: Revisions): Promise<TaskRecord>;
+  /** Decides that a run stops all steps but its `always` steps. @throws FEATURE_UNSUPPORTED */
+  teardown(id: TaskId, revisions: Revisions): Promise<TaskRecord>;
+  /** Records the answer to a step's question. @throws TRANSITION_ILLEGAL if it is not open */
+  answer(id: TaskId, step: number, answer: NonNullable<Approval["answer"]>): Promise<TaskRecord>;
+  /** The spec of a task or array with a checked edit, for a retry. @throws as `edit` does */
+  edited(spec: TaskSpec, edit: TaskEdit): Promise<TaskSpec>;
 }
 
 /** The proposed content and pause flag, and the register value that they are based on. */
@@ -86,7 +95,33 @@ export function createEditor(deps: EditorDeps): Editor {
     },
     setPaused: async (id, paused, revisions) =>
       applyChange(deps, id, pauseChange(paused, revisions)),
-    cancelGroup: async (id, revisions) => applyChange(deps, id, cancelChange(deps, revisions)),
+    cancelGroup: async (id, revisions) =>
+      applyChange(
+        deps,
+        id,
+        groupChange(deps, "cancelled", revisions, ({ decided: { spec, value } }) => ({
+          ...spec,
+          cancelledIn: value.n,
+        })),
+      ),
+    teardown: async (id, revisions) =>
+      applyChange(
+        deps,
+        id,
+        groupChange(deps, "cancelled", revisions, ({ decided }) => tornDown(deps, decided.spec)),
+      ),
+    answer: async (id, step, answer) =>
+      applyChange(
+        deps,
+        id,
+        groupChange(deps, "edited", undefined, (record) => answered(record, step, answer)),
+      ),
+    async edited(before, given) {
+      const edit = await withDriverChosen(deps, before, given);
+      const spec = editedSpec(deps, before, edit);
+      await checkEdited(deps, spec, edit);
+      return spec;
+    },
   };
 }
 
@@ -158,18 +193,31 @@ function pauseChange(paused: boolean, revisions: Revisions): Change {
   };
 }
 
-function cancelChange({ ports }: EditorDeps, revisions: Revisions): Change {
+/** A cancellation also resumes the group, or it could not close. */
+function groupChange(
+  { ports }: EditorDeps,
+  action: Action,
+  revisions: Revisions,
+  next: (record: TaskRecord) => TaskSpec,
+): Change {
   return {
-    action: "cancelled",
-    tooLate: (record) => illegal(record, "cancelled"),
+    action,
+    tooLate: (record) => illegal(record, action),
     draft(record) {
       const { value } = record.decided;
-      if (value.phase !== "OPEN") throw illegal(record, "cancelled");
+      if (value.phase !== "OPEN") throw illegal(record, action);
       assertRevisionOf(record, revisions);
-      const spec = { ...record.decided.spec, cancelledIn: value.n };
-      return { value, content: { hash: specHash(ports.hash, spec), spec }, paused: false };
+      const spec = next(record);
+      const paused = value.paused && action !== "cancelled";
+      return { value, content: { hash: specHash(ports.hash, spec), spec }, paused };
     },
   };
+}
+
+function tornDown(deps: EditorDeps, spec: TaskSpec): TaskSpec {
+  assertClusterSupports(deps, { requires: [pipelinesFeature] }, "a teardown");
+  const progress = spec.progress && ({ teardown: "cancelled", ...spec.progress } as const);
+  return requiring({ ...spec, ...(progress && { progress }) }, pipelinesFeature);
 }
 
 function editChange(
@@ -188,14 +236,20 @@ function editChange(
       assertCleanedUp(deps, record);
       const before = record.decided.spec;
       assertNodeSupports(deps, before);
-      const edited = editSpec(before, edit);
-      const spec = edit.pool === undefined ? edited : withEditedPool(deps, before, edited);
-      assertClusterSupports(deps, { requires: missingFeatures(spec, before.requires) });
+      if (isGroup(before)) assertKeepsMembers(before, edit);
+      const spec = editedSpec(deps, before, edit);
       const content = { hash: specHash(deps.ports.hash, spec), spec };
       return { value, content, paused: value.paused };
     },
     prepare: ({ content }, record) => prepare(deps, record, content.spec, edit),
   };
+}
+
+function editedSpec(deps: EditorDeps, before: TaskSpec, edit: TaskEdit): TaskSpec {
+  const edited = editSpec(before, edit);
+  const spec = edit.pool === undefined ? edited : withEditedPool(deps, before, edited);
+  assertClusterSupports(deps, { requires: missingFeatures(spec, before.requires) });
+  return spec;
 }
 
 /** @throws FIELD_INVALID, POOL_UNKNOWN */

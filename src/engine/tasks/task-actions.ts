@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { hasBegun } from "../../core/group/advance.ts";
 import { isGroup } from "../../core/group/plan.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { acceptsRevision, type Revisions } from "../../core/register/revision.ts";
@@ -51,6 +52,10 @@ export interface TaskActions {
    * @throws TRANSITION_ILLEGAL, TASK_UNDECIDED
    */
   cancel(id: TaskId, isForced?: boolean, revisions?: Revisions): Promise<TaskRecord>;
+  /** Like `cancel`, but a workflow run that is under way still runs its `always` steps. */
+  teardown(id: TaskId, revisions?: Revisions): Promise<TaskRecord>;
+  /** Cancels a task only if it has not started. */
+  withdraw(id: TaskId): Promise<unknown>;
   /**
    * Gives up a HELD task as lost, although its owner may still be running it, and calls `create` to
    * submit a replacement. This is the only way that it can run twice. A finished task is not
@@ -85,6 +90,20 @@ export function createTaskActions(deps: TaskActionsDeps): TaskActions {
       isForced === true && isHeld(deps, id)
         ? giveUp(deps, id, revisions)
         : cancel(deps, id, revisions, "cancelled", isForced),
+    async teardown(id, revisions) {
+      const { decided } = (await liveTask(deps, id, "cancelled")).working;
+      if (!decided.spec.workflow || !hasBegun(decided)) return cancel(deps, id, revisions);
+      return deps.editor.teardown(id, revisions);
+    },
+    async withdraw(id) {
+      const task = await liveTask(deps, id, "cancelled");
+      const { value, spec } = task.working.decided;
+      if (spec.progress !== undefined) return;
+      // A nested run starts with an edit, which changes its revision.
+      const unstarted = { revisions: [value.rev], isOnlyBeforeStart: true } as const;
+      const command = { kind: "cancel", at: deps.ports.clock.now(), ...unstarted } as const;
+      await decideChange(deps, task, command, "cancelled");
+    },
     replace: (id, create, revisions) => replace(deps, id, create, revisions),
     remove: (id, isForced, revisions) => remove(deps, id, isForced ?? false, revisions),
     expire: (task) => expire(deps, task),

@@ -1,4 +1,10 @@
-import type { MembersQuery, MembersView, StepView } from "../../core/group/view.ts";
+import type {
+  MembersQuery,
+  MembersView,
+  RetryOptions,
+  StepRetryView,
+  StepView,
+} from "../../core/group/view.ts";
 import type { TaskId } from "../../core/ids.ts";
 import type { Why } from "../../core/placement/explanation.ts";
 import type { Revisions } from "../../core/register/revision.ts";
@@ -41,6 +47,20 @@ export interface TaskControl {
    */
   cancel(idOrPrefix: string, isForced?: boolean, revisions?: Revisions): Promise<TaskView>;
   /**
+   * Like `cancel`, but a workflow run still runs its `always` steps, and is returned before they
+   * do.
+   * @throws TRANSITION_ILLEGAL, FEATURE_UNSUPPORTED
+   */
+  teardown(idOrPrefix: string, revisions?: Revisions): Promise<TaskView>;
+  /**
+   * Approves or rejects a step of a run, or of a run nested in it, and returns the run that has it.
+   * `step` may be left out if only one waits. @throws TRANSITION_ILLEGAL
+   */
+  answer(
+    idOrPrefix: string,
+    answer: { readonly step?: string; readonly isApproved: boolean; readonly by: string },
+  ): Promise<TaskView>;
+  /**
    * Cancels the task if necessary, hides it from listings and deletes its results. Requires
    * `isForced` if the task's owner or a quorum of its voters is unreachable.
    * @throws TRANSITION_ILLEGAL with the name of the unreachable node
@@ -62,7 +82,9 @@ export interface TaskControl {
   resume(idOrPrefix: string, revisions?: Revisions): Promise<TaskView>;
   /**
    * Creates a copy of an ended task. With `isForced` it also accepts a HELD task, and gives that
-   * task up. This is the only way for work that is not declared `rerun` to run twice.
+   * task up. This is the only way for work that is not declared `rerun` to run twice. A group that
+   * has started is reopened instead, and only then are there `steps`. A dry run returns the
+   * original.
    * @throws TRANSITION_ILLEGAL
    * @throws NODE_AWAY if no reachable node has the task's files
    */
@@ -71,7 +93,8 @@ export interface TaskControl {
     submittedBy: string,
     isForced?: boolean,
     revisions?: Revisions,
-  ): Promise<TaskView>;
+    options?: RetryOptions,
+  ): Promise<TaskView & { readonly steps: readonly StepRetryView[] }>;
   /**
    * Sets the task's progress (0 to 100), which is kept in memory only. If `attempt` is given, it
    * must be the running attempt, and the call also counts as an external worker's heartbeat.

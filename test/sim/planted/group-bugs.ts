@@ -8,9 +8,8 @@ export const groupBugs: Bugs = {
     changes: [
       {
         file: "src/core/group/advance.ts",
-        text: "if (hasUnfinished) return pending;",
-        fault:
-          "if (hasUnfinished && needs.every((need) => isUnfinished(steps[need]))) return pending;",
+        text: "if (isUnfinished(code)) return pending;",
+        fault: "if (step.needs.every((each) => isUnfinished(steps[each]))) return pending;",
       },
     ],
   },
@@ -65,8 +64,8 @@ export const groupBugs: Bugs = {
     story: "damaged-dependency",
     changes: [
       {
-        file: "src/engine/groups/release.ts",
-        text: "if (isTemporary(error)) deps.stalls.note(task.id, causeOf(error));",
+        file: "src/engine/groups/driver.ts",
+        text: "if (isTemporary(error)) deps.stalls.note(task, causeOf(error));",
         fault: "",
       },
     ],

@@ -61,7 +61,7 @@ export function serveTasks(
   );
   serve(app, retryTask, async (request, reply) => {
     const { params, query } = request;
-    const task = await controlFor(request, control).retry(
+    const { steps: _steps, ...task } = await controlFor(request, control).retry(
       params.id,
       submitterOf(request),
       query.force ?? false,

@@ -194,7 +194,7 @@ describe("a workflow is refused", () => {
       "is an array",
     ],
     ["for a glob", step("a") + step("b", 'each = { step = "a", file = "*" }'), 5, "one file"],
-    ["for each without a file", step("a", 'each = { step = "a" }'), 3, "file is missing"],
+    ["for each without a file", step("a", 'each = { step = "a" }'), 3, "each must be"],
     ["for each as a string", step("a", 'each = "items.txt"'), 3, "must be a list"],
     ["for a nested item", step("a", "each = [[1]]"), 3, "each[0]"],
     ["for two kinds of array", step("a", "each = []", 'array = "1"'), 4, "combined"],

@@ -37,7 +37,10 @@ work = { command = "work", array = "1-2", outputs = ["out"] }
 join = { command = "join", needs = ["work"], if = "always" }`);
   await ended(run);
   expect(await members(run, { step: "join" })).toMatchObject([
-    { state: "SUCCESS", files: [{ path: "inputs/work", unpack: true }] },
+    {
+      state: "SUCCESS",
+      files: [{ path: "inputs/work", unpack: true }, { path: "blanket.inputs/work.tsv" }],
+    },
   ]);
 });
 
@@ -67,11 +70,15 @@ alert = { command = "alert", needs = ["work"], if = "failure" }`);
   expect(await members(run, { retried: false })).toMatchObject([{ step: "work" }]);
 });
 
-test("an array says that its limit of failures cancelled a member", async () => {
-  const { script, job, ended } = await startGroupCluster(alone);
-  script.sweep = { exits: [1] };
-  const array = await job("sweep", { ...range(2, { maxFailures: 1, maxParallel: 1 }), retries: 1 });
-  expect((await ended(array)).reason).toContain("limit of failures");
+test("the limit of failures leaves a member that has started its retries, and says that it stopped the others", async () => {
+  const { script, job, ended, labels } = await startGroupCluster(alone, { slots: 2 });
+  script["sweep/1"] = { exits: [1] };
+  script["sweep/2"] = { exits: [1, 0], runMs: 700 };
+  const array = await job("sweep", { ...range(2, { maxFailures: 1 }), retries: 1 });
+  expect((await ended(array)).group).toMatchObject({ failed: 1, succeeded: 1 });
+  expect(labels()).toHaveLength(4);
+  const longer = await job("sweep", range(3, { maxFailures: 1, maxParallel: 1 }));
+  expect((await ended(longer)).reason).toContain("limit of failures");
 });
 
 test("a handed-out file cannot take the name of a log", async () => {

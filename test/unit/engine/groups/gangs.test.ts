@@ -136,7 +136,7 @@ test("a gang that is paused, cancelled or expired gives its slots back", async (
   });
   for (const { id } of [gang, member]) {
     const edit = at((control) => control.edit(id, { priority: 1 }));
-    await expect(edit).rejects.toThrow(/cancel .*and submit it again\.$/);
+    await expect(edit).rejects.toThrow(/cancel .*and (submit it again|pass the changes)/);
   }
   await at((control) => control.pause(gang.id));
   await isFree(gang);

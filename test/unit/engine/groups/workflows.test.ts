@@ -125,7 +125,7 @@ join = { command = "join", needs = ["work"] }`),
     expect(await read(join, "inputs/work/2/out")).toBe("second");
   });
 
-  test("of an array of workflows repeats only the run that failed", async () => {
+  test("of an array of workflows repeats only the step that failed", async () => {
     const { script, workflow, ended, retry, runs, labels } = await startGroupCluster();
     script["b/2"] = { exits: [1] };
     const toml = '[steps]\na = { command = "a" }\nb = { command = "b", needs = ["a"] }';
@@ -134,7 +134,7 @@ join = { command = "join", needs = ["work"] }`),
     runs.length = 0;
     script["b/2"] = {};
     expect((await ended(await retry(run))).state).toBe("SUCCESS");
-    expect(labels()).toEqual(["a/2", "b/2"]);
+    expect(labels()).toEqual(["b/2"]);
   });
 });
 
@@ -185,15 +185,4 @@ test("creates skips the members whose product exists, as a success", async () =>
 work = { command = "work", array = "1-2", creates = "/data/{{.BLANKET_ITEM}}" }
 join = { command = "join", needs = ["work"] }`);
   expect([(await ended(run)).state, labels()]).toEqual(["SUCCESS", ["work/2", "join"]]);
-});
-
-test("a step that was removed from the type during a run fails, and says so", async () => {
-  const { script, workflow, apply, ended, members } = await startGroupCluster(alone);
-  script.a = { runMs: 5_000 };
-  const run = await workflow(
-    '[steps]\na = { command = "a" }\nb = { command = "b", needs = ["a"] }',
-  );
-  await apply("flow", '[steps]\na = { command = "a" }');
-  expect((await ended(run)).state).toBe("ERROR");
-  expect((await members(run, { step: "b" }))[0].reason).toContain("no longer has a step b");
 });

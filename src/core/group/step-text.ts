@@ -1,0 +1,70 @@
+// What a step takes from elsewhere, as far as its text shows.
+
+import type { Step, TaskType } from "../task-type/task-type.ts";
+import type { FileReference } from "../task/file-reference.ts";
+import { variablePrefix } from "./plan.ts";
+import { stepsAbove } from "./step-order.ts";
+
+/** The commands, variables and conditions of a step. `target` is the type that it runs, if any. */
+export function textOf(step: Step, target?: TaskType): string {
+  const { work, onlyIf = {}, approve = "", creates = "", items } = step;
+  const type = work.kind === "inline" ? work.type : target;
+  return [
+    ...(type ? textsOfType(type) : []),
+    ...(work.kind === "type" ? Object.values(work.overrides.environment) : []),
+    ...Object.keys(onlyIf),
+    approve,
+    creates,
+    items?.kind === "glob" ? items.files : "",
+  ].join("\n");
+}
+
+function textsOfType({ command, cleanup, variables, steps = [] }: TaskType): readonly string[] {
+  return [
+    command.source,
+    cleanup?.command.source ?? "",
+    ...variables.flatMap(({ name, value = "" }) => [name, value]),
+    ...steps.map((step) => textOf(step)),
+  ];
+}
+
+/** Returns a function that finds the steps whose results (`BUILD_TAG`) or files a text names. */
+export function createStepFinder(steps: readonly Step[]): (text: string) => readonly Step[] {
+  const byPrefix = new Map(steps.map((step) => [variablePrefix(step.name), step]));
+  return (text) => {
+    const words = text.match(/\b[A-Z][A-Z\d]*_\w+/g) ?? [];
+    const prefixes = [
+      ...words.flatMap((word) => [...word.matchAll(/_/g)].map((at) => word.slice(0, at.index + 1))),
+      ...[...text.matchAll(/\binputs[/ ]([\w-]+)/g)].map(([, name = ""]) => variablePrefix(name)),
+    ];
+    return [...new Set(prefixes)].flatMap((prefix) => byPrefix.get(prefix) ?? []);
+  };
+}
+
+/** Those of `named` that are above `step`. */
+export function amongAbove(
+  step: Step,
+  named: readonly Step[],
+  byName: ReadonlyMap<string, Step>,
+): readonly Step[] {
+  if (named.every(({ name }) => step.needs.includes(name))) return named;
+  const above = stepsAbove(step, ({ needs }) => needs.flatMap((name) => byName.get(name) ?? []));
+  return named.filter((other) => above.has(other));
+}
+
+/**
+ * Returns a function that picks the files on which a step depends: those that its text names, and
+ * those that no step names, because a script may read them. `texts` are those of all steps.
+ */
+export function createFileFilter(
+  files: readonly FileReference[],
+  texts: readonly string[],
+): (text: string) => readonly FileReference[] {
+  const unnamed = new Set(files.filter((file) => !texts.some((text) => names(text, file))));
+  return (text) => files.filter((file) => unnamed.has(file) || names(text, file));
+}
+
+function names(text: string, { path }: FileReference): boolean {
+  const parts = path.split("/");
+  return path !== "." && [parts[0], parts.at(-1)].some((part) => text.includes(part ?? ""));
+}

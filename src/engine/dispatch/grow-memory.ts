@@ -1,0 +1,44 @@
+import { limits } from "../../core/limits.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
+import { firstPassing } from "../../core/sorted-list.ts";
+import { specHash, type TaskSpec } from "../../core/task/spec.ts";
+import type { EnginePorts } from "../base/ports.ts";
+import type { Decisions } from "../consensus/decisions.ts";
+import type { Members } from "../membership/members.ts";
+import type { LiveTask } from "../replica/replica.ts";
+
+interface GrowMemoryDeps {
+  readonly ports: EnginePorts;
+  readonly members: Members;
+  readonly decisions: Decisions;
+}
+
+/**
+ * Raises the memory limit of a task whose attempt ran out of memory, before that attempt's end is
+ * decided. It does so once, even if recovery reports the end again.
+ */
+export async function growMemory(deps: GrowMemoryDeps, task: LiveTask, n: number): Promise<void> {
+  const { spec: before, value } = task.working.decided;
+  const isLast = (value.ended ?? 0) + 1 >= before.retry.attempts;
+  if (isLast || before.grownAfter === n || before.resources?.["memory"] === undefined) return;
+  const memory = grownLimit(deps, before, before.resources["memory"]);
+  const spec = { ...withMemory(before, memory), grownAfter: n };
+  const hash = specHash(deps.ports.hash, spec);
+  const command = { kind: "require", n, rev: value.rev, specHash: hash } as const;
+  await deps.decisions.decide(task, { command, content: { hash, spec } });
+}
+
+/** At most what the largest live node has, or the task would wait for ever. */
+function grownLimit({ members }: GrowMemoryDeps, spec: TaskSpec, limit: number): number {
+  const grown = Math.round((limit * (spec.retry.memoryPercent ?? 100)) / 100);
+  const isTooMuch = (bytes: number) =>
+    members.eligible(needsOf(withMemory(spec, bytes))).length === 0;
+  const wanted = Math.min(grown, limits.memoryBytesMax);
+  if (!isTooMuch(wanted)) return wanted;
+  const megabytes = firstPassing(0, Math.ceil(wanted / 1e6), (count) => isTooMuch(count * 1e6)) - 1;
+  return Math.max(limit, megabytes * 1e6);
+}
+
+function withMemory(spec: TaskSpec, memory: number): TaskSpec {
+  return { ...spec, resources: { ...spec.resources, memory } };
+}

@@ -1,0 +1,152 @@
+import { BlanketError } from "../../core/errors.ts";
+import { withCode } from "../../core/group/advance.ts";
+import { withApproval } from "../../core/group/approval.ts";
+import { failedSteps } from "../../core/group/counts.ts";
+import type { Items } from "../../core/group/items.ts";
+import type { Earlier } from "../../core/group/launch.ts";
+import { stepVariables } from "../../core/group/member-records.ts";
+import type { Plan } from "../../core/group/plan.ts";
+import { type Progress, stepCodes } from "../../core/group/progress.ts";
+import { filledWhole, meetsCondition } from "../../core/group/step-controls.ts";
+import type { NodeId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { oneLine } from "../../core/notify/message.ts";
+import { type Needs, needsOf } from "../../core/placement/eligible.ts";
+import type { Environment } from "../../core/task-type/environment.ts";
+import { maskSecrets } from "../../core/task-type/mask.ts";
+import { votersOf } from "../../core/task/record.ts";
+import type { Replica } from "../replica/replica.ts";
+import { lagging } from "./availability.ts";
+import { createFollowed, type Followed } from "./followed.ts";
+import { type Inputs, type InputsDeps, inputsFromStep, joinInputs, placeInputs } from "./inputs.ts";
+import {
+  currentRows,
+  earlierMembers,
+  roundOf,
+  type StepOf,
+  successfulRows,
+} from "./member-rows.ts";
+import { readItems } from "./read-items.ts";
+
+/** All that a step's members need. It stays the same during a round. */
+export interface Prepared {
+  readonly items: Items | undefined;
+  readonly inputs: Inputs;
+  readonly earlier: Earlier;
+  /** The name of the only node that may run them. */
+  readonly node: string | undefined;
+  /** The arrays that it follows, nearest first. */
+  readonly followed: readonly Followed[];
+}
+
+/**
+ * Collects what a step needs. Returns the next `progress` instead if the step is skipped, or must
+ * ask a person first.
+ */
+export async function prepareStep(
+  deps: InputsDeps,
+  of: StepOf,
+  plan: Plan,
+  progress: Progress,
+): Promise<Prepared | Progress> {
+  const { group, number, step } = of;
+  const data = await dataFor(deps, of, plan);
+  const inputs = { ...data, variables: { ...data.variables, ...runState(of, plan, progress) } };
+  if (progress.steps[number] === stepCodes.pending && (step.onlyIf ?? step.approve)) {
+    const held = holdBack(deps, of, progress, inputs.variables);
+    if (held !== undefined) return held;
+  }
+  return {
+    items: await readItems(deps, of, plan),
+    inputs: await placeInputs(deps, inputs, votersOf(group)),
+    earlier: earlierMembers(deps.replica, of),
+    node: hostOf(deps, of, plan),
+    followed: others(of, plan, step.follows).map((other) => createFollowed(deps.replica, other)),
+  };
+}
+
+function others({ group }: StepOf, plan: Plan, numbers: readonly number[] = []): readonly StepOf[] {
+  return numbers.flatMap((number) => {
+    const step = plan[number];
+    return step ? { group, number, step } : [];
+  });
+}
+
+/** The data of the steps that it needs as a whole, and the results that it names of those above. */
+async function dataFor(deps: InputsDeps, of: StepOf, plan: Plan): Promise<Inputs> {
+  const { needs, reads = [], follows = [], items } = of.step;
+  const numbers = [...new Set([...reads, ...needs])].filter((other) => !follows.includes(other));
+  const all: Inputs[] = [];
+  for (const other of others(of, plan, numbers)) {
+    const isNeeded = needs.includes(other.number);
+    if (!isNeeded && other.step.items !== undefined) continue;
+    const inputs = await inputsFromStep(deps, other, plan);
+    assertNotSkipped(of, other, inputs);
+    const isSplit = items?.kind === "parts" && items.step === other.number;
+    all.push(isNeeded && !isSplit ? inputs : { files: [], variables: inputs.variables });
+  }
+  return joinInputs(all);
+}
+
+/** @throws FILE_UNKNOWN if the step names the data of one that `creates` has skipped */
+export function assertNotSkipped({ step }: StepOf, other: StepOf, { skipped }: Inputs): void {
+  if (skipped === undefined || step.condition !== "success" || !step.reads?.includes(other.number))
+    return;
+  const { name } = other.step;
+  const message = `it uses the files or results of ${name}, which has none (${skipped}); read that path instead, or retry with --from ${name}.`;
+  throw new BlanketError("FILE_UNKNOWN", message);
+}
+
+/** Tells a step that may run after a failure how the run has gone so far. */
+function runState({ step }: StepOf, plan: Plan, progress: Progress): Environment {
+  if (step.condition === "success") return {};
+  const failed = failedSteps(progress, plan);
+  const stopped = progress.teardown && (progress.teardown === "timeout" ? "TIMEDOUT" : "STOPPED");
+  return {
+    BLANKET_RUN_STATE: stopped ?? (failed.length > 0 ? "ERROR" : "SUCCESS"),
+    BLANKET_FAILED_STEPS: failed.slice(0, failedStepsNamedMax).join(" "),
+  };
+}
+
+/** They share the limit on inherited variables with the results. */
+const failedStepsNamedMax = 50;
+
+function holdBack(
+  { members }: InputsDeps,
+  { group, number, step }: StepOf,
+  progress: Progress,
+  results: Environment,
+): Progress | undefined {
+  const variables = stepVariables(group.decided.spec, step, results);
+  if (!meetsCondition(step, variables))
+    return { ...progress, steps: withCode(progress.steps, number, stepCodes.unneeded) };
+  if (step.approve === undefined || progress.approvals?.[number] !== undefined) return undefined;
+  const text = filledWhole("approve", step.approve, maskSecrets(variables));
+  const question = oneLine(text, limits.questionCharactersMax);
+  return withApproval(progress, number, { question, askedAt: Math.round(members.time()) });
+}
+
+export function needsFor({ group, step }: Pick<StepOf, "group" | "step">): Needs {
+  return needsOf({ ...step.spec, tags: [...step.spec.tags, ...group.decided.spec.tags] });
+}
+
+/** The node that ran the step that `sameNodeAs` names, if one did. @throws NODE_SYNCING */
+function hostOf({ replica, members }: InputsDeps, of: StepOf, plan: Plan): string | undefined {
+  const { sameNodeAs, sensor } = of.step;
+  const [host] = others(of, plan, sameNodeAs === undefined ? [] : [sameNodeAs]);
+  if (host === undefined || host.step.items !== undefined) return undefined;
+  const node = ownerOf(replica, host);
+  if (node === undefined) return undefined;
+  // A sensor checks on a node that cannot run its work only while no node can.
+  const isUnable = members.isAlive(node) && !members.eligible(needsFor(of)).includes(node);
+  return sameNodeAs === sensor && isUnable ? undefined : members.nameOf(node);
+}
+
+function ownerOf(replica: Replica, host: StepOf): NodeId | undefined {
+  const { steps = "", problems = {}, round = 0 } = host.group.decided.spec.progress ?? {};
+  const row = successfulRows(replica, host)[0] ?? currentRows(replica, host)[0];
+  const hasFailed = steps[host.number] === stepCodes.failed && problems[host.number] === undefined;
+  const isHere = row !== undefined && roundOf(row) === round && (row.owner ?? row.finishedAt) !== 0;
+  if (hasFailed && !isHere) throw lagging(`the end of ${host.step.name}`);
+  return row?.owner;
+}

@@ -1,0 +1,198 @@
+import { BlanketError } from "../../core/errors.ts";
+import type { StepItems } from "../../core/group/array.ts";
+import { inlineItems, numbered, plainItem } from "../../core/group/inline-items.ts";
+import { formatOfPath, readItemFile } from "../../core/group/item-file.ts";
+import type { Item, Items } from "../../core/group/items.ts";
+import { stepVariables } from "../../core/group/member-records.ts";
+import { inputsDirectory, isGroupFile, itemsPath, type Plan } from "../../core/group/plan.ts";
+import { assertDefined, filledWhole } from "../../core/group/step-controls.ts";
+import { limits } from "../../core/limits.ts";
+import { matchPaths, slicesOf } from "../../core/output/match-tree.ts";
+import { outputsOf } from "../../core/output/referenced-files.ts";
+import { type FileReference, parseFileList } from "../../core/task/file-reference.ts";
+import { pathBelow } from "../../core/task/spec.ts";
+import type { StoredBlob, TreeFile } from "../../ports/files.ts";
+import { readWhole } from "../files/blob-text.ts";
+import { expandLists } from "../files/file-lists.ts";
+import { requireBlob } from "./availability.ts";
+import { type StepOf, successfulRows } from "./member-rows.ts";
+import { type PlansDeps, readOwnFile } from "./plans.ts";
+
+type Source<Kind> = Extract<StepItems<number>, { readonly kind: Kind }>;
+
+/**
+ * The items of a step, which are the same on every node. Undefined if it is a single task.
+ * @throws NODE_AWAY, NODE_SYNCING, FILES_GONE, FILE_UNKNOWN, FIELD_INVALID, VARIABLE_MISSING
+ */
+export async function readItems(
+  deps: PlansDeps,
+  of: StepOf,
+  plan: Plan,
+): Promise<Items | undefined> {
+  const items = await itemsOf(deps, of, plan);
+  const { itemName } = of.step;
+  if (items === undefined || itemName === undefined) return items;
+  return mapItems(items, (item) => ({
+    ...item,
+    variables: { ...item.variables, [itemName]: item.text },
+  }));
+}
+
+function mapItems(items: Items, change: (item: Item) => Item): Items {
+  return { ...items, at: (position) => change(items.at(position)) };
+}
+
+async function itemsOf(deps: PlansDeps, of: StepOf, plan: Plan): Promise<Items | undefined> {
+  const { items } = of.step;
+  if (items === undefined) return undefined;
+  if ("step" in items) return itemsFromStep(deps, of, plan, items);
+  const read = () => readOwnFile(deps, of.group.decided.spec, itemsPath, "the file of items");
+  switch (items.kind) {
+    case "range":
+    case "matrix":
+    case "list":
+      return inlineItems(items);
+    case "nodes":
+      return numbered(items.names.length, (position) => {
+        const node = items.names[position] ?? "";
+        return { ...plainItem(node), node };
+      });
+    case "file":
+      return readItemFile(await read(), items.format, "the file of items");
+    case "uploads": {
+      const files = parseFileList(new TextDecoder().decode(await read()));
+      return numbered(files.length, (position) => {
+        const file = files[position];
+        return { ...plainItem(asArgument(file?.path ?? "")), ...(file && { file }) };
+      });
+    }
+    case "sheet":
+      return readSheet(deps, of, items);
+    case "glob":
+      return matchFiles(deps, of, items);
+    case "variable":
+      return splitVariable(of, items);
+  }
+}
+
+/** A command would take a path that starts with a dash for an option. */
+function asArgument(path: string): string {
+  return path.replace(/^-/, "./-");
+}
+
+async function itemsFromStep(
+  deps: PlansDeps,
+  { group }: StepOf,
+  plan: Plan,
+  source: Source<"output" | "parts" | "follow">,
+): Promise<Items | undefined> {
+  const step = plan[source.step];
+  if (step === undefined) return undefined;
+  const from = { group, number: source.step, step };
+  if (source.kind === "follow") {
+    const items = await readItems(deps, from, plan);
+    return items && mapItems(items, ({ text, variables }) => ({ text, variables }));
+  }
+  const [row] = successfulRows(deps.replica, from);
+  const record = row && (await deps.replica.fetch(row.id));
+  const outputs = record && outputsOf(record);
+  if (outputs) await requireBlob(deps, outputs, `the outputs of ${step.name}`);
+  if (outputs && source.kind === "parts") return splitOutputs(deps, step.name, outputs, source);
+  const path = source.kind === "parts" ? source.files : source.file;
+  const found = outputs && (await deps.ports.files.openInTree(outputs.sha256, path));
+  if (found) return readFound(found, path);
+  throw new BlanketError("FILE_UNKNOWN", `${step.name} did not produce the file ${path}.`);
+}
+
+async function readFound(found: TreeFile, path: string): Promise<Items> {
+  if (found.sizeBytes > limits.itemsBytesMax) {
+    const message = `${path} is larger than ${limits.itemsBytesMax / 2 ** 20} MiB.`;
+    throw new BlanketError("FIELD_INVALID", message);
+  }
+  return readItemFile(await readWhole(found.read(), found.sizeBytes), formatOfPath(path), path);
+}
+
+async function splitOutputs(
+  { ports }: PlansDeps,
+  name: string,
+  { sha256, sizeBytes }: StoredBlob,
+  { files }: Source<"parts">,
+): Promise<Items> {
+  const slices = slicesOf(await ports.files.listTree(sha256));
+  const paths = await matchPaths(files, [...slices.keys()]);
+  const tree = { path: `${inputsDirectory}/${name}`, sha256, sizeBytes, unpack: true } as const;
+  return numbered(paths.length, (position) => {
+    const path = paths[position] ?? "";
+    const file = { ...tree, slice: slices.get(path) ?? ([0, 0] as const) };
+    return { ...plainItem(`${tree.path}/${path}`), file };
+  });
+}
+
+/** The files that the step's members get from the run. The last one with a path wins. */
+async function filesOf(deps: PlansDeps, { group, step }: StepOf) {
+  const uploads = group.decided.spec.files.filter((file) => !isGroupFile(file));
+  for (const list of uploads.filter(({ isList }) => isList))
+    await requireBlob(deps, list, list.path);
+  return [...(step.includes ?? []), ...(await expandLists(deps.ports, uploads))];
+}
+
+async function readSheet(deps: PlansDeps, of: StepOf, { file }: Source<"sheet">): Promise<Items> {
+  const { spec } = of.group.decided;
+  const path = filledWhole("each.file", file, stepVariables(spec, of.step)).replace(/^\.\//, "");
+  for (const upload of (await filesOf(deps, of)).toReversed()) {
+    const found = await openIn(deps, upload, path);
+    if (found === undefined) continue;
+    const items = await readFound(found, path);
+    if (spec.inherits && of.step.includes?.includes(upload) !== true)
+      assertColumnsAllowed(items, path, spec.inherits);
+    return items;
+  }
+  const message = `the run has no file ${path}; upload it with -f, or list it in files_to_include.`;
+  throw new BlanketError("FILE_UNKNOWN", message, { path });
+}
+
+async function openIn(
+  deps: PlansDeps,
+  upload: FileReference,
+  path: string,
+): Promise<TreeFile | undefined> {
+  const { files } = deps.ports;
+  const inner = upload.unpack ? pathBelow(upload.path, path) : undefined;
+  if (upload.unpack ? inner === undefined : upload.path !== path) return undefined;
+  await requireBlob(deps, upload, upload.path);
+  if (inner !== undefined) return files.openInTree(upload.sha256, inner);
+  return { sizeBytes: upload.sizeBytes, read: () => files.readBlob(upload.sha256) };
+}
+
+/** A column such as BASH_ENV would let a restricted token run its own code. */
+function assertColumnsAllowed(items: Items, path: string, allowed: readonly string[]): void {
+  const columns = Object.keys(items.count === 0 ? {} : items.at(0).variables);
+  const variable = columns.find((name) => !allowed.includes(name));
+  if (variable === undefined) return;
+  const message = `with a restricted token, ${path} cannot have the column ${variable}; remove it, or declare it in the workflow's file.`;
+  throw new BlanketError("SCOPE_EXCEEDED", message, { variable });
+}
+
+async function matchFiles(deps: PlansDeps, of: StepOf, { files }: Source<"glob">): Promise<Items> {
+  const glob = filledWhole("each.files", files, stepVariables(of.group.decided.spec, of.step));
+  const paths: (readonly string[])[] = [];
+  for (const upload of await filesOf(deps, of)) {
+    if (upload.unpack) await requireBlob(deps, upload, upload.path);
+    const entries = upload.unpack ? await deps.ports.files.listTree(upload.sha256) : [{ path: "" }];
+    const root = upload.path === "." ? "" : upload.path;
+    paths.push(entries.map(({ path }) => [root, path].filter(Boolean).join("/")));
+  }
+  const items = (await matchPaths(glob, paths.flat().filter(Boolean))).map(asArgument);
+  if (items.length > 0) return inlineItems({ kind: "list", items });
+  const message = `no file of the run matches ${glob}; upload some with -f, or list them in files_to_include.`;
+  throw new BlanketError("FILE_UNKNOWN", message, { path: glob });
+}
+
+/** A value with line breaks has an item on each line. */
+function splitVariable({ group, step }: StepOf, { name }: Source<"variable">): Items {
+  const variables = stepVariables(group.decided.spec, step);
+  assertDefined("each.variable", [name], variables);
+  const value = variables[name] ?? "";
+  const items = value.split(value.includes("\n") ? /\r?\n/ : /[\s,]+/).filter(Boolean);
+  return inlineItems({ kind: "list", items });
+}

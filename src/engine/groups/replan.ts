@@ -1,0 +1,117 @@
+import { BlanketError } from "../../core/errors.ts";
+import { missingFeatures } from "../../core/features.ts";
+import {
+  arrayPlan,
+  isGroupFile,
+  isInputFile,
+  isPlanFile,
+  variablePrefix,
+} from "../../core/group/plan.ts";
+import { assertPoolKnown } from "../../core/pool/membership.ts";
+import { pinnedNode } from "../../core/schedule/runs.ts";
+import { assertKeepsMembers, editSpec, type TaskEdit } from "../../core/task/edit.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { type TaskSpec, withOptionsApplied, withRequirements } from "../../core/task/spec.ts";
+import { changeUserFields, featuresOfFields, pickUserFields } from "../../core/task/user-fields.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
+import { checkedSpec, type CheckedSpecDeps } from "../submission/checked-spec.ts";
+import { itemVariables } from "../submission/plan-step.ts";
+import type { Editor } from "../tasks/edit.ts";
+import type { InputsDeps } from "./inputs.ts";
+import { readItems } from "./read-items.ts";
+
+export interface ReplanDeps extends CheckedSpecDeps, InputsDeps {
+  readonly named: NamedIndex;
+  readonly editor: Editor;
+}
+
+/**
+ * The spec with which a task is retried: edited, and for a workflow run planned again from the
+ * current files. @throws the errors of `edit` and `submit`
+ */
+export async function revisedSpec(
+  deps: ReplanDeps,
+  record: TaskRecord,
+  spec: TaskSpec,
+  edit: TaskEdit,
+): Promise<TaskSpec> {
+  if (spec.workflow?.given !== undefined) return replanned(deps, record, spec, edit);
+  if (Object.keys(edit).length === 0) return spec;
+  if (spec.workflow !== undefined) assertKeepsPlan(spec, edit);
+  return deps.editor.edited(spec, edit);
+}
+
+function assertKeepsPlan(spec: TaskSpec, edit: TaskEdit): void {
+  try {
+    assertKeepsMembers(spec, edit);
+  } catch (error) {
+    if (!(error instanceof BlanketError)) throw error;
+    const message =
+      "this run began beside a release before 0.3.0, so a retry cannot change its steps; retry it as it is, or submit it again.";
+    throw new BlanketError(error.code, message, error.details);
+  }
+}
+
+async function replanned(
+  deps: ReplanDeps,
+  record: TaskRecord,
+  before: TaskSpec,
+  edit: TaskEdit,
+): Promise<TaskSpec> {
+  const { type, submittedBy, array, after = [] } = before;
+  const { tags = [], ...options } = before.workflow?.given ?? {};
+  const edited = editSpec(
+    { ...before, files: before.files.filter((file) => !isPlanFile(file)) },
+    edit,
+  );
+  const isUpload = (file: TaskSpec["files"][number]) =>
+    !isGroupFile(file) && !(after.length > 0 && isInputFile(file));
+  const own = pickUserFields(changeUserFields(options, edit));
+  const submission = {
+    ...changeUserFields(own, { name: null, labels: null, notBefore: null, expires: null }),
+    type,
+    environment: { ...edited.environment, ...(await firstVariables(deps, record)) },
+    tags: edit.tags ?? tags,
+    files: edited.files.filter(isUpload),
+  };
+  const deferred = [
+    ...after.map(({ name }) => variablePrefix(name)),
+    ...(array ? itemVariables : []),
+  ];
+  const planned = await checkedSpec(deps, submission, submittedBy, { deferred });
+  const { name, labels, notify, notBefore, expires } = edited;
+  // What the new plan does not set, such as a pool that the file no longer has, must go too.
+  const { concurrency: _pool, ...rest } = changeUserFields(edited, cleared(before));
+  const spec = withOptionsApplied({
+    ...rest,
+    ...planned,
+    ...pickUserFields({ name, labels, notify, notBefore, expires } as Partial<TaskSpec>),
+    environment: edited.environment,
+    // A schedule's run on one node keeps that node.
+    tags: [...planned.tags, ...before.tags.filter((tag) => before.schedule && pinnedNode([tag]))],
+    files: [...edited.files, ...planned.files.filter(isPlanFile)],
+  });
+  const features = [
+    ...(before.requires ?? []),
+    ...(planned.requires ?? []),
+    ...featuresOfFields(spec),
+  ];
+  const next = withRequirements({ ...spec, tags: [...new Set(spec.tags)] }, features);
+  assertClusterSupports(deps, { requires: missingFeatures(next, before.requires) });
+  assertPoolKnown(next, (pool) => deps.named.get("pool", pool));
+  return next;
+}
+
+/** An edit that clears every option of `spec`. */
+function cleared(spec: TaskSpec): TaskEdit {
+  return Object.fromEntries(Object.keys(pickUserFields(spec)).map((name) => [name, null]));
+}
+
+/** An array of runs is checked with the variables of its first item, as at its submission. */
+async function firstVariables(deps: ReplanDeps, group: TaskRecord) {
+  const { spec } = group.decided;
+  const plan = spec.array ? arrayPlan(spec, spec.array) : [];
+  const items = plan[0] && (await readItems(deps, { group, number: 0, step: plan[0] }, plan));
+  return items?.count ? items.at(0).variables : {};
+}

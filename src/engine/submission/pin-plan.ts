@@ -1,0 +1,215 @@
+// Ties a plan to one version of its files, and adds what only nodes with `pipelines` understand.
+
+import { canonicalText } from "../../core/canonical.ts";
+import { imageFor } from "../../core/driver/choice.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { pipelinesFeature } from "../../core/features.ts";
+import { isGroup, isInputFile, type Plan, planPath, type PlanStep } from "../../core/group/plan.ts";
+import type { WorkflowSpec } from "../../core/group/progress.ts";
+import { filled } from "../../core/group/step-controls.ts";
+import { createFileFilter, textOf } from "../../core/group/step-text.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
+import { mergedEnvironment } from "../../core/task-type/environment.ts";
+import type { Step, TaskType } from "../../core/task-type/task-type.ts";
+import { type FileReference, formatFileList } from "../../core/task/file-reference.ts";
+import { requiring } from "../../core/task/spec.ts";
+import type { EngineOptions, EnginePorts } from "../base/ports.ts";
+import { storeText } from "../files/blob-text.ts";
+import type { Members } from "../membership/members.ts";
+import type { Pin, TypeVersions } from "../replica/type-versions.ts";
+import { optionsForSteps, type Run, type StepInRun } from "./plan-step.ts";
+
+export interface PinPlanDeps {
+  readonly ports: EnginePorts;
+  readonly options: EngineOptions;
+  readonly members: Members;
+  readonly typeVersions: TypeVersions;
+}
+
+interface Pinned {
+  readonly plan: Plan;
+  /** The definitions and included files of its types, which the run keeps. */
+  readonly kept: readonly FileReference[];
+  readonly workflow: Omit<WorkflowSpec, "plan" | "steps">;
+}
+
+/** More kept files go into a list, so that a spec stays small. */
+const keptFilesMax = 2;
+
+/** Notes the current versions, and returns a function that applies them to the checked steps. */
+export function pinPlan(deps: PinPlanDeps, run: Run, steps: readonly StepInRun[]) {
+  const { type, submission } = run;
+  const names = [type.name, ...steps.map(({ step }) => typeNameOf(run, step))];
+  const pins = new Map([...new Set(names)].map((name) => [name, deps.typeVersions.pinOf(name)]));
+  return async (checked: Plan): Promise<Pinned> => {
+    const includes = await includesOf(deps, run, pins.get(type.name));
+    const files = [...includes, ...submission.files.filter((file) => !isInputFile(file))];
+    const texts = steps.map(({ step, target }) => textOf(step, target));
+    const filesFor = createFileFilter(files, [...texts, ...sheetsOf(run)]);
+    const numbers = new Map(steps.map(({ step }, number) => [step.name, number]));
+    const linked = checked.flatMap((planned, number) => {
+      const inRun = steps[number];
+      if (inRun === undefined) return [];
+      const pin = pins.get(planned.spec.type);
+      const typeVersion = pin?.version ?? versionElsewhere(deps, planned.spec.type);
+      const used = [...filesFor(texts[number] ?? ""), ...includesOfTarget(inRun, pin)];
+      return {
+        ...planned,
+        ...controlsOf(run, inRun, (name) => numbers.get(name) ?? 0),
+        ...(takesFiles(inRun.step) && { includes }),
+        digest: deps.ports.hash(definitionOf(inRun, planned, used, typeVersion)),
+        spec: planned.spec.workflow ? planned.spec : { ...planned.spec, typeVersion },
+      };
+    });
+    const plan = withSensorsPlaced(linked, run);
+    const parts = plan.map((step) => [
+      step.name,
+      step.digest,
+      step.spec.workflow?.digest,
+      step.items,
+    ]);
+    const workflow = {
+      digest: deps.ports.hash(JSON.stringify([parts, files])),
+      given: { ...optionsForSteps(submission), tags: submission.tags },
+      ...(type.runTimeoutMs !== undefined && { timeoutMs: type.runTimeoutMs }),
+      ...(type.maxRuns !== undefined && { maxRuns: type.maxRuns }),
+    };
+    return { plan, workflow, kept: await keep(deps, [...pins.values()], includes) };
+  };
+}
+
+function typeNameOf({ type }: Run, { work }: Step): string {
+  return work.kind === "type" ? work.name : type.name;
+}
+
+function versionElsewhere({ members }: PinPlanDeps, type: string): string {
+  const digests = members.others().map((node) => members.find(node)?.member.types[type]);
+  return `file:${digests.find((digest) => digest !== undefined) ?? ""}`;
+}
+
+function takesFiles({ items }: Step): boolean {
+  return items?.kind === "sheet" || items?.kind === "glob";
+}
+
+/** The files of items. A change to one concerns only the members whose items have changed. */
+function sheetsOf({ type, submission }: Run): readonly string[] {
+  const variables = mergedEnvironment(type, submission.environment);
+  return (type.steps ?? []).flatMap(({ items }) =>
+    items?.kind === "sheet" ? filled(items.file, variables) : [],
+  );
+}
+
+/** The files that a node's own type includes are stored only if they may hold items. */
+async function includesOf(
+  { ports }: PinPlanDeps,
+  { type }: Run,
+  pin: Pin | undefined,
+): Promise<readonly FileReference[]> {
+  const { includes, configFile = "" } = pin?.entry ?? {};
+  if (includes !== undefined || type.filesToInclude.length === 0) return includes ?? [];
+  if (type.steps?.some(takesFiles) !== true) return [];
+  return ports.files.storeIncludes(
+    configFile.slice(0, configFile.lastIndexOf("/")),
+    type.filesToInclude,
+  );
+}
+
+function includesOfTarget({ target }: StepInRun, pin: Pin | undefined): readonly FileReference[] {
+  return (target && pin?.entry.includes) ?? [];
+}
+
+function controlsOf(
+  { type }: Run,
+  { step, follows, reads }: StepInRun,
+  numberOf: (name: string) => number,
+): Partial<PlanStep> {
+  const { allowsFailure, onlyIf, approve, itemName, templates, sameNodeAs, items } = step;
+  const readsVariables = onlyIf ?? approve ?? templates ?? (takesFiles(step) || undefined);
+  const optional = {
+    allowsFailure,
+    onlyIf,
+    approve,
+    itemName,
+    templates,
+    sameNodeAs: sameNodeAs && numberOf(sameNodeAs),
+    follows: follows.length > 0 ? follows.map(({ name }) => numberOf(name)) : undefined,
+    reads: reads.length > 0 ? reads.map(({ name }) => numberOf(name)) : undefined,
+    defaults: readsVariables || items?.kind === "variable" ? defaultsOf(type, step) : undefined,
+  };
+  return Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined));
+}
+
+function defaultsOf(workflow: TaskType, { work, templates = {} }: Step) {
+  const own = work.kind === "type" ? work.overrides.environment : mergedEnvironment(work.type, {});
+  const plain = Object.entries(own).filter(([name]) => !Object.hasOwn(templates, name));
+  return { ...mergedEnvironment(workflow, {}), ...Object.fromEntries(plain) };
+}
+
+/**
+ * All that could change a step's result. Limits, retries and placement are left out, so that
+ * raising one repeats nothing. A nested workflow has its own digest for its steps and files.
+ */
+function definitionOf(
+  { step, target }: StepInRun,
+  { spec }: PlanStep,
+  files: readonly FileReference[],
+  typeVersion: string,
+): string {
+  const { needs, condition, onlyIf, templates, itemName, sameNodeAs, items, gang, work } = step;
+  const source = items && ("step" in items ? items : "items");
+  const wiring = { needs: needs.toSorted(), condition, onlyIf, templates, itemName, sameNodeAs };
+  const { type: name, environment, cwd, stdin, outputs, creates } = spec;
+  const own = { ...wiring, source, gang, name, environment, cwd, stdin, outputs, creates };
+  if (spec.workflow !== undefined) return canonicalText(own);
+  const type = work.kind === "inline" ? work.type : target;
+  const command = type && {
+    text: type.command.source,
+    executor: type.executor,
+    isStrictShell: type.isStrictShell,
+    defaults: mergedEnvironment(type, {}),
+    secrets: type.secrets,
+    image: imageFor(type, spec),
+  };
+  return canonicalText({ ...own, files, command: command ?? typeVersion });
+}
+
+/** A sensor checks on the nodes that can run its work, and the work stays where it succeeded. */
+function withSensorsPlaced(steps: Plan, { type }: Run): Plan {
+  const plan = [...steps];
+  for (const [number, step] of steps.entries()) {
+    const host = step.sameNodeAs === undefined ? undefined : steps[step.sameNodeAs];
+    if (host !== undefined && isGroup(host.spec)) {
+      const message = `step ${step.name} of ${type.name}: ${host.name} runs the workflow ${host.spec.type}, so it has no one node; remove same_node_as.`;
+      throw new BlanketError("TYPE_INVALID", message, { type: type.name, step: step.name });
+    }
+    const { sensor = -1 } = step;
+    const check = steps[sensor];
+    if (check === undefined || step.spec.array !== undefined) continue;
+    plan[number] = { sameNodeAs: sensor, ...step };
+    const spec = requiring({ ...check.spec, checksFor: needsOf(step.spec) }, pipelinesFeature);
+    plan[sensor] = { ...check, spec };
+  }
+  return plan;
+}
+
+async function keep(
+  { ports }: PinPlanDeps,
+  pins: readonly (Pin | undefined)[],
+  includes: readonly FileReference[],
+): Promise<readonly FileReference[]> {
+  const blobs = [...includes, ...pins.flatMap((pin) => pin?.entry.includes ?? [])];
+  const sizes = new Map(blobs.map(({ sha256, sizeBytes }) => [sha256, sizeBytes]));
+  for (const definition of pins.flatMap((pin) => pin?.definition ?? [])) {
+    const sha256 = ports.hash(definition);
+    const sizeBytes = await ports.files.keepBlob(sha256);
+    sizes.set(sha256, sizeBytes ?? (await storeText(ports, definition)).sizeBytes);
+  }
+  const files = [...sizes].map(([sha256, sizeBytes]) => ({
+    path: planPath(sha256),
+    sha256,
+    sizeBytes,
+  }));
+  if (files.length <= keptFilesMax) return files;
+  const { sha256, sizeBytes } = await storeText(ports, formatFileList(files));
+  return [{ path: planPath(sha256), sha256, sizeBytes, isList: true }];
+}
