@@ -13,6 +13,6 @@ export interface Types {
   all(): readonly TypeEntry[];
   /** The names from the last directory scan, which is refreshed at most once per second. */
   names(): readonly string[];
-  /** Parses the text of a type that is not in a file. */
-  parse(name: string, toml: string): LoadedType;
+  /** Parses the text of a type that is not in a file. It is TOML unless `format` is given. */
+  parse(name: string, text: string, format?: "json"): LoadedType;
 }

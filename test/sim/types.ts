@@ -117,6 +117,6 @@ export function createSimTypes(names: readonly SimType[]): Types {
     lookup: (name) => here.get(name),
     all: () => all,
     names: () => names,
-    parse: (name, toml) => loadType(name, Buffer.from(toml)),
+    parse: (name, text, format) => loadType(name, Buffer.from(text), format),
   };
 }

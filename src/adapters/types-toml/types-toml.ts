@@ -52,7 +52,7 @@ export function createTomlTypes({ clock, log }: TomlTypesDeps, options: TomlType
   return {
     directories,
     lookup,
-    parse: (name, toml) => loadType(name, Buffer.from(toml)),
+    parse: (name, text, format) => loadType(name, Buffer.from(text), format),
     all: () =>
       list()
         .flatMap(({ stem, path }) => entryOf(stem, path) ?? [])

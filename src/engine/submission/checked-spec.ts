@@ -1,7 +1,6 @@
 import { pickTaskDriver } from "../../core/driver/choice.ts";
 import { asGang } from "../../core/gang/gang.ts";
 import { isPlanFile } from "../../core/group/plan.ts";
-import type { NodeId } from "../../core/ids.ts";
 import { mergeResources } from "../../core/resources/resources.ts";
 import { type TaskSpec, withOptionsApplied } from "../../core/task/spec.ts";
 import type { CheckContext, PlainSubmission } from "../../core/task/submission.ts";
@@ -10,7 +9,7 @@ import { fetchFiles } from "../files/file-lists.ts";
 import { callNode, nodeAway } from "../membership/call-node.ts";
 import { assertDriverRunsGangs, assertDriverSpelled } from "../membership/known-drivers.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
-import type { PinPlanDeps } from "./pin-plan.ts";
+import { nodeWithType, type PinPlanDeps } from "./pin-plan.ts";
 import { planWorkflow } from "./plan-workflow.ts";
 import { specOf } from "./submission-spec.ts";
 
@@ -27,7 +26,7 @@ export async function checkedSpec(
   submittedBy: string,
   context?: CheckContext,
 ): Promise<TaskSpec> {
-  const validator = validatorFor(deps, submission.type);
+  const validator = nodeWithType(deps, submission.type);
   if (validator === undefined) return localSpec(deps, submission, submittedBy, context);
   const request = { kind: "check", submission, submittedBy, ...(context && { context }) } as const;
   const { spec } = await callNode(deps, validator, request, "spec");
@@ -65,10 +64,4 @@ export async function localSpec(
           checkedSpec(deps, step, submittedBy, stepContext),
         );
   return gang === undefined ? planned : asGang(planned, gang);
-}
-
-/** A live node that has the task type, if this node does not. */
-function validatorFor({ ports, members }: CheckedSpecDeps, type: string): NodeId | undefined {
-  if (members.isAlone() || ports.types.lookup(type) !== undefined) return undefined;
-  return members.others().find((id) => members.find(id)?.member.types[type] !== undefined);
 }

@@ -8,6 +8,7 @@ import { isGroup, isInputFile, type Plan, planPath, type PlanStep } from "../../
 import type { WorkflowSpec } from "../../core/group/progress.ts";
 import { filled } from "../../core/group/step-controls.ts";
 import { createFileFilter, textOf } from "../../core/group/step-text.ts";
+import type { NodeId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
@@ -15,6 +16,7 @@ import { type FileReference, formatFileList } from "../../core/task/file-referen
 import { requiring } from "../../core/task/spec.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { storeText } from "../files/blob-text.ts";
+import { callNode } from "../membership/call-node.ts";
 import type { Members } from "../membership/members.ts";
 import type { Pin, TypeVersions } from "../replica/type-versions.ts";
 import { optionsForSteps, type Run, type StepInRun } from "./plan-step.ts";
@@ -36,55 +38,67 @@ interface Pinned {
 /** More kept files go into a list, so that a spec stays small. */
 const keptFilesMax = 2;
 
-/** Notes the current versions, and returns a function that applies them to the checked steps. */
-export function pinPlan(deps: PinPlanDeps, run: Run, steps: readonly StepInRun[]) {
+/** The current versions of a workflow and of the types that its steps name. */
+export type Pins = ReadonlyMap<string, Pin | undefined>;
+
+/** A type that only other nodes have is fetched, so that every node computes the same digests. */
+export async function pinsFor(deps: PinPlanDeps, { name, steps = [] }: TaskType): Promise<Pins> {
+  const names = [name, ...steps.flatMap(({ work }) => (work.kind === "type" ? work.name : []))];
+  const pins = new Map([...new Set(names)].map((each) => [each, deps.typeVersions.pinOf(each)]));
+  for (const [type, pin] of pins) {
+    const node = pin ? undefined : nodeWithType(deps, type);
+    const { entry } = node ? await callNode(deps, node, { kind: "type", name: type }, "type") : {};
+    if (entry === undefined) continue;
+    const parsed = deps.ports.types.parse(type, JSON.stringify(entry.document), "json");
+    pins.set(type, { entry: { ...parsed, ...entry }, version: `file:${entry.digest}` });
+  }
+  return pins;
+}
+
+/** A live node that has the task type, if this node does not. */
+export function nodeWithType({ ports, members }: PinPlanDeps, type: string): NodeId | undefined {
+  if (members.isAlone() || ports.types.lookup(type) !== undefined) return undefined;
+  return members.others().find((id) => members.find(id)?.member.types[type] !== undefined);
+}
+
+export async function pinPlan(
+  deps: PinPlanDeps,
+  run: Run,
+  pins: Pins,
+  steps: readonly (readonly [StepInRun, PlanStep])[],
+): Promise<Pinned> {
   const { type, submission } = run;
-  const names = [type.name, ...steps.map(({ step }) => typeNameOf(run, step))];
-  const pins = new Map([...new Set(names)].map((name) => [name, deps.typeVersions.pinOf(name)]));
-  return async (checked: Plan): Promise<Pinned> => {
-    const includes = await includesOf(deps, run, pins.get(type.name));
-    const files = [...includes, ...submission.files.filter((file) => !isInputFile(file))];
-    const texts = steps.map(({ step, target }) => textOf(step, target));
-    const filesFor = createFileFilter(files, [...texts, ...sheetsOf(run)]);
-    const numbers = new Map(steps.map(({ step }, number) => [step.name, number]));
-    const linked = checked.flatMap((planned, number) => {
-      const inRun = steps[number];
-      if (inRun === undefined) return [];
-      const pin = pins.get(planned.spec.type);
-      const typeVersion = pin?.version ?? versionElsewhere(deps, planned.spec.type);
-      const used = [...filesFor(texts[number] ?? ""), ...includesOfTarget(inRun, pin)];
-      return {
-        ...planned,
-        ...controlsOf(run, inRun, (name) => numbers.get(name) ?? 0),
-        ...(takesFiles(inRun.step) && { includes }),
-        digest: deps.ports.hash(definitionOf(inRun, planned, used, typeVersion)),
-        spec: planned.spec.workflow ? planned.spec : { ...planned.spec, typeVersion },
-      };
-    });
-    const plan = withSensorsPlaced(linked, run);
-    const parts = plan.map((step) => [
-      step.name,
-      step.digest,
-      step.spec.workflow?.digest,
-      step.items,
-    ]);
-    const workflow = {
-      digest: deps.ports.hash(JSON.stringify([parts, files])),
-      given: { ...optionsForSteps(submission), tags: submission.tags },
-      ...(type.runTimeoutMs !== undefined && { timeoutMs: type.runTimeoutMs }),
-      ...(type.maxRuns !== undefined && { maxRuns: type.maxRuns }),
+  const includes = await includesOf(deps, run, pins.get(type.name));
+  const files = [...includes, ...submission.files.filter((file) => !isInputFile(file))];
+  const texts = steps.map(([{ step, target }]) => textOf(step, target));
+  const filesFor = createFileFilter(files, [...texts, ...sheetsOf(run)]);
+  const numbers = new Map(steps.map(([{ step }], number) => [step.name, number]));
+  const linked = steps.map(([inRun, planned], number): PlanStep => {
+    const { spec } = planned;
+    const { entry, version: typeVersion = "" } = pins.get(spec.type) ?? {};
+    const used = [...filesFor(texts[number] ?? ""), ...((inRun.target && entry?.includes) ?? [])];
+    return {
+      ...planned,
+      ...controlsOf(run, inRun, (name) => numbers.get(name) ?? 0),
+      ...(takesFiles(inRun.step) && { includes }),
+      digest: deps.ports.hash(definitionOf(inRun, planned, used)),
+      spec: spec.workflow ? spec : { ...spec, typeVersion },
     };
-    return { plan, workflow, kept: await keep(deps, [...pins.values()], includes) };
+  });
+  const plan = withSensorsPlaced(linked, run);
+  const parts = plan.map(({ name, digest, spec, items }) => [
+    name,
+    digest,
+    spec.workflow?.digest,
+    items,
+  ]);
+  const workflow = {
+    digest: deps.ports.hash(JSON.stringify(parts) + canonicalText(files)),
+    given: { ...optionsForSteps(submission), tags: submission.tags },
+    ...(type.runTimeoutMs !== undefined && { timeoutMs: type.runTimeoutMs }),
+    ...(type.maxRuns !== undefined && { maxRuns: type.maxRuns }),
   };
-}
-
-function typeNameOf({ type }: Run, { work }: Step): string {
-  return work.kind === "type" ? work.name : type.name;
-}
-
-function versionElsewhere({ members }: PinPlanDeps, type: string): string {
-  const digests = members.others().map((node) => members.find(node)?.member.types[type]);
-  return `file:${digests.find((digest) => digest !== undefined) ?? ""}`;
+  return { plan, workflow, kept: await keep(deps, [...pins.values()], includes) };
 }
 
 function takesFiles({ items }: Step): boolean {
@@ -112,10 +126,6 @@ async function includesOf(
     configFile.slice(0, configFile.lastIndexOf("/")),
     type.filesToInclude,
   );
-}
-
-function includesOfTarget({ target }: StepInRun, pin: Pin | undefined): readonly FileReference[] {
-  return (target && pin?.entry.includes) ?? [];
 }
 
 function controlsOf(
@@ -153,7 +163,6 @@ function definitionOf(
   { step, target }: StepInRun,
   { spec }: PlanStep,
   files: readonly FileReference[],
-  typeVersion: string,
 ): string {
   const { needs, condition, onlyIf, templates, itemName, sameNodeAs, items, gang, work } = step;
   const source = items && ("step" in items ? items : "items");
@@ -170,7 +179,7 @@ function definitionOf(
     secrets: type.secrets,
     image: imageFor(type, spec),
   };
-  return canonicalText({ ...own, files, command: command ?? typeVersion });
+  return canonicalText({ ...own, files, command });
 }
 
 /** A sensor checks on the nodes that can run its work, and the work stays where it succeeded. */
@@ -197,7 +206,10 @@ async function keep(
   pins: readonly (Pin | undefined)[],
   includes: readonly FileReference[],
 ): Promise<readonly FileReference[]> {
-  const blobs = [...includes, ...pins.flatMap((pin) => pin?.entry.includes ?? [])];
+  const blobs = [
+    ...includes,
+    ...pins.flatMap((pin) => (pin?.definition && pin.entry.includes) || []),
+  ];
   const sizes = new Map(blobs.map(({ sha256, sizeBytes }) => [sha256, sizeBytes]));
   for (const definition of pins.flatMap((pin) => pin?.definition ?? [])) {
     const sha256 = ports.hash(definition);

@@ -37,7 +37,7 @@ export interface Run {
 /** A step, and what the rest of its workflow says about it. */
 export interface StepInRun {
   readonly step: Step;
-  /** The type that it runs, if it names one and this node has that. */
+  /** The type that it runs, if it names one. */
   readonly target: TaskType | undefined;
   /** The arrays that it follows, nearest first. */
   readonly follows: readonly Step[];

@@ -4,12 +4,12 @@ import { isPlanFile, type Plan, planPath, type PlanStep } from "../../core/group
 import { stepsAbove } from "../../core/group/step-order.ts";
 import { amongAbove, createStepFinder, textOf } from "../../core/group/step-text.ts";
 import { limits } from "../../core/limits.ts";
-import type { Step } from "../../core/task-type/task-type.ts";
+import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { requiring, type TaskSpec } from "../../core/task/spec.ts";
 import { storeText } from "../files/blob-text.ts";
 import { featuresSomeNodeLacks } from "../membership/feature-gate.ts";
-import { pinPlan, type PinPlanDeps } from "./pin-plan.ts";
+import { pinPlan, type PinPlanDeps, pinsFor } from "./pin-plan.ts";
 import { type CheckStep, planStep, type Run, type StepInRun } from "./plan-step.ts";
 
 /**
@@ -27,11 +27,13 @@ export async function planWorkflow(
   const isPinned =
     type.hasPipelineKeys === true ||
     featuresSomeNodeLacks(deps, { requires: [pipelinesFeature] }).length === 0;
-  const steps = stepsInRun(deps, type.steps ?? []);
+  const pins = isPinned ? await pinsFor(deps, type) : undefined;
+  const steps = stepsInRun(
+    type.steps ?? [],
+    (name) => (pins?.get(name)?.entry ?? deps.ports.types.lookup(name))?.type,
+  );
   const numbers = new Map(steps.map(({ step }, number) => [step.name, number]));
-  // Before the first wait, so that the versions are those that were read.
-  const pin = isPinned ? pinPlan(deps, run, steps) : undefined;
-  const checked: PlanStep[] = [];
+  const checked: (readonly [StepInRun, PlanStep])[] = [];
   const nested = new Map<string, FileReference>();
   for (const inRun of steps) {
     const { name } = inRun.step;
@@ -42,9 +44,11 @@ export async function planWorkflow(
     });
     for (const file of planned.spec.files.filter(isPlanFile)) nested.set(file.path, file);
     const links = linksOf(inRun.step, numbers);
-    checked.push({ ...planned, ...links, spec: { ...planned.spec, files: [] } });
+    checked.push([inRun, { ...planned, ...links, spec: { ...planned.spec, files: [] } }]);
   }
-  const { plan = checked, kept = [], workflow = {} } = (await pin?.(checked)) ?? {};
+  const { plan, kept, workflow } = pins
+    ? await pinPlan(deps, run, pins, checked)
+    : { plan: checked.map(([, step]) => step), kept: [], workflow: {} };
   const { sha256, sizeBytes } = await storeText(deps.ports, JSON.stringify(plan));
   for (const file of [...kept, { path: planPath(sha256), sha256, sizeBytes }])
     nested.set(file.path, file);
@@ -74,13 +78,16 @@ function assertPlannable({ type, submission, context: { within = [] } }: Run): v
   }
 }
 
-function stepsInRun({ ports }: PinPlanDeps, steps: readonly Step[]): readonly StepInRun[] {
+function stepsInRun(
+  steps: readonly Step[],
+  typeOf: (name: string) => TaskType | undefined,
+): readonly StepInRun[] {
   const byName = new Map(steps.map((step) => [step.name, step]));
   const findNamed = createStepFinder(steps);
   const followed = ({ items }: Step) =>
     items?.kind === "follow" ? [byName.get(items.step) ?? []].flat() : [];
   return steps.map((step) => {
-    const target = step.work.kind === "type" ? ports.types.lookup(step.work.name)?.type : undefined;
+    const target = step.work.kind === "type" ? typeOf(step.work.name) : undefined;
     const reads = amongAbove(step, findNamed(textOf(step, target)), byName);
     return { step, target, reads, follows: [...stepsAbove(step, followed)] };
   });
