@@ -236,7 +236,7 @@ function beginsInMs({ deps, reopenedAt }: State, group: TaskRecord): number {
   if (spec.progress === undefined || spec.progress.plannedRound === value.n) return 0;
   const since = reopenedAt.get(group.id) ?? ports.clock.monotonic();
   reopenedAt.set(group.id, since);
-  return since + planWaitMs - ports.clock.monotonic();
+  return Math.ceil(since + planWaitMs - ports.clock.monotonic());
 }
 
 async function cleanUp(deps: DriverDeps, group: TaskRecord): Promise<AgainInMs> {
@@ -263,6 +263,6 @@ function pace({ deps, slack }: State, id: TaskId): number | undefined {
       replica.live(memberStates.idOf(progress, member))?.published;
     return record ? claimableInMs(record, clocks) : [];
   });
-  const leftMs = (progress.deadline ?? 0) - members.time();
+  const leftMs = Math.ceil((progress.deadline ?? 0) - members.time());
   return Math.min(slack.has(id) ? batchMs : recheckMs, leftMs > 0 ? leftMs : Infinity, ...delaysMs);
 }
