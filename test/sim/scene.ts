@@ -28,7 +28,7 @@ export interface Scene {
 const patienceMs = 30_000;
 
 export function createScene(seed: number, isTraced = false, plan?: Plan): Scene {
-  const world = createWorld(seed, isTraced, plan, pooledTypes);
+  const world = createWorld(seed, isTraced, plan, [...pooledTypes, "solo"]);
   const { machines, timeline, weather, judge } = world;
   const isFound = (): boolean => judge.finding() !== undefined;
 

@@ -8,7 +8,11 @@ interface StepDocument {
   readonly command?: string;
   readonly needs?: readonly string[];
   readonly if?: Condition;
-  readonly each?: readonly string[] | { readonly step: string; readonly file: string };
+  readonly each?:
+    | readonly string[]
+    | { readonly step: string; readonly file: string }
+    | { readonly step: string; readonly files: string }
+    | { readonly follow: string };
   readonly max_parallel?: number;
   readonly max_failures?: number;
   readonly outputs?: readonly string[];
@@ -50,16 +54,37 @@ export const workflows = {
       last: { command: "true", each: ["a", "b"], needs: ["inner", "brittle"], if: "always" },
     },
   },
-} as const satisfies Record<string, { steps: Record<string, StepDocument> }>;
+  piped: {
+    steps: {
+      split: { command: "true" },
+      part: { command: "true", each: { step: "split", files: "*.txt" } },
+      align: { type: "stubborn", each: ["a", "b", "c"], needs: ["split"], outputs },
+      index: { type: "again", each: { follow: "align" }, outputs },
+      call: { command: "true", each: { follow: "index" }, max_failures: 1 },
+      report: { command: "true", needs: ["call", "part"], if: "always" },
+    },
+  },
+  solo: {
+    max_runs: 1,
+    steps: { stop: { command: "true" }, start: { command: "true", needs: ["stop"] } },
+  },
+} as const satisfies Record<string, { max_runs?: number; steps: Record<string, StepDocument> }>;
 
 export type Workflow = keyof typeof workflows;
 
 export const workflowNames = Object.keys(workflows) as readonly Workflow[];
 
+/**
+ * Those that users submit at random. Only a story has `solo`, so that its pool is never damaged.
+ */
+export const commonWorkflows = workflowNames.filter((name) => name !== "solo");
+
 /** What the judge must know about a step. */
 export interface SimStep {
   readonly name: string;
   readonly needs: readonly string[];
+  /** The array whose members it waits for one by one. It is not among `needs`. */
+  readonly follows?: string;
   readonly condition: Condition;
   /** The number of its members. */
   readonly total: number;
@@ -68,13 +93,20 @@ export interface SimStep {
 }
 
 export function stepsOf(type: string): readonly SimStep[] {
-  return Object.entries<StepDocument>(workflows[type as Workflow].steps).map(([name, step]) => {
-    const { needs = [], each = [""] } = step;
+  const steps: Record<string, StepDocument> = workflows[type as Workflow].steps;
+  function totalOf({ each = [""] }: StepDocument): number {
+    if ("follow" in each) return totalOf(steps[each.follow]);
+    if ("step" in each) return "file" in each ? output.lines : 1;
+    return each.length;
+  }
+  return Object.entries(steps).map(([name, step]) => {
+    const { needs = [], each = [] } = step;
     return {
       name,
       needs: "step" in each ? [...needs, each.step] : needs,
+      ...("follow" in each && { follows: each.follow }),
       condition: step.if ?? "success",
-      total: "step" in each ? output.lines : each.length,
+      total: totalOf(step),
       maxParallel: step.max_parallel ?? Infinity,
       maxFailures: step.max_failures ?? Infinity,
     };

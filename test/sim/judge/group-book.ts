@@ -9,7 +9,7 @@ export interface Stored {
   record: TaskRecord;
   /** Every final state that it has had. A late outcome or a retry of a group adds another. */
   readonly ends: Set<TaskState>;
-  /** Of all rounds, in the order in which they first reached a disk. */
+  /** Of all rounds and of the runs that it continues, in the order in which they reached a disk. */
   readonly members: Stored[];
   readonly group: Stored | undefined;
   /** Of a gang: the newest state of each try, by its number. */
@@ -21,6 +21,7 @@ export interface Stored {
 /** Follows tasks to the disks, and links members to their groups. */
 export interface GroupBook {
   get(id: string): Stored | undefined;
+  all(): readonly Stored[];
   /** Returns the task's entry, and what this record is the first to show. */
   store(record: TaskRecord): { task: Stored; isNew: boolean; isNewer: boolean };
 }
@@ -29,6 +30,7 @@ export function createGroupBook(): GroupBook {
   const tasks = new Map<string, Stored>();
   return {
     get: (id) => tasks.get(id),
+    all: () => [...tasks.values()],
     store(record) {
       const known = tasks.get(record.id);
       const group = tasks.get(record.decided.spec.member?.group ?? "");
@@ -44,6 +46,7 @@ export function createGroupBook(): GroupBook {
       tasks.set(record.id, task);
       const isNewer = record.decided.value.seq > task.record.decided.value.seq;
       if (isNewer) task.record = record;
+      adoptEarlier(task, tasks);
       const gang = task.record.decided.spec.progress?.gang;
       if (gang !== undefined) task.tries.set(gang.number, gang);
       if (record.ready !== undefined) task.readyAttempts.add(record.ready.attempt);
@@ -52,6 +55,11 @@ export function createGroupBook(): GroupBook {
       return { task, isNew: known === undefined, isNewer };
     },
   };
+}
+
+function adoptEarlier({ record, members }: Stored, tasks: ReadonlyMap<string, Stored>): void {
+  const resumed = tasks.get(record.decided.spec.progress?.earlier?.at(-1) ?? "");
+  members.unshift(...(resumed?.members.filter((each) => !members.includes(each)) ?? []));
 }
 
 /** The task, its group, that group's group, and so on. */

@@ -8,10 +8,12 @@ import { createGroupBook, lineOf, specOf, type Stored, wasReopened } from "./gro
 import {
   countsFault,
   earlyStartFault,
+  haltFault,
   isExplained,
   mayBeCutShort,
   newMemberFault,
   parallelFault,
+  runsFault,
 } from "./group-rules.ts";
 import { runsNow } from "./start-rules.ts";
 import type { TaskBook, TaskFacts } from "./task-facts.ts";
@@ -45,8 +47,12 @@ export function createGroupJudge(tasks: TaskBook, votes: Votes): GroupJudge {
     stored(record) {
       const { task, isNew, isNewer } = book.store(record);
       if (!(isNew || isNewer) || isVoid(task)) return undefined;
+      const isAsked = lineOf(task).some((each) => tasks.of(each.record.id).isStopAsked);
       const fault =
-        (isNew && task.group ? newMemberFault(task.group, task) : undefined) ?? countsFault(task);
+        (isNew && task.group ? newMemberFault(task.group, task) : undefined) ??
+        (isAsked || mayBeCutShort(task) ? undefined : haltFault(task)) ??
+        (specOf(task).workflow?.maxRuns === undefined ? undefined : runsFault(book, task)) ??
+        countsFault(task);
       return fault && `${record.id}: ${fault}`;
     },
     started(machine, request) {

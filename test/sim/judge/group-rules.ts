@@ -70,12 +70,30 @@ function mayHaveFailed(book: GroupBook, id: string): boolean {
   return isStranded || [...task.ends].some(hasFailed);
 }
 
+/**
+ * The steps that must have ended first. The arrays that it follows need not, but their needs do.
+ */
+function stepsAbove(group: Stored, step: string, isFollowing = true): readonly string[] {
+  const { needs, follows } = stepIn(group, step);
+  const followed = follows === undefined ? [] : [follows];
+  const ended = isFollowing ? needs : [...needs, ...followed];
+  return [
+    ...ended.flatMap((need) => [need, ...stepsAbove(group, need, false)]),
+    ...followed.flatMap((other) => stepsAbove(group, other, isFollowing)),
+  ];
+}
+
 function needFault(group: Stored, member: Stored): string | undefined {
-  const { step, round } = placeOf(member);
-  const { needs, condition } = stepIn(group, step);
+  const { step, index, round } = placeOf(member);
+  const { needs, condition, follows } = stepIn(group, step);
+  for (const above of stepsAbove(group, step)) {
+    const open = membersOf(group, above, round).find(({ ends }) => ends.size === 0);
+    if (open !== undefined) return `${above} is above ${step}, and ${open.record.id} has not ended`;
+  }
+  const isOwn = (other: Stored) => placeOf(other).index === index && mayHaveSucceeded(other);
+  if (follows !== undefined && !membersOf(group, follows, round).some(isOwn))
+    return `${step} follows ${follows}, whose member ${index} has not succeeded`;
   for (const need of needs) {
-    const open = membersOf(group, need, round).find(({ ends }) => ends.size === 0);
-    if (open !== undefined) return `${step} needs ${need}, and ${open.record.id} has not ended`;
     if (condition === "success" && !isComplete(group, need, round, mayHaveSucceeded))
       return `${step} needs ${need}, which has not succeeded`;
   }
@@ -93,8 +111,8 @@ export function newMemberFault(group: Stored, member: Stored): string | undefine
   for (const other of group.members) {
     const place = placeOf(other);
     const { id } = other.record;
-    if (place.round === round && stepIn(group, place.step).needs.includes(step))
-      return `${id} needs its step ${step}, and was created first (I22)`;
+    if (place.round === round && stepsAbove(group, place.step).includes(step))
+      return `${id} is below its step ${step}, and was created first (I22)`;
     if (other === member || place.step !== step || place.index !== index) continue;
     if (place.round === round) return `${id} has the same step, index and round (I23)`;
     if (hasOnlySucceeded(other) && hadFinalInputs(group, step, place.round))
@@ -105,7 +123,8 @@ export function newMemberFault(group: Stored, member: Stored): string | undefine
 
 /** Whether all steps before this one had succeeded by `round`, so that no retry runs them again. */
 function hadFinalInputs(group: Stored, step: string, round: number): boolean {
-  return stepIn(group, step).needs.every(
+  const { needs, follows } = stepIn(group, step);
+  return [...needs, ...(follows === undefined ? [] : [follows])].every(
     (need) =>
       isComplete(group, need, round, hasOnlySucceeded) && hadFinalInputs(group, need, round),
   );
@@ -181,18 +200,49 @@ function countFault(
   return min <= count && count <= max ? undefined : `it counts ${count} as ${what}, not ${min}`;
 }
 
-/** Whether one of the task's groups may cancel it without being asked to. */
+/** Whether one of the task's groups may stop it without being asked to. */
 export function mayBeCutShort(task: Stored): boolean {
-  return lineOf(task).some((member) => {
-    const { group } = member;
-    if (group === undefined) return false;
-    if (tryOf(member)?.stop !== undefined) return true;
-    const { step } = placeOf(member);
-    const failures = membersOf(group, step).filter(({ ends }) =>
-      [...ends].some((end) => end !== "SUCCESS" && end !== "STOPPED"),
-    );
-    return group.ends.size > 0 || failures.length >= stepIn(group, step).maxFailures;
+  return lineOf(task).some(
+    (member) => member.group && (tryOf(member)?.stop !== undefined || member.group.ends.size > 0),
+  );
+}
+
+/** Whether the member's array has reached its limit of failures. */
+function isOverLimit(member: Stored): boolean {
+  const { group } = member;
+  if (group === undefined || isGang(specOf(group))) return false;
+  const { step } = placeOf(member);
+  const failures = membersOf(group, step).filter(({ ends }) =>
+    [...ends].some((end) => end !== "SUCCESS" && end !== "STOPPED"),
+  );
+  return failures.length >= stepIn(group, step).maxFailures;
+}
+
+/** Whether a cancellation was decided after the task had been claimed or had started. */
+function isStoppedAfterStart({ record: { decided } }: Stored): boolean {
+  const { value, spec } = decided;
+  if (value.phase === "CLAIMED") return value.stop;
+  const wasRetrying = value.phase === "CLOSED" && value.why === "cancelled" && value.ended;
+  return Boolean(wasRetrying) || spec.cancelledIn !== undefined;
+}
+
+/** Call this for a member that nobody has asked to stop. */
+export function haltFault(member: Stored): string | undefined {
+  return isOverLimit(member) && isStoppedAfterStart(member)
+    ? "its array's limit of failures stops it after its start (I32)"
+    : undefined;
+}
+
+/** More runs of the workflow are under way than it allows (I27). */
+export function runsFault(book: GroupBook, run: Stored): string | undefined {
+  const { type, workflow } = specOf(run);
+  const underWay = book.all().filter(({ record: { decided } }) => {
+    const { spec, value } = decided;
+    return spec.type === type && value.phase !== "CLOSED" && spec.progress?.round === value.n;
   });
+  return underWay.length > (workflow?.maxRuns ?? Infinity)
+    ? `${underWay.length} runs of ${type} are under way (I27)`
+    : undefined;
 }
 
 /**
@@ -201,6 +251,7 @@ export function mayBeCutShort(task: Stored): boolean {
 export function isExplained(book: GroupBook, task: Stored, state: TaskState): boolean {
   const spec = specOf(task);
   if (state === "SKIPPED" && spec.after !== undefined) return maySkip(book, task);
+  if (state === "STOPPED") return isOverLimit(task) && !isStoppedAfterStart(task);
   if (!isGroup(spec)) return false;
   if (state === "RUNNING") return spec.progress !== undefined;
   return (state === "SUCCESS" || state === "ERROR") && task.ends.has(state);

@@ -13,6 +13,41 @@ export const groupBugs: Bugs = {
       },
     ],
   },
+  "skipped-early": {
+    what: "a step is skipped as soon as one of its needs has failed (F63)",
+    mode: "groups",
+    changes: [
+      {
+        file: "src/core/group/advance.ts",
+        text: "const { steps, tallies } = progress;",
+        fault: `const { steps, tallies } = progress;
+          const isWhole = step.condition === "success" && step.follows === undefined;
+          if (isWhole && step.needs.some((need) => isBad(steps[need]))) return stranded;`,
+      },
+    ],
+  },
+  "halt-by-view": {
+    what: "the limit of failures cancels the members that its node sees waiting (F64)",
+    story: "halted-sweeps",
+    changes: [
+      {
+        file: "src/core/register/commands.ts",
+        text: "if (command.isOnlyBeforeStart && hasStarted) return false;",
+        fault: "",
+      },
+    ],
+  },
+  "run-unpermitted": {
+    what: "a run returns its permit when it begins (F65)",
+    story: "crowded-runs",
+    changes: [
+      {
+        file: "src/core/pool/step.ts",
+        text: 'if (hasBegun) return value.phase === "CLOSED" ? "spent" : "started";',
+        fault: "",
+      },
+    ],
+  },
   "any-dependency": {
     what: "a dependent is released when one of its dependencies has ended (F44)",
     mode: "groups",

@@ -94,7 +94,48 @@ const damagedDependency: Story = {
   },
 };
 
+/** A member fails while the others are being claimed on other nodes. */
+const haltedSweeps: Story = {
+  machines: 3,
+  async tell(scene) {
+    const [first] = (await begin(scene)) as [Machine];
+    for (let sweep = 0; sweep < 6; sweep += 1) {
+      await submit(
+        scene,
+        first,
+        arrayOf("plain", 12, varyingEnvironment(600, 0.4), { maxFailures: 1 }),
+      );
+      await scene.pass(3_000);
+    }
+    await scene.rest();
+  },
+};
+
+/** Every node accepts runs that must take turns, while one of them is cut off and then killed. */
+const crowdedRuns: Story = {
+  machines: 3,
+  async tell(scene) {
+    const machines = await begin(scene);
+    const environment = varyingEnvironment(2_000, 0.3);
+    const run = { type: "solo", tags: [], files: [], environment };
+    const ids = [];
+    for (const machine of [...machines, ...machines]) ids.push(await submit(scene, machine, run));
+    const away = scene.world.chance.pick(machines);
+    await scene.pass(3_000);
+    scene.cutOff([away]);
+    await scene.pass(8_000);
+    scene.join([away]);
+    away.killDaemon();
+    away.startDaemon();
+    await scene.pass(8_000);
+    for (const id of ids) away.ask((control) => control.retry(id, "user")).catch(() => undefined);
+    await scene.rest();
+  },
+};
+
 export const groupStories = {
+  "halted-sweeps": haltedSweeps,
+  "crowded-runs": crowdedRuns,
   "lost-after-launch": lostAfterLaunch,
   "crowded-retries": crowdedRetries,
   "retried-with-gap": retriedWithGap,

@@ -5,7 +5,7 @@ import type { Submission } from "../../../src/core/task/submission.ts";
 import type { TaskView } from "../../../src/core/task/task-view.ts";
 import type { Chance } from "../../support/chance.ts";
 import { varyingEnvironment } from "../host/program.ts";
-import { output, workflowNames } from "../workflows.ts";
+import { commonWorkflows, output } from "../workflows.ts";
 import type { World } from "../world.ts";
 import type { Client } from "./client.ts";
 
@@ -28,7 +28,7 @@ export function linked(chance: Chance, plain: Submission, known: readonly string
     const array = anyArray(chance, chance.holds(0.01) ? 70 : chance.pick([0, 1, 3, 5, 8]));
     return { ...task, environment, array, ...(chance.holds(0.3) && { outputs: [output.path] }) };
   }
-  const type = chance.pick(workflowNames);
+  const type = chance.pick(commonWorkflows);
   return { ...task, environment, type, ...(chance.holds(0.15) && { array: anyArray(chance, 2) }) };
 }
 
@@ -58,7 +58,7 @@ function anyDependencies(chance: Chance, known: readonly string[]): readonly Dep
   }));
 }
 
-/** A user looks at a list, and retries a group that did not succeed or cancels a single member. */
+/** A user looks at a list, and retries a group that did not succeed or stops a member or run. */
 export function tendGroups(world: World, client: Client): void {
   const { chance, judge, machines, trace } = world;
   if (chance.holds(0.8)) {
@@ -78,13 +78,13 @@ export function tendGroups(world: World, client: Client): void {
     });
     return;
   }
-  pickFrom(world, client, { members: true }, ({ id, parent }) => {
-    if (parent === null) return;
+  pickFrom(world, client, { members: true }, ({ id, parent, group }) => {
+    if (parent === null && group === null) return;
     judge.tasks.of(id).isStopAsked = true;
     client.ask(
       chance.pick(machines),
       ["cancel", id],
-      (control) => control.cancel(id),
+      (control) => (group ? control.teardown(id) : control.cancel(id)),
       (task, question) => judge.told(question, task),
     );
   });
