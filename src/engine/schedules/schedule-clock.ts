@@ -13,6 +13,8 @@ interface ScheduleClockDeps {
 export interface ScheduleClock extends Loop {
   /** The local time, or cluster time if the local clock is clearly ahead of it. */
   now(): number;
+  /** The longest wait for a tick. Timers follow a jump of the local clock, but not of another. */
+  waitMsMax(): number;
   /**
    * The time of a user's change. A slow clock only delays a tick, but it would make a change apply
    * to the past, so cluster time also replaces a local clock that is clearly behind.
@@ -27,6 +29,7 @@ export interface ScheduleClock extends Loop {
 
 /** Cluster time lags by the delay of the latest probes, so a small difference means nothing. */
 const aheadMsMax = 500;
+const recheckMs = 15_000;
 const heartbeatMs = 2_000;
 /** A longer time between two heartbeats is an interruption. */
 const gapMsMax = heartbeatMs + 4_000;
@@ -50,6 +53,7 @@ export function createScheduleClock({ ports, session, members }: ScheduleClockDe
   const heartbeat = createPeriodic(ports.clock, heartbeatMs, () => void beat());
   return {
     now,
+    waitMsMax: () => (ports.clock.now() - members.time() > aheadMsMax ? recheckMs : Infinity),
     changeTime() {
       const [local, cluster] = [now(), members.time()];
       return cluster - local > aheadMsMax ? Math.floor(cluster) : local;

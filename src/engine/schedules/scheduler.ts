@@ -100,7 +100,8 @@ function arm({ deps, queue, advancing, turns }: State, id: TaskId, delayMs = 0):
   const inMs = record === undefined ? undefined : deps.advancer.dueInMs(record);
   // Time spent waiting for work that is now done must not count towards the turn at the next tick.
   if (inMs !== 0) turns.forget(id);
-  if (inMs !== undefined) queue.addIn(id, Math.max(inMs, delayMs));
+  if (inMs === undefined) return;
+  queue.addIn(id, Math.max(Math.min(inMs, deps.scheduleClock.waitMsMax()), delayMs));
 }
 
 function advanceInTurn(state: State, id: TaskId): AgainInMs | Promise<undefined> {

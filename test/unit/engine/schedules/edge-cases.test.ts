@@ -191,3 +191,14 @@ test(
     expect(prepares - before.prepares).toBeLessThan(140);
   },
 );
+
+test("a schedule continues when the slow clock that set cluster time is corrected", async () => {
+  const { cluster, set, runs } = await start(["rabbit", "otter"]);
+  await set({ when: "@every 2s" });
+  cluster.machines.otter.clock.set(-hour);
+  await cluster.pass(10 * second);
+  const before = (await runs()).length;
+  cluster.machines.otter.clock.set(0);
+  await cluster.pass(30 * second);
+  expect((await runs()).length).toBeGreaterThan(before + 5);
+});
