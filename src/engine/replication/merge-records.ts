@@ -7,7 +7,7 @@ import { joinRecords } from "../../core/task/join.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { StoreOperation, WriteOptions } from "../../ports/store.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import { canSettle, type Session } from "../base/session.ts";
+import { assertLoaded, canSettle, type Session } from "../base/session.ts";
 import type { Decisions } from "../consensus/decisions.ts";
 import type { Votes } from "../consensus/votes.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
@@ -166,6 +166,8 @@ async function join(
   registerWrites: readonly StoreOperation[],
 ): Promise<void> {
   const { replica, ports, pendingSubmissions } = deps;
+  // The write would be refused, and no later reload would discard the unwritten change.
+  assertLoaded(deps);
   replica.damaged.delete(received.id);
   // Drop any pending submission, because its idempotency key now has a task.
   const pendingDeletion = pendingSubmissions.drop(received.id);
