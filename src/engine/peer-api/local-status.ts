@@ -42,17 +42,22 @@ export function createLocalStatus({
     picker.pick();
   }
 
+  function endSync(): void {
+    if (!session.isSyncing) return;
+    session.isSyncing = false;
+    feed.interrupt();
+    announce();
+  }
+
   return {
     cordon: (isCordoned) => set(isCordoned, isCordoned && session.isLeaving),
     leave: () => set(true, true),
     markSynced() {
       if (!session.isSyncing) return;
-      session.isSyncing = false;
-      feed.interrupt();
-      announce();
+      // If the write fails, the node is still syncing, and the next sync calls this again.
       ports.store
         .write([flag("synced", true)])
-        .catch((error: unknown) =>
+        .then(endSync, (error: unknown) =>
           ports.log.warn("could not record that the first sync is complete", { error }),
         );
     },

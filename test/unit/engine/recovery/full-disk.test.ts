@@ -55,3 +55,38 @@ it("a task that came to disk as the store failed is not called unknown", async (
     code: "STORE_UNAVAILABLE",
   });
 });
+
+it("a change that arrives while the store is read again is stored afterwards", async () => {
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: {}, badger: {} });
+  const disk = cluster.machines.rabbit.disk();
+  const { id } = await cluster.submit("otter", 0, { tags: ["nowhere"] });
+  await cluster.pass(1_000);
+  disk.fault = { isWritten: false, isUnreadable: false };
+  await cluster.ask("otter", (control) => control.pause(id));
+  await cluster.pass(1_000);
+  const { readMs } = disk;
+  Object.assign(disk, { fault: undefined, readMs: () => 2_000 });
+  await cluster.pass(60_000);
+  Object.assign(disk, { readMs });
+  await cluster.reaches("rabbit", id, "PAUSED");
+  expect(disk.get("task", id)?.decided.value).toMatchObject({ paused: true });
+});
+
+it("a node has not finished joining until it has stored that", async () => {
+  const cluster = await startVirtualCluster({ otter: {}, rabbit: { isLate: true } });
+  const disk = cluster.machines.rabbit.disk();
+  const apply = disk.apply.bind(disk);
+  // The disk fills up with the last record of the first sync.
+  disk.apply = (operations) => {
+    apply(operations);
+    if (!operations.some(({ table }) => table === "task")) return;
+    Object.assign(disk, { apply, fault: { isWritten: false, isUnreadable: false } });
+  };
+  await cluster.start("rabbit");
+  await cluster.pass(5_000);
+  const status = () => cluster.ask("rabbit", async (control) => control.status());
+  expect(await status()).toMatchObject({ syncing: true });
+  disk.fault = undefined;
+  await cluster.until("rabbit is ready", async () => (await status()).ready);
+  expect(disk.get("meta", "synced")).toBe(1);
+});
