@@ -23,20 +23,21 @@ export interface PendingSubmissions {
 export function createPendingSubmissions(store: Store, replica: Replica): PendingSubmissions {
   const pending = new Map<TaskId, { readonly draft: TaskRecord; readonly reason: string }>();
 
-  function add(draft: TaskRecord, reason: string): void {
-    pending.set(draft.id, { draft, reason });
-    replica.rows.put(draft);
-  }
-
   return {
     has: (id) => pending.has(id),
     reasonFor: (id) => pending.get(id)?.reason,
     all: () => [...pending.values()].map(({ draft }) => draft),
     async keep(draft, reason) {
-      add(draft, reason);
+      pending.set(draft.id, { draft, reason });
       await store.write([{ kind: "put", table: "pending", key: draft.id, value: draft }]);
+      // List it only once it is on disk, unless the key's task has arrived meanwhile.
+      if (pending.get(draft.id)?.draft === draft) replica.rows.put(draft);
     },
-    load: (draft) => add(draft, "its key was still undecided when this node restarted"),
+    load(draft) {
+      const reason = "its key was still undecided when this node restarted";
+      pending.set(draft.id, { draft, reason });
+      replica.rows.put(draft);
+    },
     drop(id) {
       if (!pending.delete(id)) return [];
       replica.rows.remove(id);

@@ -80,3 +80,16 @@ it("it is known all the while it becomes its task", async () => {
   while ((await find()).state === "HELD") await cluster.pass(5);
   expect(await cluster.reaches("rabbit", id, "SUCCESS")).toMatchObject({ id });
 });
+
+it("a held submission is not listed before it is on disk", async () => {
+  const { rabbit } = cluster.machines;
+  Object.assign(rabbit.disk(), { syncMs: () => 1_000 });
+  const submitted = rabbit.ask((control) => control.submit({ ...fields, key: "daily" }, "test"));
+  const page = { limit: 10, offset: 0, newestFirst: true };
+  const { id } = await cluster.until("it is listed", async () => {
+    const tasks = await cluster.ask("rabbit", (control) => control.list({}, page));
+    return tasks.find(({ key }) => key === "daily");
+  });
+  expect(rabbit.disk().get("pending", id)).toBeDefined();
+  expect((await submitted).task.state).toBe("HELD");
+});
