@@ -13,6 +13,9 @@ export const compactProbesFeature = "compact-probes";
  */
 export const pipelinesFeature = "pipelines";
 
+/** The node serves a repeated `hold` request from the transfer that is in progress. */
+export const repeatedHoldFeature = "repeated-hold";
+
 /** Append only: a name that was released must keep its meaning. */
 export const supportedFeatures: readonly string[] = [
   "cwd",
@@ -41,6 +44,7 @@ export const supportedFeatures: readonly string[] = [
   "temporary",
   compactProbesFeature,
   pipelinesFeature,
+  repeatedHoldFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -1,6 +1,5 @@
 import { isFinal, taskStates } from "../../src/core/task/state.ts";
 import type { TaskView } from "../../src/core/task/task-view.ts";
-import { transferMsMax } from "../../src/engine/files/replicate-blobs.ts";
 import { calm } from "./faults/calm.ts";
 import type { Machine } from "./host/machine.ts";
 import { Finding } from "./judge/finding.ts";
@@ -13,8 +12,6 @@ import type { World } from "./world.ts";
 
 /** Virtual milliseconds within which all is at rest once faults are over (invariant I10). */
 const restMs = 60_000;
-/** A lost request to copy files is repeated after its timeout, and then gets this long. */
-const afterTimeoutMs = 10_000;
 const answerMs = 1_000;
 
 /**
@@ -29,8 +26,7 @@ export async function comeToRest(
 ): Promise<void> {
   const { timeline, judge, trace } = world;
   calm(world);
-  const repeatedAt = world.weather.copyRequestLostAt + transferMsMax([]);
-  let end = Math.max(timeline.now() + restMs, repeatedAt + afterTimeoutMs);
+  let end = timeline.now() + restMs;
   let wasTicking = schedules !== undefined;
   let fault: string | undefined;
   do {

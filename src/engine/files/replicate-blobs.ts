@@ -1,5 +1,7 @@
+import { repeatedHoldFeature } from "../../core/features.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
+import { backoffMs } from "../../core/retry.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { votersOf } from "../../core/task/record.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
@@ -22,6 +24,8 @@ export function transferMsMax(files: readonly Pick<FileReference, "sizeBytes">[]
 
 /** Extra time for each entry of a list, which takes a round trip and a sync. */
 const listedFileMs = 50;
+/** An unanswered request is repeated, because it or its response may have been lost. */
+const repeatMs = { first: 2_000, max: 16_000 };
 
 /**
  * Asks nodes to store uploads, and the files that the lists among them name. Resolves with those
@@ -35,9 +39,19 @@ export async function storeBlobsOn(
 ): Promise<readonly NodeId[]> {
   const listed = hasLists(files) ? await expandLists(ports, files) : [];
   const waitMs = transferMsMax([...files, ...listed]) + listed.length * listedFileMs;
+  const { clock } = ports;
+  const endsAt = clock.monotonic() + waitMs;
   return awaitQuorum(nodes, needed, async (node) => {
-    const response = await members.rpc.call(node, { kind: "hold", files }, waitMs);
-    return response?.kind === "done";
+    const canRepeat = members.find(node)?.member.features?.includes(repeatedHoldFeature);
+    for (let waits = 0; ; waits += 1) {
+      const timeoutMs = canRepeat ? backoffMs(repeatMs, waits) : waitMs;
+      const sentAt = clock.monotonic();
+      const response = await members.rpc.call(node, { kind: "hold", files }, timeoutMs);
+      if (response !== undefined) return response.kind === "done";
+      // A call to a disconnected node ends long before its timeout.
+      const now = clock.monotonic();
+      if (!canRepeat || now - sentAt < timeoutMs / 2 || now >= endsAt) return false;
+    }
   });
 }
 

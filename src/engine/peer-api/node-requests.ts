@@ -40,7 +40,16 @@ interface NodeRequestsDeps extends ProgressDeps, SendDeps {
 export type NodeRequestHandler = (from: NodeId, request: NodeRequest) => Promise<RpcResponse>;
 
 export function createNodeRequestHandler(deps: NodeRequestsDeps): NodeRequestHandler {
-  return (from, request) => handleNodeRequest(deps, from, request);
+  /** The `hold` requests in progress, which a repeated one joins. */
+  const holds = new Map<string, Promise<RpcResponse>>();
+  return (from, request) => {
+    if (request.kind !== "hold") return handleNodeRequest(deps, from, request);
+    const key = JSON.stringify([from, request.files]);
+    const response =
+      holds.get(key) ?? handleNodeRequest(deps, from, request).finally(() => holds.delete(key));
+    holds.set(key, response);
+    return response;
+  };
 }
 
 async function handleNodeRequest(

@@ -39,11 +39,6 @@ interface Frame {
   readonly dueAt: number;
 }
 
-function isAboutCopy(message: PeerMessage): boolean {
-  if (message.kind === "question") return message.question.kind === "hold";
-  return message.kind === "answer" && ["done", "busy"].includes(message.answer.kind);
-}
-
 export function createLane(deps: LaneDeps, { from, to, arrived, broken }: LaneEnds): Lane {
   const { timeline, chance, weather } = deps;
   const frames: Frame[] = [];
@@ -76,7 +71,6 @@ export function createLane(deps: LaneDeps, { from, to, arrived, broken }: LaneEn
     const { areNewsLost, lost, repeated } = weather.mishaps;
     const isLostNews = areNewsLost && message.kind === "news";
     if (!isLostNews && !chance.holds(lost)) arrived(message);
-    else if (isAboutCopy(message)) weather.copyRequestLostAt = timeline.now();
     if (chance.holds(repeated)) push(message);
   }
 

@@ -30,15 +30,14 @@ export function createVoices(chance: Chance, trace: Trace): Voices {
 
 /**
  * The frame that a later version makes of it. Some news, and some questions, are of kinds that
- * nobody knows yet: the first are made good by digests, and the others asked again. Only whoever is
- * to fetch files is given a minute for it before that.
+ * nobody knows yet: the first are made good by digests, and the others asked again.
  */
 function spoken(message: PeerMessage, chance: Chance): object {
   const said: PeerMessage = { ...withMore(message), ...later };
   const reword = <T extends object>(part: T): T =>
     chance.holds(0.02) ? { ...part, kind: "mood" } : part;
   if (said.kind === "news") return { ...said, deltas: said.deltas.map(reword) };
-  if (said.kind !== "question" || said.question.kind === "hold") return said;
+  if (said.kind !== "question") return said;
   return { ...said, question: reword(said.question) };
 }
 

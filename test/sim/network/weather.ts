@@ -17,8 +17,6 @@ export interface Mishaps {
 /** What lies between machines, which are named by text. */
 export interface Weather {
   readonly mishaps: Mishaps;
-  /** When a request to copy files, or what may be its answer, was last lost in transit. */
-  copyRequestLostAt: number;
   /** How long a frame sent now takes. */
   delayMs(from: string, to: string): number;
   /** Whether a frame of `from` reaches `to`: one way may be cut and the other not. */
@@ -46,7 +44,6 @@ export function createWeather(chance: Chance): Weather {
 
   return {
     mishaps,
-    copyRequestLostAt: -Infinity,
     delayMs(from, to) {
       const isLate = chance.holds(0.01);
       return (

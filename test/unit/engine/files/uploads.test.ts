@@ -4,7 +4,7 @@
  * Method: whole engines in virtual time. The node that takes the tasks can't run them itself, and
  * is gone before another one may begin.
  */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 
 import type { Submission } from "../../../../src/core/task/submission.ts";
 import type { Voice } from "../../../sim/network/voice.ts";
@@ -119,4 +119,42 @@ it("a submission whose files take long holds up no other one that waits for its 
   areVotesLost = false;
   await cluster.pass(10_000);
   expect((await cluster.ask("otter", (control) => control.find(id))).state).toBe("SUCCESS");
+});
+
+it("a lost request to copy files is repeated within seconds", async () => {
+  let requests = 0;
+  const voice: Voice = (message) => {
+    const isHold = message.kind === "question" && message.question.kind === "hold";
+    return isHold && ++requests <= 2 ? undefined : message;
+  };
+  const cluster = await startVirtualCluster({ rabbit: { voice }, otter: {}, badger: {} });
+  const { clock } = cluster.machines.rabbit;
+  const startedAt = clock.now();
+  const { voters } = await submitWithFile(cluster, "rabbit");
+  expect(voters).toHaveLength(3);
+  expect(clock.now() - startedAt).toBeLessThan(5_000);
+});
+
+it("a slow copy is made once, although its request is repeated", async () => {
+  const repeated = Promise.withResolvers<void>();
+  let requests = 0;
+  const voice: Voice = (message) => {
+    const isHold = message.kind === "question" && message.question.kind === "hold";
+    if (isHold && ++requests === 6) repeated.resolve();
+    return message;
+  };
+  const late = { isLate: true };
+  const cluster = await startVirtualCluster({ rabbit: { voice }, otter: late, badger: late });
+  const copies = [cluster.machines.otter.files(), cluster.machines.badger.files()].map((files) => {
+    const storeBlob = files.storeBlob.bind(files);
+    return vi.spyOn(files, "storeBlob").mockImplementation(async (...given) => {
+      await repeated.promise;
+      return storeBlob(...given);
+    });
+  });
+  await cluster.start("otter", "badger");
+  await cluster.pass(10_000);
+  const { voters } = await submitWithFile(cluster, "rabbit");
+  expect(voters).toHaveLength(3);
+  for (const copy of copies) expect(copy).toHaveBeenCalledOnce();
 });
