@@ -3,6 +3,7 @@ import { join, posix } from "node:path";
 
 import { BlanketError } from "../../core/errors.ts";
 import { limits } from "../../core/limits.ts";
+import { hasWildcard, splitInclude } from "../../core/output/glob.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 
 /** Maps a destination in the task's directory to its source file. */
@@ -47,7 +48,7 @@ async function include(
   pattern: string,
   destination: string,
 ): Promise<void> {
-  const fixed = fixedPart(pattern);
+  const fixed = splitInclude(pattern).fixed.join("/");
   let found = 0;
   for await (const match of glob(pattern, { cwd: from })) {
     found += 1;
@@ -101,17 +102,4 @@ async function statOf({ fault }: Search, path: string) {
     if (failure === undefined) return undefined;
     throw failure;
   }
-}
-
-const wildcard = /[*?[\]{}!()]/;
-
-function hasWildcard(pattern: string): boolean {
-  return wildcard.test(pattern);
-}
-
-/** The pattern's leading directories that contain no wildcard, excluding its last component. */
-function fixedPart(pattern: string): string {
-  const parts = pattern.split("/");
-  const firstWild = parts.findIndex(hasWildcard);
-  return parts.slice(0, firstWild === -1 ? parts.length - 1 : firstWild).join("/");
 }

@@ -1,7 +1,7 @@
 // What a workflow's steps protect from a restricted token: the values that they pass to other
 // types, and the files that those types include.
 
-import { nameMatcher } from "../output/glob.ts";
+import { nameMatcher, splitInclude } from "../output/glob.ts";
 
 /** The keys of a valid type file that say what its steps run, and what it includes. */
 export interface StepKeys {
@@ -48,9 +48,9 @@ function partsOf(path: string): readonly string[] {
   return path.split("/").filter((part) => part !== "" && part !== ".");
 }
 
-/** The directories before the first wildcard are not copied. */
+/** A pattern such as `lib/` copies the directory's contents, which can have any name. */
 function firstCopiedPart(glob: string): string {
-  return glob.split("/").find((part) => /[*?[\]{}!()]/.test(part)) ?? partsOf(glob).at(-1) ?? "**";
+  return partsOf(splitInclude(glob).copied.join("/"))[0] ?? "**";
 }
 
 /** `nameMatcher` knows no braces, groups or classes, so those count as matching any name. */

@@ -17,6 +17,18 @@ export function expandBraces(pattern: string): readonly string[] | undefined {
   return results;
 }
 
+/** Whether a pattern of `files_to_include` is more than a path. */
+export function hasWildcard(pattern: string): boolean {
+  return /[*?[\]{}!()]/.test(pattern);
+}
+
+/** Splits such a pattern at its first wildcard, or before its last name. `fixed` is not copied. */
+export function splitInclude(pattern: string): { fixed: string[]; copied: string[] } {
+  const parts = pattern.split("/");
+  const firstWild = parts.findIndex(hasWildcard);
+  return { fixed: parts.slice(0, firstWild), copied: parts.slice(firstWild) };
+}
+
 const tokenPattern = /\[[!^]?[^\]]+\]|./gsu;
 
 /**
