@@ -1,5 +1,6 @@
 import type { NodeId } from "../../core/ids.ts";
 import { evacuateFeature } from "../../core/membership/removal.ts";
+import type { SeenMember } from "../../core/membership/view.ts";
 import { quorum } from "../../core/register/value.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
@@ -167,8 +168,8 @@ async function takeOver(state: State): Promise<void> {
   // Two voters with damaged votes do not know of each other. The later one finds the work done.
   if (clock.monotonic() - state.takeoverSince < takeoverDelayMs(deps)) return;
   const requiresFullSync = clock.monotonic() - state.takeoverSince < takeoverSyncMsMax;
-  // A member that this node has not heard of may have the key space.
-  if (requiresFullSync && !deps.keySpace.isKnown() && !deps.members.isListComplete()) return;
+  // A member that this node has not heard of may have the key space, or a newer one.
+  if (requiresFullSync && !deps.members.isListComplete()) return;
   for (const peer of deps.members.others()) {
     if (!(await deps.antiEntropy.syncWith(peer)) && requiresFullSync) return;
   }
@@ -195,7 +196,12 @@ function shouldTakeOver(deps: KeySpaceRepairDeps): boolean {
   if (current !== undefined && isNeededVoteLost(deps, current)) return members.areAllAlive();
   const remaining = current?.voters.filter((id) => !members.isRetired(id)) ?? [];
   if (current !== undefined && remaining.length >= quorum(current.voters.length)) return false;
-  return members.isFirstOfAll();
+  return members.isFirstOfAll() && (current === undefined || !members.all().some(isStopped));
+}
+
+/** A stopped node that was not drained may be one of newer voters, and know their keys. */
+function isStopped({ status, member }: SeenMember): boolean {
+  return status === "left" && !member.temporary && !member.leaving;
 }
 
 /** Whether this node's vote is damaged, and no quorum is possible without it. */

@@ -97,3 +97,35 @@ it("a vote from before the keys moved names the voters of now once its task is k
   await cluster.until("rabbit has the task", async () => rabbit.disk().get("task", id));
   expect(rabbit.disk().get("register", register)).toEqual(vote);
 });
+
+it("a node takes over only when a stopped one, which may know more keys, is back", async () => {
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: {}, badger: { isLate: true } });
+  const { rabbit, otter, badger } = cluster.machines;
+  otter.killDaemon();
+  await cluster.start("badger");
+  await cluster.pass(20_000);
+  const first = await cluster.submit("rabbit", 0, { key });
+  await cluster.reaches("badger", first.id, "SUCCESS");
+  const [founder, stale] = [rabbit.nodeId(), otter.disk().get("task", keySpace)];
+  badger.stopDaemon(false);
+  await cluster.pass(5_000);
+  await cluster.start("otter");
+  await cluster.pass(5_000);
+  rabbit.cutPower();
+  otter.killDaemon();
+  otter.disk().apply([
+    { kind: "put", table: "task", key: keySpace, value: stale },
+    { kind: "delete", table: "task", key: first.id },
+  ]);
+  await cluster.start("otter");
+  await cluster.pass(40_000);
+  await cluster.ask("otter", (control) => control.removeNode(founder));
+  await cluster.pass(90_000);
+  expect((await cluster.submit("otter", 0, { key })).state).toBe("HELD");
+  await cluster.start("badger");
+  const next = await cluster.submit("otter", 0, { key: "other" });
+  await cluster.reaches("otter", next.id, "SUCCESS");
+  expect(["rabbit", "otter", "badger"].reduce((sum, name) => sum + cluster.starts(name), 0)).toBe(
+    2,
+  );
+});
