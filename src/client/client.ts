@@ -13,7 +13,14 @@ import { endpoint } from "./api/endpoint.ts";
 import { authorizationFor, parseBaseUrl } from "./base-url.ts";
 import { blobRequests, type BlobRequests } from "./blobs.ts";
 import { channelRequests, type ChannelRequests } from "./channels.ts";
-import { editTask, type EditOptions, type TaskChanges } from "./edit.ts";
+import {
+  editTask,
+  type EditOptions,
+  type Retried,
+  type RetryChanges,
+  retryWith,
+  type TaskChanges,
+} from "./edit.ts";
 import { followEvents } from "./events.ts";
 import {
   exportImportRequests,
@@ -40,7 +47,14 @@ import { nodeRequests, type NodeRequests } from "./nodes.ts";
 import { scheduleRequests, type ScheduleRequests } from "./schedules.ts";
 import { submitTasks, type ListOutcome } from "./submit-list.ts";
 import { submitTask, type NewTask, type SubmittedTask } from "./submit.ts";
-import { explainOldNode, taskPath, type TaskQuery, withGroupFields } from "./task-query.ts";
+import {
+  explainOldNode,
+  ifTooOld,
+  taskPath,
+  type TaskQuery,
+  withGroupFields,
+  withStepFields,
+} from "./task-query.ts";
 import { typeRequests, type TypeRequests } from "./task-types.ts";
 import { attachWorkers, type AttachedWorkers, type NewWorkers } from "./workers.ts";
 
@@ -122,6 +136,10 @@ export interface Client
    * HELD task if its node is unreachable, unless `isForced` is set.
    */
   cancelTask(id: string, isForced?: boolean): Promise<TaskView>;
+  /** Like `cancelTask`, but a workflow run still runs its `always` steps, after this resolves. */
+  teardownTask(id: string): Promise<TaskView>;
+  /** Returns the run that has the step. `step` may be left out if only one waits for approval. */
+  answerStep(id: string, answer: "approve" | "reject", step?: string): Promise<TaskView>;
   /** Allowed until a worker claims the task. */
   editTask(id: string, changes: TaskChanges, options?: EditOptions): Promise<TaskView>;
   pauseTask(id: string): Promise<TaskView>;
@@ -131,6 +149,8 @@ export interface Client
    * retries a HELD task, which may then run twice.
    */
   retryTask(id: string, isForced?: boolean): Promise<TaskView>;
+  /** Like `retryTask`, but takes the changes of an edit, and tells which steps run again. */
+  retryWith(id: string, changes: RetryChanges, files?: readonly UploadFile[]): Promise<Retried>;
   /** Reports progress. If `attempt` is set, the node rejects it after that attempt ends. */
   tellProgress(id: string, progress: ProgressReport): Promise<TaskView>;
   /** Saves state for later attempts, and resolves once a quorum of the voters has it. */
@@ -199,6 +219,7 @@ export function createClient(options: ClientOptions): Client {
     submit: (task, files = []) => submitTask(http, task, files),
     submitAll: (tasks) => submitTasks(http, tasks),
     ...taskRequests(http),
+    ...groupRequests(http),
     ...logRequests(http),
     ...blobRequests(http),
     ...exportImportRequests(http),
@@ -241,8 +262,6 @@ function taskRequests(http: Http) {
       const why = await api("GET /task/:id/why", { id });
       return { ...why, task: withGroupFields(why.task) };
     },
-    steps: (id) => api("GET /task/:id/steps", { id }),
-    members: (id, query) => api("GET /task/:id/members", { ...query, id }),
     removeTask: (id, force) =>
       api("DELETE /task/:id", { id, force: force || undefined }, undefined, noTimeout),
     cancelTask: (id, isForced) => change("cancel", id, isForced),
@@ -254,6 +273,7 @@ function taskRequests(http: Http) {
       change("retry", id, isForced).catch((error) => {
         throw perhapsTaken(error);
       }),
+    retryWith: (id, changes, files = []) => retryWith(http, id, changes, files),
     saveCheckpoint(id, checkpoint) {
       // The node is silent while it copies the files.
       const timeout = checkpoint.files && noTimeout;
@@ -261,6 +281,22 @@ function taskRequests(http: Http) {
     },
     tellProgress: (id, progress) =>
       api("PUT /task/:id/progress", { id }, progress).then(withGroupFields),
+  } satisfies Partial<Client>;
+}
+
+function groupRequests(http: Http) {
+  const api = apiOf(http);
+  return {
+    steps: async (id) => (await api("GET /task/:id/steps", { id })).map(withStepFields),
+    members: (id, query) => api("GET /task/:id/members", { ...query, id }),
+    teardownTask: (id) =>
+      api("PUT /task/:id/cancel", { id, teardown: true }, undefined, noTimeout).catch(
+        ifTooOld("a teardown"),
+      ),
+    answerStep: (id, answer, step) =>
+      api(`PUT /task/:id/${answer}`, { id, step }, undefined, noTimeout).catch(
+        ifTooOld("approvals"),
+      ),
   } satisfies Partial<Client>;
 }
 

@@ -1,10 +1,15 @@
 import type { UserFieldsEditBody } from "../contract/rest/user-fields.ts";
+import { BlanketError } from "../core/errors.ts";
+import type { StepRetryView } from "../core/group/view.ts";
 import type { TaskView } from "../core/task/task-view.ts";
-import type { Body } from "./api/endpoint.ts";
+import { apiOf, noTimeout } from "./api/call.ts";
+import { type Body, endpoint } from "./api/endpoint.ts";
 import { timeoutFor, type Upload } from "./blobs.ts";
+import { perhapsTaken } from "./failures.ts";
 import type { Http } from "./http.ts";
 import { createMultipart, type UploadFile } from "./multipart.ts";
 import type { WithScalars } from "./submit.ts";
+import { tooOld, withGroupFields } from "./task-query.ts";
 
 /** The request body of an edit (`EditBody` in the contract). null clears a field. */
 export interface TaskChanges extends UserFieldsEditBody {
@@ -37,4 +42,50 @@ export function editTask(
   if (files.length === 0) return http.json({ ...patch, body: { kind: "text", text } });
   const upload = createMultipart(text, files);
   return http.json({ ...patch, ...upload, headers: { ...match, ...upload.headers } });
+}
+
+/** The request body of a retry with changes. */
+export interface RetryChanges extends TaskChanges {
+  /** Steps that run again even if they succeeded, with all steps after them. */
+  readonly from?: readonly string[];
+  readonly dryRun?: boolean;
+  /** Also retries a HELD task, which may then run twice. */
+  readonly force?: boolean;
+}
+
+export interface Retried {
+  /** The new task, or the same group. After a dry run, the original. */
+  readonly task: TaskView;
+  /** Empty unless a group keeps its id, and on a node older than 0.3.0. */
+  readonly steps: readonly StepRetryView[];
+}
+
+/** @throws FEATURE_UNSUPPORTED if the node is too old for anything but a plain retry */
+export async function retryWith(
+  http: Http,
+  id: string,
+  changes: RetryChanges,
+  files: readonly UploadFile[],
+): Promise<Retried> {
+  const text = JSON.stringify(
+    changes as WithScalars<RetryChanges> satisfies Body<"POST /task/:id/retry">,
+  );
+  const body =
+    files.length === 0 ? { body: { kind: "text", text } as const } : createMultipart(text, files);
+  const request = { ...endpoint("POST /task/:id/retry", { id }), ...body, ...noTimeout };
+
+  async function onOldNode(error: unknown): Promise<Retried> {
+    if (!(error instanceof BlanketError) || error.code !== "ROUTE_UNKNOWN") throw error;
+    const { force, ...options } = changes;
+    if (Object.keys(options).length + files.length > 0) throw tooOld("a retry with options");
+    const params = { id, force: force || undefined };
+    const task = await apiOf(http)("PUT /task/:id/retry", params, undefined, noTimeout);
+    return { task: withGroupFields(task), steps: [] };
+  }
+
+  try {
+    return await http.json<Retried>(request).catch(onOldNode);
+  } catch (error) {
+    throw changes.dryRun ? error : perhapsTaken(error);
+  }
 }

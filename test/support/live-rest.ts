@@ -1,4 +1,4 @@
-import { copyFileSync } from "node:fs";
+import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,9 +12,16 @@ import { readAnswer, serveRest, type Answer, type Asked } from "./rest.ts";
 
 /**
  * States in which a test can have a task; EXTERNAL is RUNNING, at an external worker. Those that
- * wait have an uploaded file, in/data.csv.
+ * wait have an uploaded file, in/data.csv. ASKING is a run whose step `deploy` waits for approval.
  */
-export const offeredStates = ["SUCCESS", "RUNNING", "WAITING", "PAUSED", "EXTERNAL"] as const;
+export const offeredStates = [
+  "SUCCESS",
+  "RUNNING",
+  "WAITING",
+  "PAUSED",
+  "EXTERNAL",
+  "ASKING",
+] as const;
 export type OfferedState = (typeof offeredStates)[number];
 
 /** A whole engine behind REST, whose time passes while somebody waits for an answer. */
@@ -54,6 +61,10 @@ export async function startLiveRest(options: LiveRestOptions = {}): Promise<Live
   const alone = await createEngineWorld({ tags: ["linux", "unix", "bash"], slots, channels });
   const world = knowsBadger ? await afterBadgerLeft(alone) : alone;
   copyFileSync(shippedType, join(world.types, "bash_task.toml"));
+  writeFileSync(
+    join(world.types, "asking.toml"),
+    '[steps.deploy]\napprove = "Go?"\ncommand = "true"',
+  );
   const { engine, clock, log, metrics } = world;
   // The worker rabbit-external-1, which the description shows.
   await engine.control.addExternalWorkers(["gpu"], 1, limits.workerLeaseMsMax);
@@ -104,12 +115,19 @@ async function afterBadgerLeft(world: EngineWorld): Promise<EngineWorld> {
 async function taskIn(world: EngineWorld, state: OfferedState, leaseMs: number): Promise<string> {
   const { runner, files } = world;
   if (state === "EXTERNAL") return runOutside(world, leaseMs);
+  if (state === "ASKING") return ask(world);
   if (state === "WAITING" || state === "PAUSED") return wait(world, state);
   const { id } = await world.submit({ type: "plain" });
   await world.reaches(id, "RUNNING");
   files.append(id as TaskId, "blanket.stdout.log", "frogs = 5\n");
   if (state === "SUCCESS") runner.end(id);
   await world.reaches(id, state);
+  return id;
+}
+
+async function ask({ submit, clock }: EngineWorld): Promise<string> {
+  const { id } = await submit({ type: "asking" });
+  await clock.run(1_000);
   return id;
 }
 

@@ -2,6 +2,7 @@ import { Type } from "typebox";
 
 import { editProperties } from "../rest/user-fields.ts";
 import { Uploads } from "./blobs.ts";
+import { StepRetry } from "./group.ts";
 import type { Route } from "./route.ts";
 import {
   IdParams,
@@ -13,6 +14,7 @@ import {
   taskFaults,
 } from "./shared.ts";
 import { Task } from "./task.ts";
+import { retryTask } from "./tasks.ts";
 
 const Scalar = Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Null()]);
 
@@ -84,6 +86,45 @@ export const editTask = {
   body: EditBody,
   hasOwnParser: true,
   takesFiles: true,
+} as const satisfies Route;
+
+/** The fields that a retry takes in addition to those of an edit. */
+export const RetryFields = Type.Object({
+  from: Type.Optional(
+    Type.Array(Type.String(), {
+      description: "Steps that run again even if they succeeded, with all steps after them.",
+      examples: [["build"]],
+    }),
+  ),
+  dryRun: Type.Optional(Type.Boolean({ description: "Only return what the retry would do." })),
+  force: retryTask.query.properties.force,
+});
+
+const Retried = Type.Object(
+  {
+    task: Task,
+    steps: Type.Array(StepRetry, {
+      description: "What happens to each step of a group that keeps its id. Empty for a copy.",
+    }),
+  },
+  { title: "Retried" },
+);
+
+/** An older node would ignore a body on `retryTask`, and retry without the changes. */
+export const retryWithChanges = {
+  ...retryTask,
+  method: "POST",
+  summary: "Retry an ended task or group with changes. A dry run returns 200 and the original.",
+  query: Type.Object({}, { additionalProperties: false }),
+  body: Type.Object(
+    { ...EditBody.properties, ...RetryFields.properties },
+    { additionalProperties: false, title: "Retry", examples: [{ priority: 5 }] },
+  ),
+  hasOwnParser: true,
+  takesFiles: true,
+  answers: { 200: Retried, 201: Retried },
+  answerHeaders: {},
+  errors: [...new Set([...edits.errors, ...retryTask.errors])],
 } as const satisfies Route;
 
 const ScheduleBody = Type.Object(

@@ -186,6 +186,31 @@ export const listSteps = {
   errors: ["NODE_AWAY"],
 } as const satisfies Route;
 
+/** Mirrors `StepRetryView` in core. */
+export const StepRetry = Type.Object(
+  {
+    name: Type.String({ description: "Empty for an array.", examples: ["resize"] }),
+    if: Condition,
+    action: Type.Enum(["run", "keep", "drop"], {
+      description: "`drop` is for a step that the workflow no longer has.",
+    }),
+    why: Type.Union(
+      [Type.Enum(["unfinished", "new", "changed", "requested", "stale"]), Type.Null()],
+      {
+        description: "Why it runs. `unfinished` did not succeed; `stale` follows a step that runs.",
+      },
+    ),
+    members: Type.Union(
+      [Type.Object({ total: Type.Integer(), kept: Type.Integer() }), Type.Null()],
+      {
+        description: "Set for an array that keeps its successful members.",
+      },
+    ),
+    resumes: Type.Boolean({ description: "It is a nested run that keeps its successful steps." }),
+  },
+  { title: "StepRetry" },
+);
+
 /** Mirrors `MembersView` in core; a test checks that the two match. */
 export const Members = Type.Object(
   {

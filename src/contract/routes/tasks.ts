@@ -234,13 +234,24 @@ export const cancelTask = {
   summary:
     "Cancel a task and wait for its processes to exit. Returns 202 if its node is unreachable.",
   params: IdParams,
-  query: force(
-    "Abandon the task if its node is unreachable. The command may still be running there.",
+  query: Type.Object(
+    {
+      ...force(
+        "Abandon the task if its node is unreachable. The command may still be running there.",
+      ).properties,
+      teardown: Type.Optional(
+        Type.Boolean({
+          description:
+            "Still run the `always` steps of a workflow run, and return 202 without waiting for them. Not with `force`.",
+        }),
+      ),
+    },
+    { additionalProperties: false },
   ),
   headers: IfMatchHeader,
   answers: { 200: Task, 202: Task },
   answerHeaders: revisionTag,
-  errors: ["TRANSITION_ILLEGAL", "TASK_UNDECIDED"],
+  errors: ["TRANSITION_ILLEGAL", "TASK_UNDECIDED", "FEATURE_UNSUPPORTED"],
 } as const satisfies Route;
 export const pauseTask = changesTask("pause", "Pause a waiting task so that it does not start.");
 export const resumeTask = changesTask("resume", "Resume a paused task.");
@@ -265,6 +276,32 @@ export const retryTask = {
     "FEATURE_UNSUPPORTED",
   ],
 } as const satisfies Route;
+
+const answersStep = <Answer extends string>(answer: Answer, summary: string) =>
+  ({
+    method: "PUT",
+    path: `/task/:id/${answer}`,
+    scope: "submit",
+    summary,
+    params: IdParams,
+    query: Type.Object(
+      {
+        step: Type.Optional(
+          Type.String({
+            description:
+              "The step, or its path in a nested run, such as `site/2/deploy`. Optional if only one step waits.",
+            examples: ["deploy"],
+          }),
+        ),
+      },
+      { additionalProperties: false },
+    ),
+    answers: { 200: Task },
+    errors: ["TRANSITION_ILLEGAL", "TASK_UNDECIDED", "NODE_AWAY"],
+  }) as const satisfies Route;
+
+export const approveStep = answersStep("approve", "Let a step that waits for approval start.");
+export const rejectStep = answersStep("reject", "Cancel a step that waits for approval.");
 
 const percent = Type.Number({
   minimum: 0,

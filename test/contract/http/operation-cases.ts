@@ -117,6 +117,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     right: ["/task/RUNNING/cancel", 200],
     wrong: [`/task/${whole}/cancel`, "TASK_UNKNOWN"],
     boundary: ["/task/SUCCESS/cancel", "TRANSITION_ILLEGAL"],
+    other: ["/task/RUNNING/cancel?teardown=true&force=true", "QUERY_INVALID"],
   },
   "PUT /task/{id}/pause": {
     right: ["/task/WAITING/pause", 200],
@@ -132,6 +133,22 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     right: ["/task/SUCCESS/retry", 201],
     wrong: ["/task/RUNNING/retry", "TRANSITION_ILLEGAL"],
     boundary: ["/task/WAITING/retry?force=false", "TRANSITION_ILLEGAL"],
+  },
+  "POST /task/{id}/retry": {
+    right: ["/task/SUCCESS/retry", 201, { priority: 5 }],
+    wrong: ["/task/RUNNING/retry", "TRANSITION_ILLEGAL", {}],
+    boundary: ["/task/SUCCESS/retry", "FIELD_INVALID", { from: ["build"] }],
+    other: ["/task/SUCCESS/retry", 200, { dryRun: true }],
+  },
+  "PUT /task/{id}/approve": {
+    right: ["/task/ASKING/approve", 200],
+    wrong: ["/task/RUNNING/approve", "TRANSITION_ILLEGAL"],
+    boundary: ["/task/ASKING/approve?step=other", "TRANSITION_ILLEGAL"],
+  },
+  "PUT /task/{id}/reject": {
+    right: ["/task/ASKING/reject?step=deploy", 200],
+    wrong: [`/task/${whole}/reject`, "TASK_UNKNOWN"],
+    boundary: ["/task/SUCCESS/reject", "TRANSITION_ILLEGAL"],
   },
   "PUT /task/{id}/checkpoint": {
     right: ["/task/RUNNING/checkpoint", 200, { checkpoint: "x".repeat(4_096) }],

@@ -7,6 +7,8 @@ import {
   putTaskFile,
   readTaskFile,
   removeTaskFile,
+  RetryFields,
+  retryWithChanges,
   scheduleTask,
 } from "../../../contract/routes/edit.ts";
 import { BlanketError } from "../../../core/errors.ts";
@@ -16,12 +18,14 @@ import type { TaskView } from "../../../core/task/task-view.ts";
 import type { SubmitControl } from "../../../ports/control/submit.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { readJsonBody } from "../body.ts";
+import { submitterOf } from "../callers.ts";
 import { sendFile } from "../file-answer.ts";
 import { revisionsOf } from "../incoming/preconditions.ts";
 import { controlFor } from "../incoming/restriction.ts";
 import { rawBody, serveRawBodies } from "../raw-body.ts";
 import { serve, type RouteDeps } from "../serve.ts";
 import { checkLength, readUpload, storeUpload } from "../upload.ts";
+import { createBodyCheck } from "../validation.ts";
 import { allUploads } from "./blobs.ts";
 
 type Deps = RouteDeps<TaskControl & Pick<SubmitControl, "upload" | "findUploads">>;
@@ -44,9 +48,7 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
   }
 
   serve(app, editTask, async (request, reply) => {
-    const { data, files } = request.isMultipart()
-      ? await readUpload(request, deps)
-      : { data: readJsonBody(request, example), files: [] };
+    const { data, files } = await readBody(request, deps);
     if (data === undefined) throw emptyBody(example);
     const wanted = {
       ...parseEdit(data),
@@ -54,6 +56,7 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
     };
     return edit(request, reply, request.params.id, wanted);
   });
+  serveRetry(app, deps);
   serve(app, scheduleTask, (request, reply) =>
     edit(request, reply, request.params.id, parseEdit(request.body)),
   );
@@ -73,6 +76,38 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
       const file = await storeUpload(request, path, rawBody(request), deps);
       return edit(request, reply, request.params.id, { files: [file] });
     });
+  });
+}
+
+async function readBody(request: FastifyRequest, deps: Deps) {
+  if (request.isMultipart()) return readUpload(request, deps);
+  return { data: readJsonBody(request, example), files: [] };
+}
+
+const checkRetry = createBodyCheck(RetryFields);
+
+function serveRetry(app: FastifyInstance, deps: Deps): void {
+  serve(app, retryWithChanges, async (request, reply) => {
+    const control = controlFor(request, deps.control);
+    const { data = {}, files: parts } = await readBody(request, deps);
+    const { from = [], dryRun: isDryRun = false, force, ...changes } = checkRetry(data);
+    const { removedFiles = [], ...fields } = parseEdit(changes);
+    const files = await allUploads(control, changes, parts);
+    // Even an empty list would count as a change.
+    const edit = {
+      ...fields,
+      ...(files.length > 0 && { files }),
+      ...(removedFiles.length > 0 && { removedFiles }),
+    };
+    const { steps, ...task } = await control.retry(
+      request.params.id,
+      submitterOf(request),
+      force,
+      revisionsOf(request),
+      { edit, from, isDryRun },
+    );
+    if (isDryRun) return { task, steps };
+    return reply.header("location", `/task/${task.id}`).code(201).send({ task, steps });
   });
 }
 

@@ -4,11 +4,13 @@ import { formatTaskCursor } from "../../../contract/rest/task-cursor.ts";
 import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
 import { listMembers, listSteps } from "../../../contract/routes/group.ts";
 import {
+  approveStep,
   cancelTask,
   explainTask,
   findTask,
   listTasks,
   pauseTask,
+  rejectStep,
   removeTask,
   resumeTask,
   retryTask,
@@ -16,7 +18,9 @@ import {
   tellProgress,
 } from "../../../contract/routes/tasks.ts";
 import { checkCheckpoint } from "../../../contract/schema/text-checks.ts";
+import { BlanketError } from "../../../core/errors.ts";
 import { limits } from "../../../core/limits.ts";
+import { isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import type { TaskControl } from "../../../ports/control/tasks.ts";
 import { submitterOf } from "../callers.ts";
@@ -47,12 +51,13 @@ export function serveTasks(
   serve(app, listMembers, (request) =>
     controlFor(request, control).members(request.params.id, request.query),
   );
-  serve(app, cancelTask, async (request, reply) => {
-    const { params, query } = request;
-    const task = await control.cancel(params.id, query.force ?? false, revisionsOf(request));
-    // A task that is still HELD ends when its node is reachable again.
-    return reply.code(task.state === "HELD" ? 202 : 200).send(withRevision(reply, task));
-  });
+  serveCancel(app, control);
+  for (const route of [approveStep, rejectStep]) {
+    const isApproved = route === approveStep;
+    serve(app, route, (request) =>
+      control.answer(request.params.id, { ...request.query, isApproved, by: submitterOf(request) }),
+    );
+  }
   serve(app, pauseTask, async (request, reply) =>
     withRevision(reply, await control.pause(request.params.id, revisionsOf(request))),
   );
@@ -76,6 +81,23 @@ export function serveTasks(
   serve(app, saveCheckpoint, ({ params, body: { checkpoint, files, attempt } }) => {
     checkCheckpoint(checkpoint, files);
     return control.checkpoint(params.id, checkpoint, attempt, files);
+  });
+}
+
+function serveCancel(app: FastifyInstance, control: TaskControl): void {
+  serve(app, cancelTask, async (request, reply) => {
+    const { id } = request.params;
+    const { force = false, teardown = false } = request.query;
+    if (force && teardown) {
+      const message = "teardown and force cannot be used together; leave out one of them.";
+      throw new BlanketError("QUERY_INVALID", message, { field: "teardown" });
+    }
+    const task = teardown
+      ? await control.teardown(id, revisionsOf(request))
+      : await control.cancel(id, force, revisionsOf(request));
+    // A task that is still HELD ends when its node is reachable again.
+    const isPending = teardown ? !isFinal(task.state) : task.state === "HELD";
+    return reply.code(isPending ? 202 : 200).send(withRevision(reply, task));
   });
 }
 
