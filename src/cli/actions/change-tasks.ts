@@ -36,7 +36,7 @@ export const heldAdvice = [
   "--force gives up on a HELD task immediately and marks it LOST until its nodes return and report the real outcome. Because the task may still be running, `retry --force` can run it twice. --force asks for confirmation unless you pass -y.",
 ].join("\n\n");
 
-export interface TaskChange {
+export interface TaskChange<Task extends TaskView> {
   /** Used in the confirmation prompt: `Cancel 3 tasks?`. */
   readonly verb: string;
   /** The states that `all` selects if --states is not given. */
@@ -45,17 +45,19 @@ export interface TaskChange {
   readonly skipsRetried?: boolean;
   /** A warning that the user must confirm before anything changes. */
   readonly risk?: string | undefined;
-  change(client: Client, id: string): Promise<TaskView>;
+  change(client: Client, id: string): Promise<Task>;
   /** Formats the result. Defaults to the task's state. */
-  readonly tell?: (task: TaskView, now: number) => string;
+  readonly tell?: (task: Task, now: number) => string;
+  /** The caller prints the results itself. */
+  readonly isSilent?: boolean;
 }
 
-/** Applies a change to each task and prints the result. Returns the ids of the resulting tasks. */
-export async function changeTasks(
+/** Applies a change to each task and prints the result. Returns the resulting tasks. */
+export async function changeTasks<Task extends TaskView>(
   words: readonly string[],
   flags: GivenFlags<typeof changeFlags>,
-  { verb, states, skipsRetried, risk, change, tell = taskSentence }: TaskChange,
-): Promise<readonly string[]> {
+  { verb, states, skipsRetried, risk, change, tell = taskSentence, isSilent }: TaskChange<Task>,
+): Promise<readonly Task[]> {
   const filter = readAllFilter(words, flags);
   const client = connect(flags);
   const yes = flags.yes === true;
@@ -66,10 +68,11 @@ export async function changeTasks(
     await confirm(`${risk} ${verb} ${taskCount(ids.length)} anyway?`);
   }
   outliveReaders();
-  const changed: string[] = [];
+  const changed: Task[] = [];
   async function changeOne(id: string): Promise<string> {
     const task = await change(client, id);
-    changed.push(task.id);
+    changed.push(task);
+    if (isSilent) return "";
     if (flags.json === true) return asJson(task);
     return flags.quiet === true ? `${task.id}\n` : `${tell(task, Date.now())}\n`;
   }

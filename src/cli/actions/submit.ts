@@ -115,7 +115,12 @@ function firstLine({ task, created }: SubmittedTask, { quiet }: Tell): string {
 async function follow(client: Client, submitted: SubmittedTask, tell: Tell): Promise<void> {
   // stdout is reserved for the task's output.
   if (tell.json !== true) say(firstLine(submitted, tell));
-  const ended = await followTask(client, submitted.task);
+  await followToEnd(client, submitted.task, tell);
+}
+
+/** Prints a task's output until it ends, and then reports how it ended. */
+export async function followToEnd(client: Client, task: TaskView, tell: Tell): Promise<void> {
+  const ended = await followTask(client, task);
   if (ended === undefined) return;
   if (tell.json === true) await print(asJson(ended));
   else if (ended.group && ended.state === "SUCCESS" && tell.quiet !== true)

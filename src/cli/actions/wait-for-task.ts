@@ -7,6 +7,7 @@ import type { LogOptions } from "../../client/log.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
+import { createApprovalNotifier } from "../groups/approvals.ts";
 import type { GroupLogOptions } from "../groups/logs.ts";
 import { failureHint } from "../present/failure-hint.ts";
 import { taskSentence } from "../present/sentence.ts";
@@ -60,12 +61,14 @@ async function lookUntil(
   let seenAt = seenBefore;
   // A name may become ambiguous during the wait, so it is used only until the id is known.
   let known = id;
+  const tellApprovals = createApprovalNotifier(client, () => progress?.end());
   for (let pause = firstPauseMs; ; pause = Math.min(pause * 1.5, lastPauseMs)) {
     const task = await lookAt(client, known, seenAt);
     if (task !== undefined) {
       known = task.id;
       seenAt = Date.now();
       if (isThere(task) || isFinal(task.state)) return task;
+      await tellApprovals(task);
       if (progress !== undefined) tellTaskProgress(progress, task);
     }
     const left = from + timeoutMs - Date.now();
@@ -109,6 +112,7 @@ export async function followTask(
   try {
     if (typeof task !== "string" && task.group) {
       const { printGroupLogs } = await import("../groups/logs.ts");
+      void watchApprovals(client, id, AbortSignal.any([signal, ended.signal]));
       await printGroupLogs(client, task, { ...options, following: signal });
       return await client.task(id);
     }
@@ -131,6 +135,15 @@ export async function followTask(
     progress.end();
   }
   return client.task(id);
+}
+
+/** Never rejects, because the caller also follows the group and reports any error. */
+async function watchApprovals(client: Client, id: string, signal: AbortSignal): Promise<void> {
+  const tellApprovals = createApprovalNotifier(client);
+  while (!signal.aborted) {
+    await client.task(id).then(tellApprovals, () => undefined);
+    await sleep(lastPauseMs, undefined, { signal }).catch(() => undefined);
+  }
 }
 
 /** Fails the command if the task failed. With `pass`, uses the task's own exit code. */

@@ -1,32 +1,56 @@
 import { Command } from "@oclif/core/command";
 
+import type { RetryChanges } from "../../client/edit.ts";
+import type { UploadFile } from "../../client/multipart.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
 import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
+import { followToEnd } from "../actions/submit.ts";
 import { idsArgument } from "../actions/task-ids.ts";
+import { withUploads } from "../actions/with-uploads.ts";
 import { connect } from "../connect/connect.ts";
-import type { FlagTable } from "../flags/flag-table.ts";
+import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { retriedSentence } from "../present/sentence.ts";
+import { refuseFlags } from "../flags/read-flag.ts";
+import { planLines, retrySentence } from "../groups/retry-plan.ts";
+import { shortId } from "../present/short-id.ts";
+import { interruptedExitCode, say } from "../terminal/terminal.ts";
+import { editFlags, readChanges } from "./edit.ts";
+
+const { name: _name, label: _label, ...editableFlags } = editFlags;
 
 const retryFlags = {
-  ...changeFlags,
-  ...forceFlag,
+  from: {
+    kind: "texts",
+    value: "STEP",
+    summary: "Also repeat this step of a workflow run, and the steps after it; repeatable.",
+  },
+  "dry-run": { kind: "switch", summary: "Print what would run, and change nothing." },
   wait: {
     kind: "switch",
     summary: "Wait for the retried tasks to end. Exit with code 1 unless all succeed.",
   },
+  follow: {
+    kind: "switch",
+    summary:
+      "Like --wait, and also stream the output. For a group, that includes the kept members.",
+  },
+  ...changeFlags,
+  ...forceFlag,
+  ...editableFlags,
 } as const satisfies FlagTable;
 
 export class Retry extends Command {
-  static override summary = "Run ended tasks again as new tasks.";
+  static override summary = "Run ended tasks again, optionally with changes.";
   static override description = [
     "Submits a copy of each task and prints the new id. `all` selects every ERROR, TIMEDOUT, STOPPED or LOST task that has not been retried yet; with --force, it selects every HELD task instead.",
-    "A group keeps its id. An array reruns only the members that did not succeed, and a workflow run resumes at its failed steps.",
+    "A group keeps its id. An array reruns only the members that did not succeed. A workflow run is planned again from its current file, keeps the successful steps that have not changed, and prints its plan on stderr.",
+    "The flags of `edit`, such as --memory, -e and -f, change the retry. --name and --label are filters here.",
     heldAdvice,
   ].join("\n\n");
   static override examples = [
     "blanket retry 0e4f",
-    "blanket retry thumbs --wait",
+    "blanket retry thumbs --memory 8GB --wait",
+    "blanket retry release --from build --dry-run",
     "blanket retry all -s ERROR -t render",
   ];
   static override args = { id: idsArgument };
@@ -34,18 +58,64 @@ export class Retry extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Retry);
-    const ids = await changeTasks(args.id, flags, {
-      verb: "Retry",
-      states: flags.force ? ["HELD"] : actionStates.retry,
-      skipsRetried: true,
-      risk: flags.force
-        ? "A HELD task may still be running on its node, so a retry could run it twice."
-        : undefined,
-      change: (client, id) => client.retryTask(id, flags.force),
-      tell: retriedSentence,
-    });
-    if (!flags.wait) return;
-    const { waitForAll } = await import("../actions/wait-for-all.ts");
-    await waitForAll(connect(flags), ids, { quiet: flags.quiet || flags.json });
+    const { from, "dry-run": dryRun, force, quiet, json } = flags;
+    if (dryRun) refuseFlags(flags, ["wait", "follow"], "cannot be used with --dry-run");
+    if (args.id.includes("-")) refuseFlags(flags, ["stdin"], "and - cannot both read stdin");
+    const changes = {
+      ...readChanges({ ...flags, name: undefined, label: undefined }),
+      ...(from && { from }),
+      ...(dryRun && { dryRun }),
+      ...(force && { force }),
+    };
+    const client = connect(flags);
+    const tasks = await withUploads(client, flags, (fields, files) =>
+      retryAll(args.id, flags, { ...changes, ...fields }, files),
+    );
+    if (flags.follow) {
+      for (const task of tasks) {
+        if (process.exitCode !== interruptedExitCode)
+          await followToEnd(client, task, { quiet, json });
+      }
+    } else if (flags.wait) {
+      const { waitForAll } = await import("../actions/wait-for-all.ts");
+      await waitForAll(
+        client,
+        tasks.map(({ id }) => id),
+        { quiet: quiet || json },
+      );
+    }
   }
+}
+
+async function retryAll(
+  words: readonly string[],
+  flags: GivenFlags<typeof retryFlags>,
+  changes: RetryChanges,
+  files: readonly UploadFile[],
+) {
+  const { "dry-run": isDryRun = false, follow = false } = flags;
+  const tasks = await changeTasks(words, isDryRun ? { ...flags, yes: true } : flags, {
+    verb: "Retry",
+    states: flags.force ? ["HELD"] : actionStates.retry,
+    skipsRetried: true,
+    risk: flags.force
+      ? "A HELD task may still be running on its node, so a retry could run it twice."
+      : undefined,
+    async change(client, id) {
+      const { task, steps } = await client.retryWith(id, changes, files);
+      return { ...task, steps };
+    },
+    tell: (task) =>
+      [retrySentence(task, isDryRun), ...(isDryRun ? planLines(task) : [])].join("\n"),
+    // stdout is reserved for the output of the tasks.
+    isSilent: follow,
+  });
+  if (isDryRun || flags.quiet || flags.json) return tasks;
+  for (const task of tasks) {
+    const plan = planLines(task);
+    if (follow) say(retrySentence(task, false));
+    else if (plan.length > 0 && tasks.length > 1) say(`${shortId(task.id)}:`);
+    for (const line of plan) say(line);
+  }
+  return tasks;
 }

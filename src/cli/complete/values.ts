@@ -66,6 +66,8 @@ const statesOf: Readonly<Record<string, readonly TaskState[]>> = {
   ...actionStates,
   edit: actionStates.pause,
   wait: actionStates.cancel,
+  approve: actionStates.cancel,
+  reject: actionStates.cancel,
 };
 
 /** The placeholder shown in help, such as TYPES or FILE, determines how a value is completed. */

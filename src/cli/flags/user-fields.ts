@@ -91,7 +91,7 @@ export const userFieldFlags = {
     kind: "texts",
     value: "TRIGGERS",
     summary:
-      "The events to send: success, failure, recovery, lost, missed, overdue. Default: failure, recovery, lost, missed.",
+      "The events to send: success, failure, recovery, lost, missed, overdue, approval. Default: failure, recovery, lost, missed, approval.",
   },
   "notify-overdue": {
     kind: "text",

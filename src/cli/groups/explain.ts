@@ -3,7 +3,7 @@ import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { Condition } from "../../core/group/dependency.ts";
 import type { DependencyView } from "../../core/group/view.ts";
 import type { Why } from "../../core/placement/explanation.ts";
-import { stepNamesOf } from "../../core/task-type/type-view.ts";
+import { stepNamesOf, writtenGates, writtenNeeds } from "../../core/task-type/type-view.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -15,6 +15,7 @@ import type { ListScreen } from "../present/table.ts";
 import { renderWhy, resumeHint } from "../present/why.ts";
 import { fit } from "../present/width.ts";
 import { resolveRun } from "../schedule/find.ts";
+import { approvalNotices } from "./approvals.ts";
 import { failureLines, memberLabel, retryAdvice } from "./failures.ts";
 import { renderMermaid, renderStepTree, stepNodes } from "./steps.ts";
 
@@ -30,8 +31,12 @@ export async function describeGroup(
 ): Promise<string> {
   const isWorkflow = task.group?.kind === "workflow";
   const tree = isWorkflow ? renderStepTree(await client.steps(task.id), screen) : "";
-  const parts = [tree, await failureText(client, task)];
+  const parts = [tree, await approvalText(client, task), await failureText(client, task)];
   return parts.map((part) => (part === "" ? "" : `\n${part}`)).join("");
+}
+
+async function approvalText(client: Client, task: TaskView): Promise<string> {
+  return (await approvalNotices(client, task)).map((notice) => `${notice}\n`).join("");
 }
 
 async function failureText(client: Client, task: TaskView): Promise<string> {
@@ -48,24 +53,18 @@ export async function graphOf(client: Client, word: string): Promise<string> {
     if (!hasCode(error, "TASK_UNKNOWN")) throw error;
     const type = await client.taskType(word).catch(undefinedIf("TYPE_NOT_FOUND", "SCOPE_EXCEEDED"));
     if (type?.valid !== true || stepNamesOf(type).length === 0) throw error;
-    const steps = Object.entries(type.steps as Readonly<Record<string, WrittenStep>>);
+    const steps = Object.entries(type.steps as Readonly<Record<string, { if?: Condition }>>);
     return renderMermaid(
       stepNodes(
-        steps.map(([name, step]) => ({ name, needs: needsOf(step), if: step.if ?? "success" })),
+        steps.map(([name, step]) => ({
+          name,
+          label: [name, ...writtenGates(step)].join(", "),
+          needs: writtenNeeds(step),
+          if: step.if ?? "success",
+        })),
       ),
     );
   }
-}
-
-/** A step as its valid type file has it. */
-interface WrittenStep {
-  readonly needs?: string | readonly string[];
-  readonly if?: Condition;
-  readonly each?: { readonly step?: string };
-}
-
-function needsOf({ needs = [], each }: WrittenStep): readonly string[] {
-  return [...new Set([needs, each?.step ?? []].flat())];
 }
 
 /** The steps of a workflow run, or else a task and its dependencies. */
@@ -136,7 +135,8 @@ export async function explainWait(
   if (task.state === "PAUSED") return sentence + resumeHint(task.id);
   if (task.group?.gang && task.state === "WAITING" && task.group.waiting > 0)
     return renderWhy({ ...why, tagsToRun: null }, screen, outer);
-  return sentence + (await explainMembers(client, task, screen, outer ?? task.id));
+  const approvals = await approvalText(client, task);
+  return sentence + (approvals || (await explainMembers(client, task, screen, outer ?? task.id)));
 }
 
 /** Explains the first member that is stuck or waits, because the others are usually alike. */

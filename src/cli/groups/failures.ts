@@ -1,3 +1,4 @@
+import type { StepView } from "../../core/group/view.ts";
 import { hasFailed, isFinal, taskStates } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { countText } from "../../present/count.ts";
@@ -27,21 +28,29 @@ export async function failureLines(
   if (!group) return [];
   const query = { parent: id, retried: false, states: taskStates.filter(hasFailed) };
   const first = await source.tasks({ ...query, limit: shownMax });
+  const steps = group.kind === "workflow" ? await source.steps(id) : [];
+  const allowed = new Set<string | null>(
+    steps.flatMap((step) => (step.allowFailure ? step.name : [])),
+  );
   const lines = first
     .toSorted((a, b) => (a.step === b.step ? (a.index ?? 0) - (b.index ?? 0) : 0))
-    .map((task) => `${memberLabel(task)}: ${taskSentence(task, Date.now())}`);
-  if (group.kind === "workflow") lines.unshift(...(await unlaunchedFailures(source, id)));
+    .map((task) => {
+      const note = allowed.has(task.step) ? " (allowed to fail)" : "";
+      return `${memberLabel(task)}: ${taskSentence(task, Date.now())}${note}`;
+    });
+  lines.unshift(...unlaunchedFailures(steps));
   const more = first.length < shownMax ? 0 : (await source.countTasks(query)) - shownMax;
   if (more > 0) {
     lines.push(`and ${countText(more)} more: blanket ps --group ${shortId(id)} -s failed`);
   }
-  const hint = first[0] && failureHint(first[0]);
+  const cause = first.find(({ step }) => !allowed.has(step));
+  const hint = cause && failureHint(cause);
   return hint === undefined ? lines : [...lines, `${hint}.`];
 }
 
 /** A step can fail without a task, for example if its file of items is invalid. */
-async function unlaunchedFailures(source: MemberSource, id: string): Promise<readonly string[]> {
-  return (await source.steps(id))
+function unlaunchedFailures(steps: readonly StepView[]): readonly string[] {
+  return steps
     .filter(({ state, task, counts }) => hasFailed(state) && task === null && !counts?.failed)
     .slice(0, shownMax)
     .map(({ name, reason }) => harmless(`${name}: ${reason ?? "failed before it started"}`));
@@ -49,7 +58,8 @@ async function unlaunchedFailures(source: MemberSource, id: string): Promise<rea
 
 /** Returns undefined unless the group ended with failed or cancelled members. */
 export function retryAdvice({ id, state, group }: TaskView): string | undefined {
-  if (!group || !isFinal(state) || group.failed + group.cancelled === 0) return undefined;
+  if (!group || !isFinal(state) || state === "SUCCESS") return undefined;
+  if (group.failed + group.cancelled === 0) return undefined;
   if (group.gang) return `To rerun the whole gang: blanket retry ${shortId(id)}`;
   const what = group.kind === "array" ? "rerun the members" : "resume at the steps";
   return `To ${what} that did not succeed: blanket retry ${shortId(id)}`;

@@ -1,5 +1,5 @@
 import type { StepView } from "../../core/group/view.ts";
-import type { TaskState } from "../../core/task/state.ts";
+import { hasFailed, type TaskState } from "../../core/task/state.ts";
 import { ranFor } from "../../present/times.ts";
 import { colourOf } from "../present/colour.ts";
 import { shortId } from "../present/short-id.ts";
@@ -61,11 +61,27 @@ export function stepDetail(step: StepView, drawnBelow: string | undefined): stri
   const others = step.needs.filter((need) => need !== drawnBelow);
   return [
     step.reason ?? (step.counts === null ? "" : countsText(step.counts)),
+    step.allowFailure && hasFailed(step.state) ? "allowed to fail" : "",
+    answerText(step),
     others.length === 0 ? "" : `${drawnBelow ? "also " : ""}needs ${others.join(", ")}`,
-    step.if === "success" ? "" : step.if === "always" ? "always runs" : "runs on failure",
+    conditionText(step),
   ]
     .filter((part) => part !== "")
     .join("; ");
+}
+
+/** The reason of a rejected step already says who rejected it. */
+function answerText({ approval }: StepView): string {
+  if (!approval?.answer) return "";
+  return approval.answer === "approved"
+    ? `approved by ${approval.by}: ${approval.question}`
+    : approval.question;
+}
+
+function conditionText({ if: condition, state, reason }: StepView): string {
+  if (condition !== "always") return condition === "failure" ? "runs on failure" : "";
+  if (state !== "SKIPPED") return "always runs";
+  return reason === "the run was cancelled" ? "only `cancel --teardown` runs it" : "";
 }
 
 /** A step or a task in a graph. `needs` has the names of other nodes. */
@@ -104,10 +120,11 @@ function mermaidText(text: string): string {
 }
 
 export function stepNodes(
-  steps: readonly (Pick<StepView, "name" | "needs" | "if"> & { readonly state?: TaskState })[],
+  steps: readonly (Pick<StepView, "name" | "needs" | "if"> & Pick<GraphNode, "state" | "label">)[],
 ): readonly GraphNode[] {
-  return steps.map(({ name, needs, if: on, state }) => ({
+  return steps.map(({ name, label = name, needs, if: on, state }) => ({
     name,
+    label,
     state,
     needs: needs.map((need) => ({ name: need, on })),
   }));

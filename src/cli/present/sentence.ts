@@ -33,20 +33,17 @@ export function cancelledSentence(task: TaskView, now: number): string {
   return `${sentence} (to give up on it now: blanket cancel --force ${shortId(task.id)})`;
 }
 
+export function teardownSentence(task: TaskView, now: number): string {
+  if (!task.group || isFinal(task.state) || task.state === "HELD")
+    return cancelledSentence(task, now);
+  const id = shortId(task.id);
+  return `${id} is stopping, and ends after any \`always\` steps have run (blanket wait ${id})`;
+}
+
 /** Sanitized, because tasks and workers supply part of the text. */
 function stateSentence(task: TaskView, now: number): string {
   const { group } = task;
   return harmless(group ? groupSentence(task, group, now) : sentences[task.state](task, now));
-}
-
-/** For a group that a retry has just reopened. */
-export function retriedSentence(task: TaskView, now: number): string {
-  const { group } = task;
-  if (!group) return taskSentence(task, now);
-  const id = shortId(task.id);
-  if (group.gang) return `${id} reruns its ${sizeText(group)} (blanket wait ${id})`;
-  const more = group.kind === "workflow" ? ", and the steps that need them" : "";
-  return `${id} reruns ${countText(group.total - group.succeeded)} of ${sizeText(group)}${more} (blanket wait ${id})`;
 }
 
 /** Such as `200 members` or `3 steps`. */

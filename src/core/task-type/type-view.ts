@@ -1,3 +1,4 @@
+import { isTable } from "../input/is-table.ts";
 import type { TypeProblem } from "./task-type.ts";
 
 /** A task type as the REST API returns it: the file's metadata, next to its contents. */
@@ -31,4 +32,20 @@ export interface TaskTypeView {
 /** The names of a workflow's steps, in the order of its file. Empty for other types. */
 export function stepNamesOf({ steps }: Pick<TaskTypeView, "steps">): readonly string[] {
   return typeof steps === "object" && steps !== null ? Object.keys(steps) : [];
+}
+
+/** The steps that a step's table names in `needs`, `each` and `same_node_as`. */
+export function writtenNeeds(step: unknown): readonly string[] {
+  const { needs, each, same_node_as: host } = isTable(step) ? step : {};
+  const sources = isTable(each) ? [each["step"], each["follow"]] : [];
+  return [...new Set([needs, sources, host].flat())].filter((name) => typeof name === "string");
+}
+
+/** What else a step's table waits for, such as `only if CHANGED=yes` and `needs approval`. */
+export function writtenGates(step: unknown): readonly string[] {
+  const { only_if: onlyIf, approve } = isTable(step) ? step : {};
+  const conditions = Object.entries(isTable(onlyIf) ? onlyIf : {}).map(
+    ([name, values]) => `only if ${name}=${[values].flat().join(" or ")}`,
+  );
+  return approve === undefined ? conditions : [...conditions, "needs approval"];
 }

@@ -1,3 +1,4 @@
+import { approvalCases } from "./approval-cases.ts";
 import { poolCases } from "./pool-cases.ts";
 import { webCases } from "./web-cases.ts";
 import { workerCases } from "./worker-cases.ts";
@@ -7,7 +8,7 @@ import { workerCases } from "./worker-cases.ts";
  * id of a new task in that state, `$OTHER` for a node named otter that has no slots, `$BACKUP` for
  * an export, `$WORKER` for a new worker, `$RESTING` for a paused one, `$TOKEN` for the name of a
  * new access token, `$SCHEDULE` for that of a new schedule, `$GONE` for a node that has left otter.
- * A command that goes on is interrupted once it has said `until`.
+ * `$ASKING` is a run that waits for approval. A command that goes on is interrupted once it has said `until`.
  */
 export type Case = readonly [line: string, exitCode: number, until?: string];
 
@@ -391,5 +392,6 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     boundary: ["blanket why $SUCCESS", 0],
   },
   ...webCases,
+  ...approvalCases,
   ...workerCases,
 };

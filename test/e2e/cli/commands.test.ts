@@ -115,6 +115,16 @@ const makers: Readonly<Record<string, () => Promise<string>>> = {
     await node.request("PUT", `/task/${id}/pause`);
     return id;
   },
+  async ASKING() {
+    const steps = { deploy: { approve: "Go?", command: "true" } };
+    const type = `t-${randomUUID()}`;
+    await node.request("PUT", `/task_type/${type}`, { steps });
+    const { id } = await node.submit({ type });
+    const asks = async () =>
+      (await (await node.request("GET", `/task/${id}`)).text()).includes("Go?");
+    await eventually("it asks", asks);
+    return id;
+  },
   WORKER: addWorker,
   async RESTING() {
     const id = await addWorker();

@@ -1,0 +1,47 @@
+import { Command } from "@oclif/core/command";
+
+import { harmless } from "../../present/harmless.ts";
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import { shortId } from "../present/short-id.ts";
+import { resolveRun, runArgument } from "../schedule/find.ts";
+import { print } from "../terminal/terminal.ts";
+
+export class Approve extends Command {
+  static override summary = "Let a step that waits for approval start.";
+  static override description =
+    "A workflow's step with `approve` waits for a person. `blanket show` has its question, and afterwards the token that answered it. A restricted token cannot answer.";
+  static override examples = ["blanket approve 0e4f", "blanket approve release deploy"];
+  static override args = {
+    id: runArgument,
+    step: wordArgument({
+      description:
+        "The step, or its path in a nested workflow, such as site/2/deploy. Optional if only one step waits.",
+    }),
+  };
+  static override flags = oclifFlags({ ...connectionFlags, ...jsonFlag });
+
+  protected readonly answer: "approve" | "reject" = "approve";
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(Approve);
+    const client = connect(flags);
+    const run = await client.answerStep(await resolveRun(client, args.id), this.answer, args.step);
+    if (flags.json) return print(asJson(run));
+    const verb = this.answer === "approve" ? "approved" : "rejected";
+    const [id, step] = [shortId(run.id), harmless(args.step ?? "its waiting step")];
+    await print(`${id}: ${verb} ${step} (blanket show ${id})\n`);
+  }
+}
+
+export class Reject extends Approve {
+  static override summary = "Cancel a step that waits for approval.";
+  static override description =
+    "The step counts as cancelled, so the steps that need its success are skipped and the run fails. `blanket retry` asks again. A restricted token cannot answer.";
+  static override examples = ["blanket reject 0e4f", "blanket reject release deploy"];
+
+  protected override readonly answer = "reject";
+}

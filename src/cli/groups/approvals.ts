@@ -1,0 +1,35 @@
+import type { Client } from "../../client/client.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { openApprovals } from "../../present/approvals.ts";
+import { harmless } from "../../present/harmless.ts";
+import { shellWord } from "../../present/shell-word.ts";
+import { shortId } from "../present/short-id.ts";
+import { say } from "../terminal/terminal.ts";
+
+/** For each step that waits for approval: its question, and a line with the commands to answer. */
+export async function approvalNotices(client: Client, run: TaskView): Promise<readonly string[]> {
+  return (await openApprovals(client, run)).map(({ path, question }) => {
+    const words = `${shortId(run.id)} ${harmless(shellWord(path))}`;
+    const asks = harmless(`${path} waits for approval: ${question}`);
+    return `${asks}\n  blanket approve ${words}, or blanket reject ${words}`;
+  });
+}
+
+/** Returns a function for each poll of a task, which prints every question once. Never rejects. */
+export function createApprovalNotifier(client: Client, beforePrint?: () => void) {
+  const said = new Set<string>();
+  let lastReason: string | null = null;
+  return async (task: TaskView): Promise<void> => {
+    if (task.reason === lastReason) return;
+    lastReason = task.reason;
+    const notices = await approvalNotices(client, task).catch(() => {
+      lastReason = null;
+      return [];
+    });
+    for (const notice of notices.filter((one) => !said.has(one))) {
+      said.add(notice);
+      beforePrint?.();
+      say(notice);
+    }
+  };
+}
