@@ -98,7 +98,8 @@ function kindOf({ record }: End): NonNullable<Dependency["ended"]> {
   const state = ownState(record);
   if (state === "SUCCESS") return "success";
   // A failure travels down a chain, through the tasks that were skipped because of it.
-  const isStranded = value.phase === "CLOSED" && value.outcome?.kind === "error";
+  const isStranded =
+    state === "SKIPPED" && value.phase === "CLOSED" && value.outcome?.kind === "error";
   return hasFailed(state) || isStranded ? "failure" : "other";
 }
 

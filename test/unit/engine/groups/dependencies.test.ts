@@ -70,6 +70,21 @@ test("a dependent waits for the retries of its dependency", async () => {
   expect(labels()).toEqual(["flaky", "flaky", "flaky", "next"]);
 });
 
+test("a task that is cancelled as its attempt fails does not start a failure handler", async () => {
+  const { script, job, ended, started, at, pass, weather } = await startGroupCluster();
+  script.flaky = { runMs: 4_000, exits: [1] };
+  const flaky = await job("flaky", { retries: 1, tags: ["badger"] });
+  const handler = await job("handler", after("failure", flaky));
+  await started("flaky");
+  // Its node hears of the cancellation only after the command has exited.
+  for (const other of ["rabbit", "otter"]) weather.cut(other, "badger");
+  await at((control) => control.cancel(flaky.id));
+  await pass(5_000);
+  weather.clear();
+  expect(await ended(flaky)).toMatchObject({ state: "STOPPED", exitCode: 1 });
+  expect((await ended(handler)).state).toBe("SKIPPED");
+});
+
 test("an unknown or repeated dependency is refused, and nothing is created", async () => {
   const { job, list } = await startGroupCluster();
   const known = await job("known");
