@@ -57,7 +57,7 @@ export const workflows = {
   piped: {
     steps: {
       split: { command: "true" },
-      part: { command: "true", each: { step: "split", files: "*.txt" } },
+      part: { command: "true", each: { step: "split", files: "out*" } },
       align: { type: "stubborn", each: ["a", "b", "c"], needs: ["split"], outputs },
       index: { type: "again", each: { follow: "align" }, outputs },
       call: { command: "true", each: { follow: "index" }, max_failures: 1 },
