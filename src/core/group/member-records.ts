@@ -105,7 +105,7 @@ export function stepVariables(
 }
 
 /** Fills in the step's own variables, each of which can name those before it. */
-function wiredVariables(step: PlanStep, variables: Environment): Environment {
+export function wiredVariables(step: PlanStep, variables: Environment): Environment {
   const wired: Record<string, string> = {};
   for (const [name, text] of Object.entries(step.templates ?? {})) {
     wired[name] = filled(text, { ...wired, ...variables });

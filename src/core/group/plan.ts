@@ -25,6 +25,8 @@ export interface PlanStep extends ArrayLimits, StepControls {
   readonly follows?: readonly number[];
   /** The steps above it whose results or files it names. */
   readonly reads?: readonly number[];
+  /** Those of them that `creates` may skip, although it has no other value for what it names. */
+  readonly reliesOn?: readonly number[];
   /** It runs on the node that ran this step. */
   readonly sameNodeAs?: number;
   /** The defaults of its variables, if it has a key that reads them. */

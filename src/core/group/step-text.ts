@@ -28,11 +28,16 @@ function textsOfType({ command, cleanup, variables, steps = [] }: TaskType): rea
   ];
 }
 
-/** Returns a function that finds the steps whose results (`BUILD_TAG`) or files a text names. */
-export function createStepFinder(steps: readonly Step[]): (text: string) => readonly Step[] {
+/**
+ * Returns a function that finds the steps whose results (`BUILD_TAG`) or files a text names. The
+ * variables in `ignored` do not count.
+ */
+export function createStepFinder(
+  steps: readonly Step[],
+): (text: string, ignored?: object) => readonly Step[] {
   const byPrefix = new Map(steps.map((step) => [variablePrefix(step.name), step]));
-  return (text) => {
-    const words = text.match(/\b[A-Z][A-Z\d]*_\w+/g) ?? [];
+  return (text, ignored = {}) => {
+    const words = (text.match(/\b[A-Z][A-Z\d]*_\w+/g) ?? []).filter((word) => !(word in ignored));
     const prefixes = [
       ...words.flatMap((word) => [...word.matchAll(/_/g)].map((at) => word.slice(0, at.index + 1))),
       ...[...text.matchAll(/\binputs[/ ]([\w-]+)/g)].map(([, name = ""]) => variablePrefix(name)),

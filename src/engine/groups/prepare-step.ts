@@ -4,7 +4,7 @@ import { withApproval } from "../../core/group/approval.ts";
 import { failedSteps } from "../../core/group/counts.ts";
 import type { Items } from "../../core/group/items.ts";
 import type { Earlier } from "../../core/group/launch.ts";
-import { stepVariables } from "../../core/group/member-records.ts";
+import { stepVariables, wiredVariables } from "../../core/group/member-records.ts";
 import type { Plan } from "../../core/group/plan.ts";
 import { type Progress, stepCodes } from "../../core/group/progress.ts";
 import { filledWhole, meetsCondition } from "../../core/group/step-controls.ts";
@@ -16,7 +16,8 @@ import type { Environment } from "../../core/task-type/environment.ts";
 import { maskSecrets } from "../../core/task-type/mask.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { Replica } from "../replica/replica.ts";
-import { lagging } from "./availability.ts";
+import { itemVariables } from "../submission/plan-step.ts";
+import { isTemporary, lagging } from "./availability.ts";
 import { createFollowed, type Followed } from "./followed.ts";
 import { type Inputs, type InputsDeps, inputsFromStep, joinInputs, placeInputs } from "./inputs.ts";
 import {
@@ -53,7 +54,7 @@ export async function prepareStep(
   const data = await dataFor(deps, of, plan);
   const inputs = { ...data, variables: { ...data.variables, ...runState(of, plan, progress) } };
   if (progress.steps[number] === stepCodes.pending && (step.onlyIf ?? step.approve)) {
-    const held = holdBack(deps, of, progress, inputs.variables);
+    const held = await holdBack(deps, of, plan, progress, inputs.variables);
     if (held !== undefined) return held;
   }
   return {
@@ -90,8 +91,7 @@ async function dataFor(deps: InputsDeps, of: StepOf, plan: Plan): Promise<Inputs
 
 /** @throws FILE_UNKNOWN if the step names the data of one that `creates` has skipped */
 export function assertNotSkipped({ step }: StepOf, other: StepOf, { skipped }: Inputs): void {
-  if (skipped === undefined || step.condition !== "success" || !step.reads?.includes(other.number))
-    return;
+  if (!skipped || step.condition !== "success" || !step.reliesOn?.includes(other.number)) return;
   const { name } = other.step;
   const message = `it uses the files or results of ${name}, which has none (${skipped}); read that path instead, or retry with --from ${name}.`;
   throw new BlanketError("FILE_UNKNOWN", message);
@@ -111,19 +111,39 @@ function runState({ step }: StepOf, plan: Plan, progress: Progress): Environment
 /** They share the limit on inherited variables with the results. */
 const failedStepsNamedMax = 50;
 
-function holdBack(
-  { members }: InputsDeps,
-  { group, number, step }: StepOf,
+async function holdBack(
+  deps: InputsDeps,
+  of: StepOf,
+  plan: Plan,
   progress: Progress,
   results: Environment,
-): Progress | undefined {
-  const variables = stepVariables(group.decided.spec, step, results);
-  if (!meetsCondition(step, variables))
+): Promise<Progress | undefined> {
+  const { group, number, step } = of;
+  const { spec } = group.decided;
+  const given = stepVariables(spec, step, results);
+  const variables = { ...given, ...wiredVariables(step, given), ...spec.environment };
+  if (!meetsCondition(step, variables)) {
+    await assertWholeStep(deps, of, plan, variables);
     return { ...progress, steps: withCode(progress.steps, number, stepCodes.unneeded) };
+  }
   if (step.approve === undefined || progress.approvals?.[number] !== undefined) return undefined;
   const text = filledWhole("approve", step.approve, maskSecrets(variables));
   const question = oneLine(text, limits.questionCharactersMax);
-  return withApproval(progress, number, { question, askedAt: Math.round(members.time()) });
+  return withApproval(progress, number, { question, askedAt: Math.round(deps.members.time()) });
+}
+
+/** @throws FIELD_INVALID if `only_if` names a variable that only the step's members have */
+async function assertWholeStep(deps: InputsDeps, of: StepOf, plan: Plan, variables: Environment) {
+  const unset = Object.keys(of.step.onlyIf ?? {}).filter((name) => !Object.hasOwn(variables, name));
+  if (unset.length === 0) return;
+  const items = await readItems(deps, of, plan).catch((error: unknown) => {
+    if (isTemporary(error)) throw error;
+  });
+  const own = items?.count ? [...itemVariables, ...Object.keys(items.at(0).variables)] : [];
+  const name = unset.find((each) => own.includes(each));
+  if (name === undefined) return;
+  const message = `only_if decides for the whole step, but ${name} differs between its members; test it in the command.`;
+  throw new BlanketError("FIELD_INVALID", message);
 }
 
 export function needsFor({ group, step }: Pick<StepOf, "group" | "step">): Needs {

@@ -130,11 +130,13 @@ async function includesOf(
 
 function controlsOf(
   { type }: Run,
-  { step, follows, reads }: StepInRun,
+  { step, follows, reads, reliesOn }: StepInRun,
   numberOf: (name: string) => number,
 ): Partial<PlanStep> {
   const { allowsFailure, onlyIf, approve, itemName, templates, sameNodeAs, items } = step;
   const readsVariables = onlyIf ?? approve ?? templates ?? (takesFiles(step) || undefined);
+  const numbers = (steps: readonly Step[]) =>
+    steps.length > 0 ? steps.map(({ name }) => numberOf(name)) : undefined;
   const optional = {
     allowsFailure,
     onlyIf,
@@ -142,8 +144,9 @@ function controlsOf(
     itemName,
     templates,
     sameNodeAs: sameNodeAs && numberOf(sameNodeAs),
-    follows: follows.length > 0 ? follows.map(({ name }) => numberOf(name)) : undefined,
-    reads: reads.length > 0 ? reads.map(({ name }) => numberOf(name)) : undefined,
+    follows: numbers(follows),
+    reads: numbers(reads),
+    reliesOn: numbers(reliesOn),
     defaults: readsVariables || items?.kind === "variable" ? defaultsOf(type, step) : undefined,
   };
   return Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined));

@@ -42,6 +42,7 @@ export interface StepInRun {
   /** The arrays that it follows, nearest first. */
   readonly follows: readonly Step[];
   readonly reads: readonly Step[];
+  readonly reliesOn: readonly Step[];
 }
 
 export type CheckStep = (submission: PlainSubmission, context: CheckContext) => Promise<TaskSpec>;

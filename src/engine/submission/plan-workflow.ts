@@ -4,6 +4,7 @@ import { isPlanFile, type Plan, planPath, type PlanStep } from "../../core/group
 import { stepsAbove } from "../../core/group/step-order.ts";
 import { amongAbove, createStepFinder, textOf } from "../../core/group/step-text.ts";
 import { limits } from "../../core/limits.ts";
+import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
 import { requiring, type TaskSpec } from "../../core/task/spec.ts";
@@ -29,7 +30,7 @@ export async function planWorkflow(
     featuresSomeNodeLacks(deps, { requires: [pipelinesFeature] }).length === 0;
   const pins = isPinned ? await pinsFor(deps, type) : undefined;
   const steps = stepsInRun(
-    type.steps ?? [],
+    run,
     (name) => (pins?.get(name)?.entry ?? deps.ports.types.lookup(name))?.type,
   );
   const numbers = new Map(steps.map(({ step }, number) => [step.name, number]));
@@ -79,17 +80,23 @@ function assertPlannable({ type, submission, context: { within = [] } }: Run): v
 }
 
 function stepsInRun(
-  steps: readonly Step[],
+  { type, submission }: Run,
   typeOf: (name: string) => TaskType | undefined,
 ): readonly StepInRun[] {
+  const { steps = [] } = type;
   const byName = new Map(steps.map((step) => [step.name, step]));
   const findNamed = createStepFinder(steps);
   const followed = ({ items }: Step) =>
     items?.kind === "follow" ? [byName.get(items.step) ?? []].flat() : [];
   return steps.map((step) => {
     const target = step.work.kind === "type" ? typeOf(step.work.name) : undefined;
-    const reads = amongAbove(step, findNamed(textOf(step, target)), byName);
-    return { step, target, reads, follows: [...stepsAbove(step, followed)] };
+    const text = textOf(step, target);
+    const reads = amongAbove(step, findNamed(text), byName);
+    const own = step.work.kind === "inline" ? step.work.type : (target ?? type);
+    const set = mergedEnvironment(own, mergedEnvironment(type, submission.environment));
+    const unset = findNamed(text, set);
+    const reliesOn = reads.filter((other) => other.creates !== undefined && unset.includes(other));
+    return { step, target, reads, reliesOn, follows: [...stepsAbove(step, followed)] };
   });
 }
 

@@ -289,3 +289,31 @@ c = { command = "c", needs = ["b"], outputs = ["x"], optional_outputs = ["y"] }`
   expect((await ended(run)).reason).toMatch(/^c did not/);
   expect(await read(runsOf("b")[0], "inputs/a/a.log")).toBe("log");
 });
+
+describe("a step that `creates` skips", () => {
+  async function start(command: string) {
+    const cluster = await startGroupCluster(alone);
+    cluster.machines.rabbit.files().pathExists = async () => true;
+    await cluster.restartAll();
+    const run = await cluster.workflow(`environment.default = [{ name = "FETCH_URL", value = "x" }]
+[steps]
+fetch = { command = "fetch", creates = "/data/day.csv" }
+load = { command = "${command}", needs = ["fetch"] }`);
+    return { ...cluster, run: await cluster.ended(run) };
+  }
+
+  test.each(["load $FETCH_ROWS", "load inputs/fetch/day.csv"])(
+    "fails `%s`, and runs with a retry from it",
+    async (command) => {
+      const { run, step, retryWith, ended, labels } = await start(command);
+      expect((await step(run, "load")).reason).toContain("retry with --from fetch");
+      expect((await ended(await retryWith(run, { from: ["fetch"] }))).state).toBe("SUCCESS");
+      expect(labels()).toEqual(["fetch", command]);
+    },
+  );
+
+  test("does not fail a step whose variable only looks like one of its results", async () => {
+    const { run, labels } = await start("load $FETCH_URL");
+    expect([run.state, labels()]).toEqual(["SUCCESS", ["load $FETCH_URL"]]);
+  });
+});

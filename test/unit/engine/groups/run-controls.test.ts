@@ -47,6 +47,31 @@ only_if = { CHECK_CHANGED = "yes", ENV = ["test", "prod"] }`);
   expect(reason?.includes('only if CHECK_CHANGED is "yes"') ?? false).toBe(expected.length === 2);
 });
 
+test("only_if reads the step's own variables, also those with placeholders", async () => {
+  const { script, workflow, ended, labels } = await startGroupCluster(alone);
+  script.check = { result: "CHANGED=yes" };
+  const run = await workflow(`steps.check.command = "check"
+[steps.build]
+command = "build"
+needs = ["check"]
+environment.default = [{ name = "GO", value = "{{.CHECK_CHANGED}}" }]
+only_if = { GO = "yes" }`);
+  expect([(await ended(run)).state, labels()]).toEqual(["SUCCESS", ["check", "build"]]);
+});
+
+test.each([
+  ['matrix = { OS = ["a", "b"] }', "OS"],
+  ['each = { file = "hosts.csv" }', "OS"],
+  ['each = ["a", "b"]', "BLANKET_ITEM"],
+])("only_if on a variable of `%s` fails the step instead of skipping it", async (items, name) => {
+  const { workflow, ended, upload, step } = await startGroupCluster(alone);
+  const files = [await upload("hosts.csv", "host,OS\nx,a\n")];
+  const toml = `[steps]\nb = { command = "b", ${items}, only_if = { ${name} = "a" } }`;
+  const run = await ended(await workflow(toml, { files }));
+  expect(run.state).toBe("ERROR");
+  expect((await step(run, "b")).reason).toContain(`${name} differs between its members`);
+});
+
 describe("an approval", () => {
   const deploy = `[steps]
 build = { command = "build" }
