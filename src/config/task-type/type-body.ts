@@ -3,6 +3,7 @@ import { stringify } from "smol-toml";
 import { parseJson } from "../../contract/rest/json-text.ts";
 import { invalid } from "../../contract/schema/text-checks.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { withWrittenNumbers } from "./written-numbers.ts";
 
 const example = '{"command": "echo hello"}';
 
@@ -22,7 +23,10 @@ export function parseTypeBody(text: string): { readonly toml: string; readonly u
     ...keys
   } = parseJson(text, example) as Record<string, unknown>;
   const listed = uploads === null ? {} : { uploads };
-  if (toml === null) return { toml: tomlOf(keys), ...listed };
+  if (toml === null) {
+    const document = withWrittenNumbers(keys, text, (again) => parseJson(again, example));
+    return { toml: tomlOf(document), ...listed };
+  }
   if (typeof toml !== "string" || !toml.isWellFormed()) {
     throw invalid("toml", "the field toml must be a string with the text of a type file.");
   }

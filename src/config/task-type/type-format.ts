@@ -1,9 +1,11 @@
 import { locateKeys } from "../../contract/text/locate-keys.ts";
+import { decodeText } from "../../core/decode-text.ts";
 import { parseToml } from "../parse-toml.ts";
 import type { DocumentReading } from "./document.ts";
 import { isJsonType, parseJsonType } from "./parse-json-type.ts";
 import { isMsgpackType, parseMsgpackType } from "./parse-msgpack-type.ts";
 import { readTypeFile } from "./read-type-file.ts";
+import { withWrittenNumbers } from "./written-numbers.ts";
 
 export type TypeFormat = "toml" | "json" | "msgpack";
 
@@ -13,7 +15,18 @@ export function formatOf(path: string): TypeFormat {
 }
 
 export function parseDocument(format: TypeFormat, bytes: Uint8Array): DocumentReading {
-  if (format !== "toml") return (format === "json" ? parseJsonType : parseMsgpackType)(bytes);
+  if (format === "msgpack") return parseMsgpackType(bytes);
+  const parsed = parseText(format, bytes);
+  if (parsed.kind === "problem") return parsed;
+  const document = withWrittenNumbers(parsed.document, decodeText(bytes).text, (text) => {
+    const again = parseText(format, Buffer.from(text));
+    return again.kind === "document" && again.document;
+  });
+  return { ...parsed, document };
+}
+
+function parseText(format: "toml" | "json", bytes: Uint8Array): DocumentReading {
+  if (format === "json") return parseJsonType(bytes);
   const parsed = parseToml(bytes);
   return parsed.kind === "problem" ? parsed : { ...parsed, places: () => locateKeys(parsed.text) };
 }

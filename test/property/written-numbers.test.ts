@@ -1,0 +1,61 @@
+/**
+ * Goal: numbers in `each`, `matrix` and `only_if` keep their text on every way into a cluster.
+ * Method: random decimal numbers, next to strings and comments that look like them.
+ */
+import fc from "fast-check";
+import { stringify } from "smol-toml";
+import { expect, test } from "vitest";
+
+import { loadType } from "../../src/config/task-type/load-type.ts";
+import { parseTypeBody } from "../../src/config/task-type/type-body.ts";
+import { diffTypes } from "../../src/core/task-type/type-diff.ts";
+
+const load = (text: string, format?: "json") => loadType("flow", Buffer.from(text), format);
+const withEach = (list: string) => load(`[steps.a]\ncommand = "true"\neach = ${list}`);
+
+const number = fc.stringMatching(/^-?(?:0|[1-9]\d{0,4})(?:\.\d{1,20})?(?:[eE][+-]?0?\d)?$/);
+const noise = fc.string({ unit: fc.constantFrom(...`"'#\\ =,[`.split(""), "1.50", "'''", '"""') });
+
+test("a number keeps its text in TOML, in JSON and in the document that nodes exchange", () => {
+  fc.assert(
+    fc.property(fc.array(number, { minLength: 1, maxLength: 4 }), noise, (values, text) => {
+      const [list, note] = [`[${values.join(",")}]`, JSON.stringify(text)];
+      const toml = `description = ${note} # ${text}
+        timeout = 1.50
+        steps.a = { command = '''echo 1.50 "''', each = ${list}, only_if.V=${values[0]} }
+        [steps.b]
+        command = "true"
+        [steps.b.matrix]
+        V = [ # ${text}\n${values.join(" ,\n")}\n]`;
+      const json = `{"description":${note},"timeout":1.50,"steps":{
+        "a":{"command":"echo 1.50 \\"","each":${list},"only_if":{"V":${values[0]}}},
+        "b":{"command":"true","matrix":{"V":${list}}}}}`;
+      const { type, document } = load(toml);
+      expect(document).toMatchObject({ description: text, timeout: 1.5 });
+      expect(type?.steps).toMatchObject([
+        { items: { items: values }, onlyIf: { V: [values[0]] } },
+        { items: { axes: [{ values }] } },
+      ]);
+      for (const other of [
+        load(json, "json"),
+        load(parseTypeBody(json).toml),
+        load(JSON.stringify(document), "json"),
+        load(stringify(document)),
+      ]) {
+        expect(other.type).toEqual(type);
+      }
+    }),
+  );
+});
+
+test("notation that only TOML has is not passed on", () => {
+  expect(withEach("[0x10, 0o17, 0b11, 1_000, 1_0.50, +5, 2026-01-02]").type?.steps).toMatchObject([
+    { items: { items: ["16", "15", "3", "1000", "10.50", "+5", "2026-01-02"] } },
+  ]);
+  expect(withEach("[007]").problems).toMatchObject([{ line: 3 }]);
+});
+
+test("the diff of apply tells 3.10 from 3.1", () => {
+  const [before, after] = ["[3.1]", "[3.10]"].map((list) => ({ ...withEach(list), includes: [] }));
+  expect(JSON.stringify(diffTypes(before, after))).toContain("3.10");
+});
