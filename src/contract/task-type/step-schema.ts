@@ -127,7 +127,13 @@ export function stepShapeProblems(steps: Table): readonly TypeProblem[] {
     const key = `steps.${name.slice(0, limits.valueCharactersMax)}`;
     const message = nameFault(name, byPrefix);
     if (message !== undefined) return [{ key, message }];
-    return check.Check(table) ? [] : schemaProblems(check, table, stepWords(key), key);
+    if (check.Check(table)) return [];
+    const advice = '; to test a result, write only_if = { CHECK_CHANGED = "yes" }.';
+    return schemaProblems(check, table, stepWords(key), key).map((problem) =>
+      problem.key === `${key}.if`
+        ? { ...problem, message: problem.message.replace(/\.$/, advice) }
+        : problem,
+    );
   });
 }
 
@@ -176,8 +182,6 @@ function stepWords(root: string): KeyWords {
     if (key === "matrix") return "matrix must be a table, such as { SIZE = [320, 640] }.";
     if (key === "each") return `each must be ${eachForms}.`;
     if (key === "only_if") return 'only_if must be a table, such as { CHECK_CHANGED = "yes" }.';
-    if (key === "if")
-      return 'if must be success, failure or always; to test a result, write only_if = { CHECK_CHANGED = "yes" }.';
     if (key === "approve") return 'approve must be a question, such as "Deploy {{.BUILD_TAG}}?".';
     // The advice names table headers, which start with the step's path here.
     return taskTypeWords.misfit(key)?.replace(/with (\[\[?)(?=\w+[\].])/, `with $1${root}.`);

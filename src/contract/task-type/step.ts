@@ -97,8 +97,12 @@ export function readStep(
   const variables = settings.variables.filter(({ presence }) => presence !== "required");
   // Resources and permits are for the work, and each try of the sensor would wait for them.
   const { resources: _resources, concurrency: _concurrency, ...light } = settings;
+  // It also lacks the results of the member that each of the step's members follows.
+  const { templates: _templates, ...plain } = start;
+  const read = own.variables.filter((variable) => table.wait_for?.includes(variable.name));
+  const first = step.items?.kind === "follow" ? { ...plain, ...readTemplates(read) } : start;
   return [
-    { name: sensor, ...start, work: inline(sensorType({ ...light, variables }, source), []) },
+    { name: sensor, ...first, work: inline(sensorType({ ...light, variables }, source), []) },
     { ...step, work, sensor },
   ];
 }

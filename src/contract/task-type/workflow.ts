@@ -26,8 +26,9 @@ export function readWorkflow(
     return undefined;
   }
   if (settings.outputs !== undefined) {
-    const message = "a workflow has no files of its own: move outputs into a step.";
-    report({ key: "outputs", message });
+    const isOptional = settings.optionalOutputs?.length === settings.outputs.length;
+    const key = isOptional ? "optional_outputs" : "outputs";
+    report({ key, message: `a workflow has no files of its own: move ${key} into a step.` });
   }
   const all = withLastSteps(tables).map(([name, table]) => stepSource(name, table, report));
   const sources = new Map(all.map((source) => [source.name, source]));
@@ -140,8 +141,8 @@ function inOrder(sources: Sources): readonly StepSource[] {
     if (source === undefined || done.has(source)) return;
     if (path.has(name)) {
       // There can be as many cycles as needs, each as long as the workflow.
-      if (!hasCycle)
-        source.note(source.table.needs ? "needs" : "each", cycleFault([...path], name));
+      const key = ["needs", "same_node_as"].find((each) => each in source.table) ?? "each";
+      if (!hasCycle) source.note(key, cycleFault([...path], name));
       hasCycle = true;
       return;
     }

@@ -90,3 +90,41 @@ test("a handed-out file cannot take the name of a log", async () => {
     code: "UPLOAD_INVALID",
   });
 });
+
+test("a step fails if creates skipped the one whose data it uses, until a retry from there", async () => {
+  const { machines, restartAll, script, workflow, submit, ended, labels, step, retryWith, runs } =
+    await startGroupCluster(alone);
+  machines.rabbit.files().pathExists = async () => runs.length > 0;
+  await restartAll();
+  script.fetch = { files: { "day.csv": "1\n2\n3\n" }, result: "ROWS=3" };
+  const load = "load $FETCH_ROWS inputs/fetch/*.csv";
+  const first = await workflow(`[steps]
+fetch = { command = "fetch", creates = "/day.csv", outputs = ["day.csv"] }
+load = { command = "${load}", needs = ["fetch"] }`);
+  expect((await ended(first)).state).toBe("SUCCESS");
+
+  const second = await submit({ type: "flow" });
+  expect((await ended(second)).state).toBe("ERROR");
+  expect(JSON.stringify(await step(second, "load"))).toMatch(/\/day\.csv exists.*--from fetch/);
+  expect(labels()).toEqual(["fetch", load]);
+
+  await retryWith(second, { from: ["fetch"] });
+  expect((await ended(second)).state).toBe("SUCCESS");
+  expect(labels()).toEqual(["fetch", load, "fetch", load]);
+  expect(runs[3].environment["FETCH_ROWS"]).toBe("3");
+});
+
+test("the sensor of a following array does not need the results that its members get", async () => {
+  const { script, workflow, ended, runsOf } = await startGroupCluster(alone);
+  script.part = { result: "ROWS=3" };
+  const run = await workflow(`[steps.part]
+command = "part"
+array = "1"
+[steps.load]
+each.follow = "part"
+wait_for = "probe"
+command = "load"
+environment.default = [{ name = "COUNT", value = "{{.PART_ROWS}}" }]`);
+  expect((await ended(run)).state).toBe("SUCCESS");
+  expect(runsOf("load")[0].environment["COUNT"]).toBe("3");
+});
