@@ -66,7 +66,9 @@ test("a task on another node gets the value, which is masked and never stored in
   expect(await setSecret("DB_PASSWORD", `${value}\n`)).toMatchObject({ code: 0, err: "" });
 
   const { id } = await nodes[1].submit({ type: "leaky", tags: ["node:badger"] });
-  expect((await nodes[0].reaches(id, "SUCCESS")).result).toEqual({ URL: "db://***" });
+  const { result, reason } = await nodes[0].reaches(id, "SUCCESS");
+  expect(result).toEqual({ URL: "db://***" });
+  expect(reason).toMatch(/^warning: its result contained a secret/);
   const { out, err } = await cli.blanket("logs", id);
   expect(out).toContain(`${value.length}\n`);
   expect(out).toMatch(/^1$/m);

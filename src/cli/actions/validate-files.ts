@@ -1,11 +1,17 @@
 import { timetable } from "../../calendar/calendar.ts";
 import { readTypeSource, typeFilesAt } from "../../config/task-type/type-source.ts";
+import { parseTaskType } from "../../contract/task-type/file.ts";
+import { taskTypeSchema } from "../../contract/task-type/schema.ts";
+import { placeProblem, type KeyPlaces } from "../../contract/text/locate-keys.ts";
+import type { LoadedType } from "../../core/task-type/type-entry.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { harmless } from "../../present/harmless.ts";
+import { skippedDataProblems } from "../groups/step-data.ts";
 import { say } from "../terminal/terminal.ts";
 
 export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "problems"> &
-  Partial<Pick<TaskTypeView, "nodes" | "source" | "schedule" | "steps">>;
+  Partial<Pick<TaskTypeView, "nodes" | "source" | "schedule" | "steps">> &
+  Partial<Pick<LoadedType, "document" | "type">>;
 
 /**
  * Checks a type file, or the type files in a directory, with the code that a node uses.
@@ -14,9 +20,27 @@ export type TypeReport = Pick<TaskTypeView, "name" | "configFile" | "valid" | "p
  */
 export function validateFiles(path: string): readonly TypeReport[] {
   return typeFilesAt(path, (notice) => say(harmless(notice))).map((configFile) => {
-    const { name, type, document, problems } = readTypeSource(configFile, timetable);
+    const { name, type, document = null, problems, places } = readTypeSource(configFile, timetable);
     const valid = problems.length === 0;
-    const steps = document?.["steps"];
-    return { name, configFile, valid, problems, schedule: type?.schedules, steps };
+    const keys = { schedule: type?.schedules, steps: document?.["steps"] };
+    const report = { name, configFile, valid, problems, ...keys, document, ...(type && { type }) };
+    return withSkippedData(report, places);
   });
+}
+
+/** Checks a node's type further. Its steps are left out if masked values make it invalid. */
+export function validateView(view: TaskTypeView): TypeReport {
+  if (!view.valid) return view;
+  const keys = Object.entries(view).filter(([key]) => key in taskTypeSchema.properties);
+  const document = Object.fromEntries(keys);
+  const reading = parseTaskType(view.name, document);
+  return withSkippedData({ ...view, document, ...("type" in reading && { type: reading.type }) });
+}
+
+/** Nodes load such a workflow, because 0.2.0 did, but it works only once. */
+function withSkippedData(report: TypeReport, places = (): KeyPlaces => new Map()): TypeReport {
+  const found = skippedDataProblems(report.type);
+  if (found.length === 0) return report;
+  const known = places();
+  return { ...report, valid: false, problems: found.map((each) => placeProblem(each, known)) };
 }

@@ -11,7 +11,7 @@ import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { stepWarnings } from "../groups/step-warnings.ts";
+import { typeWarnings } from "../groups/step-warnings.ts";
 import { outliveReaders, print } from "../terminal/terminal.ts";
 
 const applyFlags = {
@@ -81,12 +81,13 @@ async function stepsFor(
   const others = stored.filter(({ name }) => types.every((type) => type.name !== name));
   const existing = types.some(({ type }) => type?.steps) ? await client.taskTypes() : [];
   const kept = existing.filter(({ source }) => !prunes || source !== "cluster");
-  const known = [...types, ...kept].map(({ name }) => name);
-  const applies = types.map(({ name, toml, parts, document }): Step => async (dryRun) => {
+  const known = [...types.map(({ name, document }) => ({ ...document, name })), ...kept];
+  const applies = types.map((type): Step => async (dryRun) => {
+    const { name, toml, parts } = type;
     await sendMissing(client, parts);
     const uploads = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
     const applied = await client.applyTaskType(name, { toml, uploads }, { dryRun });
-    const warnings = [...applied.warnings, ...stepWarnings(name, document?.["steps"], known)];
+    const warnings = [...applied.warnings, ...typeWarnings(type, known)];
     return { ...applied, warnings };
   });
   const removals = others.map(

@@ -75,6 +75,15 @@ export class Run extends Command {
     }
     await checkReportFlags(flags);
     const client = connect(flags);
+    const typed = args.command.join(" ");
+    if (typed.includes("inputs/")) {
+      const { dependencyGlobs } = await import("../groups/step-data.ts");
+      const { sayWarnings } = await import("../groups/habits.ts");
+      const after = [fields.after, fields.afterAny, fields.afterFailure].flatMap(
+        (one) => one ?? [],
+      );
+      sayWarnings(await dependencyGlobs(client, after, typed));
+    }
     const taskOf = (DEFAULT_COMMAND: string): NewTask => ({
       ...fields,
       type: "bash_task",

@@ -11,7 +11,7 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { stepWarnings } from "../groups/step-warnings.ts";
+import { typeWarnings } from "../groups/step-warnings.ts";
 import { print } from "../terminal/terminal.ts";
 
 export class Validate extends Command {
@@ -30,22 +30,17 @@ export class Validate extends Command {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Validate);
-    const types: TypeReport[] =
-      args.type === undefined ? [...(await connect(flags).taskTypes())] : [];
+    // The schema takes long to load, and help does not need it.
+    const { validateFiles, validateView } = await import("../actions/validate-files.ts");
+    const all = args.type === undefined ? await connect(flags).taskTypes() : undefined;
+    const types = (all ?? []).map(validateView);
     for (const word of args.type ?? []) {
-      if (isPath(word)) {
-        // The schema takes long to load, and a node has already checked the types that it names.
-        const { validateFiles } = await import("../actions/validate-files.ts");
-        types.push(...validateFiles(word));
-      } else types.push(await connect(flags).taskType(word));
+      if (isPath(word)) types.push(...validateFiles(word));
+      else types.push(validateView(await connect(flags).taskType(word)));
     }
-    const known = types.some(isNodeWorkflow)
-      ? (await connect(flags).taskTypes()).map(({ name }) => name)
-      : undefined;
+    const known = all ?? (types.some(isNodeWorkflow) ? await connect(flags).taskTypes() : []);
     const warningsOn = (type: TypeReport) =>
-      type.valid
-        ? stepWarnings(type.name, type.steps, isNodeWorkflow(type) ? known : undefined)
-        : [];
+      type.valid ? typeWarnings(type, isNodeWorkflow(type) ? known : undefined) : [];
     const answers = types.map((type) => {
       const { name, configFile, valid, problems } = type;
       const notes = notesOn(type);

@@ -1,41 +1,148 @@
 import { didYouMean } from "../../core/did-you-mean.ts";
+import { placeholdersIn } from "../../core/group/step-controls.ts";
+import { isTable } from "../../core/input/is-table.ts";
+import { mergedEnvironment } from "../../core/task-type/environment.ts";
+import type { Step, TaskType } from "../../core/task-type/task-type.ts";
+import { readActions } from "../../core/task-type/template-actions.ts";
+import type { LoadedType } from "../../core/task-type/type-entry.ts";
 import { placeholder } from "./item-placeholder.ts";
+import { dataWarnings, isSensor, skippedDataProblems } from "./step-data.ts";
 
-/** A step as its valid type file has it. */
-type WrittenStep = Readonly<
-  Partial<Record<"type" | "command" | "each" | "matrix" | "array", unknown>>
->;
+/** A type that a step can run, with the keys of its file. */
+interface KnownType {
+  readonly name: string;
+  readonly resources?: unknown;
+}
 
 /**
- * Likely mistakes in the `steps` of the valid type `name`. `types` are the names of the types that
- * exist, or undefined if no node was asked.
+ * Likely mistakes in a valid type. `types` are those that exist, or undefined if no node was asked.
  */
-export function stepWarnings(
-  name: string,
-  steps: unknown,
-  types: readonly string[] | undefined,
+export function typeWarnings(
+  { name, document, type }: Partial<Pick<LoadedType, "document" | "type">> & { name: string },
+  types?: readonly KnownType[],
 ): readonly string[] {
-  return Object.entries((steps ?? {}) as Readonly<Record<string, WrittenStep>>).flatMap(
-    ([step, table]) =>
-      [missingType(table, types) ?? [], barePlaceholder(table) ?? []]
-        .flat()
-        .map((problem) => `the step ${step} of ${name} ${problem}`),
+  const literal = literalPlaceholders(document, "").map((problem) => `${name} ${problem}`);
+  if (type?.steps === undefined) return literal;
+  const inSteps = type.steps.flatMap((step) =>
+    [
+      missingType(step, types),
+      barePlaceholder(step),
+      shellInCreates(step),
+      globInList(step),
+      roundedDefault(step, type),
+      idleGrowth(step, types),
+    ].flatMap((problem) =>
+      problem && !isSensor(step) ? `the step ${step.name} of ${name} ${problem}` : [],
+    ),
   );
+  const skipped = skippedDataProblems(type).map(({ message }) => message.slice(0, -1));
+  return [...literal, ...inSteps, ...idleSharedGrowth(type), ...dataWarnings(type), ...skipped];
 }
 
-function missingType({ type }: WrittenStep, types?: readonly string[]): string | undefined {
-  if (typeof type !== "string" || types === undefined || types.includes(type)) return undefined;
-  const close = didYouMean(type, types);
+/** The keys in which placeholders are filled in, and those that only people read. */
+const filledKey =
+  /^(?:steps\.[\w-]+\.)?(?:command|wait_for|cleanup\.command|creates|approve|documentation|(?:environment\.\w+\[\d+\]\.)?description)$/;
+const stepValueKey = /^steps\.[\w-]+\.environment\.default\[\d+\]\.value$/;
+
+function literalPlaceholders(value: unknown, key: string): readonly string[] {
+  if (Array.isArray(value))
+    return value.flatMap((item, index) => literalPlaceholders(item, `${key}[${index}]`));
+  if (isTable(value)) {
+    const isUpload = /^steps\.[\w-]+\.each$/.test(key) && ("file" in value || "files" in value);
+    if (isUpload && !("step" in value)) return [];
+    return Object.entries(value).flatMap(([name, child]) =>
+      literalPlaceholders(child, key === "" ? name : `${key}.${name}`),
+    );
+  }
+  if (typeof value !== "string" || filledKey.test(key)) return [];
+  const [name] = placeholdersIn(value);
+  const isStepValue = stepValueKey.test(key);
+  if (name === undefined || (isStepValue && readActions(value).faults.length === 0)) return [];
+  const why = isStepValue
+    ? "which stays as it is, because the value also has another template action"
+    : "where placeholders are not filled in";
+  return [
+    `has {{.${name}}} in ${key}, ${why}; unless the text is for another program, write the value itself, or use $${name} in the command`,
+  ];
+}
+
+function missingType({ work }: Step, types?: readonly KnownType[]): string | undefined {
+  const names = types?.map(({ name }) => name);
+  if (work.kind !== "type" || names === undefined || names.includes(work.name)) return undefined;
+  const close = didYouMean(work.name, names);
   const advice = close === undefined ? "fix the name" : `change it to ${close}`;
-  return `runs the type ${type}, which this node does not have; ${advice}, or add that type before you submit the workflow`;
+  return `runs the type ${work.name}, which this node does not have; ${advice}, or add that type before you submit the workflow`;
 }
 
-function barePlaceholder({ command, each, matrix, array }: WrittenStep): string | undefined {
-  if (typeof command !== "string" || (each ?? matrix ?? array) === undefined) return undefined;
+function barePlaceholder({ work, items }: Step): string | undefined {
+  if (work.kind !== "inline" || items === undefined) return undefined;
   // `find -exec` and `xargs -I` have a `{}` of their own.
-  const own = command.replaceAll(/(?:\s-(?:exec|execdir|ok)\s|\bxargs\s).*/g, "");
+  const own = work.type.command.source.replaceAll(/(?:\s-(?:exec|execdir|ok)\s|\bxargs\s).*/g, "");
   const form = placeholder.exec(own)?.[0];
   return (
     form && `has ${form} in its command, which only \`blanket run\` replaces; use "$BLANKET_ITEM"`
   );
+}
+
+function shellInCreates({ creates = "" }: Step): string | undefined {
+  const name = /\$\{?([A-Za-z_]\w*)/.exec(creates)?.[1];
+  if (name !== undefined)
+    return `has $${name} in creates, which no shell expands; write {{.${name}}}`;
+  return creates.includes("$(")
+    ? "has $(…) in creates, which no shell expands; pass the value as a variable, and write {{.NAME}}"
+    : undefined;
+}
+
+/** Not a URL, a regular expression or a cron expression. */
+function isGlob(item: string): boolean {
+  return /\*\.|\/.*\*|\*\//.test(item) && !/[\s:^$]|\.\*./.test(item);
+}
+
+function globInList({ items }: Step): string | undefined {
+  const glob = items?.kind === "list" ? items.items.find(isGlob) : undefined;
+  return (
+    glob &&
+    `has ${glob} in the list of each, where it is one item; for a member for each uploaded or included file, write each = { files = ${JSON.stringify(glob)} }`
+  );
+}
+
+/** A number keeps its text in `only_if`, but not as the default of a variable. */
+function roundedDefault({ onlyIf = {}, work }: Step, workflow: TaskType): string | undefined {
+  for (const [name, values] of Object.entries(onlyIf)) {
+    const own =
+      work.kind === "type" ? work.overrides.environment : mergedEnvironment(work.type, {});
+    const given = own[name] ?? mergedEnvironment(workflow, {})[name] ?? "";
+    const value = values.find((each) => /\d/.test(each) && String(Number(each)) === given);
+    if (value !== undefined && !values.includes(given))
+      return `compares ${name} with ${value} in only_if, but its default is ${given}; write the default as "${value}"`;
+  }
+  return undefined;
+}
+
+const noAttempt = "but no further attempt; set retry.attempts";
+
+/** The parser refuses the same in a step that has its own command. */
+function idleGrowth({ work }: Step, types?: readonly KnownType[]): string | undefined {
+  if (work.kind !== "type" || work.overrides.retry?.memoryPercent === undefined) return undefined;
+  if (work.overrides.retry.attempts === 1) return `has retry.memory_growth, ${noAttempt}`;
+  const target = types?.find(({ name }) => name === work.name);
+  const hasLimit = [work.overrides.resources, target?.resources].some(
+    (resources) => isTable(resources) && "memory" in resources,
+  );
+  if (target === undefined || hasLimit) return undefined;
+  return "has retry.memory_growth, but no limit to start from; set resources.memory";
+}
+
+function idleSharedGrowth({ name, retry, steps = [] }: TaskType): readonly string[] {
+  if (retry.memoryPercent === undefined) return [];
+  if (retry.attempts === 1) return [`${name} has retry.memory_growth, ${noAttempt}`];
+  const idle = steps.flatMap(({ name: step, work }) =>
+    work.kind === "inline" && work.type.retry.memoryPercent && !work.type.resources?.["memory"]
+      ? step
+      : [],
+  );
+  if (idle.length === 0) return [];
+  return [
+    `${name} has retry.memory_growth, but no limit to start from in ${idle.join(", ")}; set resources.memory, or move retry into the steps that have a limit`,
+  ];
 }

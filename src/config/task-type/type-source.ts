@@ -3,7 +3,7 @@ import { basename, dirname, join } from "node:path";
 
 import { stringify } from "smol-toml";
 
-import { placeProblem } from "../../contract/text/locate-keys.ts";
+import { placeProblem, type KeyPlaces } from "../../contract/text/locate-keys.ts";
 import { decodeText } from "../../core/decode-text.ts";
 import { BlanketError, errnoOf } from "../../core/errors.ts";
 import { checkUploadPath } from "../../core/input/upload-path.ts";
@@ -29,6 +29,7 @@ export interface TypeSource {
   /** Absent if there are problems. */
   readonly type?: TaskType;
   readonly problems: readonly TypeProblem[];
+  readonly places?: () => KeyPlaces;
 }
 
 /**
@@ -81,7 +82,8 @@ export function readTypeSource(path: string, timetable: (timing: Timing) => Time
     }
   });
   const problems = [...nameProblems(fileName), ...twinProblems(path), ...found, ...timing];
-  return { name, path, toml, document, problems, ...(type && problems.length === 0 && { type }) };
+  const valid = type && problems.length === 0 && { type };
+  return { name, path, toml, document, problems, places, ...valid };
 }
 
 function zoneKey(document: LoadedType["document"], index: number): string {

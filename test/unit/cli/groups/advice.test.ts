@@ -4,7 +4,6 @@ import { checkItems, formatWarning } from "../../../../src/cli/groups/check-item
 import { itemRow } from "../../../../src/cli/groups/download.ts";
 import { readGroupFields, type GroupFlags } from "../../../../src/cli/groups/flags.ts";
 import { columnWarnings, habitWarnings } from "../../../../src/cli/groups/habits.ts";
-import { stepWarnings } from "../../../../src/cli/groups/step-warnings.ts";
 import { cancelledSentence } from "../../../../src/cli/present/sentence.ts";
 import { renderWhy } from "../../../../src/cli/present/why.ts";
 import { stepShapeProblems } from "../../../../src/contract/task-type/step-schema.ts";
@@ -88,15 +87,7 @@ test("a column may set PATH only if the type declares it", async () => {
   expect(await checked("PATH\n/a\n", { required: [{ name: "PATH" }] })).toContain("PATH");
 });
 
-test("likely mistakes in steps are reported", () => {
-  const steps = {
-    a: { type: "nosuch" },
-    b: { type: "known" },
-    c: { array: "1-2", command: "echo {}" },
-    d: { array: "1-2", command: "find . -exec rm {} +" },
-    e: { command: "echo {}" },
-  };
-  expect(stepWarnings("w", steps, ["known"]).join("\n")).toMatch(/^the step a .*\nthe step c .*$/);
+test("a step's key from another tool gets a suggestion", () => {
   expect(stepShapeProblems({ a: { retries: 2 } })[0]?.message).toContain("did you mean retry?");
 });
 

@@ -1,0 +1,110 @@
+/**
+ * Goal: the keys of pipelines work with real shells and files, and mistakes get warnings.
+ * Method: one `blanket node` that loads the types from its own directory.
+ *
+ * @module-tag smoke
+ */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+import type { TaskView } from "../../../src/core/task/task-view.ts";
+import { createCli, type Cli } from "../../support/cli.ts";
+import { eventually } from "../../support/eventually.ts";
+import { startTestNode, type TestNode } from "../../support/node.ts";
+
+const pipe = "missing_tool | cat > x";
+const files = {
+  "strict.toml": `strict_shell = true
+[steps]
+strict = { command = "${pipe}" }
+lax = { command = "${pipe}", strict_shell = false }
+other = { command = "${pipe}", executor = "sh" }`,
+  "cleaned.toml": `strict_shell = true
+command = "false"
+cleanup.command = '''trap 'echo $? > "$STATUS"' EXIT; ${pipe}; true'''`,
+  "included.toml": `files_to_include = [["samples.csv"], ["data"]]
+[steps]
+rows = { each.file = "samples.csv", command = 'echo "R=$sample $(cat "$reads")" > $BLANKET_OUTPUT' }
+files = { each.files = "data/*.fq", command = 'echo "R=$(cat "$BLANKET_ITEM")" > $BLANKET_OUTPUT' }`,
+  "samples.csv": "\uFEFFsample;reads\r\nb;data/s10.fq\r\na;data/s2.fq\r\n",
+  "data/s2.fq": "two",
+  "data/s10.fq": "ten",
+  "other/once.toml": `[steps]
+fetch = { command = "true", creates = "/day.csv" }
+load = { command = "cat inputs/fetch/day.csv", needs = ["fetch"] }`,
+  "other/literal.toml": 'command = "true"\noutputs = ["{{.DAY}}.csv"]',
+};
+
+let directory: string;
+let node: TestNode;
+let cli: Cli;
+
+beforeAll(async () => {
+  directory = mkdtempSync(join(tmpdir(), "blanket-types-"));
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), text);
+  }
+  node = await startTestNode({ args: ["--types", directory] });
+  cli = createCli(node.url);
+});
+
+afterAll(async () => {
+  await node.dispose();
+  rmSync(directory, { recursive: true });
+});
+
+async function membersOf(type: string, step: string, state: string): Promise<TaskView[]> {
+  const { id } = await node.submit({ type });
+  await node.reaches(id, state);
+  const response = await node.request("GET", `/task/?parent=${id}${step && `&step=${step}`}`);
+  return (await response.json()) as TaskView[];
+}
+
+test("strict_shell fails a pipe in the steps that bash runs", async () => {
+  const members = await membersOf("strict", "", "ERROR");
+  expect(Object.fromEntries(members.map(({ step, exitCode }) => [step, exitCode]))).toEqual({
+    strict: 127,
+    lax: 0,
+    other: 0,
+  });
+});
+
+test("strict_shell fails a pipe in a cleanup", async () => {
+  const path = join(directory, "status");
+  writeFileSync(path, "");
+  await node.submit({ type: "cleaned", environment: { STATUS: path } });
+  await eventually("the cleanup ends", () => readFileSync(path, "utf8") !== "");
+  expect(readFileSync(path, "utf8")).toBe("127\n");
+});
+
+test.each([
+  ["rows", ["b ten", "a two"]],
+  ["files", ["two", "ten"]],
+])("the step %s takes its items from the included files of a node's type", async (step, all) => {
+  const members = await membersOf("included", step, "SUCCESS");
+  expect(members.map(({ result }) => result?.["R"])).toEqual(all);
+});
+
+test("apply warns about a workflow that works only once, and validate fails on it", async () => {
+  const applied = await cli.blanket("apply", join(directory, "other"));
+  expect(applied.code).toBe(0);
+  expect(applied.err).toMatch(/warning: literal has \{\{\.DAY\}\}.*\n.*warning: .*skips fetch/);
+  const { code, out } = await cli.blanket("validate", "--json", "literal", "once");
+  expect(code).toBe(1);
+  expect(JSON.parse(out)).toMatchObject([
+    { valid: true, warnings: [expect.stringContaining("outputs[0]")] },
+    { valid: false, problems: [{ key: "steps.fetch.creates" }] },
+  ]);
+});
+
+test("run warns about a glob over the folders of an array, and of no other task", async () => {
+  await node.submit({ type: "echo_task", name: "many", array: { range: "1-2" } });
+  await node.submit({ type: "echo_task", name: "one" });
+  const line = "cat inputs/many/*/out inputs/one/*/out";
+  const { err } = await cli.blanket("run", "--after", "many,one", "--", line);
+  expect(err.match(/blanket inputs \w+/g)).toEqual(["blanket inputs many"]);
+});

@@ -1,0 +1,133 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+import { expect, test } from "vitest";
+
+import { validateFiles, validateView } from "../../../../src/cli/actions/validate-files.ts";
+import { typeWarnings } from "../../../../src/cli/groups/step-warnings.ts";
+import { loadType } from "../../../../src/config/task-type/load-type.ts";
+import type { TaskTypeView } from "../../../../src/core/task-type/type-view.ts";
+import { tempDirectory } from "../../../support/temp-directory.ts";
+
+const load = (toml: string) => loadType("w", Buffer.from(toml));
+const others = [{ name: "plain" }, { name: "sized", resources: { memory: "1GB" } }];
+
+function warnings(toml: string): readonly string[] {
+  const loaded = load(toml);
+  expect(loaded.problems).toEqual([]);
+  return typeWarnings(loaded, others);
+}
+
+/** A workflow with the step `s`, after a step and an array that both write results. */
+const flow = (keys: string, top = "") => `${top}
+[steps]
+build = { command = 'echo TAG=1 >> "$BLANKET_OUTPUT"' }
+part = { command = 'echo ROWS=1 >> "$BLANKET_OUTPUT"', matrix.SIZE = [1], outputs = ["o"] }
+pack = { command = "./pack.sh", needs = ["build"] }
+[steps.s]
+${/^(?:command|type) =/m.test(keys) ? "" : 'command = "true"'}
+${keys}`;
+const variable = (value: string) => `environment.default = [{ name = "V", value = '${value}' }]`;
+const growth = "retry = { attempts = 2, memory_growth = 2 }";
+
+test.each([
+  ['type = "plan"', /runs the type plan.*change it to plain/],
+  ['array = "1-2"\ncommand = "echo {}"', /has \{\} in its command/],
+  ['matrix.A = ["{{.X}}"]', /\{\{\.X\}\} in steps\.s\.matrix\.A\[0\]/],
+  ['each = ["a", "{{ .X }}"]', /steps\.s\.each\[1\]/],
+  ['each = { step = "build", files = "{{.X}}/*" }', /steps\.s\.each\.files/],
+  ['outputs = ["{{.X}}.png"]', /steps\.s\.outputs/],
+  ['tags = ["{{.X}}"]', /steps\.s\.tags/],
+  ['needs = ["build"]\nonly_if.BUILD_TAG = "{{.X}}"', /steps\.s\.only_if\.BUILD_TAG/],
+  ['container.image = "app:{{.X}}"', /steps\.s\.container\.image/],
+  [variable("{{.X}}"), /\{\{\.X\}\} in the value of V.*declare/],
+  [variable("{{.BLANKET_TASK_ID}}"), /BLANKET_TASK_ID/],
+  [variable("{{.V}}"), /\{\{\.V\}\} in the value of V/],
+  [variable("{{.BLANKET_ITEM}} {{.A.B}}"), /another template action/],
+  [variable("{{.BUILD_TAG}}"), /BUILD_TAG.*add build to needs/],
+  ['creates = "/data/${DAY}.csv"', /\$DAY in creates.*\{\{\.DAY\}\}/],
+  ['needs = ["part"]\ncommand = "cat inputs/part/*/o"', /blanket inputs part/],
+  [`needs = ["part"]\ncommand = 'cat "inputs/part"/*/o'`, /blanket inputs part/],
+  ['command = "echo $BUILD_TAG"', /BUILD_TAG.*add build to needs/],
+  ['command = "echo ${PACK_FILE}"', /PACK_FILE.*add pack to needs/],
+  ['environment.optional = [{ name = "BUILD_TAG" }]', /add build to needs/],
+  ['wait_for = "test $BUILD_TAG"\napprove = "{{.BUILD_TAG}}?"', /step s of w uses BUILD_TAG/],
+  ['needs = ["part"]\ncommand = "echo $PART_ROWS"', /blanket\.inputs\/part\.tsv/],
+  ["only_if.BUILD_TAG = 1", /add build to needs/],
+  ["only_if.MODE = 1", /MODE in only_if.*declare/],
+  ["matrix.A = [1]\nonly_if.A = 1", /A in only_if.*whole array/],
+  ['each.follow = "part"\nonly_if.PART_ROWS = 1', /PART_ROWS in only_if.*whole array/],
+  ['environment.default = [{ name = "V", value = 3.10 }]\nonly_if.V = 3.10', /default.*3\.1;/],
+  ['each = ["data/*.fastq"]', /\{ files = "data\/\*\.fastq" \}/],
+  ['type = "sized"\nretry.memory_growth = 2', /retry\.attempts/],
+  [`type = "plain"\n${growth}`, /resources\.memory/],
+])("a step with %j gets one warning", (keys, expected) => {
+  expect(warnings(flow(keys))).toEqual([expect.stringMatching(expected)]);
+});
+
+test.each([
+  [`command = "true"\n${variable("{{.X}}")}`, /^w has \{\{\.X\}\} in environment\.default\[0\]/],
+  ['command = "true"\noutputs = ["{{.X}}"]', /in outputs\[0\]/],
+  [flow("", variable("{{.BUILD_TAG}}")), /in environment\.default\[0\]/],
+  [flow("", 'retry.memory_growth = 2\nresources.memory = "1GB"'), /retry\.attempts/],
+  [flow('resources.memory = "1GB"', growth), /build, part, pack; set resources\.memory/],
+])("the file %j gets one warning", (toml, expected) => {
+  expect(warnings(toml)).toEqual([expect.stringMatching(expected)]);
+});
+
+test.each([
+  'array = "1-2"\ncommand = "find . -exec rm {} +"',
+  'command = "echo {}"\ndescription = "{{.X}}"\ncleanup.command = "rm {{.X}}"',
+  'wait_for = "test {{.X}}"\ncreates = "/{{.X}}"\napprove = "{{.X}}?"\neach.file = "{{.X}}"',
+  `needs = ["pack"]\nonly_if.BUILD_TAG = 1\n${variable("{{.BUILD_TAG}} {{.PACK_FILE}}")}`,
+  `each.follow = "part"\nas = "A"\nwait_for = "true"\n${variable("{{.SIZE}}{{.A}}{{.PART_ROWS}}")}`,
+  `each.file = "samples.csv"\n${variable("{{.reads}} {{.BLANKET_INDEX}}")}`,
+  'environment.optional = [{ name = "MODE" }]\nonly_if.MODE = 1',
+  'needs = ["build"]\nif = "always"\nonly_if.BLANKET_RUN_STATE = "ERROR"',
+  'each.follow = "part"\ncommand = "cat inputs/part/*/o $PART_ROWS"',
+  'needs = ["build", "part"]\ncommand = "cat inputs/build/*/o /srv/inputs/part/*/o"',
+  'command = "echo $BUILD_DIR $S_MODE ${PACK_LEVEL:-9}"',
+  'command = "BUILD_TAG=1; for PACK_FILE in *; do echo $BUILD_TAG $PACK_FILE; done"',
+  'command = "read -r a PACK_FILE; echo $PACK_FILE"',
+  'command = ". ./settings; echo $PACK_FILE"',
+  'command = """\n# not $BUILD_TAG or inputs/part/*/o\ntrue"""',
+  'secrets = ["PACK_KEY"]\ncommand = "echo $PACK_KEY $PACK_AS"\nenvironment.optional = [{ name = "PACK_AS" }]',
+  'each = ["2*3", "*/5 * * * *", "https://a/*", "^a.*b$"]',
+  `type = "sized"\n${growth}`,
+])("a step with %j gets no warning", (keys) => {
+  expect(warnings(flow(keys))).toEqual([]);
+});
+
+test("the shipped types get no warning", () => {
+  const reports = ["", "demo"].flatMap((folder) =>
+    validateFiles(fileURLToPath(new URL(`../../../../task-types/${folder}`, import.meta.url))),
+  );
+  expect(reports.flatMap((report) => [...report.problems, ...typeWarnings(report)])).toEqual([]);
+});
+
+const daily = (keys: string) => `environment.default = [{ name = "FETCH_URL", value = "u" }]
+[steps.fetch]
+creates = "/data/day.csv"
+command = 'get $FETCH_URL; echo ROWS=3 >> "$BLANKET_OUTPUT"'
+outputs = ["day.csv"]
+[steps.load]
+needs = ["fetch"]
+${keys}`;
+
+test.each([
+  ['command = "cat inputs/fetch/day.csv"', false],
+  ['command = "blanket inputs -0 fetch"', false],
+  ['command = "echo $FETCH_ROWS"', false],
+  ['command = "true"\neach = { step = "fetch", file = "day.csv" }', false],
+  ['command = "cat /data/day.csv $FETCH_URL"', true],
+  ['command = "echo $FETCH_ROWS"\nif = "always"', true],
+])("after a step with creates, %j is valid: %s", async (keys, valid) => {
+  const path = join(await tempDirectory(), "w.toml");
+  writeFileSync(path, daily(keys));
+  const problems = valid ? [] : [{ key: "steps.fetch.creates", line: 3 }];
+  expect(validateFiles(path)).toMatchObject([{ valid, problems }]);
+  const view = { ...load(daily(keys)).document, name: "w", valid: true, problems: [] };
+  expect(validateView(view as unknown as TaskTypeView).valid).toBe(valid);
+  expect(warnings(daily(keys))).toHaveLength(problems.length);
+});
