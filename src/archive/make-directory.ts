@@ -10,15 +10,23 @@ import { errnoOf } from "../core/errors.ts";
  */
 export async function makeDirectory(path: string, mode = 0o777): Promise<boolean> {
   try {
-    await mkdir(path, { mode });
+    return await makeOne(path, mode);
   } catch (error) {
-    const code = errnoOf(error);
-    if (code === "EEXIST") return false;
-    if (code !== "ENOENT" || dirname(path) === path) throw error;
+    if (errnoOf(error) !== "ENOENT" || dirname(path) === path) throw error;
     await makeDirectory(dirname(path), mode);
-    await mkdir(path, { mode });
+    // A concurrent call may have created it meanwhile.
+    return makeOne(path, mode);
   }
-  return true;
+}
+
+async function makeOne(path: string, mode: number): Promise<boolean> {
+  try {
+    await mkdir(path, { mode });
+    return true;
+  } catch (error) {
+    if (errnoOf(error) === "EEXIST") return false;
+    throw error;
+  }
 }
 
 const denied = "permission denied";
