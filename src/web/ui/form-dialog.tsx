@@ -9,6 +9,7 @@ import { toast } from "./overlays.tsx";
 interface FormDialogProps {
   readonly title: string;
   readonly verb: string;
+  readonly isDangerous?: boolean;
   readonly onClose: () => void;
   /** Returns the message for a success. */
   readonly run: (fields: FormData) => Promise<string>;
@@ -16,7 +17,8 @@ interface FormDialogProps {
 }
 
 /** A dialog that sends one request, and stays open with its input if that fails. */
-export function FormDialog({ title, verb, onClose, run, children }: FormDialogProps) {
+export function FormDialog(props: FormDialogProps) {
+  const { title, verb, isDangerous, onClose, run, children } = props;
   const [error, setError] = useState<string>();
   const isBusy = useRef(false);
   async function onSubmit(fields: FormData): Promise<void> {
@@ -35,6 +37,7 @@ export function FormDialog({ title, verb, onClose, run, children }: FormDialogPr
     <Dialog
       title={title}
       verb={verb}
+      isDangerous={isDangerous}
       onClose={onClose}
       onSubmit={(fields) => void onSubmit(fields)}
     >

@@ -37,3 +37,43 @@ test("a run leads to its failed member", { tags: ["smoke"] }, async ({ open, nod
   await page.waitForURL(`**/tasks/${failed?.id}`);
   await node.request("DELETE", "/task_type/web-flow");
 });
+
+test(
+  "a run is rejected, retried, approved and torn down",
+  { tags: ["smoke"] },
+  async ({ open, node }) => {
+    const gated = {
+      lint: { command: "false", allow_failure: true },
+      ship: { command: "sleep 600", needs: ["lint"], approve: "Ship <b>it</b>?" },
+      down: { command: "true", needs: ["ship"], if: "always" },
+    };
+    expect((await node.request("PUT", "/task_type/web-gate", { steps: gated })).ok).toBe(true);
+    const { id } = await node.submit({ type: "web-gate" });
+    const page = await open(`tasks/${id}`);
+    const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
+    const reaches = (step: string, state: string) =>
+      page.locator(`[data-step=${step}][data-state=${state}]`).waitFor();
+    await page
+      .getByRole("region", { name: "Approval of ship" })
+      .getByText("Ship <b>it</b>?")
+      .waitFor();
+    expect(await page.locator("[data-step=lint]").innerText()).toContain("may fail");
+    await expectAccessible(page);
+
+    await press("Reject");
+    await reaches("ship", "STOPPED");
+    await page.locator("[data-step=ship]").click();
+    await press("Retry from this step");
+    await press("Retry the run");
+    await press("Approve");
+    await reaches("ship", "RUNNING");
+    await page.getByRole("region", { name: "Step ship" }).getByText("Approved by").waitFor();
+
+    await press("Cancel");
+    await page.getByLabel("Tear down").check();
+    await press("Cancel the workflow");
+    await reaches("ship", "STOPPED");
+    await reaches("down", "SUCCESS");
+    await node.request("DELETE", "/task_type/web-gate");
+  },
+);

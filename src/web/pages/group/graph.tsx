@@ -16,6 +16,8 @@ export type GraphStep = Pick<StepView, "name" | "needs"> &
   Partial<StepView> & {
     /** For a step without a state: a line below its name, such as its command. */
     readonly note?: string;
+    /** For a step without a state: its `only_if` and `approve`, in words. */
+    readonly gates?: readonly string[];
   };
 
 interface GraphProps {
@@ -145,13 +147,25 @@ function Cards(props: GraphProps & { readonly layout: Layout }) {
   });
 }
 
-function tooltipOf({ name, needs, reason, note }: GraphStep): string {
+function tooltipOf({ name, needs, reason, note, gates = [] }: GraphStep): string {
   const needed = needs.length > 0 && `needs ${needs.join(", ")}`;
-  return [name, reason ?? note, needed].filter(Boolean).join("\n");
+  return [name, reason ?? note, needed, ...gates].filter(Boolean).join("\n");
+}
+
+function conditionsOf({ if: condition, allowFailure, gates = [] }: GraphStep): string {
+  return [
+    condition === "failure" && "on failure",
+    condition === "always" && "always",
+    allowFailure && "may fail",
+    gates.length > 0 && "conditional",
+  ]
+    .filter(Boolean)
+    .join(", ");
 }
 
 function CardContent({ step }: { readonly step: GraphStep }) {
   const { state, counts, node, startedAt = null, finishedAt = null } = step;
+  const conditions = conditionsOf(step);
   return (
     <>
       <span class="graph-icon">
@@ -175,8 +189,7 @@ function CardContent({ step }: { readonly step: GraphStep }) {
           <span class="truncate">{node ?? step.note ?? (step.isArray ? "array" : "")}</span>
         </span>
       )}
-      {step.if === "failure" && <span class="graph-condition">on failure</span>}
-      {step.if === "always" && <span class="graph-condition">always</span>}
+      {conditions !== "" && <span class="graph-condition">{conditions}</span>}
       {step.needs.length > 0 && <span class="visually-hidden">needs {step.needs.join(", ")}</span>}
     </>
   );

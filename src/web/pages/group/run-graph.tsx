@@ -10,12 +10,14 @@ import { open } from "../../api/request.ts";
 import { link, withQuery } from "../../api/urls.ts";
 import { useLoader, useQuery } from "../../api/use-query.ts";
 import { StateBadge, toneOf } from "../../ui/badge.tsx";
+import { byCaller } from "../../ui/by-caller.ts";
 import { Icon } from "../../ui/icon.tsx";
 import { Card } from "../../ui/page.tsx";
 import { Elapsed } from "../../ui/time.tsx";
 import { type GraphStep, WorkflowGraph } from "./graph.tsx";
 import { reasonOf } from "./member-grid.tsx";
 import { Members } from "./members.tsx";
+import { RetryFrom } from "./run-controls.tsx";
 
 export interface RunProps {
   readonly run: TaskView;
@@ -49,7 +51,7 @@ export function RunGraph({ run, steps }: RunProps) {
         />
       </Card>
       <div ref={details}>
-        {selected && <StepDetails key={selected.name} run={run.id} step={selected} />}
+        {selected && <StepDetails key={selected.name} run={run} step={selected} />}
       </div>
     </>
   );
@@ -57,7 +59,9 @@ export function RunGraph({ run, steps }: RunProps) {
 
 function mostTelling(steps: readonly StepView[]): StepView | undefined {
   return (
-    steps.find(({ state }) => hasFailed(state) || state === "HELD") ??
+    steps.find(
+      ({ state, allowFailure }) => (hasFailed(state) && !allowFailure) || state === "HELD",
+    ) ??
     steps.find(({ state }) => state === "RUNNING") ??
     steps.find(({ state }) => !isFinal(state)) ??
     steps.findLast(({ state }) => state !== "SKIPPED") ??
@@ -65,8 +69,8 @@ function mostTelling(steps: readonly StepView[]): StepView | undefined {
   );
 }
 
-function StepDetails({ run, step }: { readonly run: string; readonly step: StepView }) {
-  const { name, state, task, counts, attempts } = step;
+function StepDetails({ run, step }: { readonly run: TaskView; readonly step: StepView }) {
+  const { name, state, task, counts, attempts, approval } = step;
   const { data: failed } = useQuery(
     "GET /task/:id",
     task !== null && hasFailed(state) ? { id: task } : undefined,
@@ -79,6 +83,7 @@ function StepDetails({ run, step }: { readonly run: string; readonly step: StepV
         <h2 class="truncate">{name}</h2>
         <StateBadge state={state} />
         <StepFacts step={step} />
+        <RetryFrom run={run} step={step} />
         {task && (
           <a class="button" href={link("tasks", task)}>
             Open task
@@ -91,7 +96,16 @@ function StepDetails({ run, step }: { readonly run: string; readonly step: StepV
           {reason}
         </p>
       )}
-      {counts && <Members group={run} step={name} counts={counts} />}
+      {step.allowFailure && hasFailed(state) && (
+        <p class="muted">This step may fail without failing the run.</p>
+      )}
+      {approval?.by && (
+        <p class="muted approval">
+          {approval.question} {approval.answer === "approved" ? "Approved" : "Rejected"}{" "}
+          {byCaller(approval.by)}.
+        </p>
+      )}
+      {counts && <Members group={run.id} step={name} counts={counts} />}
       {task && attempts.length > 0 && <LogEnd task={task} isOver={isFinal(state)} />}
     </section>
   );

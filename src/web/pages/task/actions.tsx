@@ -11,6 +11,7 @@ import { can } from "../../app/caller.ts";
 import { Action } from "../../ui/action.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import type { Question } from "../../ui/overlays.tsx";
+import { CancelRun } from "../group/run-controls.tsx";
 import { type ActionName, allowedActions } from "./allowed.ts";
 import { EditDialog } from "./edit-dialog.tsx";
 
@@ -31,6 +32,8 @@ export function TaskActions(props: {
             <Icon name="edit" />
             Edit
           </button>
+        ) : name === "cancel" && task.group?.kind === "workflow" ? (
+          <CancelRun key={name} id={task.id} />
         ) : name === "runAgain" ? (
           <a key={name} class="button" href={withQuery(link("submit"), { from: task.id })}>
             Run again with changes

@@ -5,6 +5,7 @@ import { describeCounts } from "../../../core/group/counts.ts";
 import { shortIdDigits } from "../../../core/ids.ts";
 import { hasFailed, isFinal } from "../../../core/task/state.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
+import { waitsForApproval } from "../../../present/approvals.ts";
 import { counted } from "../../../present/count.ts";
 import { taskName } from "../../../present/task-name.ts";
 import { link } from "../../api/urls.ts";
@@ -15,6 +16,7 @@ import { Page, Tabs } from "../../ui/page.tsx";
 import { Loaded } from "../../ui/states.tsx";
 import { Elapsed, RelativeTime } from "../../ui/time.tsx";
 import { groupTabs, GroupView } from "../group/group-view.tsx";
+import { Approvals } from "../group/run-controls.tsx";
 import { TaskActions } from "./actions.tsx";
 import { Details } from "./details.tsx";
 import { FilesTab } from "./files/files-tab.tsx";
@@ -71,6 +73,7 @@ function Task({ task, named }: { readonly task: TaskView; readonly named: string
     >
       <Progress task={task} />
       <Usage task={task} />
+      {waitsForApproval(task) && <Approvals run={task} />}
       <Reason task={task} />
       <FailedCleanup task={task} />
       <WhyCard task={task} />
@@ -166,6 +169,8 @@ function Reason({ task }: { readonly task: TaskView }) {
     : exitCode && `The command exited with code ${exitCode}.`;
   const reason = task.reason || (state === "ERROR" && end);
   if (!reason || (group && reason === describeCounts(group))) return null;
+  // `Approvals` shows the questions.
+  if (waitsForApproval(task)) return null;
   return (
     <p class="notice task-reason" data-tone={hasFailed(state) ? "danger" : "neutral"}>
       {reason}

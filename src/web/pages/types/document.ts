@@ -2,7 +2,11 @@
 
 import { isTable } from "../../../core/input/is-table.ts";
 import { masked } from "../../../core/task-type/mask.ts";
-import type { TaskTypeView } from "../../../core/task-type/type-view.ts";
+import {
+  type TaskTypeView,
+  writtenGates,
+  writtenNeeds,
+} from "../../../core/task-type/type-view.ts";
 
 type Table = Readonly<Record<string, unknown>>;
 
@@ -56,7 +60,7 @@ const conditions = ["success", "failure", "always"] as const;
 export function stepsOf({ steps }: Pick<TaskTypeView, "steps">) {
   return Object.entries(isTable(steps) ? steps : {}).map(([name, value]) => {
     const {
-      needs,
+      allow_failure: allowFailure,
       each,
       matrix,
       array,
@@ -65,7 +69,6 @@ export function stepsOf({ steps }: Pick<TaskTypeView, "steps">) {
       wait_for: sensor,
       if: condition,
     } = isTable(value) ? value : {};
-    const source = isTable(each) ? [each["step"]] : [];
     const script = textOf(command ?? sensor).split("\n");
     const work = textOf(type) || script.find((line) => !/^\s*(?:$|#|set [-+])/.test(line));
     const isArray = (each ?? matrix ?? array) !== undefined;
@@ -73,7 +76,9 @@ export function stepsOf({ steps }: Pick<TaskTypeView, "steps">) {
       name,
       isArray,
       if: conditions.find((known) => known === condition) ?? "success",
-      needs: [...new Set([needs ?? [], source].flat().map(textOf))],
+      needs: writtenNeeds(value),
+      gates: writtenGates(value),
+      allowFailure: allowFailure === true,
       note: `${isArray ? "Each item: " : ""}${work ?? ""}`,
     };
   });
