@@ -72,8 +72,8 @@ export function planLines({ group, steps }: Retried): readonly string[] {
 
 function namesOf(steps: readonly StepRetryView[]): string {
   const names = steps.slice(0, namedMax).map(({ name, action, members, resumes }) => {
-    if (action === "run" && members) return `${name} (${memberShare(members)})`;
-    return resumes ? `${name} (resumes)` : name;
+    const notes = [action === "run" && members && memberShare(members), resumes && "resumes"];
+    return notes.some(Boolean) ? `${name} (${notes.filter(Boolean).join(", ")})` : name;
   });
   const more = steps.length > namedMax ? ` and ${countText(steps.length - namedMax)} more` : "";
   return harmless(names.join(", ")) + more;

@@ -6,6 +6,8 @@ import type { PoolTaskView, PoolView } from "../../core/pool/view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { hasFailed } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { waitsForApproval } from "../approvals.ts";
 import { counted } from "../count.ts";
 import { typeDifference } from "../type-difference.ts";
 import { findingOn } from "./finding.ts";
@@ -108,6 +110,15 @@ export function poolFindings({ name, holders, waiting, held }: PoolView): readon
     held !== null && finding("warning", "pools", `the pool ${name} is held: ${held}`),
     commands.length > 0 && finding(waiting === 0 ? "warning" : "bad", "pools", text, commands[0]),
   ].filter((found) => found !== false);
+}
+
+export function approvalFindings(runs: readonly TaskView[]): readonly Finding[] {
+  const [oldest, ...others] = runs.filter(waitsForApproval);
+  if (oldest === undefined) return [];
+  const id = oldest.id.slice(0, shortIdDigits);
+  const more = others.length === 0 ? "waits" : `and ${counted(others.length, "other run")} wait`;
+  const text = `the run ${id} of ${oldest.type} ${more} for approval`;
+  return [onCluster("note", "tasks", text, `blanket why ${id}`)];
 }
 
 /** Reports a channel that cannot deliver, since it cannot report that itself. */

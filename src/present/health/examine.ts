@@ -6,9 +6,13 @@ import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { ChannelView } from "../../core/notify/view.ts";
 import type { PoolView } from "../../core/pool/view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
-import type { TaskTypeView } from "../../core/task-type/type-view.ts";
+import { stepNamesOf, type TaskTypeView } from "../../core/task-type/type-view.ts";
+import type { TaskState } from "../../core/task/state.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { unfinishedStates } from "../approvals.ts";
 import { counted } from "../count.ts";
 import {
+  approvalFindings,
   channelFindings,
   poolFindings,
   scheduleFindings,
@@ -27,6 +31,8 @@ export interface Facts extends OwnFacts {
   readonly schedules?: readonly ScheduleView[] | undefined;
   readonly channels?: readonly ChannelView[] | undefined;
   readonly pools?: readonly PoolView[] | undefined;
+  /** The oldest unfinished workflow runs. */
+  readonly runs?: readonly TaskView[] | undefined;
 }
 
 /** Runs all checks, and returns the findings in display order. `now` is in Unix milliseconds. */
@@ -47,6 +53,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...others.flatMap((node) => nodeFindings(node, status.node, now)),
     ...live.map((node) => peerFinding(node, now)),
     ...typeFindings(facts.types, status.node, own?.tags ?? []),
+    ...approvalFindings(facts.runs ?? []),
     ...pools.flatMap(poolFindings),
     ...scheduleFindings(schedules),
     ...channels.flatMap(channelFindings),
@@ -86,6 +93,10 @@ interface Source {
   readonly schedules: Read<"schedules">;
   readonly channels: Read<"channels">;
   readonly pools: Read<"pools">;
+  readonly tasks: (filter: {
+    types: readonly string[];
+    states: readonly TaskState[];
+  }) => Promise<readonly TaskView[]>;
 }
 
 export async function readFacts(source: Source): Promise<Facts> {
@@ -101,8 +112,11 @@ export async function readFacts(source: Source): Promise<Facts> {
       ifAvailable(source.channels),
       ifAvailable(source.pools),
     ]);
+  const workflows = types.flatMap((type) => (stepNamesOf(type).length > 0 ? type.name : []));
+  const filter = { types: workflows, states: unfinishedStates };
+  const runs = workflows.length === 0 ? [] : await ifAvailable(() => source.tasks(filter));
   const { url } = source;
-  return { url, version, status, config, nodes, types, quorums, schedules, channels, pools };
+  return { url, version, status, config, nodes, types, quorums, schedules, channels, pools, runs };
 }
 
 /** The node may be too old for a request, or still loading its store, which its status says. */

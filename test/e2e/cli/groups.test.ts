@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { createCli, type Cli } from "../../support/cli.ts";
+import { eventually } from "../../support/eventually.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
 import { tempDirectory } from "../../support/temp-directory.ts";
 
@@ -138,4 +139,45 @@ command = "true"
     err: expect.stringContaining("part, join"),
   });
   expect((await get("--step", "unused")).code).toBe(4);
+});
+
+test("a nested run asks for approval, and its retry prints a plan", async () => {
+  const gate = { steps: { go: { approve: "Go?", command: "echo went" } } };
+  const steps = {
+    up: { command: "echo up" },
+    lint: { command: "false", allow_failure: true },
+    site: { type: "gate", needs: ["up"] },
+    down: { command: "echo down", needs: ["site"], if: "always" },
+  };
+  await node.request("PUT", "/task_type/gate", gate);
+  await node.request("PUT", "/task_type/gated", { steps });
+  const id = await cli.submitted("gated");
+  const asks = () =>
+    eventually("it asks", async () => (await cli.output("why", id)).includes("site/go, or"));
+  await asks();
+  expect((await cli.blanket("doctor")).out).toMatch(/note.*of gated waits for approval/);
+  await cli.output("reject", id);
+  expect((await cli.blanket("wait", id)).code).toBe(1);
+
+  const planned = await cli.output("retry", id, "--dry-run");
+  expect(planned).toMatch(/would rerun 2 of 4.*site \(resumes\).*keep +up, lint\n.*--from STEP/s);
+  expect(await cli.blanket("retry", id, "--from", "up", "-q")).toMatchObject({
+    out: `${id}\n`,
+    err: "",
+  });
+  await asks();
+  const waited = await cli.blanket("wait", id, "--timeout", "1s");
+  expect(waited.err.match(/site\/go waits for approval: Go\?/g)).toHaveLength(1);
+  await cli.output("approve", id, "site/go");
+  expect(await cli.output("wait", id)).toContain("succeeded");
+  expect((await cli.blanket("logs", id)).out).toBe("up\nwent\ndown\n");
+  expect(await cli.output("show", id)).toMatch(/lint +ERROR.*allowed to fail/);
+});
+
+test("a retry takes the flags and files of an edit", async () => {
+  const file = join(await tempDirectory(), "note");
+  writeFileSync(file, "from a file\n");
+  const id = (await cli.blanket("run", "-q", "--wait", "--", 'echo "$WHO"; cat note')).out.trim();
+  const retried = await cli.blanket("retry", id, "-e", "WHO=otter", "-f", file, "--follow");
+  expect(retried).toMatchObject({ code: 0, out: "otter\nfrom a file\n" });
 });

@@ -1,5 +1,6 @@
 import type { FastifyInstance } from "fastify";
 
+import { parseTaskQuery } from "../../../contract/rest/task-query.ts";
 import {
   showConfig,
   showHealthReport,
@@ -10,6 +11,7 @@ import {
   showVersion,
 } from "../../../contract/routes/operations.ts";
 import { BlanketError } from "../../../core/errors.ts";
+import type { TaskFilter } from "../../../core/task/filter.ts";
 import type { Control } from "../../../ports/control/control.ts";
 import type { NodeStatus } from "../../../ports/control/status.ts";
 import { examine, readFacts } from "../../../present/health/examine.ts";
@@ -31,7 +33,8 @@ export function serveOperations(
   });
   serve(app, showHealthReport, async () => {
     const taskTypes = async () => typeViews(await control.types(), control);
-    const facts = await readFacts({ ...control, taskTypes });
+    const tasks = (filter: TaskFilter) => control.list(filter, parseTaskQuery({}).page);
+    const facts = await readFacts({ ...control, taskTypes, tasks });
     return { node: facts.status.node, findings: examine(facts, clock.now()) };
   });
   serve(app, showMetrics, (_request, reply) => {
