@@ -32,16 +32,7 @@ export class Approve extends Command {
     const run = await client.answerStep(await resolveRun(client, args.id), this.answer, args.step);
     if (flags.json) return print(asJson(run));
     const verb = this.answer === "approve" ? "approved" : "rejected";
-    const [id, step] = [shortId(run.id), harmless(args.step ?? "its waiting step")];
-    await print(`${id}: ${verb} ${step} (blanket show ${id})\n`);
+    const step = harmless(args.step ?? "the waiting step");
+    await print(`${verb} ${step} (blanket show ${shortId(run.id)})\n`);
   }
-}
-
-export class Reject extends Approve {
-  static override summary = "Cancel a step that waits for approval.";
-  static override description =
-    "The step counts as cancelled, so the steps that need its success are skipped and the run fails. `blanket retry` asks again. A restricted token cannot answer.";
-  static override examples = ["blanket reject 0e4f", "blanket reject release deploy"];
-
-  protected override readonly answer = "reject";
 }

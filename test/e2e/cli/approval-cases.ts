@@ -1,6 +1,4 @@
-import type { CommandCases } from "./command-cases.ts";
-
-export const approvalCases: Readonly<Record<string, CommandCases>> = {
+export const approvalCases = {
   approve: {
     right: ["blanket approve $ASKING", 0],
     wrong: ["blanket approve ffffffff", 4],
@@ -11,4 +9,4 @@ export const approvalCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket reject ffffffff", 4],
     boundary: ["blanket reject $SUCCESS", 5],
   },
-};
+} as const;

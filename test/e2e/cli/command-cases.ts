@@ -8,7 +8,8 @@ import { workerCases } from "./worker-cases.ts";
  * id of a new task in that state, `$OTHER` for a node named otter that has no slots, `$BACKUP` for
  * an export, `$WORKER` for a new worker, `$RESTING` for a paused one, `$TOKEN` for the name of a
  * new access token, `$SCHEDULE` for that of a new schedule, `$GONE` for a node that has left otter.
- * `$ASKING` is a run that waits for approval. A command that goes on is interrupted once it has said `until`.
+ * `$ASKING` is a run that waits for approval.
+ * A command that goes on is interrupted once it has said `until`.
  */
 export type Case = readonly [line: string, exitCode: number, until?: string];
 

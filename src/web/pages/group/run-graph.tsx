@@ -70,7 +70,7 @@ function mostTelling(steps: readonly StepView[]): StepView | undefined {
 }
 
 function StepDetails({ run, step }: { readonly run: TaskView; readonly step: StepView }) {
-  const { name, state, task, counts, attempts, approval } = step;
+  const { name, state, task, counts, attempts } = step;
   const { data: failed } = useQuery(
     "GET /task/:id",
     task !== null && hasFailed(state) ? { id: task } : undefined,
@@ -96,6 +96,17 @@ function StepDetails({ run, step }: { readonly run: TaskView; readonly step: Ste
           {reason}
         </p>
       )}
+      <StepNotes step={step} />
+      {counts && <Members group={run.id} step={name} counts={counts} />}
+      {task && attempts.length > 0 && <LogEnd task={task} isOver={isFinal(state)} />}
+    </section>
+  );
+}
+
+function StepNotes({ step }: { readonly step: StepView }) {
+  const { state, approval } = step;
+  return (
+    <>
       {step.allowFailure && hasFailed(state) && (
         <p class="muted">This step may fail without failing the run.</p>
       )}
@@ -105,9 +116,7 @@ function StepDetails({ run, step }: { readonly run: TaskView; readonly step: Ste
           {byCaller(approval.by)}.
         </p>
       )}
-      {counts && <Members group={run.id} step={name} counts={counts} />}
-      {task && attempts.length > 0 && <LogEnd task={task} isOver={isFinal(state)} />}
-    </section>
+    </>
   );
 }
 
