@@ -223,7 +223,11 @@ export const answer = Type.Union([
   // `gone` lists the tombstoned ids.
   Type.Object({ kind: Type.Literal("stored"), ids: listOf(taskId), gone: listOf(taskId) }),
   Type.Object({ kind: Type.Literal("records"), records: listOf(taskRecord) }),
-  Type.Object({ kind: Type.Literal("branches"), branches: listOf(branch) }),
+  Type.Object({
+    kind: Type.Literal("branches"),
+    branches: listOf(branch),
+    hasDamaged: Type.Optional(Type.Literal(true)),
+  }),
   Type.Object({
     // `drafts` lists the keyed submissions that were accepted and may have been decided.
     kind: Type.Literal("sealed"),

@@ -158,7 +158,7 @@ export type RpcResponse =
       readonly gone: readonly TaskId[];
     }
   | { readonly kind: "records"; readonly records: readonly TaskRecord[] }
-  | { readonly kind: "branches"; readonly branches: readonly Branch[] }
+  | { readonly kind: "branches"; readonly branches: readonly Branch[]; readonly hasDamaged?: true }
   /**
    * Keyed tasks that this voter accepted and that may have been decided. `isCut` means that the
    * list was truncated to fit a frame; it is set only if the caller supports paging.

@@ -2,6 +2,7 @@ import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
+import type { NodeId } from "../../core/ids.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { namedId } from "../../core/named/named.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
@@ -135,13 +136,21 @@ async function deliverOutbox(
   throw new BlanketError("TASK_UNDECIDED", message, { name });
 }
 
-/** Fetches the runs that this node has missed. Each is on a quorum of the voters. */
+/**
+ * Fetches the runs that this node has missed. Each is on a quorum of the voters. A voter with
+ * damaged records may have lost its copy, so it counts only if all the voters answer.
+ */
 async function syncRuns(deps: ScheduleApiDeps, name: string): Promise<void> {
   const { ports, options, replica, members, antiEntropy } = deps;
   const record = replica.live(namedId(ports.hash, "schedule", name))?.working;
   const { others, needed } = otherVoters(options.nodeId, record ? votersOf(record) : []);
-  const synced = await awaitQuorum(others.filter(members.isAlive), needed, antiEntropy.syncWith);
-  if (synced.length >= needed) return;
+  const soundNeeded = needed + Math.min(replica.damaged.size, 1);
+  const synced = new Set<NodeId>();
+  const sound = await awaitQuorum(others.filter(members.isAlive), soundNeeded, async (voter) => {
+    if (await antiEntropy.syncWith(voter)) synced.add(voter);
+    return synced.has(voter) && !antiEntropy.hasDamaged(voter);
+  });
+  if (sound.length >= soundNeeded || synced.size === others.length) return;
   const message = `the schedule ${name} cannot be backfilled now: this node could not read its runs from a quorum; try again.`;
   throw new BlanketError("TASK_UNDECIDED", message, { name });
 }

@@ -101,7 +101,7 @@ async function handleTaskRequest(
   from: NodeId,
   request: TaskRequest,
 ): Promise<RpcResponse> {
-  const { votes, leases, trie, replica } = deps;
+  const { votes, leases, replica } = deps;
   switch (request.kind) {
     case "register": {
       // `busy` makes the proposer try other voters.
@@ -131,7 +131,7 @@ async function handleTaskRequest(
     case "find":
       return { kind: "records", records: await readFrame(deps, findIds(replica, request)) };
     case "compare":
-      return { kind: "branches", branches: answerComparison(trie, request.prefixes) };
+      return compareResponse(deps, request.prefixes);
     case "seal":
       return handleSeal(deps, request);
     case "lease":
@@ -203,4 +203,12 @@ async function readFrame(
     }
   }
   return records;
+}
+
+function compareResponse(
+  { trie, replica }: TaskRequestsDeps,
+  prefixes: readonly string[],
+): RpcResponse {
+  const branches = answerComparison(trie, prefixes);
+  return { kind: "branches", branches, ...(replica.damaged.size > 0 && { hasDamaged: true }) };
 }

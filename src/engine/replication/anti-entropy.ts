@@ -55,6 +55,8 @@ export interface AntiEntropy {
    * records are ignored unless they have a key.
    */
   syncWith(peer: NodeId): Promise<boolean>;
+  /** Whether the peer had damaged records in the last sync, which therefore left those out. */
+  hasDamaged(peer: NodeId): boolean;
   /** When the peer's digest began to differ from this node's, in monotonic milliseconds. */
   differsSince(peer: NodeId): number | undefined;
   /** When the digests last matched, in monotonic milliseconds. Undefined if they never have. */
@@ -82,6 +84,7 @@ interface State {
   readonly differingSince: Map<NodeId, number>;
   readonly lastEqualAt: Map<NodeId, number>;
   readonly syncedEvent: Map<NodeId, Vitals["told"]>;
+  readonly damagedPeers: Set<NodeId>;
   /** For each peer, both root digests at the start of the last complete sync. */
   readonly syncedRoots: Map<NodeId, string>;
   /** Syncs that are scheduled or running. `again` is running, with another to follow. */
@@ -103,6 +106,7 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
     differingSince: new Map(),
     lastEqualAt: new Map(),
     syncedEvent: new Map(),
+    damagedPeers: new Set(),
     syncedRoots: new Map(),
     syncs: new Map(),
     joinFailures: 0,
@@ -131,6 +135,7 @@ export function createAntiEntropy(deps: AntiEntropyDeps, onCaughtUp: () => void)
       if (clock.monotonic() - since > maxMs) soon(state, peer);
     },
     syncWith: async (peer) => (await syncWith(state, peer)) && !deps.quarantine.hasKeyed(),
+    hasDamaged: (peer) => state.damagedPeers.has(peer),
     differsSince: (peer) => state.differingSince.get(peer),
     equalAt: (peer) => state.lastEqualAt.get(peer),
     syncedUpTo: (peer) => state.syncedEvent.get(peer),
@@ -271,6 +276,8 @@ async function syncWith(state: State, peer: NodeId): Promise<boolean> {
     const request = { kind: "compare", prefixes: comparison.ask } as const;
     const response = await members.rpc.call(peer, request, timeoutMs(state));
     if (response?.kind !== "branches") return false;
+    if (response.hasDamaged) state.damagedPeers.add(peer);
+    else state.damagedPeers.delete(peer);
     const [next, differences] = stepComparison(comparison, trie, response.branches);
     comparison = next;
     if (!(await exchange(state, peer, differences))) isComplete = false;

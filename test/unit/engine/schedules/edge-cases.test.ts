@@ -82,6 +82,27 @@ test("a backfill through a node that has just returned repeats no tick", async (
   expect(new Set(runs.map(({ scheduledAt }) => scheduledAt)).size).toBe(runs.length);
 });
 
+test.each(["otter", "badger"])(
+  "a backfill through %s waits for the only sound copy of a run",
+  async (name) => {
+    const { cluster, set, backfill, runs } = await start(trio);
+    const { rabbit, otter, badger } = cluster.machines;
+    await set({ when: "@every 10s", overlap: "allow" });
+    otter.killDaemon();
+    await cluster.pass(25 * second);
+    await set({ when: "@every 10s", overlap: "allow" }, true);
+    const ran = await runs();
+    for (const machine of [rabbit, badger]) machine.killDaemon();
+    for (const { id } of ran) badger.disk().damage("task", id);
+    await cluster.start("otter", "badger");
+    await cluster.pass(5 * second);
+    await expect(backfill(minute, name)).rejects.toMatchObject({ code: "TASK_UNDECIDED" });
+    await cluster.start("rabbit");
+    await cluster.pass(5 * second);
+    expect(await backfill(minute, name)).toMatchObject({ alreadyRun: ran.length });
+  },
+);
+
 test("a waiting run that has lost its voters for good does not stop the schedule", async () => {
   const { cluster, set, runs } = await start(trio);
   await set({ when: "@every 10s", jitterMs: 1_000 * hour });
