@@ -1,7 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import type { NewTask } from "../../client/submit.ts";
 import { inputRulesOf } from "../../core/access/restriction.ts";
-import { orUndefined } from "../../core/errors.ts";
+import { isJsonArray } from "../../core/group/item-file.ts";
 import type { Heading, ItemTable } from "../../core/group/item-table.ts";
 import type { Items } from "../../core/group/items.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -69,19 +69,11 @@ export function formatWarning(
   const length = Math.min(items.count, linesComparedMax);
   const lines = Array.from({ length }, (_unused, position) => items.at(position).text);
   const otherwise = "or pass --each-format lines if each line is an item";
-  if (isJsonArray(lines[0] ?? "", items)) {
+  if (isJsonArray(items)) {
     return `${fileName} looks like a JSON array, but is read line by line; convert it with jq -r '.[]', ${otherwise}`;
   }
   if (!isTable(lines)) return undefined;
   return `${fileName} looks like a table, but is read line by line, including its header; pass --each-format table, ${otherwise}`;
-}
-
-/** A file with one array on each line is a list of items. */
-function isJsonArray(first: string, items: Items): boolean {
-  const last = items.at(items.count - 1).text;
-  if (!/^\s*\[\s*(?:$|["{[\]\d-])/.test(first) || !last.trimEnd().endsWith("]")) return false;
-  const lines = Array.from({ length: items.count }, (_unused, at) => items.at(at).text);
-  return Array.isArray(orUndefined(() => JSON.parse(lines.join("\n")) as unknown));
 }
 
 function isTable([header = "", ...rows]: readonly string[]): boolean {

@@ -5,7 +5,7 @@ import { mayBeTable } from "../../core/group/item-file.ts";
 import { variablePrefix } from "../../core/group/plan.ts";
 import { placeholdersIn } from "../../core/group/step-controls.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
-import { createStepFinder } from "../../core/group/step-text.ts";
+import { assignedIn, createStepFinder, inputsIn } from "../../core/group/step-text.ts";
 import type { Step, TaskType, TypeProblem } from "../../core/task-type/task-type.ts";
 
 /** A step among the others of its workflow. */
@@ -101,13 +101,6 @@ function usesData(placed: Placed, other: Step): boolean {
   );
 }
 
-/** Each `inputs/NAME` and `blanket inputs NAME`, and whether a glob of its folders follows. */
-function inputsIn(script: string): readonly { name: string; isGlob: boolean }[] {
-  const pattern =
-    /(?:(?<![\w-]|[a-z\d]\/)inputs\/|\bblanket inputs (?:-\S+ )*)([\w-]+)(["']?\/\*)?/g;
-  return [...script.matchAll(pattern)].map(([, name = "", glob]) => ({ name, isGlob: !!glob }));
-}
-
 /** Warns about globs in the command of a task that has the dependencies `after`. */
 export async function dependencyGlobs(
   client: Pick<Client, "tasks">,
@@ -139,9 +132,8 @@ function namesIn(placed: Placed): readonly string[] {
   const { step, script, workflow } = placed;
   const { work } = step;
   const { variables } = work.kind === "inline" ? work.type : workflow;
-  const assigned = script.match(/\b\w+(?=\+?=)|(?<=\b(?:for|read|local|declare) )[\w -]+/g) ?? [];
   const set = new Set([
-    ...assigned.flatMap((words) => words.split(" ")),
+    ...assignedIn(script),
     ...variables.flatMap(({ name, value }) => (value === undefined ? [] : name)),
     ...Object.keys(work.kind === "type" ? work.overrides.environment : {}),
     ...workflow.secrets,

@@ -1,3 +1,4 @@
+import { orUndefined } from "../errors.ts";
 import { limits } from "../limits.ts";
 import type { ItemFormat } from "./array.ts";
 import { numbered, plainItem } from "./inline-items.ts";
@@ -98,4 +99,12 @@ export function readChecksums(bytes: Uint8Array, fileName: string): readonly Che
     const path = escaped === "" ? written : written.replaceAll(/\\.?/gs, unescape);
     return { sha256: sha256.toLowerCase(), path };
   });
+}
+
+/** Whether the lines together are one JSON array. A file with an array on each line is a list. */
+export function isJsonArray(items: Items): boolean {
+  if (items.count === 0 || !/^\s*\[\s*(?:$|["{[\]\d-])/.test(items.at(0).text)) return false;
+  if (!/]\s*$/.test(items.at(items.count - 1).text)) return false;
+  const lines = Array.from({ length: items.count }, (_unused, at) => items.at(at).text);
+  return Array.isArray(orUndefined(() => JSON.parse(lines.join("\n")) as unknown));
 }

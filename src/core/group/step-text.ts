@@ -28,19 +28,34 @@ function textsOfType({ command, cleanup, variables, steps = [] }: TaskType): rea
   ];
 }
 
+/** Each `inputs/NAME` and `blanket inputs NAME`, and whether a glob of its folders follows. */
+export function inputsIn(script: string): readonly { name: string; isGlob: boolean }[] {
+  const pattern =
+    /(?:(?<![\w-]|[a-z\d]\/)inputs\/|\bblanket inputs (?:-\S+ )*)([\w-]+)(["']?\/\*)?/g;
+  return [...script.matchAll(pattern)].map(([, name = "", glob]) => ({ name, isGlob: !!glob }));
+}
+
+/** The variables that a shell script sets itself. */
+export function assignedIn(script: string): readonly string[] {
+  const found = script.match(/\b\w+(?=\+?=)|(?<=\b(?:for|read|local|declare) )[\w -]+/g) ?? [];
+  return found.flatMap((words) => words.split(" "));
+}
+
 /**
  * Returns a function that finds the steps whose results (`BUILD_TAG`) or files a text names. The
  * variables in `ignored` do not count.
  */
 export function createStepFinder(
   steps: readonly Step[],
-): (text: string, ignored?: object) => readonly Step[] {
+): (text: string, ignored?: readonly string[]) => readonly Step[] {
   const byPrefix = new Map(steps.map((step) => [variablePrefix(step.name), step]));
-  return (text, ignored = {}) => {
-    const words = (text.match(/\b[A-Z][A-Z\d]*_\w+/g) ?? []).filter((word) => !(word in ignored));
+  return (text, ignored = []) => {
+    const words = (text.match(/\b[A-Z][A-Z\d]*_\w+/g) ?? []).filter(
+      (word) => !ignored.includes(word),
+    );
     const prefixes = [
       ...words.flatMap((word) => [...word.matchAll(/_/g)].map((at) => word.slice(0, at.index + 1))),
-      ...[...text.matchAll(/\binputs[/ ]([\w-]+)/g)].map(([, name = ""]) => variablePrefix(name)),
+      ...inputsIn(text).map(({ name }) => variablePrefix(name)),
     ];
     return [...new Set(prefixes)].flatMap((prefix) => byPrefix.get(prefix) ?? []);
   };

@@ -1,7 +1,7 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { StepItems } from "../../core/group/array.ts";
 import { inlineItems, numbered, plainItem } from "../../core/group/inline-items.ts";
-import { formatOfPath, readItemFile } from "../../core/group/item-file.ts";
+import { formatOfPath, isJsonArray, readItemFile } from "../../core/group/item-file.ts";
 import type { Item, Items } from "../../core/group/items.ts";
 import { stepVariables } from "../../core/group/member-records.ts";
 import { inputsDirectory, isGroupFile, itemsPath, type Plan } from "../../core/group/plan.ts";
@@ -143,12 +143,23 @@ async function readSheet(deps: PlansDeps, of: StepOf, { file }: Source<"sheet">)
     const found = await openIn(deps, upload, path);
     if (found === undefined) continue;
     const items = await readFound(found, path);
+    assertIsSheet(items, path);
     if (spec.inherits && of.step.includes?.includes(upload) !== true)
       assertColumnsAllowed(items, path, spec.inherits);
     return items;
   }
   const message = `the run has no file ${path}; upload it with -f, or list it in files_to_include.`;
   throw new BlanketError("FILE_UNKNOWN", message, { path });
+}
+
+/** Either mistake would let the run succeed without the work that the file lists. */
+function assertIsSheet(items: Items, path: string): void {
+  if (items.count > 0 && !isJsonArray(items)) return;
+  const message =
+    items.count === 0
+      ? `${path} has no items; add a line for each, below the header if it is a table.`
+      : `${path} is a JSON array, but needs one item on each line; convert it with jq -r '.[]'.`;
+  throw new BlanketError("FIELD_INVALID", message, { path });
 }
 
 async function openIn(

@@ -2,7 +2,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature } from "../../core/features.ts";
 import { isPlanFile, type Plan, planPath, type PlanStep } from "../../core/group/plan.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
-import { amongAbove, createStepFinder, textOf } from "../../core/group/step-text.ts";
+import { amongAbove, assignedIn, createStepFinder, textOf } from "../../core/group/step-text.ts";
 import { limits } from "../../core/limits.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
@@ -94,7 +94,7 @@ function stepsInRun(
     const reads = amongAbove(step, findNamed(text), byName);
     const own = step.work.kind === "inline" ? step.work.type : (target ?? type);
     const set = mergedEnvironment(own, mergedEnvironment(type, submission.environment));
-    const unset = findNamed(text, set);
+    const unset = findNamed(text, [...Object.keys(set), ...own.secrets, ...assignedIn(text)]);
     const reliesOn = reads.filter((other) => other.creates !== undefined && unset.includes(other));
     return { step, target, reads, reliesOn, follows: [...stepsAbove(step, followed)] };
   });

@@ -253,6 +253,18 @@ hosts = { command = "hosts", each = { variable = "HOSTS" } }`;
     expect(runsOf("sheet")[0].environment["Read_1"]).toBe("x.fq");
   });
 
+  test.each([
+    ["s.csv", "id,reads\n", "has no items"],
+    ["s.txt", "", "has no items"],
+    ["s.json", '[\n "a",\n "b"\n]\n', "is a JSON array"],
+  ])("from %s with %j fail the step", async (path, text, why) => {
+    const { workflow, upload, ended, runs, step } = await startGroupCluster(alone);
+    const toml = `[steps]\na = { command = "a", each = { file = "${path}" } }`;
+    const run = await ended(await workflow(toml, { files: [await upload(path, text)] }));
+    expect([run.state, runs]).toEqual(["ERROR", []]);
+    expect((await step(run, "a")).reason).toContain(`${path} ${why}`);
+  });
+
   test("from a restricted token's table cannot set an undeclared variable", async () => {
     const { apply, at, upload, ended, runs, step } = await startGroupCluster(alone);
     await apply(
@@ -302,7 +314,7 @@ load = { command = "${command}", needs = ["fetch"] }`);
     return { ...cluster, run: await cluster.ended(run) };
   }
 
-  test.each(["load $FETCH_ROWS", "load inputs/fetch/day.csv"])(
+  test.each(["load $FETCH_ROWS", "load inputs/fetch/day.csv", "blanket inputs -0 fetch"])(
     "fails `%s`, and runs with a retry from it",
     async (command) => {
       const { run, step, retryWith, ended, labels } = await start(command);
@@ -312,8 +324,11 @@ load = { command = "${command}", needs = ["fetch"] }`);
     },
   );
 
-  test("does not fail a step whose variable only looks like one of its results", async () => {
-    const { run, labels } = await start("load $FETCH_URL");
-    expect([run.state, labels()]).toEqual(["SUCCESS", ["load $FETCH_URL"]]);
-  });
+  test.each(["load $FETCH_URL", "FETCH_DIR=x; load $FETCH_DIR", "load /data/inputs/fetch/day.csv"])(
+    "does not fail `%s`, which only seems to use its data",
+    async (command) => {
+      const { run, labels } = await start(command);
+      expect([run.state, labels()]).toEqual(["SUCCESS", [command]]);
+    },
+  );
 });
