@@ -69,6 +69,7 @@ const edits = {
   errors: [
     ...taskFaults,
     "FEATURE_UNSUPPORTED",
+    "FIELD_INVALID",
     "FILE_UNKNOWN",
     "POOL_UNKNOWN",
     "TRANSITION_ILLEGAL",
