@@ -133,7 +133,8 @@ describe.each(releasesSince("0.2.0"))("$version", (release) => {
       const resultDir = task.resultDir.replace(source.dataDirectory, target.dataDirectory);
       const [oldView, newView] = oldFirst({ ...task, resultDir }, await target.task(task.id));
       // An import loses the names of a group's voters, and lists a copy although it has no files.
-      const { copies: _copies, voters: _voters, ...ofGroup } = oldView;
+      // A group shows the digest of the node's own type file, which differs between releases.
+      const { copies: _copies, voters: _voters, typeDigest: _digest, ...ofGroup } = oldView;
       expect(newView).toMatchObject(sameTask(task.group ? (ofGroup as TaskView) : oldView));
     }
     expect(await target.task("unfinished")).toMatchObject({ state: "PAUSED" });

@@ -138,7 +138,8 @@ export const Task = Type.Object(
       },
     ),
     typeDigest: Type.String({
-      description: "SHA-256 of the task type file that was used.",
+      description:
+        "SHA-256 of the task type file that was used. For a group, or before a start, that of the current file.",
       examples: [""],
     }),
     ...viewProperties,
