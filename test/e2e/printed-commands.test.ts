@@ -100,12 +100,15 @@ function createExampleFiles(): void {
   copyFileSync(join(checkout, "README.md"), join(directory, "README.md"));
   for (const name of ["blanket.json", "logo.png", "new.csv"]) write(name, "1");
   write("data.json", '{"type": "python_hello"}');
-  write("bin/convert", '#!/bin/sh\necho "$@"\n', 0o755);
+  write("samples.csv", "sample,reads\nliver,liver.fq\n");
+  for (const name of ["convert", "aligner", "counter"])
+    write(`bin/${name}`, '#!/bin/sh\necho "$@"\n', 0o755);
   // Unlike the shipped types, this one needs no tags.
   write("task-types/plain.toml", 'command = "true"\n');
-  const example = /```toml\n(# (task-types\/\S+)\n.*?)```/s.exec(pageText("docs/task-types.md"));
-  const [, type = "", file] = example ?? [];
-  if (file !== undefined) write(file, type);
+  for (const page of ["docs/task-types.md", "docs/workflows.md"]) {
+    const [, type, file] = /```toml\n(# (task-types\/\S+)\n.*?)```/s.exec(pageText(page));
+    write(file, type);
+  }
 }
 
 function write(name: string, content: string, mode = 0o644): void {
