@@ -113,10 +113,12 @@ describe("a bad task type file", () => {
     expect(names(false)).toEqual(bad);
     expect(names(true)).toEqual([
       "bash_task",
+      "deploy_example",
       "echo_task",
       "fine",
       "flaky_task",
       "python_hello",
+      "samples_example",
       "sleep_task",
       "sweep_example",
       "workflow_example",

@@ -86,9 +86,11 @@ describe("the shipped task types", () => {
     expect(entries.map(({ name }) => name)).toEqual(
       expect.arrayContaining([
         "bash_task",
+        "deploy_example",
         "echo_task",
         "flaky_task",
         "python_hello",
+        "samples_example",
         "sleep_task",
         "sweep_example",
         "workflow_example",

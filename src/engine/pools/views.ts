@@ -7,6 +7,7 @@ import {
   permitRule,
   perValueOf,
   rulesOf,
+  runsPoolSuffix,
   strictest,
 } from "../../core/pool/membership.ts";
 import { emptyPool } from "../../core/pool/pool.ts";
@@ -28,12 +29,17 @@ export interface PoolViewDeps extends PoolReasonDeps {
   readonly gangs: Gangs;
 }
 
-/** The pools that a type on this node declares, that have tasks, or whose limit was set. */
+/**
+ * The pools that a type on this node declares, that have tasks, or whose limit was set. A pool
+ * behind `max_runs` is not declared, so that a shipped example adds none to every cluster.
+ */
 export function poolNames({ named, poolQueues }: PoolViewDeps, types: readonly TaskType[]) {
   const inUse = named
     .all("pool")
     .filter(({ value }) => value.limit !== undefined || value.permits.length > 0);
-  const declared = types.flatMap(rulesOf).map(({ pool }) => pool);
+  const declared = types
+    .flatMap(rulesOf)
+    .flatMap(({ pool }) => (pool.endsWith(runsPoolSuffix) ? [] : pool));
   const names = [...inUse.map(({ name }) => name), ...poolQueues.names(), ...declared];
   return [...new Set(names)].toSorted();
 }

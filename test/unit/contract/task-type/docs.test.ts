@@ -50,7 +50,13 @@ describe("docs/task-types.md", () => {
       [...keys].toSorted(),
     );
     const known = [...rows.keys()].filter((key) => /^[a-z]/.test(key) && !key.endsWith("_task"));
-    const shipped = ["python_hello", "sweep_example", "workflow_example"];
+    const shipped = [
+      "python_hello",
+      "sweep_example",
+      "workflow_example",
+      "samples_example",
+      "deploy_example",
+    ];
     expect(known.filter((key) => !keys.has(key))).toEqual(shipped);
   });
 
