@@ -9,6 +9,7 @@ import { dependents } from "./groups/dependents.ts";
 import { gangStart } from "./groups/gang-start.ts";
 import { largeArray } from "./groups/large-array.ts";
 import { memberRate } from "./groups/member-rate.ts";
+import { split } from "./groups/split.ts";
 import { stepScaling } from "./groups/step-scaling.ts";
 import { growth } from "./growth/growth.ts";
 import { keeperStarts } from "./keeper-starts.ts";
@@ -46,6 +47,7 @@ await runBench([
   memberRate,
   dependents,
   stepScaling,
+  split,
   checkpoints,
   gangStart,
   liveUsage,
