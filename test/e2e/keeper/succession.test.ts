@@ -76,7 +76,7 @@ it("keeps a keeper with the same settings, and replaces an idle one in place", a
   const third = await keeper.daemon();
   await start(third, "b");
   expect(readFileSync(pathOf("b", "starts"), "utf8")).toBe(startedOnce);
-  expect(isAlive(oldPid)).toBe(false);
+  await eventually("the old keeper has exited", () => !isAlive(oldPid));
   expect(keeperDirectories()).toEqual(["keeper"]);
   expect(await third.lastFactsOf("a")).toMatchObject({ kind: "ended", end: { exitCode: 3 } });
 });
@@ -103,7 +103,7 @@ it("starts new runs in a second keeper, and returns to one when all is acknowled
   expect(await next.lastFactsOf("new")).toMatchObject({ end: { cause: "lapsed" } });
   next.runner.acknowledge("new" as TaskId, 1);
   await eventually("one keeper is left", () => keeperDirectories().length === 1);
-  expect(isAlive(newPid)).toBe(false);
+  await eventually("the second keeper has exited", () => !isAlive(newPid));
 });
 
 it("finds each attempt after a crash, and starts none of them again", async () => {
