@@ -56,6 +56,7 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
     worker: async () => (await import("./commands/worker.ts")).Worker,
     cordon: async () => (await import("./commands/cordon.ts")).Cordon,
     uncordon: async () => (await import("./commands/uncordon.ts")).Uncordon,
+    recover: async () => (await import("./commands/recover.ts")).Recover,
     drain: async () => (await import("./commands/drain.ts")).Drain,
     doctor: async () => (await import("./commands/doctor.ts")).Doctor,
     config: async () => (await import("./commands/config.ts")).Config,

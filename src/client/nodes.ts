@@ -2,7 +2,12 @@ import type { StatusView, VersionView } from "../contract/routes/operations.ts";
 import type { HealthReport } from "../core/health/finding.ts";
 import { limits } from "../core/limits.ts";
 import type { NodeView, Rotation } from "../core/membership/node-view.ts";
-import type { EvacuationProgress, Removal, RemovalPreview } from "../core/membership/removal.ts";
+import type {
+  Recovery,
+  EvacuationProgress,
+  Removal,
+  RemovalPreview,
+} from "../core/membership/removal.ts";
 import type { UsageView } from "../core/resources/usage-view.ts";
 import type { CurrentStatsView, StatsQuery, StatsView } from "../core/stats/view.ts";
 import { type Api, apiOf, noTimeout } from "./api/call.ts";
@@ -25,6 +30,14 @@ export interface NodeRequests {
    * Version 0.1.0 returns only the id.
    */
   removeNode(nameOrId: string): Promise<Pick<Removal, "id"> & Partial<Removal>>;
+  /**
+   * Removes lost nodes, and lets the tasks that depended on them go on or end. Call it again while
+   * `remaining` is above 0. It needs version 0.3.0.
+   */
+  recover(
+    namesOrIds: readonly string[],
+    options?: { readonly dryRun?: boolean },
+  ): Promise<Recovery>;
   /** Status of the node that this client is connected to. */
   status(): Promise<StatusView>;
   /** Runs the checks of `blanket doctor` on the node. It needs version 0.3.0. */
@@ -56,6 +69,10 @@ export function nodeRequests(http: Http): NodeRequests {
     previewRemoval(names, signal) {
       const nodes = names.length === 0 ? undefined : names;
       return api("GET /cluster/removal", { nodes }, undefined, { ...noTimeout, signal });
+    },
+    recover(names, { dryRun } = {}) {
+      const nodes = names.length === 0 ? undefined : names;
+      return api("POST /cluster/recovery", { nodes, dryRun }, undefined, noTimeout);
     },
     removeNode: (id) => api("DELETE /node/:id", { id }, undefined, noTimeout),
     status: () => api("GET /ops/status/"),

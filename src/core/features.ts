@@ -16,6 +16,9 @@ export const pipelinesFeature = "pipelines";
 /** The node serves a repeated `hold` request from the transfer that is in progress. */
 export const repeatedHoldFeature = "repeated-hold";
 
+/** The node takes over stranded tasks on request. */
+export const takeoverFeature = "takeover";
+
 /** Append only: a name that was released must keep its meaning. */
 export const supportedFeatures: readonly string[] = [
   "cwd",
@@ -45,6 +48,7 @@ export const supportedFeatures: readonly string[] = [
   compactProbesFeature,
   pipelinesFeature,
   repeatedHoldFeature,
+  takeoverFeature,
 ];
 
 /** A spec, or anything else that may require features. */

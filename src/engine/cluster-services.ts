@@ -1,4 +1,6 @@
 import { createVoteMover } from "./evacuation/vote-mover.ts";
+import { createPlans } from "./groups/plans.ts";
+import { createTaskTakeover } from "./groups/task-takeover.ts";
 import { createBulkHandler } from "./peer-api/bulk-requests.ts";
 import { createCluster } from "./peer-api/cluster.ts";
 import { createLocalStatus } from "./peer-api/local-status.ts";
@@ -53,7 +55,8 @@ export function createClusterServices(tasks: TaskServices) {
 
   const keySpaceRepair = createKeySpaceRepair({ ...tasks, antiEntropy });
   const usageMeter = createUsageMeter(tasks);
-  const services = { ...tasks, localStatus, antiEntropy, broadcast, keySpaceRepair, usageMeter };
+  const base = { ...tasks, localStatus, antiEntropy, broadcast, plans: createPlans(tasks) };
+  const services = { ...base, keySpaceRepair, usageMeter, taskTakeover: createTaskTakeover(base) };
   const failover = createFailover({ ...services, draftResolver: createDraftResolver(tasks) });
   const handleNodeRequest = createNodeRequestHandler(services);
   const cluster = createCluster({

@@ -4,14 +4,13 @@ import { createCascade } from "./groups/cascade.ts";
 import { createGroupDriver } from "./groups/driver.ts";
 import { createGangBarrier, createGangCleanupHook } from "./groups/gang-barrier.ts";
 import { createGangWatch } from "./groups/gang-watch.ts";
-import { createPlans } from "./groups/plans.ts";
 
 /** The cluster services, plus those of the module `groups`. */
 export type GroupServices = ReturnType<typeof createGroupServices>;
 
 export function createGroupServices(cluster: ClusterServices) {
   const { lifecycle } = cluster;
-  const services = { ...cluster, plans: createPlans(cluster), cascade: createCascade(cluster) };
+  const services = { ...cluster, cascade: createCascade(cluster) };
   const groupAdvancer = lifecycle.add(createGroupAdvancer(services));
   const groupDriver = lifecycle.add(createGroupDriver({ ...services, groupAdvancer }));
   lifecycle.add(createGangWatch({ ...services, groupDriver }));

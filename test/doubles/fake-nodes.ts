@@ -26,6 +26,11 @@ export function fakeNodes(nodes: Map<string, NodeView>): FakeNodes {
       nodes.delete(node.id);
       return { id: node.id, ...(await fake.previewRemoval([])), remaining: 0 };
     },
+    async recover(names) {
+      const none = { count: 0, ids: [] };
+      const fates = { running: none, waiting: none, rerun: none, givenUp: none };
+      return { nodes: names, ...fates, records: 0, pinned: 0, filesLost: 0, remaining: 0 };
+    },
     evacuate: (names) => Promise.all(names.map((name) => fake.cordon(name, true))),
     async evacuationProgress(nameOrId) {
       await fake.node(nameOrId);

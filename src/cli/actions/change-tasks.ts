@@ -45,6 +45,8 @@ export interface TaskChange<Task extends TaskView> {
   readonly skipsRetried?: boolean;
   /** A warning that the user must confirm before anything changes. */
   readonly risk?: string | undefined;
+  /** Says what the change will do to a task, before that warning. */
+  readonly preview?: ((client: Client, id: string) => Promise<void>) | undefined;
   change(client: Client, id: string): Promise<Task>;
   /** Formats the result. Defaults to the task's state. */
   readonly tell?: (task: Task, now: number) => string;
@@ -56,7 +58,16 @@ export interface TaskChange<Task extends TaskView> {
 export async function changeTasks<Task extends TaskView>(
   words: readonly string[],
   flags: GivenFlags<typeof changeFlags>,
-  { verb, states, skipsRetried, risk, change, tell = taskSentence, isSilent }: TaskChange<Task>,
+  {
+    verb,
+    states,
+    skipsRetried,
+    risk,
+    preview,
+    change,
+    tell = taskSentence,
+    isSilent,
+  }: TaskChange<Task>,
 ): Promise<readonly Task[]> {
   const filter = readAllFilter(words, flags);
   const client = connect(flags);
@@ -64,6 +75,7 @@ export async function changeTasks<Task extends TaskView>(
   const all = { verb, states, skipsRetried, filter, yes: yes || risk !== undefined };
   const batches = await resolveBatches(client, words, all);
   const ids = batches.flat();
+  if (preview) for (const id of ids) await preview(client, id);
   if (risk !== undefined && !yes && ids.length > 0) {
     await confirm(`${risk} ${verb} ${taskCount(ids.length)} anyway?`);
   }
@@ -76,7 +88,9 @@ export async function changeTasks<Task extends TaskView>(
     if (flags.json === true) return asJson(task);
     return flags.quiet === true ? `${task.id}\n` : `${tell(task, Date.now())}\n`;
   }
-  for (const batch of batches) await forEachId(batch, changeOne, taskChangesAtOnce);
+  // `all` lists the oldest first, so a dependency has its copy before its dependents get theirs.
+  const atOnce = preview ? 1 : taskChangesAtOnce;
+  for (const batch of batches) await forEachId(batch, changeOne, atOnce);
   // Among many results, single errors are easy to miss.
   const failed = ids.length - changed.length;
   if (failed > 1) say(`could not ${verb.toLowerCase()} ${failed} of ${taskCount(ids.length)}`);

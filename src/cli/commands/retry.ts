@@ -1,5 +1,6 @@
 import { Command } from "@oclif/core/command";
 
+import type { Client } from "../../client/client.ts";
 import type { RetryChanges } from "../../client/edit.ts";
 import type { UploadFile } from "../../client/multipart.ts";
 import { actionStates } from "../../core/task/bulk-action.ts";
@@ -11,7 +12,7 @@ import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { refuseFlags } from "../flags/read-flag.ts";
-import { planLines, retrySentence } from "../groups/retry-plan.ts";
+import { planLines, type Retried, retrySentence } from "../groups/retry-plan.ts";
 import { shortId } from "../present/short-id.ts";
 import { interruptedExitCode, say } from "../terminal/terminal.ts";
 import { editFlags, readChanges } from "./edit.ts";
@@ -101,6 +102,7 @@ async function retryAll(
     risk: flags.force
       ? "A HELD task may still be running on its node, so a retry could run it twice."
       : undefined,
+    preview: previewOf(changes, files),
     async change(client, id) {
       const { task, steps } = await client.retryWith(id, changes, files);
       return { ...task, steps };
@@ -110,12 +112,33 @@ async function retryAll(
     // stdout is reserved for the output of the tasks.
     isSilent: follow,
   });
-  if (isDryRun || flags.quiet || flags.json) return tasks;
+  if (!isDryRun && !flags.quiet && !flags.json) sayPlans(tasks, flags);
+  return tasks;
+}
+
+function sayPlans(
+  tasks: readonly Retried[],
+  { force, follow }: GivenFlags<typeof retryFlags>,
+): void {
   for (const task of tasks) {
-    const plan = planLines(task);
+    const plan = force ? [] : planLines(task);
     if (follow) say(retrySentence(task, false));
     else if (plan.length > 0 && tasks.length > 1) say(`${shortId(task.id)}:`);
     for (const line of plan) say(line);
   }
-  return tasks;
+}
+
+/**
+ * A forced retry may repeat work, so it says beforehand which. Its own request reports any error.
+ */
+function previewOf(changes: RetryChanges, files: readonly UploadFile[]) {
+  if (!changes.force || changes.dryRun) return undefined;
+  return async (client: Client, id: string): Promise<void> => {
+    const planned = await client
+      .retryWith(id, { ...changes, dryRun: true }, files)
+      .catch(() => undefined);
+    if (!planned?.task.group) return;
+    const task = { ...planned.task, steps: planned.steps };
+    for (const line of [retrySentence(task, true), ...planLines(task)]) say(line);
+  };
 }

@@ -6,7 +6,7 @@ import { harmless } from "../../present/harmless.ts";
 import { sizeText, taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 
-type Retried = TaskView & { readonly steps: readonly StepRetryView[] };
+export type Retried = TaskView & { readonly steps: readonly StepRetryView[] };
 
 /** One line that says how much runs again. */
 export function retrySentence(task: Retried, isDryRun: boolean): string {
@@ -20,7 +20,7 @@ export function retrySentence(task: Retried, isDryRun: boolean): string {
     : taskSentence(task, Date.now());
 }
 
-/** `steps` is empty if the group is a copy, or if the node is too old to tell. */
+/** `steps` is empty if the group starts from nothing, or if the node is too old to tell. */
 function share({ group, steps }: Retried): string {
   if (!group) return "";
   if (group.gang) return `its ${sizeText(group)}`;
@@ -45,6 +45,7 @@ const headings = {
   requested: "run (--from)",
   changed: "run (changed)",
   new: "run (new)",
+  lost: "run (outputs are gone)",
   unfinished: "run (did not succeed)",
   stale: "run (after those)",
   keep: "keep",

@@ -195,7 +195,7 @@ export const StepRetry = Type.Object(
       description: "`drop` is for a step that the workflow no longer has.",
     }),
     why: Type.Union(
-      [Type.Enum(["unfinished", "new", "changed", "requested", "stale"]), Type.Null()],
+      [Type.Enum(["unfinished", "new", "changed", "requested", "lost", "stale"]), Type.Null()],
       {
         description: "Why it runs. `unfinished` did not succeed; `stale` follows a step that runs.",
       },

@@ -304,6 +304,50 @@ export const removeNode = {
   errors: ["TRANSITION_ILLEGAL"],
 } as const satisfies Route;
 
+const fate = (description: string) =>
+  Type.Object(
+    {
+      count: Type.Integer(),
+      ids: Type.Array(Type.String(), { description: "The first few.", examples: [[]] }),
+    },
+    { description },
+  );
+
+const Recovery = Type.Object({
+  nodes: Type.Array(Type.String(), {
+    description: "The names of the nodes that had yet to be removed.",
+    examples: [[]],
+  }),
+  running: fate(
+    "Stranded tasks that run on a remaining node, and groups that have started. They go on.",
+  ),
+  waiting: fate(
+    "Stranded tasks that have not started, as far as the remaining nodes know. They can start.",
+  ),
+  rerun: fate("Tasks that ran on a lost node, and start again because their `on_lost` is `rerun`."),
+  givenUp: fate("The other tasks that ran on a lost node. They end as LOST or SKIPPED."),
+  records: removalCounts.strandedRecords,
+  pinned: removalCounts.pinned,
+  filesLost: removalCounts.filesLost,
+  remaining: counter("Tasks and records that are not settled yet. If not 0, repeat the request."),
+});
+
+export const recover = {
+  method: "POST",
+  path: "/cluster/recovery",
+  scope: "admin",
+  summary: "Permanently remove lost nodes, and let the tasks that depended on them go on or end.",
+  query: Type.Object(
+    {
+      nodes: Type.Optional(Type.String(nodeList)),
+      dryRun: Type.Optional(Type.Boolean({ description: "Only return what would happen." })),
+    },
+    { additionalProperties: false },
+  ),
+  answers: { 200: Recovery },
+  errors: ["NODE_UNKNOWN", "NODE_AWAY", "TRANSITION_ILLEGAL", "FEATURE_UNSUPPORTED"],
+} as const satisfies Route;
+
 export const createJoinToken = {
   method: "POST",
   path: "/cluster/join-token",

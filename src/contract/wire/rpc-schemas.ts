@@ -128,6 +128,7 @@ export const question = Type.Union([
   }),
   Type.Object({ kind: Type.Literal("leave") }),
   Type.Object({ kind: Type.Literal("evacuation") }),
+  Type.Object({ kind: Type.Literal("take-over"), id: Type.Optional(taskId) }),
   Type.Object({ kind: Type.Literal("test-channel"), name: text }),
   Type.Object({ kind: Type.Literal("cordon"), isCordoned: Type.Boolean() }),
 ]);

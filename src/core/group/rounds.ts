@@ -7,7 +7,7 @@ import type { StepRetryView } from "./view.ts";
 const { pending, succeeded, excused, unneeded } = stepCodes;
 
 /** Why a step runs again, although it may have succeeded. */
-type Cause = "new" | "changed" | "requested" | "stale";
+type Cause = "new" | "changed" | "requested" | "lost" | "stale";
 
 /** How a step of the next plan differs from the step of that name in the last one. */
 export interface StepChange {
@@ -27,6 +27,8 @@ export interface Redo {
   /** For an array: its new size, and its successful members outside the ranges. */
   readonly total: number;
   readonly kept: number;
+  /** Set if some of them are repeated because their outputs are gone. */
+  readonly isLost?: true;
 }
 
 /** Whether the step ended in a way that a retry leaves alone. */
@@ -152,7 +154,7 @@ export function retryViews(
 
 function whyRun(steps: string, { was = -1, cause, redo }: StepChange): StepRetryView["why"] {
   if (cause !== undefined && cause !== "stale") return cause;
-  if (redo !== undefined && cause === undefined) return "changed";
+  if (redo !== undefined && cause === undefined) return redo.isLost ? "lost" : "changed";
   return isSettled(steps[was]) ? (cause ?? null) : "unfinished";
 }
 

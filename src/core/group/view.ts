@@ -80,7 +80,7 @@ export interface StepRetryView {
   /** `drop` is for a step that the workflow no longer has. */
   readonly action: "run" | "keep" | "drop";
   /** Why it runs. `unfinished` did not succeed, and `stale` comes after a step that runs. */
-  readonly why: "unfinished" | "new" | "changed" | "requested" | "stale" | null;
+  readonly why: "unfinished" | "new" | "changed" | "requested" | "lost" | "stale" | null;
   /** For an array that keeps its successful members. */
   readonly members: { readonly total: number; readonly kept: number } | null;
   /** It is a nested workflow, which keeps its own successful steps. */

@@ -45,3 +45,26 @@ export function recountDelayMs(votes: number): number {
 
 /** A node with this feature moves the votes of departing nodes, and can be evacuated. */
 export const evacuateFeature = "evacuate";
+
+/** What a recovery does with a task that depended on the lost nodes. */
+export type Fate = "running" | "waiting" | "rerun" | "givenUp";
+
+/** The tasks with one fate, and the ids of the first few. */
+export interface FateView {
+  readonly count: number;
+  readonly ids: readonly string[];
+}
+
+/** The plan of a recovery, from before it changed anything. */
+export interface Recovery extends Readonly<Record<Fate, FateView>> {
+  /** The names of the nodes that had yet to be removed. */
+  readonly nodes: readonly string[];
+  /** Schedules, secrets and task types that a remaining node takes over. */
+  readonly records: number;
+  /** Waiting tasks and schedules that have the tag of one of the nodes. */
+  readonly pinned: number;
+  /** Ended tasks whose logs and results existed only on the nodes. */
+  readonly filesLost: number;
+  /** The tasks and records that are not settled yet. */
+  readonly remaining: number;
+}

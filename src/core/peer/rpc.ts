@@ -143,6 +143,11 @@ export type NodeRequest =
   | { readonly kind: "leave" }
   /** Responds with `evacuation`. Needs the feature `evacuate`. */
   | { readonly kind: "evacuation" }
+  /**
+   * Takes over some of the stranded tasks, or else the ended group `id`. Responds with `done`.
+   * Needs the feature `takeover`.
+   */
+  | { readonly kind: "take-over"; readonly id?: TaskId }
   /** Sends a test message to a channel that the node announces. Responds with `channel-test`. */
   | { readonly kind: "test-channel"; readonly name: string }
   /** Cordons or uncordons the node. Responds with `done`. */

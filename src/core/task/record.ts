@@ -113,3 +113,8 @@ export function firstRecord(hash: Hash, task: NewTask): TaskRecord {
     ...(retryOf === undefined ? {} : { retryOf }),
   };
 }
+
+/** The record as it would be with this spec, for planning. It must not be stored. */
+export function withSpec(record: TaskRecord, spec: TaskSpec): TaskRecord {
+  return { ...record, decided: { ...record.decided, spec } };
+}

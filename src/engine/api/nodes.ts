@@ -16,7 +16,8 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { assertLoaded, assertReady, type Session } from "../base/session.ts";
 import { assertCanEvacuate, assertEvacuable } from "../evacuation/assert-evacuable.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
-import { previewRemoval, removeNode, type RemovalDeps } from "../evacuation/removal.ts";
+import { recover, type RecoverDeps } from "../evacuation/recover.ts";
+import { previewRemoval, removeNode } from "../evacuation/removal.ts";
 import type { Workers } from "../execution/workers.ts";
 import { callNode } from "../membership/call-node.ts";
 import { clockOffsetMs } from "../membership/cluster-time.ts";
@@ -34,7 +35,7 @@ import type { KeyringSync } from "../rotation/keyring-sync.ts";
 import { rotateSecret } from "../rotation/rotate.ts";
 import { missedRotation, rejectsSecret } from "../rotation/secret-status.ts";
 
-interface NodeApiDeps extends ProgressDeps, RemovalDeps {
+interface NodeApiDeps extends ProgressDeps, RecoverDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -102,17 +103,26 @@ export function createNodeApi(deps: NodeApiDeps): NodeControl {
         names.map((name) => findRemovable(deps, name)),
       );
     },
-    async removeNode(nameOrId) {
+    removeNode: async (nameOrId) => removeNode(deps, findGone(deps, nameOrId, show)),
+    async recover(names, isDryRun = false) {
       assertReady(deps);
-      const id = findRemovable(deps, nameOrId);
-      if (members.isAlive(id)) throw stillAlive(show(id));
-      // With other live members, the address may belong to a reinstalled machine instead.
-      const rejecting = members.all().filter((seen) => rejectsSecret(deps.ports, seen));
-      const isLockedOut = rejecting.length > members.others().length;
-      if (isLockedOut && show(id).rejectsSecret === true) throw lockedOut(deps, show(id));
-      return removeNode(deps, id);
+      const lost = new Set(names.map((name) => findGone(deps, name, show)));
+      return recover(deps, [...lost], isDryRun);
     },
   };
+}
+
+/** @throws NODE_UNKNOWN, and TRANSITION_ILLEGAL if the node is still running */
+function findGone(deps: NodeApiDeps, nameOrId: string, show: (id: NodeId) => NodeView): NodeId {
+  const { members } = deps;
+  assertReady(deps);
+  const id = findRemovable(deps, nameOrId);
+  if (members.isAlive(id)) throw stillAlive(show(id));
+  // With other live members, the address may belong to a reinstalled machine instead.
+  const rejecting = members.all().filter((seen) => rejectsSecret(deps.ports, seen));
+  const isLockedOut = rejecting.length > members.others().length;
+  if (isLockedOut && show(id).rejectsSecret === true) throw lockedOut(deps, show(id));
+  return id;
 }
 
 async function markLeaving(deps: NodeApiDeps, id: NodeId): Promise<void> {

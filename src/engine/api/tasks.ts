@@ -16,6 +16,7 @@ import { openUpload } from "../files/open-upload.ts";
 import { type AnswerDeps, answerStep } from "../groups/answer.ts";
 import type { Cascade } from "../groups/cascade.ts";
 import {
+  assertNotContinued,
   assertNotMember,
   assertSteps,
   isResumable,
@@ -24,6 +25,7 @@ import {
 } from "../groups/group-actions.ts";
 import { memberViews } from "../groups/member-views.ts";
 import { revisedSpec } from "../groups/replan.ts";
+import { withKeptWork } from "../groups/retry/continuation.ts";
 import { stepViews, type StepViewsDeps } from "../groups/step-views.ts";
 import type { Health } from "../health/health.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
@@ -156,6 +158,7 @@ async function removeWithMembers(
   ...request: Parameters<TaskActions["remove"]>
 ): Promise<TaskRecord> {
   assertNotMember(deps, request[0], "rm");
+  assertNotContinued(deps, request[0]);
   const record = await deps.taskActions.remove(...request);
   if (record.decided.spec.progress !== undefined) await deps.cascade.remove(record.id);
   return record;
@@ -195,16 +198,16 @@ async function retry(
     const { record, steps } = await retryGroup(deps, found, options);
     return { ...presenter.show(record), steps };
   }
-  // All is checked before an unfinished task is given up, which cannot be undone.
   assertClusterSupports(deps, spec);
   const plain = { ...(await submitter.copyOf(found, submittedBy)), ...(inherits && { inherits }) };
-  const copy = await revisedSpec(deps, found, plain, edit);
-  assertSpecSize(copy);
-  if (isStrict(deps, spec.type)) await assertDeclared(deps, copy);
-  if (from.length > 0) assertSteps(spec.workflow ? await deps.plans.of(copy) : [], from);
-  if (options.isDryRun) return { ...presenter.show(found), steps: [] };
+  const revised = await revisedSpec(deps, found, plain, edit);
+  assertSpecSize(revised);
+  if (isStrict(deps, spec.type)) await assertDeclared(deps, revised);
+  if (from.length > 0) assertSteps(spec.workflow ? await deps.plans.of(revised) : [], from);
+  const { spec: copy, steps } = await withKeptWork(deps, found, revised, from);
+  if (options.isDryRun) return { ...presenter.show(found), steps };
   async function resubmit(original: TaskRecord) {
-    return { ...presenter.show((await submitter.retry(original, copy)).record), steps: [] };
+    return { ...presenter.show((await submitter.retry(original, copy)).record), steps };
   }
   return isFinished ? resubmit(found) : taskActions.replace(found.id, resubmit, revisions);
 }

@@ -20,6 +20,8 @@ export interface NewTask {
   readonly fast: NodeId | undefined;
   readonly retryOf?: TaskId;
   readonly isPaused?: boolean;
+  /** For a group that continues another: its first round. */
+  readonly round?: number;
 }
 
 /** A task as its origin creates it, before any other voter knows of it. */

@@ -1,5 +1,7 @@
-import type { TaskRecord } from "../../core/task/record.ts";
+import { quorum } from "../../core/register/value.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { EngineOptions } from "../base/ports.ts";
+import type { Members } from "../membership/members.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Votes } from "./votes.ts";
 
@@ -22,4 +24,10 @@ export async function takeOver(
   const record = { ...before, chain, decided: { epoch: chain.length - 1, value, spec } };
   const task = replica.live(record.id) ?? replica.begin(record);
   await votes.withMissingVote(record, (more) => replica.commit(task, record, { more }));
+}
+
+/** Whether so many of its voters were permanently removed that they can decide nothing again. */
+export function isStranded(members: Members, record: TaskRecord): boolean {
+  const voters = votersOf(record);
+  return voters.filter((id) => !members.isRetired(id)).length < quorum(voters.length);
 }

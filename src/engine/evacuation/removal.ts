@@ -95,7 +95,7 @@ export async function removeNode(deps: RemovalDeps, id: NodeId): Promise<Removal
 }
 
 /** The named records that have lost their quorum for good, if a node can take them over now. */
-function countTakeovers(deps: RemovalDeps): number {
+export function countTakeovers(deps: RemovalDeps): number {
   const { members } = deps;
   if (!members.areAllAlive()) return 0;
   return openRecords(deps).filter(
@@ -106,7 +106,7 @@ function countTakeovers(deps: RemovalDeps): number {
 }
 
 /** Whether the node votes on keys, and the key space can be moved or taken over now. */
-function willKeysMove({ keySpace, members }: RemovalDeps, node: NodeId): boolean {
+export function willKeysMove({ keySpace, members }: RemovalDeps, node: NodeId): boolean {
   const voters = keySpace.voters()?.voters ?? [];
   if (!voters.includes(node)) return false;
   if (hasQuorum(voters, members.isAlive)) return true;

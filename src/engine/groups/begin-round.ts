@@ -3,18 +3,17 @@ import { undefinedIf } from "../../core/errors.ts";
 import { initialProgress } from "../../core/group/advance.ts";
 import type { Plan } from "../../core/group/plan.ts";
 import type { Progress } from "../../core/group/progress.ts";
-import { begun, plannedProgress } from "../../core/group/rounds.ts";
+import { begun } from "../../core/group/rounds.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { isTemporary, lagging } from "./availability.ts";
-import type { InputsDeps } from "./inputs.ts";
-import { stepChanges } from "./step-changes.ts";
+import { type ContinuationDeps, continuing } from "./retry/continuation.ts";
 
 /**
  * The progress with which a group starts, or starts again. `before` has no active members.
  * @throws NODE_SYNCING, NODE_AWAY
  */
 export async function beginRound(
-  deps: InputsDeps,
+  deps: ContinuationDeps,
   group: TaskRecord,
   plan: Plan,
   before: Progress | undefined,
@@ -30,17 +29,15 @@ export async function beginRound(
 }
 
 /** What a nested run keeps of the run that it replaces. Undefined if it starts from nothing. */
-async function resumed(deps: InputsDeps, group: TaskRecord): Promise<Progress | undefined> {
+async function resumed(deps: ContinuationDeps, group: TaskRecord): Promise<Progress | undefined> {
   const { spec, value } = group.decided;
   const last = await lastStarted(deps, group);
   const progress = last?.decided.spec.progress;
-  if (last === undefined || progress === undefined || progress.active.length > 0) return undefined;
+  if (last === undefined || progress === undefined) return undefined;
+  if (progress.active.length > 0 && !last.forced) return undefined;
   if (!sameData(last.decided.spec.member?.item, spec.member?.item)) return undefined;
   try {
-    const changes = await stepChanges(deps, last, progress, { spec });
-    const earlier = [...(progress.earlier ?? []), last.id];
-    const startedAt = deps.ports.clock.now();
-    return plannedProgress({ ...progress, earlier, startedAt }, changes, value.n);
+    return (await continuing(deps, last, progress, { spec, round: value.n })).progress;
   } catch (error) {
     if (isTemporary(error)) throw error;
     // The step that has the problem reports it when it is due.
@@ -49,14 +46,15 @@ async function resumed(deps: InputsDeps, group: TaskRecord): Promise<Progress | 
 }
 
 async function lastStarted(
-  deps: InputsDeps,
+  deps: ContinuationDeps,
   { decided, retryOf }: TaskRecord,
 ): Promise<TaskRecord | undefined> {
   const { replica } = deps;
   if (!decided.spec.resumes || retryOf === undefined || replica.damaged.has(retryOf))
     return undefined;
   const last = await replica.fetch(retryOf).catch(undefinedIf("RECORD_DAMAGED"));
-  if (last?.forced || last?.removed) return undefined;
-  if (last?.decided.value.phase !== "CLOSED") throw lagging(`the end of the run ${retryOf}`);
+  if (last?.removed) return undefined;
+  if (last === undefined || (last.decided.value.phase !== "CLOSED" && !last.forced))
+    throw lagging(`the end of the run ${retryOf}`);
   return last.decided.spec.progress === undefined ? lastStarted(deps, last) : last;
 }

@@ -14,18 +14,22 @@ import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import { requiring, type TaskSpec } from "../../core/task/spec.ts";
 import { ownState } from "../../core/task/state.ts";
 import { withoutTimes } from "../../core/task/user-fields.ts";
+import { isStranded } from "../consensus/take-over.ts";
 import { replicateBlobs } from "../files/replicate-blobs.ts";
 import { assertClusterSupports, featuresSomeNodeLacks } from "../membership/feature-gate.ts";
 import type { MemberStates } from "../query/member-states.ts";
+import { continuedBy } from "../replica/continued-by.ts";
 import { type StoreOnQuorumDeps, storeOnQuorum } from "../replication/store-on-quorum.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { propose, type ProposeDeps } from "./propose.ts";
 import { type ReplanDeps, revisedSpec } from "./replan.ts";
 import { stepChanges } from "./step-changes.ts";
+import type { TaskTakeover } from "./task-takeover.ts";
 
 export interface RetryGroupDeps extends ReplanDeps, StoreOnQuorumDeps, ProposeDeps {
   readonly memberStates: MemberStates;
+  readonly taskTakeover: TaskTakeover;
 }
 
 interface Retried {
@@ -59,12 +63,9 @@ export async function retryGroup(
 ): Promise<Retried> {
   const { replica, members } = deps;
   const { id, decided } = group;
-  if (replica.isOver(id, members.time() + retentionMarginMs))
-    throw refused(group, "is about to be deleted; submit it again");
-  const noQuorum = members.whyUndecided(votersOf(group));
-  if (noQuorum !== undefined)
-    throw refused(group, `cannot be retried now: ${noQuorum}; try again later, or submit it again`);
-  assertClusterSupports(deps, decided.spec);
+  assertRetryable(deps, group);
+  if (isStranded(members, group) && !options.isDryRun)
+    return retryGroup(deps, await takenOver(deps, group), options);
   const { spec, steps, isPlain } = await planRetry(deps, group, options);
   if (ownState(group) === "SUCCESS" && !steps.some(({ action }) => action === "run")) {
     const again = spec.array ? "submit it again" : "use --from STEP, or submit it again";
@@ -83,6 +84,24 @@ export async function retryGroup(
     `too few nodes confirmed the retry of ${id}, but it may still run${isPlain ? "" : ", perhaps without your changes"}; check the group before you try again.`,
     { id },
   );
+}
+
+function assertRetryable(deps: RetryGroupDeps, group: TaskRecord): void {
+  const { replica, members } = deps;
+  if (replica.isOver(group.id, members.time() + retentionMarginMs))
+    throw refused(group, "is about to be deleted; submit it again");
+  const noQuorum = isStranded(members, group) ? undefined : members.whyUndecided(votersOf(group));
+  if (noQuorum !== undefined)
+    throw refused(group, `cannot be retried now: ${noQuorum}; try again later, or submit it again`);
+  assertClusterSupports(deps, group.decided.spec);
+}
+
+/** Gives new voters to a group whose own were removed after it had ended. */
+async function takenOver(deps: RetryGroupDeps, group: TaskRecord): Promise<TaskRecord> {
+  await deps.taskTakeover.request(group.id);
+  const record = await deps.replica.fetch(group.id);
+  if (record && isResumable(record) && !isStranded(deps.members, record)) return record;
+  throw refused(group, "has changed meanwhile; check it, and try again");
 }
 
 function refused(group: TaskRecord, problem: string): BlanketError {
@@ -185,5 +204,16 @@ export function assertNotMember(
     "TRANSITION_ILLEGAL",
     `${id} is a member of a group; \`blanket ${command} ${group.slice(0, shortIdDigits)}\` ${effect}.`,
     { id, parent: group },
+  );
+}
+
+/** The copy of a group that was given up counts on the members of the original. */
+export function assertNotContinued({ replica }: Pick<InputsDeps, "replica">, id: TaskId): void {
+  const copy = continuedBy(replica.rows, id);
+  if (copy === undefined) return;
+  throw new BlanketError(
+    "TRANSITION_ILLEGAL",
+    `${id} has members that its retry counts as its own; remove that first, with \`blanket rm ${copy.slice(0, shortIdDigits)}\`.`,
+    { id },
   );
 }

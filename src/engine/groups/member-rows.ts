@@ -99,16 +99,25 @@ function newestRows(replica: Replica, of: StepOf, isWanted: (row: Row) => boolea
  * never acts on the rest. @throws NODE_SYNCING
  */
 export function successfulRows(replica: Replica, of: StepOf): readonly Row[] {
-  const { progress } = of.group.decided.spec;
-  const found = newestRows(replica, of, (row) => row.bucket === "SUCCESS");
-  const isDone = progress?.steps[of.number] === stepCodes.succeeded;
-  const expected = progress?.tallies[of.number]?.succeeded ?? Number(isDone);
-  if (found.length >= expected) return found;
+  const { rows, missing } = successesOf(replica, of);
+  if (missing <= 0) return rows;
   if (replica.damaged.size === 0) throw lagging(`all members of ${of.group.id}`);
   throw new BlanketError(
     "NODE_SYNCING",
     `the record of a successful member of ${of.group.id} is missing, and this node has damaged records; wait for a copy from another node, or submit the group again.`,
   );
+}
+
+/** `missing` is the number of successes that the group has counted, and this node lacks. */
+export function successesOf(
+  replica: Replica,
+  of: StepOf,
+): { readonly rows: readonly Row[]; readonly missing: number } {
+  const { progress } = of.group.decided.spec;
+  const rows = newestRows(replica, of, (row) => row.bucket === "SUCCESS");
+  const isDone = progress?.steps[of.number] === stepCodes.succeeded;
+  const expected = progress?.tallies[of.number]?.succeeded ?? Number(isDone);
+  return { rows, missing: expected - rows.length };
 }
 
 /** What a retry needs to know about the members that the step already had. @throws NODE_SYNCING */

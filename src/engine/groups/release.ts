@@ -10,6 +10,7 @@ import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { hasFailed, isFinal, ownState, type TaskState } from "../../core/task/state.ts";
 import type { GoneNumbers } from "../replica/gone-numbers.ts";
+import { latestOf } from "../submission/latest-retry.ts";
 import { assertSpecSize } from "../submission/submission-spec.ts";
 import { problemOf } from "./availability.ts";
 import {
@@ -52,6 +53,12 @@ export async function release(deps: ReleaseDeps, task: TaskRecord): Promise<Prop
   const found = await Promise.all(unended(spec).map((each) => endOf(deps, each)));
   const ends = new Map(found.flatMap((end) => (end ? [[end.dependency.id, end] as const] : [])));
   if (ends.size === 0) return undefined;
+  const replaced = [...ends.values()].find((end) => isReplaced(deps, end))?.dependency;
+  if (replaced !== undefined) {
+    const copy = await latestOf(deps.replica, replaced);
+    const after = (spec.after ?? []).map((each) => (each === replaced ? copy : each));
+    if (copy.id !== replaced.id) return { spec: { ...spec, after } };
+  }
   const after = (spec.after ?? []).map((each) => {
     const end = ends.get(each.id);
     return end ? { ...each, ended: kindOf(end) } : each;
@@ -90,6 +97,12 @@ async function endOf(
   return record.removed || (isCurrent && isFinal(ownState(record)))
     ? { dependency, record }
     : undefined;
+}
+
+/** The copy that a forced retry has made takes the place of the original. */
+function isReplaced({ replica }: ReleaseDeps, { record }: End): boolean {
+  if (!record?.forced || ownState(record) === "SUCCESS") return false;
+  return replica.rows.retriedBy(record.id) !== undefined;
 }
 
 function kindOf({ record }: End): NonNullable<Dependency["ended"]> {

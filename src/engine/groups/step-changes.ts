@@ -6,11 +6,12 @@ import { accepted } from "../../core/group/member-records.ts";
 import { isGroupFile, type Plan, type PlanStep } from "../../core/group/plan.ts";
 import type { Progress } from "../../core/group/progress.ts";
 import { type Redo, runsAgain, type StepChange, withStaleSteps } from "../../core/group/rounds.ts";
-import type { TaskRecord } from "../../core/task/record.ts";
+import { type TaskRecord, withSpec } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import type { InputsDeps } from "./inputs.ts";
 import { currentRows, indexOf, type StepOf, successfulRows } from "./member-rows.ts";
 import { readItems } from "./read-items.ts";
+import { lostOutputs } from "./retry/lost-outputs.ts";
 
 /** A group that has ended, and the spec and plan with which it continues. */
 interface Versions {
@@ -19,24 +20,62 @@ interface Versions {
   readonly lastPlan: Plan;
   readonly spec: TaskSpec;
   readonly plan: Plan;
+  /** By the new step numbers: the indexes of the successful members whose outputs are gone. */
+  readonly lost: ReadonlyMap<number, readonly number[]>;
 }
 
 /** Both are stored in the group's spec. With more ranges, the whole step runs again. */
 const rangesMax = 50;
 const laterMax = 100;
 
+interface Next {
+  readonly spec: TaskSpec;
+  /** These steps run again anyway. */
+  readonly from?: readonly string[];
+  /** Outputs on unreachable nodes count as lost. */
+  readonly isForced?: boolean;
+}
+
 /**
- * Compares each step of `spec` with the one that `last` ran. The steps in `from` run again anyway.
+ * Compares each step of `spec` with the one that `last` ran. A step also runs again if its outputs
+ * are gone, and one that runs needs them.
  * @throws NODE_SYNCING, NODE_AWAY, and the errors of `readItems`
  */
 export async function stepChanges(
   deps: InputsDeps,
   last: TaskRecord,
   progress: Progress,
-  { spec, from = [] }: { readonly spec: TaskSpec; readonly from?: readonly string[] },
+  { spec, from = [], isForced = false }: Next,
 ): Promise<readonly StepChange[]> {
   const [lastPlan, plan] = [await deps.plans.of(last.decided.spec), await deps.plans.of(spec)];
-  const versions = { last, progress, lastPlan, spec, plan };
+  const lost = new Map<number, readonly number[]>();
+  const versions = { last, progress, lastPlan, spec, plan, lost };
+  for (;;) {
+    const changes = withStaleSteps(progress, plan, await compareSteps(deps, versions, from));
+    const rerun = plan.filter((_, number) => runsAgain(progress.steps, changes[number] ?? {}));
+    let hasLost = false;
+    for (const number of new Set(rerun.flatMap(({ needs }) => needs))) {
+      const { was = -1, cause } = changes[number] ?? {};
+      const step = lastPlan[was];
+      if (cause !== undefined || step === undefined || lost.has(number)) continue;
+      const indexes = await lostOutputs(deps, { group: last, number: was, step }, isForced);
+      lost.set(number, indexes);
+      hasLost ||= indexes.length > 0;
+    }
+    if (!hasLost)
+      return changes.map((change, number) => ({
+        ...change,
+        ...laterOf(deps, versions, number, change),
+      }));
+  }
+}
+
+async function compareSteps(
+  deps: InputsDeps,
+  versions: Versions,
+  from: readonly string[],
+): Promise<readonly StepChange[]> {
+  const { last, progress, lastPlan, spec, plan, lost } = versions;
   const numbers = new Map(lastPlan.map(({ name }, number) => [name, number]));
   const changes: StepChange[] = [];
   for (const [number, step] of plan.entries()) {
@@ -46,16 +85,15 @@ export async function stepChanges(
     else if (from.includes(step.name)) changes.push({ was, cause: "requested" });
     else if (inputOf(last.decided.spec, before) !== inputOf(spec, step))
       changes.push({ was, cause: "changed" });
+    else if (before.items === undefined && lost.get(number)?.length)
+      changes.push({ was, cause: "lost" });
     else {
       const old = { group: last, number: was, step: before };
       const followed = changes[step.follows?.[0] ?? -1]?.redo;
       changes.push(withRedo(progress, was, await redoOf(deps, versions, old, number, followed)));
     }
   }
-  return withStaleSteps(progress, plan, changes).map((change, number) => ({
-    ...change,
-    ...laterOf(deps, versions, number, change),
-  }));
+  return changes;
 }
 
 /** All that a step's result depends on, except its items and the steps above it. */
@@ -69,7 +107,7 @@ function inputOf(group: TaskSpec, { digest, declared }: PlanStep): string {
 function withRedo({ redone }: Progress, was: number, redo: Redo | undefined): StepChange {
   if (redo === undefined) return { was };
   const count = (redone?.[was]?.length ?? 0) + redo.ranges.length;
-  return count > rangesMax ? { was, cause: "changed" } : { was, redo };
+  return count > rangesMax ? { was, cause: redo.isLost ? "lost" : "changed" } : { was, redo };
 }
 
 /** The members of an unchanged step that must run again. */
@@ -81,16 +119,28 @@ async function redoOf(
   followed: Redo | undefined,
 ): Promise<Redo | undefined> {
   const tally = versions.progress.tallies[old.number];
+  const total = tally?.total ?? 0;
   let change = followed ?? (tally && (await changedItems(deps, versions, old, number)));
   if (old.step.spec.workflow?.digest !== versions.plan[number]?.spec.workflow?.digest) {
-    change = { ranges: [[0, Number.MAX_SAFE_INTEGER]], total: (change ?? tally)?.total ?? 0 };
+    change = { ranges: [[0, Number.MAX_SAFE_INTEGER]], total: change?.total ?? total };
   }
   // A group whose successful members are missing could not tell them from the others.
   const rows = old.step.items === undefined ? [] : successfulRows(deps.replica, old);
+  change = withLost(change, versions.lost.get(number), total);
   if (change === undefined) return undefined;
-  const { ranges, total } = change;
+  const { ranges } = change;
   const isKept = (index: number) => !ranges.some(([first, end]) => first <= index && index <= end);
-  return { ranges, total, kept: rows.map(indexOf).filter(isKept).length };
+  return { ...change, kept: rows.map(indexOf).filter(isKept).length };
+}
+
+function withLost(
+  change: Omit<Redo, "kept"> | undefined,
+  lost: readonly number[] | undefined,
+  total: number,
+): Omit<Redo, "kept"> | undefined {
+  if (!lost?.length) return change;
+  const ranges = [...(change?.ranges ?? []), ...lost.map((index) => [index, index] as const)];
+  return { total, ...change, ranges, isLost: true };
 }
 
 /** The items of an array, and those that come from another step, change only with that. */
@@ -102,7 +152,7 @@ async function changedItems(
 ): Promise<Omit<Redo, "kept"> | undefined> {
   const step = plan[number];
   if (step?.items === undefined || "step" in step.items || step.name === "") return undefined;
-  const group = { ...last, decided: { ...last.decided, spec } };
+  const group = withSpec(last, spec);
   const before = await readItems(deps, old, lastPlan);
   const after = await readItems(deps, { group, number, step }, plan);
   return before && after && compareItems(before, after);

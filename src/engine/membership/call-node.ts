@@ -49,6 +49,7 @@ function isChange({ kind }: NodeRequest): boolean {
     "cordon",
     "leave",
     "evacuation",
+    "take-over",
     "add-workers",
     "change-worker",
     "checkpoint",

@@ -56,6 +56,8 @@ export interface Members {
    * for the whole cluster.
    */
   isFirstOfAll(): boolean;
+  /** The node for which `isFirstOfAll` holds, if any. */
+  firstOfAll(): NodeId | undefined;
   /** False if a live peer may know of a member that this node has not heard of. */
   isListComplete(): boolean;
   /** The other members that are alive. */
@@ -143,7 +145,8 @@ export function createMembers(deps: MembersDeps): Members {
     isStoreless: (id) => id !== self && known(state).get(id)?.member.storeless === true,
     areAllAlive: () => areAllAlive(state),
     unreachableCount: () => currentMembers(state).filter((id) => !isNodeAlive(state, id)).length,
-    isFirstOfAll: () => areAllAlive(state) && currentMembers(state).toSorted()[0] === self,
+    isFirstOfAll: () => firstOfAll(state) === self,
+    firstOfAll: () => firstOfAll(state),
     isListComplete() {
       const membership = deps.membership();
       return others(state).every((peer) => membership && agreesOnMembers(membership, peer));
@@ -191,6 +194,10 @@ function awayMs(state: State, id: NodeId): number | undefined {
   if (isNodeAlive(state, id)) return undefined;
   // An unknown node has been unreachable at least since this node started.
   return state.deps.clock.monotonic() - (known(state).get(id)?.statusSince ?? state.startedAt);
+}
+
+function firstOfAll(state: State): NodeId | undefined {
+  return areAllAlive(state) ? currentMembers(state).toSorted()[0] : undefined;
 }
 
 function areAllAlive(state: State): boolean {

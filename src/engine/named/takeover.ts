@@ -1,9 +1,8 @@
-import { quorum } from "../../core/register/value.ts";
-import { votersOf, type TaskRecord } from "../../core/task/record.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
-import { takeOver } from "../consensus/take-over.ts";
+import { isStranded, takeOver } from "../consensus/take-over.ts";
 import type { Votes } from "../consensus/votes.ts";
 import type { Members } from "../membership/members.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
@@ -24,8 +23,8 @@ interface NamedTakeoverDeps {
 const checkEveryMs = 2_000;
 
 /**
- * Takes over the named records whose quorum was permanently removed. A task in that position can be
- * submitted again, but a name has only one record. Like the takeover of the key space, this is done
+ * Takes over the named records whose quorum was permanently removed. Unlike a task, none can run
+ * twice, so this needs no operator. Like the takeover of the key space, this is done
  * by one node, while all others are reachable, and after a sync with each of them.
  */
 export function createNamedTakeover(deps: NamedTakeoverDeps): Loop {
@@ -53,8 +52,5 @@ function orphans({ session, members, named, replica }: NamedTakeoverDeps): reado
   return named
     .records()
     .flatMap(({ id }) => replica.live(id)?.working ?? [])
-    .filter((record) => {
-      const voters = votersOf(record);
-      return voters.filter((id) => !members.isRetired(id)).length < quorum(voters.length);
-    });
+    .filter((record) => isStranded(members, record));
 }

@@ -10,6 +10,7 @@ import type { Copies } from "../copies/copies.ts";
 import type { LocalWorkers } from "../dispatch/local-workers.ts";
 import { evacuationProgress, type ProgressDeps } from "../evacuation/progress.ts";
 import { fetchFiles } from "../files/file-lists.ts";
+import type { TaskTakeover } from "../groups/task-takeover.ts";
 import type { Members } from "../membership/members.ts";
 import { type SendDeps, sendTest } from "../notifications/send.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
@@ -30,6 +31,7 @@ interface NodeRequestsDeps extends ProgressDeps, SendDeps {
   readonly keyringSync: KeyringSync;
   readonly localStatus: LocalStatus;
   readonly usageMeter: UsageMeter;
+  readonly taskTakeover: TaskTakeover;
   readonly typeVersions: TypeVersions;
 }
 
@@ -76,9 +78,9 @@ async function dispatch(
   from: NodeId,
   request: NodeRequest,
 ): Promise<RpcResponse> {
-  const { localWorkers } = deps;
   const { types } = deps.ports;
   if (isAboutFiles(request)) return dispatchFiles(deps, from, request);
+  if (isAboutWorkers(request)) return dispatchWorkers(deps, request);
   switch (request.kind) {
     case "check":
       return {
@@ -91,16 +93,6 @@ async function dispatch(
       const { type: _type, ...entry } = found;
       return { kind: "type", entry };
     }
-    case "workers":
-      return workersResponse(localWorkers.list().slice(request.skip));
-    case "add-workers":
-      assertReady(deps);
-      return workersResponse(
-        await localWorkers.add(request.tags, request.count, request.workerKind),
-      );
-    case "change-worker":
-      assertReady(deps);
-      return { kind: "workers", workers: [await localWorkers[request.change](request.id)] };
     case "usage":
       return { kind: "usage", runs: await deps.usageMeter(request.ids) };
     case "keyring":
@@ -112,11 +104,40 @@ async function dispatch(
       return { kind: "done" };
     case "evacuation":
       return { kind: "evacuation", progress: await evacuationProgress(deps) };
+    case "take-over":
+      await deps.taskTakeover.here(request.id);
+      return { kind: "done" };
     case "test-channel":
       return { kind: "channel-test", ...(await sendTest(deps, request.name)) };
     case "cordon":
       await deps.localStatus.cordon(request.isCordoned);
       return { kind: "done" };
+  }
+}
+
+const workerRequestKinds = ["workers", "add-workers", "change-worker"] as const;
+type WorkerRequest = Extract<NodeRequest, { kind: (typeof workerRequestKinds)[number] }>;
+
+function isAboutWorkers(request: NodeRequest): request is WorkerRequest {
+  return workerRequestKinds.some((kind) => kind === request.kind);
+}
+
+async function dispatchWorkers(
+  deps: NodeRequestsDeps,
+  request: WorkerRequest,
+): Promise<RpcResponse> {
+  const { localWorkers } = deps;
+  switch (request.kind) {
+    case "workers":
+      return workersResponse(localWorkers.list().slice(request.skip));
+    case "add-workers":
+      assertReady(deps);
+      return workersResponse(
+        await localWorkers.add(request.tags, request.count, request.workerKind),
+      );
+    case "change-worker":
+      assertReady(deps);
+      return { kind: "workers", workers: [await localWorkers[request.change](request.id)] };
   }
 }
 

@@ -88,6 +88,7 @@ const nodeRequestKinds: Readonly<Record<NodeRequest["kind"], true>> = {
   keyring: true,
   leave: true,
   evacuation: true,
+  "take-over": true,
   cordon: true,
   "test-channel": true,
 };

@@ -4,6 +4,7 @@ import { newestAttempts } from "../../core/task/attempts.ts";
 import { traitsOf } from "../../core/task/kind.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Store, StoreOperation, WriteOptions } from "../../ports/store.ts";
+import { keptWith } from "./continued-by.ts";
 import { resolveId, type TaskReference } from "./resolve-id.ts";
 import { createShareParts, type ShareParts } from "./share-parts.ts";
 import { createTaskIndex, type TaskIndex } from "./task-index.ts";
@@ -198,7 +199,7 @@ function isOver(state: State, id: TaskId, now: number, isReplaced = false): bool
   if (!isReplaced && rows.dependentsOf(id).length > 0) return false;
   if (row === undefined) return (removed.get(id) ?? Infinity) + limits.retentionMs < now;
   if (row.finishedAt === 0 || row.leavesAt >= now) return false;
-  const parent = row.details?.member?.group ?? row.details?.cleanupOf?.id;
+  const parent = keptWith(rows, row);
   return parent === undefined || rows.get(parent) === undefined || isOver(state, parent, now);
 }
 

@@ -154,7 +154,12 @@ function begin(state: State, newTask: Omit<NewTask, "createdAt" | "fast">): Tent
   const worker = canClaimWithCreate(newTask) ? free : undefined;
   const created = newRecord(
     { hash: ports.hash, self: options.nodeId, boot: session.boot },
-    { ...newTask, createdAt, fast: free === undefined ? runner : options.nodeId },
+    {
+      ...newTask,
+      createdAt,
+      round: spec.progress?.plannedRound ?? 0,
+      fast: free === undefined ? runner : options.nodeId,
+    },
     worker !== undefined,
     votes.contextFor(id),
   );

@@ -5,7 +5,6 @@ import { isGang } from "../../core/gang/gang.ts";
 import { describeTooFew } from "../../core/gang/lineup.ts";
 import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import type { Dependency } from "../../core/group/dependency.ts";
-import { awaitedRound } from "../../core/group/reopen.ts";
 import { taskIdOf, type TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
@@ -30,6 +29,7 @@ import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Creator } from "./create.ts";
+import { latestOf } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
 import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
@@ -128,7 +128,8 @@ async function copyOf(
   const { key: _key, givenHash: _givenHash, ...spec } = withoutTimes(original.decided.spec);
   const { progress: _progress, cancelledIn: _cancelledIn, grownAfter: _grown, ...own } = spec;
   const { member: _member, typeVersion: _version, resumes: _resumes, ...rest } = own;
-  const after = spec.after && (await Promise.all(spec.after.map((each) => latestOf(deps, each))));
+  const after =
+    spec.after && (await Promise.all(spec.after.map((each) => latestOf(deps.replica, each))));
   const times = timesToKeep(original, deps.ports.clock.now());
   return { ...rest, ...times, ...(after && { after }), submittedBy };
 }
@@ -144,22 +145,6 @@ function afterCleanup(deps: SubmitterDeps, original: TaskRecord, spec: TaskSpec)
     { id, origin, boot, seq, on: "always", name: "cleanup" },
   ];
   return withRequirements({ ...spec, after }, [...(spec.requires ?? []), "after"]);
-}
-
-/**
- * A retry waits for the newest retry of each dependency that the original was still waiting for.
- */
-async function latestOf(deps: SubmitterDeps, dependency: Dependency): Promise<Dependency> {
-  if (dependency.ended) return dependency;
-  const next = deps.replica.rows.retriedBy(dependency.id);
-  const record = next && (await deps.replica.fetch(next));
-  if (!record) {
-    const own = await deps.replica.fetch(dependency.id);
-    return { ...dependency, ...(own && awaitedRound(own)) };
-  }
-  const { id, origin, boot, seq } = record;
-  const { round: _round, ...rest } = dependency;
-  return latestOf(deps, { ...rest, id, origin, boot, seq });
 }
 
 /** The retry of a task that was given up takes its place, so it keeps the times that lie ahead. */

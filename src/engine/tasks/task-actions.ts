@@ -3,42 +3,39 @@ import { hasBegun } from "../../core/group/advance.ts";
 import { isGroup } from "../../core/group/plan.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { acceptsRevision, type Revisions } from "../../core/register/revision.ts";
-import { givenUpReason } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
-import type { Decisions } from "../consensus/decisions.ts";
-import type { Picker } from "../dispatch/picker.ts";
-import type { Drivers } from "../drivers/drivers.ts";
 import type { Runs } from "../execution/runs.ts";
 import { isRemoteDriver } from "../membership/known-drivers.ts";
 import type { Members } from "../membership/members.ts";
 import type { StartGate } from "../query/start-gate.ts";
-import type { PendingSubmissions } from "../replica/pending-submissions.ts";
 import type { LiveTask, Replica } from "../replica/replica.ts";
-import type { KeyedSubmitter } from "../submission/submit-keyed.ts";
 import { cancelGroup, cancelUnstarted, type CancelGroupDeps } from "./cancel-group.ts";
 import {
   decideChange,
   gone,
-  illegal,
   liveTask,
   recordOf,
   assertNotPending,
   assertRevisionOf,
 } from "./change-task.ts";
+import {
+  dropPending,
+  giveUp,
+  type GiveUpDeps,
+  isHeld,
+  replace,
+  stopLocalProcesses,
+  withPending,
+} from "./give-up.ts";
 
-interface TaskActionsDeps extends CancelGroupDeps {
+interface TaskActionsDeps extends CancelGroupDeps, GiveUpDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
-  readonly pendingSubmissions: PendingSubmissions;
   readonly members: Members;
-  readonly decisions: Decisions;
-  readonly drivers: Drivers;
   readonly runs: Runs;
   readonly startGate: StartGate;
-  readonly picker: Picker;
-  readonly keyedSubmitter: KeyedSubmitter;
 }
 
 /**
@@ -57,9 +54,9 @@ export interface TaskActions {
   /** Cancels a task only if it has not started. */
   withdraw(id: TaskId): Promise<unknown>;
   /**
-   * Gives up a HELD task as lost, although its owner may still be running it, and calls `create` to
-   * submit a replacement. This is the only way that it can run twice. A finished task is not
-   * changed.
+   * Calls `create` to submit a replacement for a HELD task, and gives that up as lost, although its
+   * owner may still be running it. This is the only way that it can run twice. A finished task is
+   * not changed.
    * @throws TRANSITION_ILLEGAL if the task is unfinished and not HELD
    */
   replace<T extends object>(
@@ -78,9 +75,6 @@ export interface TaskActions {
    */
   closed(id: TaskId, signal?: AbortSignal): Promise<TaskRecord>;
 }
-
-/** Delay from SIGTERM to SIGKILL for a given-up task, whose type may not be available here. */
-const givenUpGraceMs = 10_000;
 
 const jobStopWaitMs = 60_000;
 
@@ -169,64 +163,6 @@ async function closedUnlessBlocked(
   }
 }
 
-function isHeld(deps: TaskActionsDeps, id: TaskId): boolean {
-  if (deps.pendingSubmissions.has(id)) return true;
-  const task = deps.replica.live(id);
-  return task !== undefined && deps.startGate.heldReason(task.working) !== undefined;
-}
-
-async function replace<T extends object>(
-  deps: TaskActionsDeps,
-  id: TaskId,
-  create: (original: TaskRecord) => Promise<T>,
-  revisions: Revisions,
-): Promise<T> {
-  const replacement = await withPending(deps, id, revisions, async (draft) => {
-    // Only this node has the submission, so keep it until the replacement exists.
-    const created = await create(draft);
-    await dropPending(deps, draft);
-    return created;
-  });
-  return replacement ?? create(await giveUp(deps, id, revisions));
-}
-
-/**
- * Gives up a HELD task through its voters if they can decide. Otherwise this node sets `forced` on
- * the record, and all other nodes adopt that flag when they merge it.
- */
-async function giveUp(
-  deps: TaskActionsDeps,
-  id: TaskId,
-  revisions: Revisions,
-): Promise<TaskRecord> {
-  const { replica, decisions, ports } = deps;
-  const pending = await withPending(deps, id, revisions, (draft) => dropPending(deps, draft));
-  if (pending !== undefined) return pending;
-  const task = replica.live(id);
-  if (task === undefined) {
-    const ended = await recordOf(deps, id);
-    assertRevisionOf(ended, revisions);
-    return ended;
-  }
-  if (!isHeld(deps, id)) throw illegal(task.working, "given up");
-  assertRevisionOf(task.working, revisions);
-  stopLocalProcesses(deps, task);
-  const { value } = task.working.decided;
-  const outcome = { kind: "lost", at: ports.clock.now(), reason: givenUpReason } as const;
-  const result =
-    value.phase === "CLAIMED"
-      ? await decisions.decide(task, {
-          command: { kind: "giveup", n: value.n, why: "lost", outcome },
-          amend: (record) => ({ ...record, forced: true }),
-        })
-      : undefined;
-  if (result?.kind === "decided" && result.applied) return result.record;
-  deps.picker.withdraw(id);
-  const record = { ...task.working, forced: true };
-  await replica.commit(task, record);
-  return record;
-}
-
 async function remove(
   deps: TaskActionsDeps,
   id: TaskId,
@@ -260,41 +196,6 @@ async function remove(
   await replica.commit(found, record);
   await ports.files.remove(id);
   return record;
-}
-
-/**
- * Runs `work` on a pending submission under its key lock. Returns undefined if it is not pending.
- * If it was decided just now, the key may belong to a different task, which `work` must not give
- * up.
- */
-async function withPending<T>(
-  deps: TaskActionsDeps,
-  id: TaskId,
-  revisions: Revisions,
-  work: (draft: TaskRecord) => Promise<T>,
-): Promise<T | undefined> {
-  const { keyedSubmitter, pendingSubmissions } = deps;
-  if (!pendingSubmissions.has(id)) return undefined;
-  return keyedSubmitter.withKeyLock(id, async () => {
-    if (!pendingSubmissions.has(id)) return undefined;
-    const draft = await recordOf(deps, id);
-    assertRevisionOf(draft, revisions);
-    return work(draft);
-  });
-}
-
-async function dropPending(
-  { pendingSubmissions, ports }: TaskActionsDeps,
-  draft: TaskRecord,
-): Promise<TaskRecord> {
-  await ports.store.write(pendingSubmissions.drop(draft.id));
-  return { ...draft, forced: true };
-}
-
-/** Stops the attempt's processes on this node, even if a previous identity started them. */
-function stopLocalProcesses({ drivers }: TaskActionsDeps, { id, working }: LiveTask): void {
-  const { value } = working.decided;
-  if (value.phase === "CLAIMED") drivers.stop(id, value.n, givenUpGraceMs);
 }
 
 function expire(deps: TaskActionsDeps, task: LiveTask): void {

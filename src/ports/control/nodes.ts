@@ -1,5 +1,10 @@
 import type { NodeView, Rotation } from "../../core/membership/node-view.ts";
-import type { EvacuationProgress, Removal, RemovalPreview } from "../../core/membership/removal.ts";
+import type {
+  Recovery,
+  EvacuationProgress,
+  Removal,
+  RemovalPreview,
+} from "../../core/membership/removal.ts";
 
 /** Manages the members of the cluster. */
 export interface NodeControl {
@@ -31,6 +36,12 @@ export interface NodeControl {
    * @throws NODE_UNKNOWN, TRANSITION_ILLEGAL
    */
   removeNode(nameOrId: string): Promise<Removal>;
+  /**
+   * Removes the nodes, and lets the tasks that are stranded without them continue. Repeat it while
+   * `remaining` is above 0.
+   * @throws NODE_UNKNOWN, TRANSITION_ILLEGAL, NODE_AWAY, FEATURE_UNSUPPORTED
+   */
+  recover(namesOrIds: readonly string[], isDryRun?: boolean): Promise<Recovery>;
   /** The token with which another machine can join the cluster. */
   joinToken(): string;
   /**

@@ -302,6 +302,11 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
     wrong: ["/node/otter/uncordon", "NODE_UNKNOWN"],
     boundary: ["/node/rabbit/uncordon", 200],
   },
+  "POST /cluster/recovery": {
+    right: ["/cluster/recovery", 200],
+    wrong: ["/cluster/recovery?nodes=otter", "NODE_UNKNOWN"],
+    boundary: ["/cluster/recovery?nodes=rabbit&dryRun=true", "TRANSITION_ILLEGAL"],
+  },
   "POST /cluster/evacuation": {
     right: ["/cluster/evacuation?nodes=rabbit", "TRANSITION_ILLEGAL"],
     wrong: ["/cluster/evacuation?nodes=otter", "NODE_UNKNOWN"],

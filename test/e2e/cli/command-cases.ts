@@ -1,5 +1,6 @@
 import { approvalCases } from "./approval-cases.ts";
 import { poolCases } from "./pool-cases.ts";
+import { removalCases } from "./removal-cases.ts";
 import { webCases } from "./web-cases.ts";
 import { workerCases } from "./worker-cases.ts";
 
@@ -55,11 +56,7 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     wrong: ["blanket doctor otter", 2],
     boundary: [`blanket doctor ${nobody}`, 3],
   },
-  drain: {
-    right: ["blanket drain otter -u $OTHER", 0],
-    wrong: ["blanket drain badger", 4],
-    boundary: ["blanket drain", 2],
-  },
+  ...removalCases,
   edit: {
     right: ["blanket edit $WAITING --priority 5", 0],
     wrong: ["blanket edit $RUNNING --priority 5", 5],

@@ -89,8 +89,8 @@ export const groupBugs: Bugs = {
     changes: [
       {
         file: "src/engine/groups/member-rows.ts",
-        text: "if (found.length >= expected) return found;",
-        fault: "if (true) return found;",
+        text: "if (missing <= 0) return rows;",
+        fault: "if (true) return rows;",
       },
     ],
   },

@@ -8,6 +8,7 @@ import {
   findNode,
   listNodes,
   previewRemoval,
+  recover,
   removeNode,
   rotateSecret,
   showEvacuation,
@@ -30,6 +31,7 @@ export function serveNodes(app: FastifyInstance, { control }: RouteDeps<NodeCont
   serve(app, evacuateNodes, ({ query }) => control.evacuate(query.nodes.split(",")));
   serve(app, showEvacuation, ({ params }) => control.evacuationProgress(params.id));
   serve(app, previewRemoval, ({ query }) => control.previewRemoval(query.nodes?.split(",") ?? []));
+  serve(app, recover, ({ query }) => control.recover(query.nodes?.split(",") ?? [], query.dryRun));
   serve(app, removeNode, async ({ params }, reply) => {
     const removal = await control.removeNode(params.id);
     return reply.code(removal.remaining > 0 ? 202 : 200).send(removal);

@@ -11,6 +11,7 @@ import { Command } from "../../ui/copy.tsx";
 import { FormDialog } from "../../ui/form-dialog.tsx";
 import { Icon } from "../../ui/icon.tsx";
 import { isPresent, type NodeProps } from "./health.tsx";
+import { Recover } from "./recover.tsx";
 
 /** The states of a task that occupies its node. */
 const occupying = "CLAIMED,RUNNING,HELD";
@@ -19,7 +20,8 @@ export function NodeActions({ node }: { readonly node: NodeView }) {
   // An open dialog keeps its meaning if someone else cordons the node.
   const [asked, setAsked] = useState<"Drain" | "Evacuate">();
   const { id, name, cordoned, leaving } = node;
-  if (!isPresent(node) || !can("admin")) return null;
+  if (!can("admin")) return null;
+  if (!isPresent(node)) return node.state === "dead" ? <Recover /> : null;
   // A cordoned node is draining already, so only the evacuation is left to offer.
   const verb = cordoned ? "Evacuate" : "Drain";
 

@@ -1,0 +1,117 @@
+import { takeoverFeature } from "../../core/features.ts";
+import type { NodeId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import {
+  type Fate,
+  type FateView,
+  type Recovery,
+  recountDelayMs,
+} from "../../core/membership/removal.ts";
+import { sleep } from "../../core/sleep.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import { isStranded } from "../consensus/take-over.ts";
+import { isTemporary } from "../groups/availability.ts";
+import type { KnownProgressDeps } from "../groups/retry/known-progress.ts";
+import {
+  assertAllReachable,
+  isDisowned,
+  type TaskTakeover,
+  unfinishedTasks,
+} from "../groups/task-takeover.ts";
+import { assertClusterSupports } from "../membership/feature-gate.ts";
+import { hasQuorum, movableRecords } from "./held-votes.ts";
+import { countTakeovers, previewRemoval, type RemovalDeps, willKeysMove } from "./removal.ts";
+
+export interface RecoverDeps extends RemovalDeps, KnownProgressDeps {
+  readonly taskTakeover: TaskTakeover;
+}
+
+/**
+ * Permanently removes the nodes, and takes over the tasks that are stranded without them. It waits
+ * for a limited time, and is safe to repeat. @throws NODE_AWAY, FEATURE_UNSUPPORTED
+ */
+export async function recover(
+  deps: RecoverDeps,
+  lost: readonly NodeId[],
+  isDryRun: boolean,
+): Promise<Recovery> {
+  const { members, ports } = deps;
+  const plan = await planRecovery(deps, lost);
+  if (isDryRun) return plan;
+  const deadline = ports.clock.monotonic() + limits.removalWaitMsMax;
+  for (const id of lost) await deps.membership.retire(id);
+  for (;;) {
+    if (unfinishedTasks(deps).some((task) => isStranded(members, task))) {
+      // The other nodes may not have heard of the removal yet.
+      await deps.taskTakeover.request().catch((error: unknown) => {
+        if (!isTemporary(error)) throw error;
+      });
+    }
+    const remaining = countRemaining(deps);
+    const isOver = ports.clock.monotonic() >= deadline || deps.session.phase !== "ready";
+    if (remaining === 0 || isOver) return { ...plan, remaining };
+    await sleep(ports.clock, recountDelayMs(remaining));
+  }
+}
+
+async function planRecovery(deps: RecoverDeps, lost: readonly NodeId[]): Promise<Recovery> {
+  const { members } = deps;
+  const isGone = (id: NodeId): boolean => lost.includes(id) || members.isRetired(id);
+  const nodes = lost.filter((id) => !members.isRetired(id));
+  const { strandedRecords: records, pinned, filesLost } = await previewRemoval(deps, nodes);
+  const tasks = unfinishedTasks(deps).filter(({ forced }) => !forced);
+  if (records > 0 || tasks.some((task) => !hasQuorum(votersOf(task), members.isAlive))) {
+    assertAllReachable(members, lost);
+    assertClusterSupports(deps, { requires: [takeoverFeature] }, "a recovery");
+  }
+  const byFate = Map.groupBy(tasks, (task) => fateOf(deps, task, isGone));
+  function view(fate: Fate): FateView {
+    const those = byFate.get(fate) ?? [];
+    return {
+      count: those.length,
+      ids: those.slice(0, limits.strandedNamedMax).map(({ id }) => id),
+    };
+  }
+  return {
+    nodes: nodes.map(members.nameOf),
+    running: view("running"),
+    waiting: view("waiting"),
+    rerun: view("rerun"),
+    givenUp: view("givenUp"),
+    records,
+    pinned,
+    filesLost,
+    remaining: tasks.length - (byFate.get(undefined)?.length ?? 0) + records,
+  };
+}
+
+function fateOf(
+  deps: RecoverDeps,
+  task: TaskRecord,
+  isGone: (id: NodeId) => boolean,
+): Fate | undefined {
+  const { value, spec } = task.decided;
+  const isDecidable = hasQuorum(votersOf(task), (id) => !isGone(id));
+  if (!isDecidable && isDisowned(deps, task)) return "givenUp";
+  if (value.phase === "CLAIMED" && isGone(value.owner))
+    return spec.onLost === "rerun" && !value.stop ? "rerun" : "givenUp";
+  if (isDecidable) return undefined;
+  return value.phase === "CLAIMED" || spec.progress !== undefined ? "running" : "waiting";
+}
+
+function countRemaining(deps: RecoverDeps): number {
+  const { members } = deps;
+  const removed = members.all().flatMap(({ member: { id } }) => (members.isRetired(id) ? id : []));
+  const unsettled = unfinishedTasks(deps).filter((task) => {
+    const { value } = task.decided;
+    return (
+      isStranded(members, task) || (value.phase === "CLAIMED" && members.isRetired(value.owner))
+    );
+  });
+  return (
+    unsettled.length +
+    movableRecords(deps, new Set(removed)).length +
+    countTakeovers(deps) +
+    Number(removed.some((id) => willKeysMove(deps, id)))
+  );
+}
