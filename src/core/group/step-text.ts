@@ -1,8 +1,10 @@
 // What a step takes from elsewhere, as far as its text shows.
 
+import type { Environment } from "../task-type/environment.ts";
 import type { Step, TaskType } from "../task-type/task-type.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import { variablePrefix } from "./plan.ts";
+import { filled } from "./step-controls.ts";
 import { stepsAbove } from "./step-order.ts";
 
 /** The commands, variables and conditions of a step. `target` is the type that it runs, if any. */
@@ -73,15 +75,45 @@ export function amongAbove(
 }
 
 /**
- * Returns a function that picks the files on which a step depends: those that its text names, and
- * those that no step names, because a script may read them. `texts` are those of all steps.
+ * Returns the files on which each step depends. A step is independent of a file only if another
+ * step names it, and this one has no way to reach it. `texts` are those of `steps`.
  */
-export function createFileFilter(
-  files: readonly FileReference[],
+export function filesOfSteps(
+  steps: readonly Step[],
   texts: readonly string[],
-): (text: string) => readonly FileReference[] {
-  const unnamed = new Set(files.filter((file) => !texts.some((text) => names(text, file))));
-  return (text) => files.filter((file) => unnamed.has(file) || names(text, file));
+  files: readonly FileReference[],
+  variables: Environment,
+): readonly (readonly FileReference[])[] {
+  const byName = new Map(steps.map((step) => [step.name, step]));
+  const needsOf = ({ needs }: Step) => needs.flatMap((name) => byName.get(name) ?? []);
+  const sheets = steps.flatMap((step) =>
+    step.items?.kind === "sheet"
+      ? { path: filled(step.items.file, variables), above: stepsAbove(step, needsOf) }
+      : [],
+  );
+  const named = new Set(files.filter((file) => texts.some((text) => names(text, file))));
+  const values = Object.values(variables).join("\n");
+  return steps.map((step, number) => {
+    const text = texts[number] ?? "";
+    const used = Object.entries(variables).filter(([name]) => expands(text, name));
+    const expanded = [text, ...used.map(([, value]) => value)].join("\n");
+    // Items, expansions, globs and the content of a file can lead to any other file.
+    const mayReachAny =
+      step.items !== undefined ||
+      /[$`*?[{%]/.test(text) ||
+      files.some((file) => names(`${text}\n${values}`, file));
+    return files.filter((file) => {
+      const readers = sheets.filter(({ path }) => path === file.path && !file.unpack);
+      if (readers.length === 0) return mayReachAny || !named.has(file);
+      // Otherwise one changed row would repeat every member.
+      const isExempt = step.items !== undefined || readers.some(({ above }) => above.has(step));
+      return isExempt ? names(expanded, file) : mayReachAny;
+    });
+  });
+}
+
+function expands(text: string, variable: string): boolean {
+  return ["$", "${", "{{.", "{{ .", "%"].some((start) => text.includes(start + variable));
 }
 
 function names(text: string, { path }: FileReference): boolean {

@@ -6,8 +6,7 @@ import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature } from "../../core/features.ts";
 import { isGroup, isInputFile, type Plan, planPath, type PlanStep } from "../../core/group/plan.ts";
 import type { WorkflowSpec } from "../../core/group/progress.ts";
-import { filled } from "../../core/group/step-controls.ts";
-import { createFileFilter, textOf } from "../../core/group/step-text.ts";
+import { filesOfSteps, textOf } from "../../core/group/step-text.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { needsOf } from "../../core/placement/eligible.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
@@ -71,12 +70,14 @@ export async function pinPlan(
   const includes = await includesOf(deps, run, pins.get(type.name));
   const files = [...includes, ...submission.files.filter((file) => !isInputFile(file))];
   const texts = steps.map(([{ step, target }]) => textOf(step, target));
-  const filesFor = createFileFilter(files, [...texts, ...sheetsOf(run)]);
+  const variables = mergedEnvironment(type, submission.environment);
+  const declared = steps.map(([{ step }]) => step);
+  const stepFiles = filesOfSteps(declared, texts, files, variables);
   const numbers = new Map(steps.map(([{ step }], number) => [step.name, number]));
   const linked = steps.map(([inRun, planned], number): PlanStep => {
     const { spec } = planned;
     const { entry, version: typeVersion = "" } = pins.get(spec.type) ?? {};
-    const used = [...filesFor(texts[number] ?? ""), ...((inRun.target && entry?.includes) ?? [])];
+    const used = [...(stepFiles[number] ?? []), ...((inRun.target && entry?.includes) ?? [])];
     return {
       ...planned,
       ...controlsOf(run, inRun, (name) => numbers.get(name) ?? 0),
@@ -103,14 +104,6 @@ export async function pinPlan(
 
 function takesFiles({ items }: Step): boolean {
   return items?.kind === "sheet" || items?.kind === "glob";
-}
-
-/** The files of items. A change to one concerns only the members whose items have changed. */
-function sheetsOf({ type, submission }: Run): readonly string[] {
-  const variables = mergedEnvironment(type, submission.environment);
-  return (type.steps ?? []).flatMap(({ items }) =>
-    items?.kind === "sheet" ? filled(items.file, variables) : [],
-  );
 }
 
 /** The files that a node's own type includes are stored only if they may hold items. */

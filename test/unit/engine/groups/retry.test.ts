@@ -172,6 +172,50 @@ test("a changed upload repeats the steps that name it, or all if none does", asy
   expect(await after("lib.sh")).toEqual(["a: changed", "b: changed"]);
 });
 
+describe("an upload that another step names", () => {
+  async function retried(steps: string, changed: string, environment = {}) {
+    const { workflow, upload, ended, retryWith, labels, runs } = await startGroupCluster(alone);
+    const sheet = "path\ndata/1\ndata/2\n";
+    const texts = { "s.csv": sheet, "data/1": "1", "data/2": "2", "run.sh": "cat data/1" };
+    const files = await Promise.all(Object.entries(texts).map(([at, text]) => upload(at, text)));
+    const toml = `[steps]\nother = { command = "echo data run.sh s.csv" }\n${steps}`;
+    const run = await ended(await workflow(toml, { files, environment }));
+    expect(run.state).toBe("SUCCESS");
+    runs.length = 0;
+    const edit = { files: [await upload(changed, `${sheet}data/3\n`)] };
+    const plan = actions(await retryWith(run, { edit }));
+    await ended(run);
+    return { plan, ran: labels().filter((label) => !label.startsWith("echo")) };
+  }
+
+  test.each([
+    ["a sheet", 'command = "calc", each = { file = "s.csv" }', {}],
+    ["a list", 'command = "calc", each = ["data/1"]', {}],
+    ["a variable that it expands", 'command = "calc $A$B/$N"', { A: "da", B: "ta" }],
+    ["a variable that its program reads", 'command = "calc"', { IN: "data/1" }],
+    ["a script", 'command = "sh run.sh"', {}],
+    ["the paths in a sheet", 'command = "calc s.csv"', {}],
+    ["a glob", 'command = "calc */*"', {}],
+  ])("repeats a step that may reach it through %s", async (_, keys, environment) => {
+    const { plan } = await retried(`calc = { ${keys} }`, "data/1", environment);
+    expect(plan).toContain("calc: changed");
+  });
+
+  test("repeats a step that follows an array", async () => {
+    const steps =
+      'a = { command = "a", array = "1-2" }\nb = { command = "b", each = { follow = "a" } }';
+    expect((await retried(steps, "data/1")).plan).toContain("b: changed");
+  });
+
+  test("repeats only the new row of a sheet, and the scripts beside the array", async () => {
+    const steps = `up = { command = "sh run.sh up" }
+side = { command = "sh run.sh side" }
+calc = { command = "calc", each = { file = "{{.SHEET}}" }, needs = ["up"] }`;
+    const { ran } = await retried(steps, "s.csv", { SHEET: "s.csv" });
+    expect(ran.toSorted()).toEqual(["calc/data/3", "sh run.sh side"]);
+  });
+});
+
 test("a retry starts the members that never ran before those that failed", async () => {
   const { script, job, ended, retry, labels } = await startGroupCluster();
   Object.assign(script, { "s/2": { exits: [1] }, "s/4": { exits: [1] } });
