@@ -114,11 +114,11 @@ test("a full pool fits in a spec, with any mix of permits and recent starts", ()
       (index) => waiterOf(index, { lane: String(index).padStart(12, "0"), rule }),
     );
     pool = grant(pool, applicants);
-    pool = settle(pool, () => "started", 1_900_000_000_000);
+    pool = settle(pool, () => "started", 1_900_000_000_000, () => false);
     expect(specSizeBytes(namedSpec("pool", "p".repeat(193), pool))).toBeLessThan(
       limits.specBytesMax,
     );
-    pool = settle(pool, () => "spent", 1_900_000_000_000);
+    pool = settle(pool, () => "spent", 1_900_000_000_000, () => false);
   }
   expect(pool.starts.length).toBeGreaterThan(800);
 });

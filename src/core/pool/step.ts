@@ -72,13 +72,18 @@ const clockOffMsMax = 30_000;
 
 /**
  * Removes the permits that have ended, and moves the starts that were seen into `starts`. Returns
- * the same object if nothing changes.
+ * the same object if nothing changes. `now` is the latest time that it can be.
  */
-export function settle(pool: Pool, stateOf: (permit: Permit) => PermitState, now: number): Pool {
+export function settle(
+  pool: Pool,
+  stateOf: (permit: Permit) => PermitState,
+  now: number,
+  isOver: (entry: Starts) => boolean,
+): Pool {
   const permits: Permit[] = [];
   const starts = pool.starts.flatMap((entry): Starts[] => {
     const [lane, until, count, periodMs] = entry;
-    if (until <= now) return [];
+    if (isOver(entry)) return [];
     const latest = endOf(now, periodMs);
     return [until > latest + clockOffMsMax ? [lane, latest, count, periodMs] : entry];
   });

@@ -83,6 +83,7 @@ async function work(state: State, name: string): Promise<AgainInMs> {
     id: namedId(state.deps.ports.hash, "pool", name),
     isRepairing: false,
     idleSince: new Map(),
+    countedSince: new Map(),
     passedOver: new Map(),
     deleted: new Set(),
   };
@@ -123,8 +124,7 @@ async function advance(
   turns.forget(active.id);
   if (hasRepairs) void repair(deps, active, plan);
   if (plan.next !== pool && !(await change(deps, record, plan))) return retryMs;
-  const endsAt = Math.min(...plan.next.starts.map(([, until]) => until));
-  return Math.min(recheckMs, Math.max(1, endsAt - deps.scheduleClock.changeTime()));
+  return Math.min(recheckMs, Math.max(1, plan.endsInMs));
 }
 
 /** A pool has no voters before its first use, so all live nodes take turns. */

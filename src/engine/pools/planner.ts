@@ -1,6 +1,6 @@
 import { type Needs, needsKey, needsOf } from "../../core/placement/eligible.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
-import { excessOf, type Pool } from "../../core/pool/pool.ts";
+import { excessOf, type Permit, type Pool, type Starts } from "../../core/pool/pool.ts";
 import { grant, settle } from "../../core/pool/step.ts";
 import type { Waiter } from "../../core/pool/waiters.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -28,6 +28,8 @@ export interface PlannerDeps extends HoldersDeps {
 export interface PoolMemory {
   /** Since when each permit has been unclaimed or unknown (monotonic). */
   idleSince: ReadonlyMap<string, number>;
+  /** Since when each entry of `starts` has been known (monotonic). */
+  countedSince: ReadonlyMap<string, number>;
   /** When tasks with these needs last had to give a permit back (monotonic). */
   readonly passedOver: Map<string, number>;
   /** The permits, by `keyOf`, whose tasks no member has a record of. */
@@ -44,6 +46,8 @@ export interface PoolPlan {
   readonly next: Pool;
   /** The time for which `next` was computed, in Unix milliseconds. */
   readonly now: number;
+  /** When the next start stops counting against a rate; Infinity if none counts. */
+  readonly endsInMs: number;
   /** Open tasks whose permits should be taken back. */
   readonly unused: readonly TaskRecord[];
   /** Holders whose records should be fetched from other nodes. */
@@ -67,7 +71,11 @@ export async function planPool(
   });
   const states = new Map(holders.map(({ permit, state }) => [permit, state]));
   const now = deps.scheduleClock.changeTime();
-  const settled = settle(pool, (permit) => states.get(permit) ?? "unknown", now);
+  const leftMs = timeLeft(deps, pool, memory, now);
+  // Cluster time lags after the clocks were set forward, and would date a start in the past.
+  const latest = Math.max(now, deps.ports.clock.now());
+  const stateOf = (permit: Permit) => states.get(permit) ?? "unknown";
+  const settled = settle(pool, stateOf, latest, (entry) => leftMs(entry) <= 0);
   const idle = longIdle(deps, holders, memory);
   const unclaimed = idle.filter(({ state }) => state === "unclaimed");
   const unused = new Set([
@@ -77,8 +85,23 @@ export async function planPool(
   return {
     next: grant(settled, applicants(deps, name, settled, memory)),
     now,
+    endsInMs: Math.min(...settled.starts.map(leftMs)),
     unused: [...unused].flatMap(({ record }) => record ?? []),
     missing: idle.filter(({ state }) => state === "unknown"),
+  };
+}
+
+/**
+ * An entry from a fast clock ends too late, so it also ends once it has been known for a period.
+ */
+function timeLeft({ ports }: PlannerDeps, { starts }: Pool, memory: PoolMemory, now: number) {
+  const at = ports.clock.monotonic();
+  const known = memory.countedSince;
+  const sinceOf = (entry: Starts) => known.get(entry.join()) ?? at;
+  memory.countedSince = new Map(starts.map((entry) => [entry.join(), sinceOf(entry)]));
+  return (entry: Starts): number => {
+    const [, until, , periodMs] = entry;
+    return Math.min(until - now, sinceOf(entry) + periodMs - at);
   };
 }
 

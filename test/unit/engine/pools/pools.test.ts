@@ -86,6 +86,27 @@ test("a rate holds in every period, also after the workers were busy", async () 
   expect(Math.max(...gaps)).toBeLessThan(5_500);
 });
 
+test("a rate holds when all clocks have just been set forward", async () => {
+  const cluster = await withType('rate = "2/5s"');
+  await allEnd(cluster, await jobs(cluster, "first", 1));
+  await cluster.pass(10_000);
+  for (const name of trio) cluster.machines[name].clock.set(3_600_000);
+  await allEnd(cluster, await jobs(cluster, "call", 4));
+  const starts = cluster.runsOf("call").map(({ startedAt }) => startedAt);
+  expect(starts[2] - starts[0]).toBeGreaterThanOrEqual(5_000);
+});
+
+test.each([20_000, 3_600_000])("a voter that is %i ms ahead keeps to the rate", async (aheadMs) => {
+  const cluster = await startGroupCluster(["rabbit", "otter"]);
+  await cluster.apply("db", 'command = "true"\n[concurrency]\nrate = "1/1500ms"');
+  cluster.machines["rabbit"].clock.set(aheadMs);
+  await cluster.pass(20_000);
+  await jobs(cluster, "call", 8);
+  await cluster.until("the first starts", async () => cluster.runs.length > 0);
+  await cluster.pass(7_000);
+  expect(cluster.runs).toHaveLength(5);
+});
+
 test("pool set applies to waiting tasks and to unused permits, until it is reset", async () => {
   const cluster = await withType("limit = 20", ["rabbit"]);
   cluster.script["early"] = { runMs: 2_000 };
