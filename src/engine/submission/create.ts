@@ -97,7 +97,7 @@ export function createCreator(deps: CreatorDeps): Creator {
 }
 
 async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<TaskRecord> {
-  const { ports, options, session, members } = state.deps;
+  const { ports, options, session, members, replica } = state.deps;
   const unresponsive = new Set<NodeId>();
   for (;;) {
     session.seq += 1;
@@ -113,7 +113,9 @@ async function create(state: State, spec: TaskSpec, retryOf?: TaskId): Promise<T
     const persisted = (session.isLeaving ? persistAndHandOver : persist)(state, tentative);
     const result = await persisted.finally(() => (state.creating -= 1));
     if (result.kind === "counts") return tentative.task.published ?? tentative.task.working;
-    if (result.kind === "unsure") throw unconfirmed(tentative.task.id);
+    // After a store failure, recovery has read the task back, and it may already be running.
+    const isReloaded = replica.live(id) !== tentative.task;
+    if (result.kind === "unsure" || isReloaded) throw unconfirmed(id);
     await abandon(state, tentative);
     for (const node of result.silent) unresponsive.add(node);
   }

@@ -96,3 +96,27 @@ it("the second of two nodes is asked again for its copy before a task is accepte
   const { id } = await cluster.submit("rabbit", 0, { tags: ["nowhere"] });
   expect(machines.otter.disk().get("task", id)).toBeDefined();
 });
+
+it("a create that was read back after a store failure is not replaced by a second task", async () => {
+  const { machines, weather, ...cluster } = await start();
+  const { rabbit } = machines;
+  const submit = (tags: string[]) =>
+    rabbit
+      .ask((control) => control.submit({ type: "plain", environment: {}, tags, files: [] }, "test"))
+      .catch((error: unknown) => error);
+  for (const other of others) weather.cut("rabbit", other);
+  const answer = submit(["nowhere"]);
+  await cluster.pass(20);
+  rabbit.disk().fault = { isWritten: false, isUnreadable: false };
+  void submit([]);
+  await cluster.pass(20);
+  rabbit.disk().fault = undefined;
+  await cluster.pass(5_000);
+  for (const other of others) weather.mend("rabbit", other);
+  await cluster.pass(30_000);
+  for (const name of ["rabbit", ...others] as const) {
+    const tasks = await cluster.ask(name, (control) => control.list({}, page));
+    expect(tasks).toHaveLength(1);
+    expect(await answer).toMatchObject({ code: "TASK_UNDECIDED", details: { id: tasks[0].id } });
+  }
+});
