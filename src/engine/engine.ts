@@ -157,5 +157,5 @@ function listenToDrivers(services: TaskServices): void {
  */
 function isFounder({ session, options, members, keySpace }: NodeServices): boolean {
   if (session.isSyncing || options.seeds.length > 0 || keySpace.isKnown()) return false;
-  return !keySpace.isDamaged() || members.isAlone();
+  return !keySpace.isDamaged() || (members.isAlone() && !members.isAnyStopped());
 }

@@ -58,6 +58,11 @@ export interface Members {
   isFirstOfAll(): boolean;
   /** The node for which `isFirstOfAll` holds, if any. */
   firstOfAll(): NodeId | undefined;
+  /**
+   * Whether a member was stopped without being drained. It may be a newer voter of any record, or
+   * have a newer copy, so nothing is taken over until it is back or removed.
+   */
+  isAnyStopped(): boolean;
   /** False if a live peer may know of a member that this node has not heard of. */
   isListComplete(): boolean;
   /** The other members that are alive. */
@@ -147,6 +152,10 @@ export function createMembers(deps: MembersDeps): Members {
     unreachableCount: () => currentMembers(state).filter((id) => !isNodeAlive(state, id)).length,
     isFirstOfAll: () => firstOfAll(state) === self,
     firstOfAll: () => firstOfAll(state),
+    isAnyStopped: () =>
+      all(state).some(
+        ({ status, member }) => status === "left" && !member.temporary && !member.leaving,
+      ),
     isListComplete() {
       const membership = deps.membership();
       return others(state).every((peer) => membership && agreesOnMembers(membership, peer));

@@ -48,7 +48,8 @@ async function takeOverOrphans(deps: NamedTakeoverDeps): Promise<void> {
 
 function orphans({ session, members, named, replica }: NamedTakeoverDeps): readonly TaskRecord[] {
   if (session.phase !== "ready" || session.isSyncing || !members.isFirstOfAll()) return [];
-  if (!members.all().some(({ status }) => status === "retired")) return [];
+  if (members.isAnyStopped() || !members.all().some(({ status }) => status === "retired"))
+    return [];
   return named
     .records()
     .flatMap(({ id }) => replica.live(id)?.working ?? [])

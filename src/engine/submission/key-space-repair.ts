@@ -1,6 +1,5 @@
 import type { NodeId } from "../../core/ids.ts";
 import { evacuateFeature } from "../../core/membership/removal.ts";
-import type { SeenMember } from "../../core/membership/view.ts";
 import { quorum } from "../../core/register/value.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { errorMessage, type Session } from "../base/session.ts";
@@ -191,17 +190,12 @@ function takeoverDelayMs(deps: KeySpaceRepairDeps): number {
  */
 function shouldTakeOver(deps: KeySpaceRepairDeps): boolean {
   const { members, session } = deps;
-  if (session.isSyncing) return false;
+  if (session.isSyncing || members.isAnyStopped()) return false;
   const current = deps.keySpace.voters();
   if (current !== undefined && isNeededVoteLost(deps, current)) return members.areAllAlive();
   const remaining = current?.voters.filter((id) => !members.isRetired(id)) ?? [];
   if (current !== undefined && remaining.length >= quorum(current.voters.length)) return false;
-  return members.isFirstOfAll() && (current === undefined || !members.all().some(isStopped));
-}
-
-/** A stopped node that was not drained may be one of newer voters, and know their keys. */
-function isStopped({ status, member }: SeenMember): boolean {
-  return status === "left" && !member.temporary && !member.leaving;
+  return members.isFirstOfAll();
 }
 
 /** Whether this node's vote is damaged, and no quorum is possible without it. */

@@ -59,6 +59,26 @@ test("without a quorum nothing changes, until the lost nodes are removed", async
   expect(await setAt(cluster, "badger", "NEW")).toMatchObject({ created: true });
 });
 
+test("a record is taken over only when a stopped node, which may have a newer one, is back", async () => {
+  const cluster = await startVirtualCluster({ ...three, fox: { isLate: true } });
+  await cluster.pass(10_000);
+  await setAt(cluster, "rabbit");
+  await cluster.start("fox");
+  await cluster.pass(10_000);
+  cluster.machines.fox.stopDaemon(false);
+  await cluster.pass(5_000);
+  for (const name of ["rabbit", "otter"] as const) cluster.machines[name].cutPower();
+  await cluster.pass(40_000);
+  for (const name of ["rabbit", "otter"]) {
+    await cluster.ask("badger", (control) => control.removeNode(name));
+  }
+  await cluster.pass(10_000);
+  await expect(setAt(cluster, "badger")).rejects.toMatchObject({ code: "TASK_UNDECIDED" });
+  await cluster.start("fox");
+  await cluster.pass(10_000);
+  expect(await setAt(cluster, "badger")).toMatchObject({ created: false });
+});
+
 test("in a larger cluster, records spread over all nodes", async () => {
   const cluster = await startVirtualCluster({ ...three, fox: {}, hare: {} });
   await cluster.pass(10_000);

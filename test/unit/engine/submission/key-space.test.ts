@@ -129,3 +129,38 @@ it("a node takes over only when a stopped one, which may know more keys, is back
     2,
   );
 });
+
+it.each([
+  ["rabbit", "otter"],
+  ["otter", "rabbit"],
+] as const)("%s, whose record is damaged, waits for a stopped %s", async (damaged, stopped) => {
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: {} });
+  cluster.machines[stopped].stopDaemon(false);
+  await cluster.pass(5_000);
+  const disk = cluster.machines[damaged].disk();
+  cluster.machines[damaged].killDaemon();
+  disk.damage("task", keySpace);
+  await cluster.start(damaged);
+  await cluster.pass(60_000);
+  await expect(cluster.submit(damaged, 0, { key })).rejects.toMatchObject({
+    code: "TASK_UNDECIDED",
+  });
+  await cluster.start(stopped);
+  await cluster.until("it has heard", async () => !disk.isDamaged("task", keySpace));
+  await cluster.reaches(damaged, (await cluster.submit(damaged, 0, { key })).id, "SUCCESS");
+});
+
+it("a voter whose vote is damaged takes over only when a stopped node is back", async () => {
+  const cluster = await startVirtualCluster({ rabbit: {}, otter: {} });
+  const { rabbit, otter } = cluster.machines;
+  otter.stopDaemon(false);
+  await cluster.pass(5_000);
+  rabbit.killDaemon();
+  loseOnlyVote(rabbit.disk());
+  await cluster.start("rabbit");
+  await cluster.pass(60_000);
+  const { id, state } = await cluster.submit("rabbit", 0, { key });
+  expect(state).toBe("HELD");
+  await cluster.start("otter");
+  await cluster.reaches("rabbit", id, "SUCCESS");
+});
