@@ -107,6 +107,7 @@ test("the index grants the same permits as a pass over all waiting tasks", () =>
 });
 
 test("a full pool fits in a spec, with any mix of permits and recent starts", () => {
+  const isOver = () => false;
   const rule = { pool: "p", limit: 400, rate: { count: 1, periodMs: limits.ratePeriodMsMax } };
   let pool = emptyPool;
   for (let round = 0; round < 12; round += 1) {
@@ -114,11 +115,11 @@ test("a full pool fits in a spec, with any mix of permits and recent starts", ()
       (index) => waiterOf(index, { lane: String(index).padStart(12, "0"), rule }),
     );
     pool = grant(pool, applicants);
-    pool = settle(pool, () => "started", 1_900_000_000_000, () => false);
+    pool = settle(pool, () => "started", 1_900_000_000_000, isOver);
     expect(specSizeBytes(namedSpec("pool", "p".repeat(193), pool))).toBeLessThan(
       limits.specBytesMax,
     );
-    pool = settle(pool, () => "spent", 1_900_000_000_000, () => false);
+    pool = settle(pool, () => "spent", 1_900_000_000_000, isOver);
   }
   expect(pool.starts.length).toBeGreaterThan(800);
 });
