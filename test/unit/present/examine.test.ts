@@ -108,6 +108,17 @@ describe("a fault", () => {
   });
 });
 
+it("names another node whose disk is full, even once that has put it out of sync", () => {
+  const full = { ...otter, lag: 60, disk: { ...disk, freeBytes: 0 } };
+  expect(examine({ ...sound, nodes: [rabbit, full] }, now)).toContainEqual(
+    expect.objectContaining({
+      severity: "bad",
+      about: "disk",
+      text: expect.stringMatching(/^otter .* 0 B of 100 GB free/),
+    }),
+  );
+});
+
 const polling = { memory: "polling", cpus: "none", pids: "polling", reason: "r" };
 
 it.each<[string, Partial<Facts>]>([
