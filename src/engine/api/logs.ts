@@ -12,7 +12,7 @@ import { createResultFiles } from "../files/result-files.ts";
 import { createLogFiles } from "../logs/kept-tail.ts";
 import { readLogEvents } from "../logs/line-reader.ts";
 import { readLogOrder } from "../logs/order.ts";
-import { readLogBytes, type ReaderDeps, type LogReading } from "../logs/reader.ts";
+import { isLogAway, readLogBytes, type ReaderDeps, type LogReading } from "../logs/reader.ts";
 import { bytePosition, logTail, tailPosition } from "../logs/tail.ts";
 import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
@@ -106,17 +106,30 @@ async function openStream<Event>(
   const id = await findAttempt(deps, idOrPrefix, request.attempt);
   // Fail now if the node with the log is unreachable. Once streaming starts, it is too late to
   // return an error status.
-  await files
+  const from = await files
     .logSize(id, "stdout", request.attempt ?? request.from.attempt)
+    .then(() => startOf(state, id, request))
     .catch(async (error: unknown) => {
-      const isGone = error instanceof BlanketError && error.code === "FILES_GONE";
-      if (!isGone || !request.follow || request.attempt !== undefined) throw error;
-      // A follower of an unfinished task waits for its next attempt.
-      if (isFinal(deps.presenter.stateOf(await deps.lookup.record(id)))) throw error;
+      if (!(await awaitsNextAttempt(deps, id, request, error))) throw error;
+      return request.from;
     });
-  const from = await startOf(state, id, request);
   const releaseSlot = deps.streamSlots.take(signal);
   return events(state, { ...request, id, from, signal }, read, releaseSlot);
+}
+
+/** Whether a follower that cannot read an attempt can expect the output of a later one. */
+async function awaitsNextAttempt(
+  deps: LogApiDeps,
+  id: TaskId,
+  { follow, attempt, from }: LogRequest,
+  error: unknown,
+): Promise<boolean> {
+  if (!follow || attempt !== undefined || !isLogAway(error)) return false;
+  const record = await deps.lookup.record(id);
+  const { spec, value } = record.decided;
+  if ((from.attempt ?? value.n) < value.n) return true;
+  if (isFinal(deps.presenter.stateOf(record))) return false;
+  return error.code === "FILES_GONE" || spec.onLost === "rerun" || value.phase === "OPEN";
 }
 
 async function startOf(

@@ -71,12 +71,16 @@ export async function* pollLog(
     const state = isEnded();
     const last = reading.attempt ?? newestAttempt();
     const changes = logChanges(files, log, log.cursors);
-    for await (const change of ignoreUnreachable(changes, follow, state)) {
+    const hasNextAttempt = log.attempt < last;
+    for await (const change of ignoreUnreachable(
+      changes,
+      follow,
+      hasNextAttempt ? undefined : state,
+    )) {
       yield eventOf(log, change);
       lastEventAt = clock.monotonic();
       if (signal.aborted) return;
     }
-    const hasNextAttempt = log.attempt < last;
     const isLastRound = state !== undefined || !follow;
     if (hasNextAttempt || isLastRound) yield { kind: "flush", streams, position: positionOf(log) };
     if (hasNextAttempt) {
@@ -93,7 +97,7 @@ export async function* pollLog(
   }
 }
 
-/** Treats an unreachable node as having no new output while an unfinished task is followed. */
+/** Treats an unreachable node as having no new output, unless this log is the last of an ended task. */
 async function* ignoreUnreachable(
   changes: AsyncIterable<LogChange>,
   follow: boolean,
@@ -102,11 +106,13 @@ async function* ignoreUnreachable(
   try {
     yield* changes;
   } catch (error) {
-    const code = error instanceof BlanketError ? error.code : undefined;
-    // If the node was removed, another attempt may still follow.
-    const isUnreachable = code === "NODE_AWAY" || code === "FILES_GONE";
-    if (!isUnreachable || !follow || state !== undefined) throw error;
+    if (!isLogAway(error) || !follow || state !== undefined) throw error;
   }
+}
+
+/** Whether the node with a log is unreachable or was removed. Another attempt may still follow. */
+export function isLogAway(error: unknown): error is BlanketError {
+  return error instanceof BlanketError && ["NODE_AWAY", "FILES_GONE"].includes(error.code);
 }
 
 /** The read state of one attempt's log. */

@@ -68,3 +68,48 @@ it("nobody waits for a node that was removed for good", async () => {
   const task = await cluster.ask("rabbit", (control) => control.find(id));
   expect(task.state).toBe("LOST");
 });
+
+const follow = { streams: ["stdout"], from: { stdout: 0, stderr: 0 }, follow: true } as const;
+
+async function followAfterDeath(onLost: "hold" | "rerun", request = {}) {
+  const { id } = await cluster.submit("badger", 20_000, { onLost });
+  const { node } = await cluster.reaches("rabbit", id, "RUNNING");
+  expect(node).toBe("badger");
+  cluster.machines.badger.cutPower();
+  return cluster.ask("rabbit", async (control) =>
+    Array.fromAsync(
+      await control.logBytes(id, { ...follow, ...request }, new AbortController().signal),
+    ),
+  );
+}
+
+it.each([{}, { tailLines: 5 }, { tailBytes: 5 }, { from: { ...follow.from, attempt: 1 } }])(
+  "a new follower waits for the next attempt of a rerun task whose node has died: %j",
+  async (request) => {
+    const events = await followAfterDeath("rerun", request);
+    expect(events.at(-1)).toEqual({ kind: "end", state: "SUCCESS" });
+  },
+);
+
+it("a follower that reconnects after the rerun has ended gets its end", async () => {
+  const { id } = await cluster.submit("badger", 20_000, { onLost: "rerun" });
+  await cluster.reaches("rabbit", id, "RUNNING");
+  cluster.machines.badger.cutPower();
+  await cluster.reaches("rabbit", id, "SUCCESS");
+  const request = { ...follow, from: { ...follow.from, attempt: 1 } };
+  const events = await cluster.ask("rabbit", async (control) =>
+    Array.fromAsync(await control.logBytes(id, request, new AbortController().signal)),
+  );
+  expect(events.at(-1)).toEqual({ kind: "end", state: "SUCCESS" });
+});
+
+it.each([
+  ["hold", {}],
+  ["rerun", { attempt: 1 }],
+  ["rerun", { follow: false }],
+] as const)(
+  "a reader that no later attempt can serve is refused: %s %j",
+  async (onLost, request) => {
+    await expect(followAfterDeath(onLost, request)).rejects.toMatchObject({ code: "NODE_AWAY" });
+  },
+);
