@@ -43,7 +43,11 @@ export const noFacts: NoticeFacts = { now: 0, followsFailure: false, awayMs: () 
 
 /** All of a record's messages so far, whether or not they were sent. */
 export function noticesOf(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
-  return [...ruleNotices(record, facts), ...approvalNotices(record), ...outcomeNotices(record)];
+  return [
+    ...ruleNotices(record, facts),
+    ...approvalNotices(record),
+    ...outcomeNotices(record, facts),
+  ];
 }
 
 /** A run has one receipt for each channel, so its message has all questions that are open. */
@@ -62,15 +66,23 @@ function approvalNotices(record: TaskRecord): readonly Notice[] {
 }
 
 /** Every end is an outcome for the queue that submitted the task, even a cancellation. */
-function outcomeNotices(record: TaskRecord): readonly Notice[] {
+function outcomeNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
   const { publishTo: channel, key } = record.decided.spec;
   // Retries and the members of a group copy the spec, but not its key.
   if (channel === undefined || key === undefined || record.imported !== undefined) return [];
   const state = ownState(record);
   if (!isFinal(state)) return [];
   const event = state === "SUCCESS" ? "success" : "failure";
-  const since = finishedAt(record) || record.createdAt;
-  return [{ event, channel, about: 0, since, receipt: receiptOf(record, event, channel) }];
+  const receipt = receiptOf(record, event, channel);
+  return [{ event, channel, about: 0, since: receipt?.since ?? endTime(record, facts), receipt }];
+}
+
+/**
+ * A task that was given up without a quorum has no outcome, and so no time. It ends when a node
+ * sees that, and the first receipt keeps this time.
+ */
+function endTime(record: TaskRecord, { now }: NoticeFacts): number {
+  return finishedAt(record) || Math.round(now);
 }
 
 function ruleNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
@@ -125,7 +137,7 @@ function eventTimes(record: TaskRecord, rule: NotifyRule, facts: NoticeFacts): E
     const inMs = lostInMs(record, facts) ?? Infinity;
     return { overdue, lost: inMs <= 0 ? Math.round(facts.now + inMs) : undefined };
   }
-  const at = endedAt || record.createdAt;
+  const at = endTime(record, facts);
   if (state === "SUCCESS") {
     const isRecovery = facts.followsFailure || wasReportedBroken(record, rule);
     return { overdue, success: at, recovery: isRecovery ? at : undefined };

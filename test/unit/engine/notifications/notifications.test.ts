@@ -205,6 +205,19 @@ test(
 );
 
 describe("lost", () => {
+  test("has the time at which a task without a quorum was given up", async () => {
+    const { cluster, submit, sent, at } = await start(trio);
+    const { id } = await submit(0, { tags: ["gpu"] });
+    await cluster.pass(15 * minute);
+    for (const name of ["otter", "badger"]) cluster.machines[name].cutPower();
+    await cluster.reaches("rabbit", id, "HELD");
+    const forcedAt = cluster.machines.rabbit.clock.now();
+    await at((control) => control.cancel(id, true));
+    await cluster.pass(minute);
+    expect(sent).toMatchObject([{ event: "lost", task: id }]);
+    expect(Math.abs(Date.parse(sent[0].at) - forcedAt)).toBeLessThan(5 * second);
+  });
+
   test.each([
     ["hold", "HELD"],
     ["skip", "SKIPPED"],
