@@ -9,7 +9,9 @@ import { fetchFiles } from "../files/file-lists.ts";
 import { callNode, nodeAway } from "../membership/call-node.ts";
 import { assertDriverRunsGangs, assertDriverSpelled } from "../membership/known-drivers.ts";
 import { assertResourcesKnown } from "../membership/known-resources.ts";
+import { checkingOnce } from "./check-once.ts";
 import { nodeWithType, type PinPlanDeps } from "./pin-plan.ts";
+import type { CheckStep } from "./plan-step.ts";
 import { planWorkflow } from "./plan-workflow.ts";
 import { specOf } from "./submission-spec.ts";
 
@@ -25,9 +27,10 @@ export async function checkedSpec(
   submission: PlainSubmission,
   submittedBy: string,
   context?: CheckContext,
+  checkStep?: CheckStep,
 ): Promise<TaskSpec> {
   const validator = nodeWithType(deps, submission.type);
-  if (validator === undefined) return localSpec(deps, submission, submittedBy, context);
+  if (validator === undefined) return localSpec(deps, submission, submittedBy, context, checkStep);
   const request = { kind: "check", submission, submittedBy, ...(context && { context }) } as const;
   const { spec } = await callNode(deps, validator, request, "spec");
   const { unreachable } = await fetchFiles(deps, spec.files.filter(isPlanFile), [validator]);
@@ -47,6 +50,7 @@ export async function localSpec(
   submission: PlainSubmission,
   submittedBy: string,
   context: CheckContext = {},
+  checkStep?: CheckStep,
 ): Promise<TaskSpec> {
   const { gang } = submission;
   const spec = specOf(deps, submission, submittedBy, context);
@@ -60,8 +64,18 @@ export async function localSpec(
   const planned =
     type?.steps === undefined || context.step !== undefined
       ? spec
-      : await planWorkflow(deps, { type, submission, spec, context }, (step, stepContext) =>
-          checkedSpec(deps, step, submittedBy, stepContext),
+      : await planWorkflow(
+          deps,
+          { type, submission, spec, context },
+          checkStep ?? stepChecker(deps, submittedBy),
         );
   return gang === undefined ? planned : asGang(planned, gang);
+}
+
+/** One checker serves the outermost workflow and all that are nested in it. */
+function stepChecker(deps: CheckedSpecDeps, submittedBy: string): CheckStep {
+  const check: CheckStep = checkingOnce(deps.ports, (step, context) =>
+    checkedSpec(deps, step, submittedBy, context, check),
+  );
+  return check;
 }
