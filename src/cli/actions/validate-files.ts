@@ -3,6 +3,7 @@ import { readTypeSource, typeFilesAt } from "../../config/task-type/type-source.
 import { parseTaskType } from "../../contract/task-type/file.ts";
 import { taskTypeSchema } from "../../contract/task-type/schema.ts";
 import { placeProblem, type KeyPlaces } from "../../contract/text/locate-keys.ts";
+import { createNestingCheck, type WrittenType } from "../../core/group/nesting.ts";
 import type { LoadedType } from "../../core/task-type/type-entry.ts";
 import type { TaskTypeView } from "../../core/task-type/type-view.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -35,6 +36,19 @@ export function validateView(view: TaskTypeView): TypeReport {
   const document = Object.fromEntries(keys);
   const reading = parseTaskType(view.name, document);
   return withSkippedData({ ...view, document, ...("type" in reading && { type: reading.type }) });
+}
+
+/** Checks how the types nest, with each other and with the `known` types of a node. */
+export function validateNesting(
+  reports: readonly TypeReport[],
+  known: readonly WrittenType[],
+): readonly TypeReport[] {
+  const check = createNestingCheck([...reports, ...known]);
+  return reports.map((report) => {
+    const problem = report.valid ? check(report.name) : undefined;
+    if (problem === undefined) return report;
+    return { ...report, valid: false, problems: [{ message: `${problem}.`, key: "steps" }] };
+  });
 }
 
 /** Nodes load such a workflow, because 0.2.0 did, but it works only once. */

@@ -9,6 +9,7 @@ import {
   type TypeSource,
 } from "../../config/task-type/type-source.ts";
 import { BlanketError } from "../../core/errors.ts";
+import { createNestingCheck, type WrittenType } from "../../core/group/nesting.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
 import { harmless } from "../../present/harmless.ts";
 import { say } from "../terminal/terminal.ts";
@@ -42,7 +43,23 @@ export async function readTypes(paths: readonly string[]): Promise<readonly Loca
       problems.push(`${source.path}: ${error.message}`);
     }
   }
-  if (problems.length === 0) return types;
+  assertNone(problems);
+  return types;
+}
+
+/** `known` are the types that will exist afterwards. @throws TYPE_INVALID */
+export function assertNesting(types: readonly LocalType[], known: readonly WrittenType[]): void {
+  const check = createNestingCheck(known);
+  assertNone(
+    types.flatMap(({ name, path }) => {
+      const problem = check(name);
+      return problem === undefined ? [] : `${path}: ${problem}.`;
+    }),
+  );
+}
+
+function assertNone(problems: readonly string[]): void {
+  if (problems.length === 0) return;
   for (const problem of problems) say(harmless(problem));
   const message = "nothing was applied; fix the problems above and apply again.";
   throw new BlanketError("TYPE_INVALID", message, { problems });

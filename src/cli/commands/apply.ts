@@ -1,6 +1,7 @@
 import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
+import { isNestingProblem } from "../../core/group/nesting.ts";
 import type { AppliedType, RemovedType } from "../../core/task-type/applied.ts";
 import { asJson } from "../actions/submit.ts";
 import type { LocalType } from "../apply/read-types.ts";
@@ -82,12 +83,16 @@ async function stepsFor(
   const existing = types.some(({ type }) => type?.steps) ? await client.taskTypes() : [];
   const kept = existing.filter(({ source }) => !prunes || source !== "cluster");
   const known = [...types.map(({ name, document }) => ({ ...document, name })), ...kept];
+  const { assertNesting } = await import("../apply/read-types.ts");
+  assertNesting(types, known);
   const applies = types.map((type): Step => async (dryRun) => {
     const { name, toml, parts } = type;
     await sendMissing(client, parts);
     const uploads = parts.map(({ read: _read, sizeBytes: _size, ...upload }) => upload);
     const applied = await client.applyTaskType(name, { toml, uploads }, { dryRun });
-    const warnings = [...applied.warnings, ...typeWarnings(type, known)];
+    // The node does not know which of its types the following files replace.
+    const fromNode = applied.warnings.filter((warning) => !isNestingProblem(warning));
+    const warnings = [...fromNode, ...typeWarnings(type, known)];
     return { ...applied, warnings };
   });
   const removals = others.map(

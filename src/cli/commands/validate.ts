@@ -31,14 +31,16 @@ export class Validate extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Validate);
     // The schema takes long to load, and help does not need it.
-    const { validateFiles, validateView } = await import("../actions/validate-files.ts");
+    const { validateFiles, validateNesting, validateView } =
+      await import("../actions/validate-files.ts");
     const all = args.type === undefined ? await connect(flags).taskTypes() : undefined;
-    const types = (all ?? []).map(validateView);
+    const read = (all ?? []).map(validateView);
     for (const word of args.type ?? []) {
-      if (isPath(word)) types.push(...validateFiles(word));
-      else types.push(validateView(await connect(flags).taskType(word)));
+      if (isPath(word)) read.push(...validateFiles(word));
+      else read.push(validateView(await connect(flags).taskType(word)));
     }
-    const known = all ?? (types.some(isNodeWorkflow) ? await connect(flags).taskTypes() : []);
+    const known = all ?? (read.some(isNodeWorkflow) ? await connect(flags).taskTypes() : []);
+    const types = validateNesting(read, known);
     const warningsOn = (type: TypeReport) =>
       type.valid ? typeWarnings(type, isNodeWorkflow(type) ? known : undefined) : [];
     const answers = types.map((type) => {

@@ -2,6 +2,7 @@ import { inputRulesOf } from "../../core/access/restriction.ts";
 import { sameData } from "../../core/compare.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature } from "../../core/features.ts";
+import { createNestingCheck } from "../../core/group/nesting.ts";
 import { limits } from "../../core/limits.ts";
 import { namedSpec } from "../../core/named/named.ts";
 import { describeMissingSecrets } from "../../core/named/secret.ts";
@@ -84,7 +85,11 @@ async function applyType(deps: ApplyApiDeps, update: TypeUpdate, by: string): Pr
     versionHash: loaded.digest,
     diff: diffTypes(contentOf(before), contentOf(value)),
     schedules,
-    warnings: [...(await warningsFor(deps, type)), ...(isSame(before) ? [] : runsOf(deps, name))],
+    warnings: [
+      ...(await warningsFor(deps, type)),
+      ...nestingWarnings(deps, name, loaded),
+      ...(isSame(before) ? [] : runsOf(deps, name)),
+    ],
   };
 }
 
@@ -144,6 +149,18 @@ async function warningsFor(deps: ApplyApiDeps, type: TaskType): Promise<readonly
     ...(missing.length > 0 ? [describeMissingSecrets(name, missing)] : []),
     ...unknownChannels(deps, type).map(describeNoChannel),
   ];
+}
+
+/** Not an error, because the next request may change another type. The CLI knows all its files. */
+function nestingWarnings(
+  { ports }: ApplyApiDeps,
+  name: string,
+  { document }: LoadedType,
+): readonly string[] {
+  if (document?.["steps"] === undefined) return [];
+  const types = [{ name, document }, ...ports.types.all()];
+  const check = createNestingCheck(types.map((type) => ({ ...type.document, name: type.name })));
+  return [check(name) ?? []].flat();
 }
 
 function unknownChannels(deps: ApplyApiDeps, type: TaskType): readonly string[] {

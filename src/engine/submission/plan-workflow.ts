@@ -1,9 +1,9 @@
 import { BlanketError } from "../../core/errors.ts";
 import { pipelinesFeature } from "../../core/features.ts";
+import { nestingProblem } from "../../core/group/nesting.ts";
 import { isPlanFile, type Plan, planPath, type PlanStep } from "../../core/group/plan.ts";
 import { stepsAbove } from "../../core/group/step-order.ts";
 import { amongAbove, assignedIn, createStepFinder, textOf } from "../../core/group/step-text.ts";
-import { limits } from "../../core/limits.ts";
 import { mergedEnvironment } from "../../core/task-type/environment.ts";
 import type { Step, TaskType } from "../../core/task-type/task-type.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
@@ -66,13 +66,9 @@ function featuresOf(plan: Plan): readonly string[] {
 }
 
 function assertPlannable({ type, submission, context: { within = [] } }: Run): void {
-  if (within.includes(type.name) || within.length >= limits.workflowDepthMax) {
-    const problem = within.includes(type.name)
-      ? "workflows contain each other"
-      : `workflows are nested more than ${limits.workflowDepthMax} deep`;
-    const message = `${problem} (${[...within, type.name].join(" → ")}); change one of the steps.`;
-    throw new BlanketError("TYPE_INVALID", message, { type: type.name });
-  }
+  const problem = nestingProblem([...within, type.name]);
+  if (problem !== undefined)
+    throw new BlanketError("TYPE_INVALID", `${problem}.`, { type: type.name });
   if ((submission.outputs ?? []).length > 0) {
     const message = `${type.name} is a workflow, so it has no files of its own; declare outputs in its steps.`;
     throw new BlanketError("FIELD_INVALID", message, { field: "outputs" });

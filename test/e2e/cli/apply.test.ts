@@ -108,6 +108,36 @@ test("--prune and rm type remove types", async () => {
   ]);
 });
 
+test("a cycle or deep nesting is refused in whichever order the files come", async () => {
+  const runs = (name: string, type: string) =>
+    write(`nested/${name}.toml`, `steps.a.type = "${type}"`);
+  const apply = (...names: string[]) =>
+    cli.blanket("apply", ...names.map((name) => at(`nested/${name}.toml`)));
+  const refusal = (path: string) => ({ code: 2, out: "", err: expect.stringContaining(path) });
+  runs("ping", "pong");
+  runs("pong", "ping");
+  expect(await apply("ping", "pong")).toMatchObject(refusal("ping → pong → ping"));
+  expect(await cli.blanket("validate", at("nested"))).toMatchObject({
+    code: 1,
+    out: expect.stringContaining("pong → ping → pong"),
+  });
+  expect(await apply("ping")).toMatchObject({ code: 0 });
+  expect(await apply("pong")).toMatchObject(refusal("pong → ping → pong"));
+  // The stored ping is replaced by the same command, so there is no cycle.
+  runs("ping", "job");
+  expect(await apply("pong", "ping")).toMatchObject({ code: 0, err: "" });
+
+  for (const n of [1, 2, 3, 4]) runs(`w${n}`, n === 4 ? "pong" : `w${n + 1}`);
+  expect(await apply("w1", "w2", "w4")).toMatchObject({ code: 0 });
+  expect(await apply("w3")).toMatchObject(refusal("w1 → w2 → w3 → w4 → pong → ping"));
+  // One request cannot know which files follow it.
+  const body = 'steps.a.type = "pong"';
+  const put = await fetch(`${nodes[0].url}/task_type/ping`, { method: "PUT", body });
+  expect((await put.json()).warnings).toEqual([expect.stringContaining("ping → pong → ping")]);
+  expect(await cli.blanket("validate", "ping")).toMatchObject({ code: 1 });
+  await cli.output("apply", at("jobs"), "--prune");
+});
+
 test("an import restores the types, and the schedules paused", async () => {
   await cli.output("export", at("export"));
   const node = await startTestNode({ environment: { BLANKET_NAME: "fresh" } });
