@@ -1,3 +1,4 @@
+import type { RemovalPreview } from "../core/membership/removal.ts";
 import { atBoot } from "../core/schedule/schedule.ts";
 import type { ScheduleView, TemplateView } from "../core/schedule/view.ts";
 import { commandText } from "./task-name.ts";
@@ -21,4 +22,17 @@ export function importedCommand({ labels, environment }: TemplateView): string |
   const wrapped = environment["DEFAULT_COMMAND"] ?? "";
   const [, quoted] = /"\$SHELL" -c '((?:[^']|'\\'')*)'/.exec(wrapped) ?? [];
   return quoted?.replaceAll(String.raw`'\''`, "'").replace(/^trap wait EXIT; /, "");
+}
+
+/** More names would not fit in a warning. */
+const schedulesNamedMax = 10;
+
+/** One phrase for each type or channel that schedules would lose with some nodes. */
+export function scheduleLossTexts({ scheduleLosses = [] }: RemovalPreview): readonly string[] {
+  return scheduleLosses.map(({ kind, name, schedules }) => {
+    const rest = schedules.length - schedulesNamedMax;
+    const names =
+      schedules.slice(0, schedulesNamedMax).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
+    return `the ${schedules.length === 1 ? "schedule" : "schedules"} ${names} would lose the ${kind} ${name}`;
+  });
 }

@@ -4,6 +4,8 @@ import { Command } from "@oclif/core/command";
 
 import type { Client } from "../../client/client.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
+import type { RemovalPreview } from "../../core/membership/removal.ts";
+import { scheduleLossTexts } from "../../present/schedule.ts";
 import { changeNodes, nodeChangeFlags, nodesArgument } from "../actions/change-nodes.ts";
 import { evacuate } from "../actions/evacuate.ts";
 import { previewIfSupported } from "../actions/remove-nodes.ts";
@@ -39,7 +41,7 @@ export class Drain extends Command {
       for (const node of await evacuate(connect(flags), args.node)) {
         const line = `${node.name} is safe to remove: stop it, then run \`blanket rm node ${node.name}\`\n`;
         await print(flags.json ? asJson(node) : line);
-        await reportPinned(connect(flags), node);
+        await reportLeftBehind(connect(flags), node);
       }
       return;
     }
@@ -62,11 +64,19 @@ async function reportHoldings(client: Client, { id, name }: NodeView): Promise<v
   const preview = await previewIfSupported(client, [id], signal).catch(() => "uncounted" as const);
   const note = preview && holdingsNote(name, preview);
   if (note !== undefined) say(note);
+  if (typeof preview === "object") reportSchedules(name, preview);
 }
 
-/** Only their owner can decide where such tasks should run instead. */
-async function reportPinned(client: Client, { id, name }: NodeView): Promise<void> {
-  const { pinned } = await client.previewRemoval([id]);
+function reportSchedules(name: string, preview: RemovalPreview): void {
+  for (const loss of scheduleLossTexts(preview))
+    say(`warning: without ${name}, ${loss}; add it to another node.`);
+}
+
+/** Only their owner can decide where such tasks and schedules should run instead. */
+async function reportLeftBehind(client: Client, { id, name }: NodeView): Promise<void> {
+  const preview = await client.previewRemoval([id]);
+  reportSchedules(name, preview);
+  const { pinned } = preview;
   if (pinned === 0) return;
   say(
     `warning: ${pinnedText(pinned)} can run only on ${name}; find them with \`blanket ps --requiredTags node:${name}\` and \`blanket schedule ls\`, and change their tags.`,

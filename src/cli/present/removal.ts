@@ -1,5 +1,6 @@
 import type { EvacuationProgress, RemovalPreview } from "../../core/membership/removal.ts";
 import { counted, countText } from "../../present/count.ts";
+import { scheduleLossTexts } from "../../present/schedule.ts";
 
 /** One phrase for each kind of loss that removing nodes would cause. */
 export function removalLosses(preview: RemovalPreview): readonly string[] {
@@ -11,6 +12,7 @@ export function removalLosses(preview: RemovalPreview): readonly string[] {
       `${counted(blocked, "unfinished task")} would be HELD until the return of ${blockedBy.join(" or ")}`,
     filesLost > 0 && `the logs and results of ${counted(filesLost, "ended task")} would be lost`,
     preview.pinned > 0 && `${pinnedText(preview.pinned)} could not run anywhere else`,
+    ...scheduleLossTexts(preview),
   ].filter((phrase) => phrase !== false);
 }
 

@@ -271,6 +271,16 @@ const removalCounts = {
   }),
   pinned: counter("Waiting tasks and schedules that have the `node:` tag of one of the nodes."),
   filesLost: counter("Ended tasks whose logs and results exist only on the nodes."),
+  scheduleLosses: Type.Optional(
+    Type.Array(
+      Type.Object({
+        kind: Type.Union([Type.Literal("type"), Type.Literal("channel")]),
+        name: Type.String(),
+        schedules: Type.Array(Type.String(), { description: "The schedules that use it." }),
+      }),
+      { description: "The task types and channels of schedules that no remaining live node has." },
+    ),
+  ),
 };
 
 export const previewRemoval = {

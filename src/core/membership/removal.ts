@@ -16,6 +16,15 @@ export interface RemovalPreview {
   readonly pinned: number;
   /** Ended tasks whose logs and results exist only on these nodes. */
   readonly filesLost: number;
+  /** Omitted if there are none, and by nodes before 0.3.0. */
+  readonly scheduleLosses?: readonly ScheduleLoss[];
+}
+
+/** A task type or a channel that no remaining live node has, and the schedules that use it. */
+export interface ScheduleLoss {
+  readonly kind: "type" | "channel";
+  readonly name: string;
+  readonly schedules: readonly string[];
 }
 
 /** The result of removing a node. The counts of the preview are from before any vote moved. */

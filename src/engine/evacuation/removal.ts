@@ -18,8 +18,9 @@ import type { Members } from "../membership/members.ts";
 import type { MembershipLoop } from "../membership/membership-loop.ts";
 import type { Replica } from "../replica/replica.ts";
 import { hasQuorum, movableRecords, openRecords } from "./held-votes.ts";
+import { type ScheduleLossDeps, scheduleLosses } from "./schedule-losses.ts";
 
-export interface RemovalDeps {
+export interface RemovalDeps extends ScheduleLossDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -50,6 +51,7 @@ export async function previewRemoval(
   const unreachable = [...new Set(blocked.flat())].filter(
     (id) => stays(id) && !members.isAlive(id),
   );
+  const losses = nodes.length === 0 ? [] : scheduleLosses(deps, nodes);
   return {
     votes: tasks.length,
     stranded: stranded.length,
@@ -60,6 +62,7 @@ export async function previewRemoval(
     blockedBy: unreachable.map(members.nameOf).toSorted(),
     pinned: countPinned(deps, nodes),
     filesLost: nodes.length === 0 ? 0 : await deps.copies.onlyOn(nodes),
+    ...(losses.length > 0 && { scheduleLosses: losses }),
   };
 }
 

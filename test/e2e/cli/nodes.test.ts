@@ -105,22 +105,27 @@ const losses = {
   blockedBy: [],
   pinned: 0,
   filesLost: 3,
+  scheduleLosses: [{ kind: "channel", name: "ops", schedules: ["backup", "report"] }],
 };
+const losesChannel = "the schedules backup, report would lose the channel ops";
 
 test("drain, doctor and rm node report what depends on a node", async () => {
   rest.control.previewRemoval = async () => losses;
   rest.control.count = async () => 0;
-  const [drain, doctor] = await Promise.all([
+  const [drain, evacuation, doctor] = await Promise.all([
     cli.blanket("drain", "badger"),
+    cli.blanket("drain", "badger", "--evacuate"),
     cli.blanket("doctor"),
   ]);
   expect(drain.err).toMatch(/votes on 5 .* results of 3 .*--evacuate/);
+  for (const { err } of [drain, evacuation]) expect(err).toContain(losesChannel);
   expect(doctor.out).toMatch(
     new RegExp(`^bad +votes +2 tasks stranded.*${held.id.slice(0, 8)}`, "m"),
   );
 
   const asked = startOnTerminal([launcher, "rm", "node", "badger"], { BLANKET_URL: rest.url });
   await eventually("it asks", () => asked.out().includes("[y/N]"));
+  expect(asked.out()).toContain(losesChannel);
   asked.type("n\n");
   expect(await asked.ended).toBe(2);
   expect(await rest.control.nodes()).toHaveLength(2);

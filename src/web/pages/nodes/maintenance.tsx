@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import type { NodeView } from "../../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../../core/membership/removal.ts";
 import { counted } from "../../../present/count.ts";
+import { scheduleLossTexts } from "../../../present/schedule.ts";
 import { api } from "../../api/request.ts";
 import { onTasks, useQuery } from "../../api/use-query.ts";
 import { can } from "../../app/caller.ts";
@@ -124,10 +125,12 @@ function Drain({ node, workers }: NodeProps) {
   );
 }
 
-function holdingsText({ stranded, blocked, filesLost }: RemovalPreview): string {
+function holdingsText(preview: RemovalPreview): string {
+  const { stranded, blocked, filesLost } = preview;
   const needs = [
     stranded + blocked > 0 && `${counted(stranded + blocked, "unfinished task")} will be held`,
     filesLost > 0 && `the logs and results of ${counted(filesLost, "task")} will be unavailable`,
+    ...scheduleLossTexts(preview),
   ].filter(Boolean);
   return needs.length === 0 ? "" : ` Until it returns, ${needs.join(" and ")}.`;
 }
