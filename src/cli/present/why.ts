@@ -1,3 +1,4 @@
+import { saysStranded } from "../../core/membership/no-quorum.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
@@ -32,7 +33,7 @@ export function renderWhy(
   const isStuck = isWaiting && nodes.length > 0 && nodes.every(({ reason }) => reason !== "");
   const hope = isStuck ? "The task will start as soon as a node can run it.\n" : "";
   const advice = tagsToRun === null ? "" : `${adviceFor(task.id, tagsToRun)}\n`;
-  const waysOut = task.state === "HELD" ? waysOutOf(shortId(task.id), group) : ifPaused(task);
+  const waysOut = waysOutOf(task, group);
   return `${harmless(sentence)}\n${why.holders ? renderHolders(why.holders, screen) : renderRows(rows, screen) + hope}${advice}${waysOut}${moreMemory(task)}${cleanupLines(task)}${undelivered(task)}`;
 }
 
@@ -72,7 +73,11 @@ function adviceFor(id: string, tags: readonly string[]): string {
   return `To change its tags: ${harmless(command)}`;
 }
 
-function waysOutOf(id: string, group: string | null): string {
+function waysOutOf(task: TaskView, group: string | null): string {
+  if (!isFinal(task.state) && saysStranded(task.reason))
+    return "To continue without the removed nodes: blanket recover\n";
+  if (task.state !== "HELD") return ifPaused(task);
+  const id = shortId(task.id);
   if (group) {
     return `If the nodes will not return, give up on the member: blanket cancel --force ${id}
 Once the group has ended, rerun it (it may run twice): blanket retry ${shortId(group)}

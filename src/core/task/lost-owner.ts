@@ -35,6 +35,10 @@ export function whyOwnerAway({ node, awayMs, onLost, stop }: LostOwner): string 
   }
 }
 
+export function whyOwnerRemoved(node: string): string {
+  return `${node} was removed while it had the task`;
+}
+
 /** A phrase that says that attempt `n` was lost and the task is waiting for its lease to expire. */
 export function whyLeased(n: number, stop: boolean): string {
   const then = stop ? "counts as stopped" : "runs again";

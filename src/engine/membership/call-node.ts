@@ -35,6 +35,10 @@ export async function callNode<K extends RpcResponse["kind"]>(
 /** The error for a node that does not respond. `isWrite` is false if the request only reads. */
 export function nodeAway({ members }: CallNodeDeps, node: NodeId, isWrite: boolean): BlanketError {
   const name = members.nameOf(node);
+  if (members.isRetired(node)) {
+    const message = `${name} was removed from the cluster; \`blanket ls nodes\` lists the others.`;
+    return new BlanketError("NODE_AWAY", message, { node: name });
+  }
   const awayMs = members.awayMs(node);
   const why =
     awayMs === undefined

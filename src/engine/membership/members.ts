@@ -3,6 +3,7 @@ import { fenceInForce } from "../../core/health/status.ts";
 import type { Hash, NodeId, TaskId } from "../../core/ids.ts";
 import { agreesOnMembers } from "../../core/membership/contact.ts";
 import { shortNodeId } from "../../core/membership/member.ts";
+import { describeNoQuorum } from "../../core/membership/no-quorum.ts";
 import { isAlive } from "../../core/membership/precedence.ts";
 import type { Membership } from "../../core/membership/state.ts";
 import type { SeenMember } from "../../core/membership/view.ts";
@@ -349,10 +350,11 @@ function whyUndecided(state: State, voters: readonly NodeId[]): string | undefin
   if (!voters.some((voter) => known(state).has(voter))) {
     return "its voters are unreachable (this node has a new identity)";
   }
-  const names = unreachable.map((voter) => nameOf(state, voter)).join(", ");
-  return voters.length === 1
-    ? `its only voter is unreachable (${names})`
-    : `${unreachable.length} of its ${voters.length} voters are unreachable (${names})`;
+  const names = (isRemoved: boolean): readonly string[] =>
+    unreachable
+      .filter((voter) => (known(state).get(voter)?.status === "retired") === isRemoved)
+      .map((voter) => nameOf(state, voter));
+  return describeNoQuorum(voters.length, { removed: names(true), unreachable: names(false) });
 }
 
 /** Rounds of requests for a copy before a task is accepted without one. */

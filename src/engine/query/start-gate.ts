@@ -1,5 +1,6 @@
 import { restraintOn } from "../../core/group/restraint.ts";
 import { shortIdDigits } from "../../core/ids.ts";
+import { saysStranded } from "../../core/membership/no-quorum.ts";
 import {
   type StartBlocker,
   type StartFacts,
@@ -8,7 +9,7 @@ import {
 import { permitRule } from "../../core/pool/membership.ts";
 import { isPermitted } from "../../core/pool/pool.ts";
 import { type Value, initialValue } from "../../core/register/value.ts";
-import { whyLeased, whyOwnerAway } from "../../core/task/lost-owner.ts";
+import { whyLeased, whyOwnerAway, whyOwnerRemoved } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { type TaskState, taskState } from "../../core/task/state.ts";
@@ -135,8 +136,10 @@ function whyClaimHeld(
     return whyStoreless(members.nameOf(owner));
   if (awayMs === undefined && ended[n] !== undefined) return undecided ?? whyLeased(n, stop);
   if (awayMs === undefined || members.find(owner) === undefined) return undecided;
+  if (members.isRetired(owner)) return undecided ?? whyOwnerRemoved(members.nameOf(owner));
   // Rerunning or skipping the task needs a quorum, so report the missing quorum first.
-  if (spec.onLost !== "hold" && undecided !== undefined) return undecided;
+  if (undecided !== undefined && (spec.onLost !== "hold" || saysStranded(undecided)))
+    return undecided;
   return whyOwnerAway({ node: members.nameOf(owner), awayMs, onLost: spec.onLost, stop });
 }
 

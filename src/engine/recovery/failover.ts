@@ -3,7 +3,7 @@ import type { NodeId, TaskId } from "../../core/ids.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { isClaimedBy } from "../../core/register/value.ts";
 import { traitsOf } from "../../core/task/kind.ts";
-import { givenUpReason, ownerAwayMs } from "../../core/task/lost-owner.ts";
+import { givenUpReason, ownerAwayMs, whyOwnerRemoved } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts, EngineOptions } from "../base/ports.ts";
@@ -168,7 +168,8 @@ function lostOwnerCommand(
   if (awayMs === undefined || awayMs < (isRetired ? 0 : ownerAwayMs) + delayMs) return undefined;
   const { n } = value;
   const at = ports.clock.now();
-  const reason = `${members.nameOf(value.owner)} became unreachable while running it`;
+  const node = members.nameOf(value.owner);
+  const reason = isRetired ? whyOwnerRemoved(node) : `${node} became unreachable while running it`;
   const outcome = { kind: "lost", at, reason } as const;
   if (spec.onLost === "rerun") return { kind: "retry", n, outcome };
   return { kind: "giveup", n, why: spec.onLost === "skip" ? "skipped" : "lost", outcome };

@@ -13,6 +13,7 @@ import { typeDifference } from "../type-difference.ts";
 import { findingOn } from "./finding.ts";
 
 const onCluster = findingOn("cluster");
+const recoverCommand = "blanket recover";
 
 /** A type that `node` cannot run or that differs is only a note: machines need not be alike. */
 export function typeFindings(
@@ -99,16 +100,24 @@ export function releaseCommand({ id, state }: PoolTaskView): string | undefined 
   return `blanket ${state === "HELD" ? "cancel" : "rm"} --force ${id.slice(0, shortIdDigits)}`;
 }
 
-/** Reports a pool without a quorum, and permits that do not return by themselves. */
-export function poolFindings({ name, holders, waiting, held }: PoolView): readonly Finding[] {
+/**
+ * Reports a pool without a quorum, and permits that do not return by themselves. `isStranded` says
+ * whether a holder waits for removed nodes.
+ */
+export function poolFindings(
+  { name, holders, waiting, held }: PoolView,
+  isStranded: (holder: PoolTaskView) => boolean,
+): readonly Finding[] {
   const finding = findingOn("pool", name);
   const commands = holders.flatMap((holder) => releaseCommand(holder) ?? []);
-  const kept = `the pool ${name} has ${counted(commands.length, "permit")} kept by tasks on lost nodes`;
+  const kept = `the pool ${name} has ${counted(commands.length, "permit")} kept by tasks`;
   const queue = waiting === 0 ? "" : `, and ${counted(waiting, "waiting task")}`;
-  const text = `${kept}${queue}; bring the nodes back, or give up a task`;
+  const [text, command] = holders.some((holder) => releaseCommand(holder) && isStranded(holder))
+    ? [`${kept} that removed nodes have stranded${queue}`, recoverCommand]
+    : [`${kept} on lost nodes${queue}; bring the nodes back, or give up a task`, commands[0]];
   return [
     held !== null && finding("warning", "pools", `the pool ${name} is held: ${held}`),
-    commands.length > 0 && finding(waiting === 0 ? "warning" : "bad", "pools", text, commands[0]),
+    commands.length > 0 && finding(waiting === 0 ? "warning" : "bad", "pools", text, command),
   ].filter((found) => found !== false);
 }
 
@@ -133,11 +142,11 @@ export function voteFindings(preview: RemovalPreview): readonly Finding[] {
   const { stranded, strandedIds, strandedRecords, blocked, blockedBy } = preview;
   const more = stranded > strandedIds.length ? ` and ${stranded - strandedIds.length} more` : "";
   const ids = strandedIds.map((id) => id.slice(0, shortIdDigits)).join(", ") + more;
-  const tasks = `${counted(stranded, "task")} stranded, because too many voters were removed: ${ids}; run blanket retry --force or blanket cancel --force on each`;
+  const tasks = `${counted(stranded, "task")} stranded, because too many voters were removed: ${ids}`;
   const records = `${counted(strandedRecords, "record")} (schedules, secrets or task types) stranded, because too many voters were removed; a node takes over once all others are reachable, so start or remove those that are dead`;
   const held = `${counted(blocked, "task")} HELD until the return of ${blockedBy.join(" or ")}`;
   return [
-    stranded > 0 && onCluster("bad", "votes", tasks),
+    stranded > 0 && onCluster("bad", "votes", tasks, recoverCommand),
     strandedRecords > 0 && onCluster("bad", "votes", records),
     blocked > 0 && onCluster("note", "votes", held),
   ].filter((found) => found !== false);

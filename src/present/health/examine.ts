@@ -4,7 +4,7 @@ import { checks, type Finding } from "../../core/health/finding.ts";
 import type { NodeView } from "../../core/membership/node-view.ts";
 import type { RemovalPreview } from "../../core/membership/removal.ts";
 import type { ChannelView } from "../../core/notify/view.ts";
-import type { PoolView } from "../../core/pool/view.ts";
+import type { PoolTaskView, PoolView } from "../../core/pool/view.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { stepNamesOf, type TaskTypeView } from "../../core/task-type/type-view.ts";
 import type { TaskState } from "../../core/task/state.ts";
@@ -44,6 +44,9 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
   });
   const others = nodes.filter((node) => node !== own && node.state !== "left");
   const live = others.filter(({ state }) => state === "alive");
+  const isStranded = ({ node }: PoolTaskView): boolean =>
+    (quorums?.stranded ?? 0) > 0 &&
+    !nodes.some(({ name, state }) => name === node && state !== "alive");
   const findings = [
     ...ownFindings(facts),
     // Its status says more about these two.
@@ -54,7 +57,7 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
     ...live.map((node) => peerFinding(node, now)),
     ...typeFindings(facts.types, status.node, own?.tags ?? []),
     ...approvalFindings(facts.runs ?? []),
-    ...pools.flatMap(poolFindings),
+    ...pools.flatMap((pool) => poolFindings(pool, isStranded)),
     ...scheduleFindings(schedules),
     ...channels.flatMap(channelFindings),
     ...(quorums ? voteFindings(quorums) : []),

@@ -1,4 +1,5 @@
 import { shortIdDigits } from "../../../core/ids.ts";
+import { saysStranded } from "../../../core/membership/no-quorum.ts";
 import type { NodeWhy, Why } from "../../../core/placement/explanation.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { messageOf } from "../../api/request.ts";
@@ -35,8 +36,9 @@ export function WhyCard({ task }: { readonly task: TaskView }) {
           <p>{why ? summaryOf(why) : (task.reason ?? (error && messageOf(error)))}</p>
           {task.state === "HELD" && (
             <p class="muted">
-              It continues on its own once the cause is gone. Force a decision only if the nodes
-              will not return.
+              {saysStranded(task.reason)
+                ? "To continue without the removed nodes, run blanket recover."
+                : "It continues on its own once the cause is gone. Force a decision only if the nodes will not return."}
             </p>
           )}
         </div>
