@@ -132,3 +132,45 @@ export const showCaller = {
   summary: "Get the caller's name and permissions.",
   answers: { 200: Caller },
 } as const satisfies Route;
+
+export const createJoinToken = {
+  method: "POST",
+  path: "/cluster/join-token",
+  scope: "admin",
+  refusesAnybody: true,
+  summary: "Get a join token for adding a node to the cluster.",
+  answers: {
+    200: Type.Object({
+      token: Type.String({
+        description: "Pass it to `blanket node --join`.",
+        examples: ["blanket1_…"],
+      }),
+    }),
+  },
+} as const satisfies Route;
+
+const nodeNames = (description: string, example: readonly string[]) =>
+  Type.Array(Type.String(), { description, examples: [example] });
+
+export const rotateSecret = {
+  method: "POST",
+  path: "/cluster/rotate-secret",
+  scope: "admin",
+  refusesAnybody: true,
+  summary: "Give all live members a new cluster secret, and revoke older join tokens.",
+  answers: {
+    200: Type.Object({
+      token: Type.String({
+        description: "A join token with the new secret.",
+        examples: ["blanket1_…"],
+      }),
+      nodes: nodeNames("The members that accept only the new secret.", ["otter", "rabbit"]),
+      interrupted: nodeNames(
+        "Members that stored the new secret and then became unreachable. They finish when they reconnect.",
+        [],
+      ),
+      away: nodeNames("Members that missed the rotation and need a new join token.", ["badger"]),
+    }),
+  },
+  errors: ["FEATURE_UNSUPPORTED", "NODE_AWAY", "NODE_SYNCING"],
+} as const satisfies Route;

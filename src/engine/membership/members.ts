@@ -133,6 +133,8 @@ export function createMembers(deps: MembersDeps): Members {
     startedAt: clock.monotonic(),
     view: createMemberView(() => deps.membership()),
   };
+  const firstOfAll = (): NodeId | undefined =>
+    areAllAlive(state) ? currentMembers(state).toSorted()[0] : undefined;
   return {
     rpc,
     all: () => all(state),
@@ -151,8 +153,8 @@ export function createMembers(deps: MembersDeps): Members {
     isStoreless: (id) => id !== self && known(state).get(id)?.member.storeless === true,
     areAllAlive: () => areAllAlive(state),
     unreachableCount: () => currentMembers(state).filter((id) => !isNodeAlive(state, id)).length,
-    isFirstOfAll: () => firstOfAll(state) === self,
-    firstOfAll: () => firstOfAll(state),
+    isFirstOfAll: () => firstOfAll() === self,
+    firstOfAll,
     isAnyStopped: () =>
       all(state).some(
         ({ status, member }) => status === "left" && !member.temporary && !member.leaving,
@@ -204,10 +206,6 @@ function awayMs(state: State, id: NodeId): number | undefined {
   if (isNodeAlive(state, id)) return undefined;
   // An unknown node has been unreachable at least since this node started.
   return state.deps.clock.monotonic() - (known(state).get(id)?.statusSince ?? state.startedAt);
-}
-
-function firstOfAll(state: State): NodeId | undefined {
-  return areAllAlive(state) ? currentMembers(state).toSorted()[0] : undefined;
 }
 
 function areAllAlive(state: State): boolean {

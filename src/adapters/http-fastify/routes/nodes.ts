@@ -1,8 +1,8 @@
 import type { FastifyInstance } from "fastify";
 
+import { createJoinToken, rotateSecret } from "../../../contract/routes/access.ts";
 import {
   cordonNode,
-  createJoinToken,
   drainNode,
   evacuateNodes,
   findNode,
@@ -10,7 +10,6 @@ import {
   previewRemoval,
   recover,
   removeNode,
-  rotateSecret,
   showEvacuation,
   uncordonNode,
 } from "../../../contract/routes/nodes.ts";
