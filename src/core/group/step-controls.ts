@@ -1,6 +1,7 @@
 // The keys of a step that the run evaluates itself, before it launches the step.
 
 import { BlanketError } from "../errors.ts";
+import { maskValue } from "../task-type/mask.ts";
 import { readActions } from "../task-type/template-actions.ts";
 
 type Environment = Readonly<Record<string, string>>;
@@ -27,7 +28,10 @@ export function meetsCondition({ onlyIf = {} }: StepControls, variables: Environ
 /** Such as `CHECK_CHANGED is "yes"`. */
 export function describeCondition({ onlyIf = {} }: StepControls): string {
   return Object.entries(onlyIf)
-    .map(([name, values]) => `${name} is ${values.map((one) => JSON.stringify(one)).join(" or ")}`)
+    .map(
+      ([name, values]) =>
+        `${name} is ${values.map((one) => JSON.stringify(maskValue(name, one))).join(" or ")}`,
+    )
     .join(" and ");
 }
 

@@ -33,6 +33,58 @@ export function maskSecrets(environment: Environment): Environment {
   );
 }
 
+/** A shorter value, such as `true`, occurs in other text by chance. */
+const derivedCharactersMin = 6;
+
+/** `NAME=value` in an item, up to the next such pair. */
+const itemPair = /(?<=^| )(\w+)=(?:(?! \w+=).)*/gs;
+
+/** Masks a task's variables, and the text that Blanket derives from them. */
+export interface Masked {
+  readonly variables: Environment;
+  /** Masks a reason, which may quote a path that was built from the variables. */
+  readonly text: (text: string) => string;
+}
+
+/**
+ * Like `maskSecrets`, but also masks the values in `BLANKET_` variables such as the item. With
+ * `isStep` it masks any variable that contains one, because a step can build it from others.
+ */
+export function maskDerived(environment: Environment, isStep: boolean): Masked {
+  const variables = { ...maskSecrets(environment) };
+  const secrets = Object.entries(environment).filter(([name, value]) => variables[name] !== value);
+  const values = secrets.map(([, value]) => value);
+  const item = environment["BLANKET_ITEM"];
+  if (item !== undefined && item !== environment["BLANKET_INDEX"]) {
+    variables["BLANKET_ITEM"] = maskArrayItem(item, secrets);
+    if (variables["BLANKET_ITEM"] === masked) values.push(item);
+  }
+  const long = values.filter(({ length }) => length >= derivedCharactersMin);
+  for (const [name, value] of long.length === 0 ? [] : Object.entries(variables)) {
+    const isDerived = isStep || name.startsWith("BLANKET_");
+    if (isDerived && long.some((one) => value.includes(one))) variables[name] = masked;
+  }
+  long.sort((a, b) => b.length - a.length);
+  return {
+    variables,
+    text: (text) => long.reduce((shown, one) => shown.replaceAll(one, masked), text),
+  };
+}
+
+/** An item is a table's cell, a word or line of a variable, or the pairs of a matrix. */
+function maskArrayItem(item: string, secrets: readonly (readonly [string, string])[]): string {
+  let shown = item;
+  for (const [name, value] of secrets.filter(([each]) => isSecretName(each))) {
+    const parts = [value, ...value.split(value.includes("\n") ? /\r?\n/ : /[\s,]+/)];
+    if (parts.includes(item)) return masked;
+    shown = shown.replace(`${name}=${value}`, `${name}=${masked}`);
+  }
+  // A step of a strict type gets the item of its run without the variables.
+  return maskValue("", shown).replace(itemPair, (pair, name: string) =>
+    isSecretName(name) ? `${name}=${masked}` : pair,
+  );
+}
+
 /** One variable's value as it may be shown. */
 export function maskValue(name: string, value: string): string {
   return isSecretName(name) ? masked : value.replace(addressPassword, `$1${masked}@`);
@@ -58,10 +110,12 @@ export function maskTypeDocument(document: Table): Table {
 function maskKeys({ secrets, ...document }: Table): Table {
   // `secrets` lists names, not values.
   const shown = Array.isArray(secrets) ? secrets.map(maskAny) : masked;
-  const { schedule } = document;
+  const { schedule, as: itemName, each } = document;
+  const hasSecretItems = typeof itemName === "string" && isSecretName(itemName);
   return {
     ...maskTable(document),
     ...(secrets === undefined ? {} : { secrets: shown }),
+    ...(hasSecretItems && Array.isArray(each) && { each: each.map(() => masked) }),
     ...(Array.isArray(schedule) && { schedule: schedule.map(maskSchedule) }),
   };
 }

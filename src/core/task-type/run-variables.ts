@@ -5,6 +5,7 @@ import {
   type Environment,
   type EnvironmentProblem,
 } from "./environment.ts";
+import { maskDerived, type Masked } from "./mask.ts";
 import type { TaskType } from "./task-type.ts";
 
 type RunSpec = Pick<TaskSpec, "environment" | "inherited" | "member" | "step">;
@@ -56,6 +57,11 @@ export function runVariables(
   const inherited = Object.entries(spec.inherited ?? {}).filter(([name]) => isAccepted(name));
   const given = { ...Object.fromEntries(inherited), ...spec.environment, ...memberVariables(spec) };
   return { defaults: type === undefined ? {} : typeEnvironment(type, given), given };
+}
+
+/** A task's variables as views show them. */
+export function maskVariables(spec: RunSpec, { defaults, given }: RunVariables): Masked {
+  return maskDerived({ ...defaults, ...given }, (spec.step ?? spec.member?.step) !== undefined);
 }
 
 /** Like `checkSubmission`, but a strict type need not declare the variables that Blanket sets. */

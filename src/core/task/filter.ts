@@ -1,6 +1,6 @@
 import { userTags } from "../features.ts";
 import type { TaskId } from "../ids.ts";
-import { maskSecrets } from "../task-type/mask.ts";
+import { maskVariables, runVariables } from "../task-type/run-variables.ts";
 import type { TaskRecord } from "./record.ts";
 import type { TaskState } from "./state.ts";
 
@@ -138,7 +138,9 @@ export function tagsMatch(
  */
 export function containsText(record: TaskRecord, wanted: string): boolean {
   const text = wanted.toLowerCase();
-  const { type, name = "", key = "", labels = {}, tags, environment } = record.decided.spec;
+  const { spec } = record.decided;
+  const { type, name = "", key = "", labels = {}, tags, environment } = spec;
+  const { variables } = maskVariables(spec, runVariables(undefined, spec));
   const pairs = Object.entries(labels).map((pair) => pair.join("="));
   return [
     record.id,
@@ -147,6 +149,6 @@ export function containsText(record: TaskRecord, wanted: string): boolean {
     key,
     ...pairs,
     ...userTags(tags),
-    ...Object.values(maskSecrets(environment)),
+    ...Object.keys(environment).map((each) => variables[each] ?? ""),
   ].some((place) => place.toLowerCase().includes(text));
 }

@@ -5,6 +5,8 @@ import type { GroupView } from "../group/view.ts";
 import type { NodeId } from "../ids.ts";
 import type { Outcome, Value } from "../register/value.ts";
 import { rfc3339 } from "../rfc3339.ts";
+import { type Masked, maskSecrets } from "../task-type/mask.ts";
+import { maskVariables } from "../task-type/run-variables.ts";
 import { holderOf, holdersOf, newestAttemptOf, tailHoldersOf } from "./holder.ts";
 import type { Started, TaskRecord } from "./record.ts";
 import { isFinal, type TaskState } from "./state.ts";
@@ -44,18 +46,19 @@ export interface ViewFacts {
   nodeName(id: NodeId): string;
   /** The name of a node that holds files; undefined if it was removed from the cluster. */
   holderName(id: NodeId): string | undefined;
-  mask(environment: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
 }
 
 export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
   const { value, spec } = record.decided;
   const started = record.started[value.n];
   const outcome = lastOutcome(value, record);
+  const shown = shownVariables(record, started, context);
+  const reason = context.reason ?? outcome?.reason ?? null;
   return {
     id: record.id,
     type: spec.type,
     state: context.state,
-    reason: context.reason ?? outcome?.reason ?? null,
+    reason: reason && shown.text(reason),
     ...progressFields(context),
     ...recoveryFields(record, context),
     tags: userTags(spec.tags),
@@ -63,18 +66,19 @@ export function toTaskView(record: TaskRecord, context: ViewFacts): TaskView {
     resultDir: context.resultDirectory,
     copies: copiesOf(record, context),
     node: nodeOf(value, started, context),
+    defaultEnv: shown.variables,
     ...runFields(record, started, context),
 
     key: spec.key ?? null,
 
     attempt: value.n,
-    attempts: attemptsOf(record, outcome, context),
+    attempts: attemptsOf(record, outcome, context, shown),
     ...endFields(outcome),
     files: context.group ? spec.files.filter((file) => !isGroupFile(file)) : spec.files,
     voters: (record.chain.at(-1)?.voters ?? []).map((voter) => context.nodeName(voter)),
     submittedBy: spec.submittedBy,
     ...scheduleFields(record),
-    ...groupFields(record, context),
+    ...groupFields(record, context, shown),
     result: outcome?.result ?? null,
     notifications: context.notifications,
     retryOf: record.retryOf ?? null,
@@ -112,14 +116,14 @@ function scheduleFields({ decided: { spec } }: TaskRecord) {
   return { schedule: spec.schedule?.name ?? null, scheduledAt: timeText(spec.schedule?.at) };
 }
 
-function groupFields({ decided: { spec } }: TaskRecord, { group }: ViewFacts) {
+function groupFields({ decided: { spec } }: TaskRecord, { group }: ViewFacts, shown: Masked) {
   const { member, after = [] } = spec;
   return {
     group: group ?? null,
     parent: member?.group ?? null,
     step: member?.step ?? null,
     index: member?.index ?? null,
-    item: member?.item ?? null,
+    item: member?.item === undefined ? null : (shown.variables["BLANKET_ITEM"] ?? member.item),
     after: after.map(({ id, on, name, ended }) => ({ id, on, name, ended: ended !== undefined })),
   };
 }
@@ -135,13 +139,20 @@ function progressFields({ state, progress, group }: ViewFacts) {
   };
 }
 
+function shownVariables(
+  { decided: { spec } }: TaskRecord,
+  started: Started | undefined,
+  context: ViewFacts,
+) {
+  const defaults = started === undefined ? context.type.environment : started.typeEnvironment;
+  return maskVariables(spec, { defaults, given: context.variables ?? spec.environment });
+}
+
 /** The settings that the attempt ran with, or would run with if it has not started. */
 function runFields(record: TaskRecord, started: Started | undefined, context: ViewFacts) {
   const { spec } = record.decided;
-  const type = started === undefined ? context.type.environment : started.typeEnvironment;
   const timeoutMs = started?.timeoutMs ?? spec.timeoutMs ?? context.type.timeoutMs;
   return {
-    defaultEnv: context.mask({ ...type, ...(context.variables ?? spec.environment) }),
     pid: started?.pid ?? 0,
     workerId: started?.worker ?? "",
     typeDigest: started?.typeDigest ?? context.type.digest,
@@ -154,7 +165,7 @@ function driverFields(record: TaskRecord, started: Started | undefined, context:
   const { image, driverOptions = {} } = record.decided.spec;
   return {
     image: (started ?? context.type).image ?? image ?? null,
-    driverOptions: context.mask(driverOptions),
+    driverOptions: maskSecrets(driverOptions),
     job: jobOf(record),
   };
 }
@@ -219,6 +230,7 @@ function attemptsOf(
   record: TaskRecord,
   last: Outcome | undefined,
   context: ViewFacts,
+  shown: Masked,
 ): readonly AttemptView[] {
   return Object.entries(record.started).map(([number, started]) => {
     const attempt = Number(number);
@@ -226,6 +238,7 @@ function attemptsOf(
     const isSuperseded = !isNewest || record.decided.value.phase === "OPEN";
     const outcome =
       record.ended[attempt] ?? (isNewest && isFinal(context.state) ? last : undefined);
+    const reason = outcome?.reason && shown.text(outcome.reason);
     return {
       attempt,
       node: context.nodeName(started.node),
@@ -235,8 +248,7 @@ function attemptsOf(
       finishedAt: timeText(outcome?.at),
       ...endFields(outcome),
       // Only its owner reports an attempt's end, so an attempt that was rerun elsewhere has none.
-      reason:
-        outcome?.reason ?? (outcome === undefined && isSuperseded ? "lost with its node" : null),
+      reason: reason ?? (outcome === undefined && isSuperseded ? "lost with its node" : null),
     };
   });
 }

@@ -13,7 +13,7 @@ import { limits } from "../../core/limits.ts";
 import { oneLine } from "../../core/notify/message.ts";
 import { type Needs, needsOf } from "../../core/placement/eligible.ts";
 import type { Environment } from "../../core/task-type/environment.ts";
-import { maskSecrets } from "../../core/task-type/mask.ts";
+import { maskDerived } from "../../core/task-type/mask.ts";
 import { votersOf } from "../../core/task/record.ts";
 import type { Replica } from "../replica/replica.ts";
 import { itemVariables } from "../submission/plan-step.ts";
@@ -127,7 +127,7 @@ async function holdBack(
     return { ...progress, steps: withCode(progress.steps, number, stepCodes.unneeded) };
   }
   if (step.approve === undefined || progress.approvals?.[number] !== undefined) return undefined;
-  const text = filledWhole("approve", step.approve, maskSecrets(variables));
+  const text = filledWhole("approve", step.approve, maskDerived(variables, true).variables);
   const question = oneLine(text, limits.questionCharactersMax);
   return withApproval(progress, number, { question, askedAt: Math.round(deps.members.time()) });
 }

@@ -1,11 +1,13 @@
 import { countEnds, isBad, isUnfinished } from "../../core/group/advance.ts";
 import { describeAnswer, openQuestions } from "../../core/group/approval.ts";
 import { arrayCounts, describeCounts } from "../../core/group/counts.ts";
+import { stepVariables } from "../../core/group/member-records.ts";
 import type { Plan, PlanStep } from "../../core/group/plan.ts";
 import { type Approval, type Progress, stepCodes } from "../../core/group/progress.ts";
 import { describeCondition } from "../../core/group/step-controls.ts";
 import type { GroupCounts, StepView } from "../../core/group/view.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
+import { maskDerived } from "../../core/task-type/mask.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { TaskSpec } from "../../core/task/spec.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
@@ -45,7 +47,7 @@ export async function stepViews(
     const of = { group, number, step };
     const needs = step.sensor === undefined ? step.needs : [...step.needs, step.sensor];
     const status =
-      (progress && (endedByRun(progress, number) ?? (await launched(deps, of, progress)))) ??
+      (progress && (endedByRun(of, progress) ?? (await launched(deps, of, progress)))) ??
       unlaunched(of, needs, plan, progress, isOver);
     views.push({
       name: step.name,
@@ -81,10 +83,15 @@ function approvalView(approval: Approval | undefined): StepView["approval"] {
 }
 
 /** The end of a step that the run itself has ended. */
-function endedByRun({ problems, approvals }: Progress, number: number): Status | undefined {
+function endedByRun(
+  { group, step, number }: StepOf,
+  { problems, approvals }: Progress,
+): Status | undefined {
   const [problem, answer] = [problems?.[number], approvals?.[number]?.answer];
   if (answer?.isApproved === false) return { state: "STOPPED", reason: describeAnswer(answer) };
-  return problem === undefined ? undefined : { state: "ERROR", reason: problem };
+  if (problem === undefined) return undefined;
+  const { text } = maskDerived(stepVariables(group.decided.spec, step), true);
+  return { state: "ERROR", reason: text(problem) };
 }
 
 async function launched(

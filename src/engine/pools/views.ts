@@ -13,7 +13,7 @@ import {
 import { emptyPool } from "../../core/pool/pool.ts";
 import { formatRate, type PoolRule } from "../../core/pool/rule.ts";
 import type { PoolTableView, PoolTaskView, PoolView } from "../../core/pool/view.ts";
-import { maskSecrets } from "../../core/task-type/mask.ts";
+import { maskVariables, runVariables } from "../../core/task-type/run-variables.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { Gangs } from "../query/gangs.ts";
@@ -123,7 +123,8 @@ function showTask({ replica, startGate, members }: PoolViewDeps, id: TaskId): Po
 function shownValue({ decided: { spec } }: TaskRecord): string | null {
   const per = permitRule(spec)?.per;
   if (per === undefined) return null;
-  return maskSecrets({ [per]: perValueOf(spec) })[per]?.slice(0, limits.labelBytesMax) ?? null;
+  const all = { ...runVariables(undefined, spec), defaults: { [per]: perValueOf(spec) } };
+  return maskVariables(spec, all).variables[per]?.slice(0, limits.labelBytesMax) ?? null;
 }
 
 /** The holders that a task without a permit waits for. */

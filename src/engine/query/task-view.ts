@@ -12,7 +12,6 @@ import { needsOf } from "../../core/placement/eligible.ts";
 import { whyWaiting } from "../../core/placement/why.ts";
 import { describePausedType } from "../../core/pool/view.ts";
 import { whyRetrying } from "../../core/retry.ts";
-import { maskSecrets } from "../../core/task-type/mask.ts";
 import { runVariables, typeToRun } from "../../core/task-type/run-variables.ts";
 import type { TypeEntry } from "../../core/task-type/type-entry.ts";
 import { holderOf } from "../../core/task/holder.ts";
@@ -110,7 +109,6 @@ function show(deps: PresenterDeps, record: TaskRecord, lookup: TypeLookup): Task
     variables: given,
     nodeName: (id) => record.imported?.names[id] ?? deps.members.nameOf(id),
     holderName: (id) => (deps.members.isRetired(id) ? undefined : deps.members.nameOf(id)),
-    mask: maskSecrets,
   });
 }
 
