@@ -111,6 +111,7 @@ const engineModules = [
   "recovery",
   "evacuation",
   "allocations",
+  "backup",
   "peer-api",
   "api",
 ];

@@ -11,6 +11,7 @@ import { largeArray } from "./groups/large-array.ts";
 import { memberRate } from "./groups/member-rate.ts";
 import { split } from "./groups/split.ts";
 import { stepScaling } from "./groups/step-scaling.ts";
+import { backup } from "./growth/backup.ts";
 import { growth } from "./growth/growth.ts";
 import { keeperStarts } from "./keeper-starts.ts";
 import { latency } from "./latency.ts";
@@ -40,6 +41,7 @@ await runBench([
   psStart,
   memory,
   growth,
+  backup,
   sizedPicks,
   schedules,
   overload,

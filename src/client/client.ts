@@ -10,6 +10,7 @@ import type { WorkerView } from "../core/worker.ts";
 import { accessRequests, type AccessRequests } from "./access.ts";
 import { apiOf, noTimeout } from "./api/call.ts";
 import { endpoint } from "./api/endpoint.ts";
+import { backupRequests } from "./backup.ts";
 import { authorizationFor, parseBaseUrl } from "./base-url.ts";
 import { blobRequests, type BlobRequests } from "./blobs.ts";
 import { channelRequests, type ChannelRequests } from "./channels.ts";
@@ -101,6 +102,7 @@ export interface FetchedArchive {
  */
 export interface Client
   extends
+    ReturnType<typeof backupRequests>,
     BlobRequests,
     NodeRequests,
     AccessRequests,
@@ -222,6 +224,7 @@ export function createClient(options: ClientOptions): Client {
     ...groupRequests(http),
     ...logRequests(http),
     ...blobRequests(http),
+    ...backupRequests(http),
     ...exportImportRequests(http),
     events: (types, signal) => followEvents(http, types, signal),
     taskTypes: () => api("GET /task_type/"),

@@ -49,6 +49,7 @@ export const supportedFeatures: readonly string[] = [
   pipelinesFeature,
   repeatedHoldFeature,
   takeoverFeature,
+  "restore",
 ];
 
 /** A spec, or anything else that may require features. */

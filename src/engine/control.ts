@@ -1,6 +1,7 @@
 import type { Control } from "../ports/control/control.ts";
 import { createAccessApi } from "./api/access.ts";
 import { createApplyApi } from "./api/apply.ts";
+import { createBackupApi } from "./api/backup.ts";
 import { createChannelApi } from "./api/channels.ts";
 import { createEventApi } from "./api/events.ts";
 import { createExportApi } from "./api/export-import.ts";
@@ -41,6 +42,7 @@ export function createControl(services: ScheduleServices, storeGuard: StoreGuard
     ...createTaskApi({ ...services, listing, nodeApi, storeGuard }),
     ...createLogApi(streaming),
     ...createExportApi(services),
+    ...createBackupApi(services),
     ...createEventApi(streaming),
     ...createTypeApi(services),
     ...createApplyApi(services),

@@ -4,6 +4,9 @@ import { fileURLToPath } from "node:url";
 
 import { expect } from "vitest";
 
+/** The list with which every export and import ends, and nothing else. */
+const neverExported = /^Left out:\n(?: {2}.+\n){4}To save a whole cluster, .+\n$/;
+
 /** The launcher that users have on their PATH. */
 export const launcher = fileURLToPath(new URL("../../bin/blanket", import.meta.url));
 
@@ -63,7 +66,9 @@ export function createCli(url: string): Cli {
 
   async function output(...args: readonly string[]): Promise<string> {
     const ended = await blanket(...args);
-    expect(ended).toMatchObject({ code: 0, err: "" });
+    const isTransfer = args[0] === "export" || args[0] === "import";
+    const err = isTransfer ? expect.stringMatching(neverExported) : "";
+    expect(ended).toMatchObject({ code: 0, err });
     return ended.out;
   }
 

@@ -40,6 +40,7 @@ export const exceptions: readonly (Selection & { readonly why: string })[] = [
   { start: "npm ", why: "installs, tests or measures the checkout that the tests run in" },
   { page: "README.md", start: "bin/blanket token |", why: inNamespaces },
   { page: "README.md", start: "blanket run -t node:otter", why: inNamespaces },
+  { page: "docs/backup.md", section: "Restore a cluster", why: "see cluster-backup.test.ts" },
   { page: "docs/backup.md", section: "Restore a data directory", why: "see node-restore.test.ts" },
   { page: "docs/cli.md", why: "test/unit/cli/command-table.test.ts parses every example" },
   { page: "docs/clusters.md", section: "Create a cluster", why: inNamespaces },

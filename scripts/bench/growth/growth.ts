@@ -82,7 +82,7 @@ async function waitingCurve(
   return { name: "waiting", points };
 }
 
-async function using<T>(
+export async function using<T>(
   directory: string,
   slots: number,
   act: (node: BenchNode) => Promise<T>,

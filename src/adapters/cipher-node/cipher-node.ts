@@ -1,4 +1,4 @@
-import { createCipheriv, createDecipheriv, hkdfSync } from "node:crypto";
+import { createCipheriv, createDecipheriv, hkdfSync, scrypt } from "node:crypto";
 
 import type { Cipher } from "../../ports/cipher.ts";
 import type { Random } from "../../ports/random.ts";
@@ -47,7 +47,23 @@ export function createNodeCipher(
         .find(({ id }) => id === keyId);
       return key && decrypt(key, label, Buffer.from(data, "base64"));
     },
+    async withPassphrase(passphrase, salt) {
+      const secret = await stretch(passphrase, salt);
+      return createNodeCipher({ random }, () => [secret]);
+    },
   };
+}
+
+/** OWASP's setting for 16 MiB of memory. It is part of the format of backups. */
+const scryptCost = { N: 2 ** 14, r: 8, p: 5 };
+
+/** Normalizes the passphrase, because systems encode accented letters differently. */
+function stretch(passphrase: string, salt: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    scrypt(passphrase.normalize(), salt, keyBytes, scryptCost, (error, key) =>
+      error ? reject(error) : resolve(key.toString("hex")),
+    );
+  });
 }
 
 /** The `info` strings are part of the stored format: changing one makes every secret unreadable. */

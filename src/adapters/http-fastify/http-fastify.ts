@@ -21,6 +21,7 @@ import { discardUnusedBodies } from "./incoming/unread.ts";
 import { createBodyMeter } from "./memory/incomplete-bodies.ts";
 import { boundUnreadResponses } from "./memory/unread-responses.ts";
 import { serveAccess, serveCaller } from "./routes/access.ts";
+import { serveBackup } from "./routes/backup.ts";
 import { serveBlobs } from "./routes/blobs.ts";
 import { serveBulk } from "./routes/bulk.ts";
 import { serveChannels } from "./routes/channels.ts";
@@ -177,6 +178,7 @@ async function build(
   serveSubmit(app, routeDeps);
   await serveBlobs(app, routeDeps);
   serveExportImport(app, routeDeps);
+  await serveBackup(app, routeDeps);
   serveTasks(app, routeDeps, sendLongList);
   await serveEdits(app, routeDeps);
   serveBulk(app, routeDeps);

@@ -3,6 +3,7 @@ import { mkdir, open, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
 import { readLines } from "../../archive/read-lines.ts";
+import { watchOmissions } from "../../archive/watch-omissions.ts";
 import type { Client } from "../../client/client.ts";
 import type { ExportOptions } from "../../client/export-import.ts";
 import { archiveNameOf, isSha256, uploadPathOf } from "../../contract/rest/exported-task.ts";
@@ -18,7 +19,7 @@ import { harmless } from "../../present/harmless.ts";
 import { shortId } from "../present/short-id.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { say } from "../terminal/terminal.ts";
-import { lossText, sayOmissions, watchOmissions } from "./omissions.ts";
+import { lossText, sayOmissions } from "./omissions.ts";
 import { makeEmptyDirectory, saveFile } from "./save-archive.ts";
 import { reportTransferProgress } from "./transfer-progress.ts";
 

@@ -8,6 +8,7 @@ import { countUnfinished, exportDirectory } from "../actions/export-directory.ts
 import { asJson } from "../actions/submit.ts";
 import { taskCount } from "../actions/task-ids.ts";
 import { definitionsText, exportDefinitions } from "../apply/export-definitions.ts";
+import { sayNotExported } from "../backup/report.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -65,6 +66,7 @@ export class Export extends Command {
     if (args.dir === "-") {
       await printChunks(await client.exportTasks(options));
       sayLeftBehind(leftBehind);
+      sayNotExported(false);
       return refuseDamage(await client.status());
     }
     const exported = await exportDirectory(client, options, args.dir);
@@ -74,6 +76,7 @@ export class Export extends Command {
     await print(flags.json ? asJson({ ...exported, leftBehind, ...definitions }) : sentence);
     if (definitions && !flags.json) await print(`exported ${definitionsText(definitions)}\n`);
     sayLeftBehind(leftBehind);
+    sayNotExported(true);
     if (incomplete === 0) return refuseDamage(await client.status());
     throw new BlanketError(
       "DOWNLOAD_FAILED",

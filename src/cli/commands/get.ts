@@ -1,11 +1,12 @@
 import { Command } from "@oclif/core/command";
 
+import { watchOmissions } from "../../archive/watch-omissions.ts";
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { withProgress } from "../actions/archive-progress.ts";
 import { getFile } from "../actions/get-file.ts";
-import { reportOmissions, watchOmissions } from "../actions/omissions.ts";
+import { reportOmissions } from "../actions/omissions.ts";
 import {
   isArchiveName,
   saveDirectory,

@@ -17,6 +17,7 @@ import { taskCount } from "../actions/task-ids.ts";
 import { reportTransferProgress } from "../actions/transfer-progress.ts";
 import { type DefinitionCounts, definitionsText } from "../apply/export-definitions.ts";
 import { importDefinitions } from "../apply/import-definitions.ts";
+import { sayNotExported } from "../backup/report.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -61,6 +62,7 @@ export class Import extends Command {
     }
     progress.end();
     await report(counts, definitions, flags.json);
+    sayNotExported(dir !== "-");
     assertNoneRefused(counts, refusal, definitions?.refusal);
   }
 }

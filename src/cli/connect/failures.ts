@@ -10,6 +10,7 @@ const purposes = {
   pool: "have pools",
   pause: "pause task types",
   evacuate: "evacuate nodes",
+  restore: "back up or restore a cluster",
   rotation: "rotate the cluster secret",
   "restricted-tokens": "restrict a token to task types",
 };

@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { restoredReason } from "../../core/backup/backup.ts";
 import { BlanketError, undefinedIf } from "../../core/errors.ts";
 import type { Condition } from "../../core/group/dependency.ts";
 import type { DependencyView } from "../../core/group/view.ts";
@@ -12,7 +13,7 @@ import { hasCode } from "../connect/failures.ts";
 import { taskSentence } from "../present/sentence.ts";
 import { shortId } from "../present/short-id.ts";
 import type { ListScreen } from "../present/table.ts";
-import { renderWhy, resumeHint } from "../present/why.ts";
+import { renderWhy, ifPaused } from "../present/why.ts";
 import { fit } from "../present/width.ts";
 import { resolveRun } from "../schedule/find.ts";
 import { approvalNotices } from "./approvals.ts";
@@ -132,7 +133,8 @@ export async function explainWait(
   }
   if (isFinal(task.state)) return sentence + (await failureText(client, task));
   if (task.state === "HELD") return renderWhy(why, screen, outer);
-  if (task.state === "PAUSED") return sentence + resumeHint(task.id);
+  if (task.state === "PAUSED")
+    return sentence + ifPaused(task.reason === restoredReason ? task : { ...task, parent: null });
   if (task.group?.gang && task.state === "WAITING" && task.group.waiting > 0)
     return renderWhy({ ...why, tagsToRun: null }, screen, outer);
   const approvals = await approvalText(client, task);

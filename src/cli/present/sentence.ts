@@ -1,3 +1,4 @@
+import { restoredReason } from "../../core/backup/backup.ts";
 import { formatDuration } from "../../core/duration.ts";
 import type { GroupView } from "../../core/group/view.ts";
 import { isFinal, type TaskState } from "../../core/task/state.ts";
@@ -101,7 +102,7 @@ const sentences: Readonly<Record<TaskState, Sentence>> = {
     if (why === "" || /\(blanket [^()]+\)$/.test(why)) return `is waiting${why}`;
     return `is waiting${why} (blanket why ${shortId(task.id)})`;
   },
-  PAUSED: () => "is paused",
+  PAUSED: ({ reason }) => (reason === restoredReason ? `is paused: ${reason}` : "is paused"),
   HELD: (task, now) => `is held${because(task, now)}`,
   CLAIMED: (task, now) => `is starting${place(task)}${task.job?.status ? because(task, now) : ""}`,
   RUNNING: (task, now) => `is running${place(task)}${because(task, now)}`,

@@ -1,3 +1,4 @@
+import { restoredReason } from "../../core/backup/backup.ts";
 import { saysStranded } from "../../core/membership/no-quorum.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
 import { isFinal } from "../../core/task/state.ts";
@@ -38,11 +39,12 @@ export function renderWhy(
 }
 
 /** A member that has a reason is paused with its group. */
-function ifPaused({ id, state, parent, reason }: TaskView): string {
+export function ifPaused({ id, state, parent, reason }: TaskView): string {
+  if (reason === restoredReason) return "To continue: blanket restore --resume\n";
   return state === "PAUSED" ? resumeHint(reason !== null && parent ? parent : id) : "";
 }
 
-export const resumeHint = (id: string): string => `To continue: blanket resume ${shortId(id)}\n`;
+const resumeHint = (id: string): string => `To continue: blanket resume ${shortId(id)}\n`;
 
 function moreMemory(task: TaskView): string {
   const hint = memoryHint(task);

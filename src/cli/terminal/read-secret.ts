@@ -27,7 +27,7 @@ export async function readSecret(name: string): Promise<string> {
   return /^([^\r\n]*)\r?\n$/.exec(text)?.[1] ?? text;
 }
 
-async function promptHidden(prompt: string): Promise<string> {
+export async function promptHidden(prompt: string): Promise<string> {
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() });
   const asking = createInterface({ input: process.stdin, output: silent, terminal: true });
   const lines: string[] = [];

@@ -70,6 +70,7 @@ const outbox = Type.Object({
 const schedule = Type.Object({
   definition: scheduleDefinition,
   paused: Type.Boolean(),
+  isRestored: flag,
   anchor: milliseconds,
   createdAt: milliseconds,
   ...changed,
@@ -104,7 +105,12 @@ const pool = Type.Object({
   starts: listOf(Type.Immutable(Type.Tuple([text, milliseconds, count, milliseconds]))),
 });
 
-const values = Type.Object({ secret, schedule, type, pool, pause: Type.Object(changed) });
+const restore = Type.Object({
+  backupAt: milliseconds,
+  phase: Type.Enum(["loading", "paused", "resumed"]),
+});
+
+const values = Type.Object({ secret, schedule, type, pool, pause: Type.Object(changed), restore });
 
 /**
  * Its static type is `never`, so that the build fails, if these schemas and core's types differ.

@@ -79,6 +79,7 @@ const openValue = Type.Object({
   phase: Type.Literal("OPEN"),
   ...valueBase,
   paused: Type.Boolean(),
+  restored: Type.Optional(Type.Enum(["active", "paused"])),
   notBefore: Type.Optional(milliseconds),
   cleanup: Type.Optional(cleanupOrder),
 });
@@ -167,7 +168,14 @@ export const taskRecord = compiledOnce(
     job: Type.Optional(Type.Object({ attempt: count, change: count, id: text, status: text })),
     retryOf: Type.Optional(taskId),
     ready: Type.Optional(Type.Object({ attempt: count, boot: count })),
-    imported: Type.Optional(Type.Object({ at: milliseconds, node: nodeId, names: namedTexts })),
+    imported: Type.Optional(
+      Type.Object({
+        at: milliseconds,
+        node: nodeId,
+        names: namedTexts,
+        isRestored: Type.Optional(Type.Literal(true)),
+      }),
+    ),
     checkpoint: Type.Optional(checkpoint),
   }),
 );

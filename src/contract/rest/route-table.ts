@@ -1,4 +1,5 @@
 import type * as access from "../routes/access.ts";
+import type * as backup from "../routes/backup.ts";
 import type * as blobs from "../routes/blobs.ts";
 import type * as bulk from "../routes/bulk.ts";
 import type * as channels from "../routes/channels.ts";
@@ -23,6 +24,7 @@ import type * as workers from "../routes/workers.ts";
 /** Every module that declares routes. */
 type Modules =
   | typeof access
+  | typeof backup
   | typeof blobs
   | typeof bulk
   | typeof channels

@@ -93,6 +93,11 @@ const Status = Type.Object(
       running: Type.Integer(),
     }),
     tasks: Type.Object(taskCounts, { examples: [{ WAITING: 1, RUNNING: 2 }] }),
+    restore: Type.Optional(
+      Type.Enum(["loading", "paused"], {
+        description: "Set while a restore of the cluster is incomplete, or has not been resumed.",
+      }),
+    ),
     archiveBytes: Type.Integer({
       description: "Disk space used by the tasks archived on this node.",
     }),

@@ -34,6 +34,13 @@ export type TypePause = {
   readonly updatedBy: string;
 };
 
+/** Exists, with an empty name, in a cluster that was restored from a backup. */
+export type Restore = {
+  /** Identifies the backup. Unix milliseconds. */
+  readonly backupAt: number;
+  readonly phase: "loading" | "paused" | "resumed";
+};
+
 /**
  * The value of each kind of named record. A kind's name is also the feature that it requires.
  * @see docs/protocol.md#named-records
@@ -44,6 +51,7 @@ export type NamedValues = {
   readonly type: StoredType;
   readonly pool: Pool;
   readonly pause: TypePause;
+  readonly restore: Restore;
 };
 
 export type NamedKind = keyof NamedValues;

@@ -6,8 +6,9 @@ import { openQuestions } from "../group/approval.ts";
 import { isGroup } from "../group/plan.ts";
 import type { Hash, NodeId } from "../ids.ts";
 import { valueIn } from "../named/named.ts";
-import type { Value } from "../register/value.ts";
+import { awaitsResume, type Value } from "../register/value.ts";
 import type { Schedule, SkippedTicks } from "../schedule/schedule.ts";
+import { endedElsewhere } from "../task/imported.ts";
 import { finishedAt } from "../task/leaves-at.ts";
 import { ownerAwayMs } from "../task/lost-owner.ts";
 import type { TaskRecord } from "../task/record.ts";
@@ -43,6 +44,7 @@ export const noFacts: NoticeFacts = { now: 0, followsFailure: false, awayMs: () 
 
 /** All of a record's messages so far, whether or not they were sent. */
 export function noticesOf(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
+  if (awaitsResume(record.decided.value)) return [];
   return [
     ...ruleNotices(record, facts),
     ...approvalNotices(record),
@@ -69,7 +71,7 @@ function approvalNotices(record: TaskRecord): readonly Notice[] {
 function outcomeNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
   const { publishTo: channel, key } = record.decided.spec;
   // Retries and the members of a group copy the spec, but not its key.
-  if (channel === undefined || key === undefined || record.imported !== undefined) return [];
+  if (channel === undefined || key === undefined || endedElsewhere(record)) return [];
   const state = ownState(record);
   if (!isFinal(state)) return [];
   const event = state === "SUCCESS" ? "success" : "failure";
@@ -89,7 +91,7 @@ function ruleNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] 
   const { notify } = record.decided.spec;
   if (notify === undefined) return missedNotices(record);
   // An imported task was reported by the cluster in which it ran.
-  const happened = record.imported === undefined ? eventTimes(record, notify, facts) : {};
+  const happened = endedElsewhere(record) ? {} : eventTimes(record, notify, facts);
   return notifyEvents.flatMap((event) => {
     if (event === "approval") return [];
     const receipts = notify.to.map((channel) => receiptOf(record, event, channel));
@@ -98,7 +100,7 @@ function ruleNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] 
     if (since === undefined) return [];
     return notify.to
       .map((channel, index) => ({ event, channel, about: 0, since, receipt: receipts[index] }))
-      .filter((notice) => record.imported === undefined || !isOwed(notice));
+      .filter((notice) => !endedElsewhere(record) || !isOwed(notice));
   });
 }
 

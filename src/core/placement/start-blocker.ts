@@ -71,7 +71,7 @@ export function startBlocker(record: StartRecord, facts: StartFacts): StartBlock
   }
   const isExpired =
     spec.expires !== undefined && spec.expires <= facts.now && canExpire(record.decided);
-  if (value.paused && !isExpired) return { kind: "paused" };
+  if (value.paused && (!isExpired || value.restored)) return { kind: "paused" };
   if (facts.heldReason !== undefined) return { kind: "held", reason: facts.heldReason };
   if (facts.isRecovering === true) return { kind: "recovering" };
   if (isExpired) return { kind: "expired" };

@@ -69,6 +69,8 @@ export type Command =
       readonly paused: boolean;
       /** The attempt whose cleanup the proposer has seen end. */
       readonly cleaned?: number;
+      /** Removes the mark of a restore even if the task stays paused. */
+      readonly endsRestore?: true;
     }
   /** Replaces the spec during attempt `n` with one that asks more of later attempts' nodes. */
   | {
@@ -245,11 +247,13 @@ function edit(
   value: OpenValue,
   command: Extract<Command, { kind: "edit" }>,
 ): OpenValue | undefined {
-  const { cleanup, ...withoutOrder } = value;
+  const { restored, ...unmarked } = value;
+  const { cleanup, ...withoutOrder } = unmarked;
   const isNewSpec = command.specHash !== value.specHash;
   if (isNewSpec && cleanup !== undefined && command.cleaned !== cleanup.attempt) return undefined;
   return {
-    ...(isNewSpec ? withoutOrder : value),
+    ...(isNewSpec ? withoutOrder : unmarked),
+    ...(restored && command.paused && !command.endsRestore && { restored }),
     seq: value.seq + 1,
     rev: value.rev + 1,
     specHash: command.specHash,

@@ -96,6 +96,14 @@ export interface OpenValue extends ValueBase {
   readonly notBefore?: number;
   /** The cleanup of the last attempt, which must end before the next claim. */
   readonly cleanup?: CleanupOrder;
+  /** Set while a restore keeps the task paused: what it was at the backup. */
+  readonly restored?: "active" | "paused";
+}
+
+/** Whether the task waits for `blanket restore --resume`. Until then it causes nothing. */
+export function awaitsResume(value: Value): boolean {
+  const current = value.phase === "MOVED" ? value.carry : value;
+  return current.phase === "OPEN" && current.restored !== undefined;
 }
 
 /** Attempt `n` belongs to `owner`. */

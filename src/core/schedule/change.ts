@@ -48,7 +48,8 @@ export function withSettings(
     const empty = { queue: [], lastRuns: [], skipped: [], createdAt: now };
     return { ...empty, ...changed, ...newTiming(definition, now, facts) };
   }
-  const after = { ...(paused && !before.paused ? withoutQueue(before) : before), ...changed };
+  const { isRestored, ...kept } = paused && !before.paused ? withoutQueue(before) : before;
+  const after = { ...kept, ...changed, ...(paused && isRestored && { isRestored }) };
   return withMovedCursor(before, after, facts);
 }
 

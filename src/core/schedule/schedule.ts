@@ -99,6 +99,8 @@ export interface Outbox {
 export interface Schedule {
   readonly definition: ScheduleDefinition;
   readonly paused: boolean;
+  /** A restore paused it, so `blanket restore --resume` resumes it. */
+  readonly isRestored?: true;
   /** `@every` counts from this time. */
   readonly anchor: number;
   readonly createdAt: number;

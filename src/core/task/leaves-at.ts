@@ -1,4 +1,5 @@
 import { limits } from "../limits.ts";
+import { endedElsewhere } from "./imported.ts";
 import type { TaskRecord } from "./record.ts";
 import { ownState } from "./state.ts";
 
@@ -16,6 +17,6 @@ export function leavesAt(record: TaskRecord): number {
   const { retention = {}, key } = record.decided.spec;
   const wanted = ownState(record) === "SUCCESS" ? retention.successMs : retention.errorMs;
   const least = key === undefined ? 0 : limits.retentionMs;
-  const from = record.imported?.at ?? finishedAt(record);
+  const from = record.imported && endedElsewhere(record) ? record.imported.at : finishedAt(record);
   return from + Math.max(wanted ?? limits.retentionMs, least);
 }

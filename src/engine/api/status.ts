@@ -7,6 +7,7 @@ import type { Picker } from "../dispatch/picker.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { Members } from "../membership/members.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Cleaner } from "../retention/cleaner.ts";
@@ -17,6 +18,7 @@ interface StatusApiDeps {
   readonly options: EngineOptions;
   readonly session: Session;
   readonly replica: Replica;
+  readonly named: NamedIndex;
   readonly quarantine: Quarantine;
   readonly members: Members;
   readonly runs: Runs;
@@ -34,6 +36,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
   const { runs, picker, ports, options, replica, session, members } = deps;
   const runner = ports.runner.status();
   const plugins = [...(ports.plugins?.() ?? [])];
+  const restore = deps.named.get("restore", "")?.phase ?? "resumed";
   const { diskUsedBytes: _used, ...host } = ports.host();
   return {
     ...host,
@@ -52,6 +55,7 @@ function statusOf(deps: StatusApiDeps): NodeStatus {
     tasks: countsByState(deps),
     archiveBytes: deps.cleaner.archiveBytes(),
     peers: members.others().map(members.nameOf),
+    ...(restore !== "resumed" && { restore }),
     ...(plugins.length > 0 && { plugins }),
   };
 }

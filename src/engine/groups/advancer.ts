@@ -19,6 +19,7 @@ import { beginRound } from "./begin-round.ts";
 import type { Cascade } from "./cascade.ts";
 import { type GangChangeDeps, nextGangChange } from "./gang-change.ts";
 import { type LauncherDeps, planLaunches, type Planned, type PreparedSteps } from "./launcher.ts";
+import type { PlansDeps } from "./plans.ts";
 import { type Proposal, propose } from "./propose.ts";
 import { readItems } from "./read-items.ts";
 
@@ -172,16 +173,26 @@ async function deliver(
 ): Promise<boolean> {
   const outbox = group.decided.spec.progress?.outbox;
   if (outbox === undefined || memory.delivered === keyOf(outbox)) return true;
-  const items = new Map<number, Items>();
-  for (const { step: number } of outbox.launches) {
-    const step = plan[number];
-    const found =
-      memory.prepared.get(number)?.items ??
-      (step && (await readItems(deps, { group, number, step }, plan)));
-    if (found !== undefined) items.set(number, found);
-  }
-  const records = memberRecords(deps.ports.hash, group, plan, items);
+  const records = await outboxRecords(deps, group, plan, memory.prepared);
   if (!(await storeOutbox(deps, group, records, outbox.voters))) return false;
   memory.delivered = keyOf(outbox);
   return true;
+}
+
+/** The first records of the members in the group's outbox. */
+export async function outboxRecords(
+  deps: PlansDeps,
+  group: TaskRecord,
+  plan: Plan,
+  prepared?: PreparedSteps,
+): Promise<readonly TaskRecord[]> {
+  const items = new Map<number, Items>();
+  for (const { step: number } of group.decided.spec.progress?.outbox?.launches ?? []) {
+    const step = plan[number];
+    const found =
+      prepared?.get(number)?.items ??
+      (step && (await readItems(deps, { group, number, step }, plan)));
+    if (found !== undefined) items.set(number, found);
+  }
+  return memberRecords(deps.ports.hash, group, plan, items);
 }

@@ -199,6 +199,8 @@ function isOver({ decided, forced, removed }: TaskRecord): boolean {
 
 function hasWork(deps: DriverDeps, { decided: { spec, value } }: TaskRecord): boolean {
   if (value.phase !== "OPEN" || !supports(spec, deps.options.features)) return false;
+  const isCancelled = spec.cancelledIn === value.n || spec.progress?.teardown === "cancelled";
+  if (value.restored && !isCancelled) return false;
   return unended(spec).length > 0 ? mayBeReleased(deps, spec) : isGroup(spec);
 }
 

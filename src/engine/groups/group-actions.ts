@@ -48,7 +48,10 @@ const retentionMarginMs = 600_000;
  */
 export function isResumable({ decided, forced, imported }: TaskRecord): boolean {
   return (
-    decided.spec.progress !== undefined && decided.value.phase === "CLOSED" && !forced && !imported
+    decided.spec.progress !== undefined &&
+    decided.value.phase === "CLOSED" &&
+    !forced &&
+    (imported === undefined || imported.isRestored === true)
   );
 }
 

@@ -74,15 +74,11 @@ export async function exportedTask(
   deps: ExportTasksDeps,
   record: TaskRecord,
 ): Promise<ExportedTask> {
-  const { members, presenter } = deps;
   const plan = await planOf(deps, record);
-  const names = ownersOf(record).map((id) => {
-    return [id, record.imported?.names[id] ?? members.nameOf(id)] as const;
-  });
   return {
-    ...presenter.show(record),
+    ...deps.presenter.show(record),
     record: withoutHoldings(record),
-    nodes: Object.fromEntries(names),
+    nodes: ownerNames(deps, record),
     ...(plan === undefined ? {} : { plan }),
   };
 }
@@ -120,7 +116,14 @@ function matchesFilter(
   return finishedAt === 0 ? isAll : finishedAt >= finishedAfter;
 }
 
-function ownersOf({ started, decided: { value } }: TaskRecord) {
-  const last = value.phase === "CLOSED" && value.owner !== undefined ? [value.owner] : [];
-  return [...new Set([...Object.values(started).map(({ node }) => node), ...last])];
+/** The names of the nodes that a task ran on, by id. */
+export function ownerNames({ members }: Pick<ExportTasksDeps, "members">, record: TaskRecord) {
+  const {
+    started,
+    imported,
+    decided: { value },
+  } = record;
+  const last = "owner" in value && value.owner !== undefined ? [value.owner] : [];
+  const ids = [...Object.values(started).map(({ node }) => node), ...last];
+  return Object.fromEntries(ids.map((id) => [id, imported?.names[id] ?? members.nameOf(id)]));
 }

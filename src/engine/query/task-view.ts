@@ -1,3 +1,4 @@
+import { restoredReason } from "../../core/backup/backup.ts";
 import { imageFor } from "../../core/driver/choice.ts";
 import { jobStatusOf } from "../../core/driver/job.ts";
 import { describeFeatures } from "../../core/features.ts";
@@ -178,6 +179,7 @@ function reasonFor(
   if (state === "BLOCKED")
     return deps.stalls.explain(record.id, `waiting for ${describeDependencies(unended(spec))}`);
   if (isFinal(state)) return null;
+  if (value.phase === "OPEN" && value.restored === "active") return restoredReason;
   return jobStatusOf(record.job, value) || whyUnfinished(deps, record, state, group);
 }
 

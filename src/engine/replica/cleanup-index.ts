@@ -1,7 +1,7 @@
 import { cleanupId } from "../../core/cleanup/cleanup-record.ts";
 import { orderIn } from "../../core/cleanup/order.ts";
 import { detachedId, type Hash, type TaskId } from "../../core/ids.ts";
-import type { CleanupOrder } from "../../core/register/value.ts";
+import { awaitsResume, type CleanupOrder } from "../../core/register/value.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { GoneNumbers } from "./gone-numbers.ts";
 import type { Replica } from "./replica.ts";
@@ -33,7 +33,8 @@ export function createCleanupIndex({ hash, replica, gone }: CleanupIndexDeps): C
 
   function uncreated(record: TaskRecord): CleanupOrder | undefined {
     const order = orderOf(record);
-    if (order === undefined) return undefined;
+    // A restore brings the cleanup too.
+    if (order === undefined || awaitsResume(record.decided.value)) return undefined;
     const id = cleanupId(hash, order);
     const isKnown = replica.rows.get(id) !== undefined || replica.damaged.has(id);
     return isKnown || isDeleted(order, id) ? undefined : order;

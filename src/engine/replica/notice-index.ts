@@ -3,6 +3,7 @@ import { isFailure, isOwed, noFacts, noticesOf } from "../../core/notify/notices
 import { recoveredBy } from "../../core/notify/receipt.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { firstPassing } from "../../core/sorted-list.ts";
+import { endedElsewhere } from "../../core/task/imported.ts";
 import { finishedAt } from "../../core/task/leaves-at.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { ownState } from "../../core/task/state.ts";
@@ -104,7 +105,7 @@ function unsettle({ unsettled, listeners }: State, id: TaskId): void {
 function endingOf(record: TaskRecord): Ending | undefined {
   const { type, name, schedule, tags, notify, workflow, member } = record.decided.spec;
   const [at, state] = [finishedAt(record), ownState(record)];
-  if (at === 0 || state === "STOPPED" || record.imported !== undefined) return undefined;
+  if (at === 0 || state === "STOPPED" || endedElsewhere(record)) return undefined;
   // A nested run reports only its approvals.
   if (workflow && member) return undefined;
   // A success on one node says nothing about the runs that are pinned to another.

@@ -65,8 +65,11 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
 
 /** The schedule can outlive the voters of an earlier run, because it is taken over. */
 function cannotStart({ members }: RunHistoryDeps, record: TaskRecord): boolean {
-  const isWaiting = record.decided.value.phase === "OPEN";
-  return isWaiting && members.whyUndecided(votersOf(record)) !== undefined;
+  const { value, spec } = record.decided;
+  if (value.phase !== "OPEN") return false;
+  // Only an imported run has a key. It arrives paused, and may never be resumed.
+  if (value.paused && spec.key !== undefined) return true;
+  return members.whyUndecided(votersOf(record)) !== undefined;
 }
 
 /** A workflow is stuck once all of its running steps are. */

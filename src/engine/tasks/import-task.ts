@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
+import { outputsOf } from "../../core/output/referenced-files.ts";
 import type { ImportedTaskBody } from "../../core/task/exported-task.ts";
 import { holderOf, withoutHoldings } from "../../core/task/holder.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -45,6 +46,7 @@ export function importTask(
     if (known !== undefined) return { record: known, created: false };
     if (plan !== undefined) await storePlan(ports, record, plan);
     const imported = { at: ports.clock.now(), node: options.nodeId, names: nodes };
+    await repackOutputs(deps, record);
     const stored = { ...withoutHoldings(record), imported };
     try {
       await replica.commit(replica.begin(stored), stored);
@@ -55,6 +57,23 @@ export function importTask(
     }
     return { record: stored, created: true };
   });
+}
+
+/** Equal files give an equal blob, so the tarball supplies the inputs of new dependents. */
+async function repackOutputs({ ports: { files } }: ImportTaskDeps, record: TaskRecord) {
+  const { id, decided } = record;
+  const blob = outputsOf(record);
+  if (blob === undefined || !(await files.hasAttempt(id, decided.value.n))) return;
+  const { outputs = [] } = decided.spec;
+  const pack = (patterns: readonly string[]) =>
+    files.packOutputs(id, decided.value.n, patterns, blob.sizeBytes).catch((error: unknown) => {
+      // The tarball was replaced with one that has other files.
+      if (error instanceof BlanketError && error.code !== "STORE_UNAVAILABLE") return undefined;
+      throw error;
+    });
+  const packed = await pack(outputs);
+  if (packed?.kind === "unmatched")
+    await pack(outputs.filter((each) => !packed.patterns.includes(each)));
 }
 
 async function storePlan(

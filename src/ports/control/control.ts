@@ -1,4 +1,5 @@
 import type { AccessControl } from "./access.ts";
+import type { BackupControl } from "./backup.ts";
 import type { ChannelControl } from "./channels.ts";
 import type { EventControl } from "./events.ts";
 import type { ExportControl } from "./export-import.ts";
@@ -27,6 +28,7 @@ export interface Control
     TaskControl,
     LogControl,
     ExportControl,
+    BackupControl,
     EventControl,
     TypeControl,
     ApplyControl,

@@ -121,6 +121,17 @@ export function poolFindings(
   ].filter((found) => found !== false);
 }
 
+export function restoreFindings(phase: "loading" | "paused" | undefined): readonly Finding[] {
+  if (phase === undefined) return [];
+  const incomplete = "a restore is running or was interrupted; if it was, run it again";
+  const paused = "the cluster was restored from a backup, and its tasks and schedules are paused";
+  return [
+    phase === "loading"
+      ? onCluster("warning", "tasks", incomplete)
+      : onCluster("note", "tasks", paused, "blanket restore --resume"),
+  ];
+}
+
 export function approvalFindings(runs: readonly TaskView[]): readonly Finding[] {
   const [oldest, ...others] = runs.filter(waitsForApproval);
   if (oldest === undefined) return [];

@@ -17,6 +17,7 @@ export interface OwnFacts {
     readonly problems: readonly string[];
     readonly disk: NodeView["disk"];
     readonly archiveBytes: number;
+    readonly restore?: "loading" | "paused";
     readonly tasks: { readonly HELD?: number };
     readonly openFilesMax: number;
     readonly network: { readonly addresses: readonly string[] };

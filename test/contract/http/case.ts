@@ -3,7 +3,7 @@ import type { ErrorCode } from "../../../src/core/errors.ts";
 /**
  * What is asked, and what comes: a status, or the code of a refusal. In paths, SUCCESS, RUNNING and
  * what else live-rest.ts offers stand for the id of a new task in that state. A body is sent as
- * JSON, a text as it is.
+ * JSON, but text and bytes as they are.
  */
 export type Case = readonly [path: string, expected: number | ErrorCode, body?: unknown];
 
@@ -15,4 +15,15 @@ export interface OperationCases {
   readonly boundary: Case;
   /** Where what it takes or answers has another form too. */
   readonly other?: Case;
+}
+
+/** Where there is nothing to say but the path. */
+export function justAsked(path: string): Readonly<Record<string, OperationCases>> {
+  return {
+    [`GET ${path}`]: {
+      right: [path, 200],
+      wrong: [`${path}?verbose=1`, "QUERY_INVALID"],
+      boundary: [path.endsWith("/") ? path.slice(0, -1) : `${path}/`, 200],
+    },
+  };
 }

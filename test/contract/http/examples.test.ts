@@ -9,6 +9,7 @@ import { describe, expect, it } from "vitest";
 
 import type { OpenapiDocument } from "../../../src/contract/openapi/document.ts";
 import type { Parameter } from "../../../src/contract/openapi/operation.ts";
+import { beginRestore } from "../../../src/contract/routes/backup.ts";
 import { exampleId, exampleKey } from "../../../src/contract/routes/shared.ts";
 import { readDescription, type DescribedOperation } from "../../support/description.ts";
 import { offeredStates, startLiveRest, type LiveRest } from "../../support/live-rest.ts";
@@ -37,6 +38,8 @@ const refusedHere: Readonly<Record<string, number>> = {
   "DELETE /secret/{name}": 404,
   "DELETE /task_type/{name}": 404,
   "GET /export/definitions/{sha256}": 404,
+  // No task here was restored.
+  "PUT /restore/results/{task}/{attempt}": 409,
 };
 
 describe("the OpenAPI document", () => {
@@ -146,6 +149,14 @@ async function askInSomeState(
       task: { type: "bash_task", environment: { DEFAULT_COMMAND: "make backup" } },
     });
     await ask("PUT", "/schedule/backup", { body });
+  }
+  if (path.startsWith("/restore/")) {
+    const [header] = beginRestore.body.properties.header.examples;
+    await ask("POST", "/restore", { body: JSON.stringify({ header, requires: [] }) });
+    if (path.startsWith("/restore/resume")) {
+      const body = JSON.stringify({ header, entries: [], isLast: true });
+      await ask("POST", "/restore/entries", { body });
+    }
   }
   let answer = undefined;
   for (const state of path.includes(shown) ? offeredStates : [undefined]) {

@@ -1,5 +1,6 @@
 import { endedTask, taskIdAt } from "../../support/stored.ts";
-import type { OperationCases } from "./case.ts";
+import { backupCases } from "./backup-cases.ts";
+import { justAsked, type OperationCases } from "./case.ts";
 import { namedCases } from "./named-cases.ts";
 
 const type = "bash_task";
@@ -364,6 +365,7 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
   },
   ...justAsked("/schedule/"),
   ...namedCases,
+  ...backupCases,
   ...justAsked("/version"),
   ...justAsked("/whoami"),
   ...justAsked("/config/"),
@@ -386,14 +388,3 @@ export const operationCases: Readonly<Record<string, OperationCases>> = {
   ...justAsked("/openapi.json"),
   ...justAsked("/docs"),
 };
-
-/** Where there is nothing to say but the path. */
-function justAsked(path: string): Readonly<Record<string, OperationCases>> {
-  return {
-    [`GET ${path}`]: {
-      right: [path, 200],
-      wrong: [`${path}?verbose=1`, "QUERY_INVALID"],
-      boundary: [path.endsWith("/") ? path.slice(0, -1) : `${path}/`, 200],
-    },
-  };
-}

@@ -67,9 +67,10 @@ function methodOf(name: string): string {
   return name.split(" ", 1)[0] ?? "";
 }
 
-function bodyOf(body: unknown): { readonly body?: string } {
+function bodyOf(body: unknown): { readonly body?: string | Uint8Array } {
   if (body === undefined) return {};
-  return { body: typeof body === "string" ? body : JSON.stringify(body) };
+  const isRaw = typeof body === "string" || body instanceof Uint8Array;
+  return { body: isRaw ? body : JSON.stringify(body) };
 }
 
 /** The path with a task of the state that it names. */

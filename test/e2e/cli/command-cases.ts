@@ -1,4 +1,5 @@
 import { approvalCases } from "./approval-cases.ts";
+import { backupCases } from "./backup-cases.ts";
 import { poolCases } from "./pool-cases.ts";
 import { removalCases } from "./removal-cases.ts";
 import { webCases } from "./web-cases.ts";
@@ -304,6 +305,7 @@ export const commandCases: Readonly<Record<string, CommandCases>> = {
     boundary: ["blanket apply --prune", 2],
   },
   ...poolCases,
+  ...backupCases,
   plugin: {
     right: ["blanket plugin --help", 0],
     wrong: ["blanket plugin install lab", 2],

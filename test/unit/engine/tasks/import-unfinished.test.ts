@@ -5,7 +5,9 @@
 import { expect, it } from "vitest";
 
 import { parseImportedTaskBody } from "../../../../src/contract/rest/exported-task.ts";
+import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
 import type { ExportedTask } from "../../../../src/core/task/exported-task.ts";
+import { environmentOf } from "../../../sim/host/program.ts";
 import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
 
 async function* none() {}
@@ -96,4 +98,24 @@ it("a line is refused without all=true, in a later format, or with an unsafe upl
   for (const body of [{ ...line, format: 3 }, withFile("../a", hash), withFile("a", "../a")]) {
     expect(() => parseImportedTaskBody(body, true)).toThrow("not an exported task");
   }
+});
+
+it("a schedule does not skip its ticks for a run that was imported paused", async () => {
+  const task = {
+    type: "plain",
+    environment: environmentOf(3_600_000, [0], false),
+    tags: [],
+    files: [],
+  };
+  const definition = { ...scheduleDefaults, when: "@every 4s", task };
+  const [hare, mole] = [
+    await startVirtualCluster({ hare: {} }),
+    await startVirtualCluster({ mole: {} }),
+  ];
+  await hare.ask("hare", (control) => control.setSchedule("long", { definition }, "test"));
+  await hare.pass(5_000);
+  await importOn(mole, "mole", (await exportAll(hare, "hare"))[0]);
+  await mole.ask("mole", (control) => control.setSchedule("long", { definition }, "test"));
+  await mole.pass(5_000);
+  expect(mole.starts("mole")).toBe(1);
 });

@@ -1,0 +1,242 @@
+// A backup as JSON Lines. @see docs/protocol.md#backups
+
+import { createHash } from "node:crypto";
+
+import {
+  type Attachment,
+  type BackupEntry,
+  backupFormat,
+  type BackupHeader,
+  type BackupItem,
+  type LeftOut,
+  type Manifest,
+  missing,
+  omitted,
+  type WithBytes,
+} from "../core/backup/backup.ts";
+import { BlanketError } from "../core/errors.ts";
+import { limits } from "../core/limits.ts";
+import { watchOmissions } from "./watch-omissions.ts";
+
+/** In base64, this leaves a line well below the size of a request body. */
+const dataBytesMax = 96 * 1_024;
+const chunkCharactersMin = 64 * 1_024;
+/** A restore sends each entry in a request, together with the header. */
+const entryBytesMax = limits.bodyBytesMax - 64 * 1_024;
+/** With these, the manifest fits in a line. */
+const leftOutNamedMax = 500;
+const leftOutCharactersMax = 400;
+
+type Line =
+  | ({ readonly kind: "header" } & BackupHeader)
+  | BackupEntry
+  | Attachment
+  | { readonly kind: "data"; readonly base64: string }
+  | ({ readonly kind: "manifest" } & Manifest)
+  /** Of all lines before it. */
+  | { readonly kind: "checksum"; readonly sha256: string };
+
+/** Collects the manifest. */
+interface Tally {
+  readonly counts: Record<string, number>;
+  readonly requires: Set<string>;
+  readonly leftOut: LeftOut[];
+  readonly broken: number[];
+  attachments: number;
+}
+
+/** Yields the text of a backup, in chunks. */
+export async function* encodeBackup(items: AsyncIterable<BackupItem>): AsyncGenerator<string> {
+  const hash = createHash("sha256");
+  let chunk = "";
+  for await (const line of linesOf(items)) {
+    chunk += `${line}\n`;
+    if (chunk.length < chunkCharactersMin) continue;
+    hash.update(chunk);
+    yield chunk;
+    chunk = "";
+  }
+  yield `${chunk}${textOf({ kind: "checksum", sha256: hash.update(chunk).digest("hex") })}\n`;
+}
+
+const textOf = (line: Line): string => JSON.stringify(line);
+
+async function* linesOf(items: AsyncIterable<BackupItem>): AsyncGenerator<string> {
+  const tally: Tally = { counts: {}, requires: new Set(), leftOut: [], broken: [], attachments: 0 };
+  for await (const item of items) {
+    if (item.kind === "left-out") tally.leftOut.push(item);
+    else if ("bytes" in item) yield* attachmentLines(item, tally);
+    else {
+      const line = textOf(item);
+      if (item.kind === "task" && Buffer.byteLength(line) > entryBytesMax) {
+        tally.leftOut.push(missing(`the task ${item.record.id}: its record is too large`));
+        continue;
+      }
+      if (item.kind !== "header") countEntry(tally, item);
+      yield line;
+    }
+  }
+  const { counts, broken } = tally;
+  const [requires, leftOut] = [[...tally.requires].toSorted(), bounded(tally.leftOut)];
+  yield textOf({ kind: "manifest", counts, requires, leftOut, broken });
+}
+
+function count({ counts }: Tally, kind: string): void {
+  counts[kind] = (counts[kind] ?? 0) + 1;
+}
+
+function countEntry(tally: Tally, entry: BackupEntry): void {
+  count(tally, entry.kind === "named" ? entry.named.kind : entry.kind);
+  if (entry.kind === "named") tally.requires.add(entry.named.kind);
+  if (entry.kind !== "task" || entry.record.decided.value.phase === "CLOSED") return;
+  count(tally, "unfinished");
+  for (const feature of entry.record.decided.spec.requires ?? []) tally.requires.add(feature);
+}
+
+/** Missing data comes first, and a last entry counts whatever does not fit. */
+function bounded(all: readonly LeftOut[]): readonly LeftOut[] {
+  return [true, false].flatMap((isMissing) => {
+    const some = all.filter((each) => each.isMissing === isMissing);
+    const more = some.length - leftOutNamedMax;
+    // The general notes are at the end.
+    const named = some
+      .slice(-leftOutNamedMax)
+      .map(({ what }) => what.slice(0, leftOutCharactersMax));
+    return [...named, ...(more > 0 ? [`and ${more} more`] : [])].map((what) => ({
+      what,
+      isMissing,
+    }));
+  });
+}
+
+async function* attachmentLines(
+  { bytes, ...head }: WithBytes,
+  tally: Tally,
+): AsyncGenerator<string> {
+  const what =
+    head.kind === "blob"
+      ? `the file ${head.sha256}`
+      : `the results of ${head.id}, attempt ${head.attempt}`;
+  const watch = watchOmissions();
+  const hash = createHash("sha256");
+  const position = tally.attachments;
+  tally.attachments += 1;
+  yield textOf(head);
+  try {
+    for await (const chunk of head.kind === "blob" ? bytes : watch.through(bytes)) {
+      hash.update(chunk);
+      for (let start = 0; start < chunk.length; start += dataBytesMax) {
+        const base64 = Buffer.from(chunk.subarray(start, start + dataBytesMax)).toString("base64");
+        yield textOf({ kind: "data", base64 });
+      }
+    }
+    if (head.kind === "blob" && hash.digest("hex") !== head.sha256)
+      throw new Error("it is damaged on this node");
+  } catch (error) {
+    tally.broken.push(position);
+    tally.leftOut.push(
+      missing(`${what}: ${error instanceof Error ? error.message : String(error)}`),
+    );
+    return;
+  }
+  count(tally, head.kind);
+  const { named = [], lost = 0 } = watch.result() ?? {};
+  for (const { path, reason } of named)
+    tally.leftOut.push(omitted(`${path} in ${what}: ${reason}`));
+  if (lost > 0) tally.leftOut.push(missing(`${lost} unreadable files in ${what}`));
+}
+
+/**
+ * Reads a whole backup, and checks it.
+ * @throws UPLOAD_INVALID with a phrase that says what is wrong, FEATURE_UNSUPPORTED
+ */
+export async function verifyBackup(lines: AsyncIterable<string>) {
+  const hash = createHash("sha256");
+  let header: BackupHeader | undefined;
+  let manifest: Manifest | undefined;
+  let isWhole = false;
+  for await (const text of lines) {
+    const line = parse(text);
+    if (header === undefined) header = headerOf(line);
+    else if (isWhole) throw invalid("it continues after its end");
+    else if (line?.kind === "manifest") manifest = line;
+    else if (line?.kind === "checksum") {
+      if (line.sha256 !== hash.copy().digest("hex")) throw invalid("its checksum is wrong");
+      isWhole = true;
+    } else if (!bodyKinds.has(line?.kind))
+      throw invalid("it has a line that this version cannot read");
+    hash.update(`${text}\n`);
+  }
+  if (header === undefined) throw invalid("it is empty");
+  if (manifest === undefined || !isWhole) throw invalid("it is truncated");
+  return { header, manifest };
+}
+
+const bodyKinds = new Set<unknown>(["task", "token", "named", "blob", "results", "data"]);
+
+function parse(text: string): Line | undefined {
+  try {
+    return JSON.parse(text) as Line;
+  } catch {
+    return undefined;
+  }
+}
+
+function headerOf(line: Line | undefined): BackupHeader {
+  if (line?.kind !== "header") throw invalid("it was not written by `blanket backup`");
+  const { kind: _kind, ...header } = line;
+  if (header.format === backupFormat) return header;
+  const message = `the backup has the format ${header.format}, which this version cannot read; upgrade to Blanket ${header.version}.`;
+  throw new BlanketError("FEATURE_UNSUPPORTED", message, { format: header.format });
+}
+
+function invalid(phrase: string): BlanketError {
+  return new BlanketError("UPLOAD_INVALID", phrase);
+}
+
+/**
+ * Yields the entries and intact attachments of a verified backup. An attachment's bytes can be read
+ * only until the next item is requested.
+ */
+export async function* decodeBackup(
+  lines: AsyncIterable<string>,
+  manifest: Manifest,
+): AsyncGenerator<BackupEntry | WithBytes> {
+  const iterator = lines[Symbol.asyncIterator]();
+  const broken = new Set(manifest.broken);
+  async function read(): Promise<Line> {
+    const next = await iterator.next();
+    const parsed = next.done === true ? undefined : parse(next.value);
+    if (parsed === undefined) throw invalid("the backup changed while it was read; restore again.");
+    return parsed;
+  }
+  // A reader that gave up on an attachment may still have a read in flight, so both share it.
+  let ahead = read();
+  const advance = (from: Promise<Line>) => void (ahead === from && (ahead = read()));
+  let current = -1;
+  async function* data(position: number): AsyncGenerator<Uint8Array> {
+    for (;;) {
+      const from = ahead;
+      const line = await from;
+      if (line.kind !== "data" || current !== position) return;
+      advance(from);
+      yield Buffer.from(line.base64, "base64");
+    }
+  }
+  try {
+    for (let position = -1; ;) {
+      const from = ahead;
+      const line = await from;
+      if (line.kind === "manifest") return;
+      advance(from);
+      if (line.kind === "blob" || line.kind === "results") {
+        current = position += 1;
+        if (!broken.has(position)) yield { ...line, bytes: data(position) };
+        current = -1;
+      } else if (line.kind === "task" || line.kind === "token" || line.kind === "named") yield line;
+    }
+  } finally {
+    await ahead.catch(() => undefined);
+    await iterator.return?.();
+  }
+}

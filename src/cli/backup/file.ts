@@ -1,0 +1,74 @@
+import { createReadStream, createWriteStream } from "node:fs";
+import { open, rename, rm, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { pipeline as connect } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { createGunzip, createGzip } from "node:zlib";
+
+import { verifyBackup } from "../../archive/backup-lines.ts";
+import { whyUnusable } from "../../archive/make-directory.ts";
+import { readLines } from "../../archive/read-lines.ts";
+import { syncPath } from "../../archive/sync-path.ts";
+import { BlanketError } from "../../core/errors.ts";
+import type { Ask } from "../actions/save-archive.ts";
+import { invalidFlag } from "../flags/read-flag.ts";
+
+export function linesOf(path: string): AsyncIterable<string> {
+  const unzipped = createGunzip();
+  // Errors reach the reader through `unzipped`.
+  connect(createReadStream(path), unzipped, () => undefined);
+  return readLines(unzipped as AsyncIterable<Uint8Array>);
+}
+
+/** Reads the whole file. @throws COMMAND_INVALID, UPLOAD_INVALID, FEATURE_UNSUPPORTED */
+export async function verifyFile(path: string) {
+  const found = await stat(path).catch(() => undefined);
+  if (found?.isFile() !== true) {
+    const advice = found?.isDirectory()
+      ? "it is a directory; for an export, use `blanket import`"
+      : "pass a file that `blanket backup` wrote";
+    throw invalidFlag("FILE", path, found ? advice : `it does not exist, so ${advice}`);
+  }
+  return verifyBackup(linesOf(path)).catch((error: unknown) => {
+    if (error instanceof BlanketError && error.code !== "UPLOAD_INVALID") throw error;
+    const message = `${path} is not a usable backup (${causeOf(error)}), and nothing was changed; use another backup.`;
+    throw new BlanketError("UPLOAD_INVALID", message, { file: path }, error);
+  });
+}
+
+function causeOf(error: unknown): string {
+  const { code = "", message } = error as NodeJS.ErrnoException;
+  if (code === "Z_BUF_ERROR") return "it is truncated";
+  if (code.startsWith("Z_")) return `it is damaged or not compressed with gzip: ${message}`;
+  return message;
+}
+
+/**
+ * Replaces `path` only with a backup that is on disk and has been read back whole.
+ * @throws COMMAND_INVALID, DOWNLOAD_FAILED
+ */
+export async function saveBackup(ask: Ask, path: string) {
+  if (
+    (await stat(path).catch(() => undefined))?.isFile() === false ||
+    path === "-" ||
+    path.endsWith("/")
+  )
+    throw invalidFlag("FILE", path, "a backup needs a regular file, so choose another path");
+  const part = join(dirname(path), `.blanket-backup-${crypto.randomUUID()}`);
+  const handle = await open(part, "wx", 0o600).catch((error: unknown) => {
+    throw invalidFlag("FILE", path, `${whyUnusable(error)}, so choose another path`);
+  });
+  await handle.close();
+  try {
+    await pipeline(await ask(), createGzip(), createWriteStream(part, { flush: true }));
+    const saved = await verifyBackup(linesOf(part));
+    await rename(part, path);
+    await syncPath(dirname(path));
+    return saved;
+  } catch (error) {
+    await rm(part, { force: true });
+    if (error instanceof BlanketError && error.code !== "UPLOAD_INVALID") throw error;
+    const message = `the backup failed (${causeOf(error)}), and ${path} is unchanged; try again.`;
+    throw new BlanketError("DOWNLOAD_FAILED", message, { place: path }, error);
+  }
+}

@@ -1,0 +1,36 @@
+import Type from "typebox";
+import { Compile } from "typebox/compile";
+
+import type { BackupEntry } from "../../core/backup/backup.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { unfinishedFormat } from "../../core/task/exported-task.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import { named } from "../records/named-schemas.ts";
+import { accessToken } from "../records/token-schema.ts";
+import { parseImportedTaskBody } from "./exported-task.ts";
+
+const shape = Compile(
+  Type.Union([
+    Type.Object({ kind: Type.Literal("task"), record: Type.Unknown() }),
+    Type.Object({ kind: Type.Literal("token"), token: accessToken }),
+    Type.Object({ kind: Type.Literal("named"), named }),
+  ]),
+);
+
+/** Parses one of the `entries` of `POST /restore/entries`. @throws FIELD_INVALID */
+export function parseBackupEntry(entry: unknown): BackupEntry {
+  if (!shape.Check(entry) || (entry.kind === "named" && !isRestorable(entry.named))) {
+    const message =
+      "an entry is not a line of a backup that this version can read; send the lines unmodified.";
+    throw new BlanketError("FIELD_INVALID", message, { field: "entries" });
+  }
+  if (entry.kind !== "task") return entry;
+  const phase = (entry.record as Partial<TaskRecord> | null)?.decided?.value?.phase;
+  const format = phase === "CLOSED" ? 1 : unfinishedFormat;
+  return { kind: "task", ...parseImportedTaskBody({ ...entry, format }, true) };
+}
+
+/** It has the value that its kind names, and no other. */
+function isRestorable({ kind, name: _name, ...values }: { kind: string; name: string }): boolean {
+  return kind !== "restore" && Object.keys(values).join() === kind;
+}

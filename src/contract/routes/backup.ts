@@ -1,0 +1,139 @@
+import { Type } from "typebox";
+
+import type { Route } from "./route.ts";
+import { exampleId, plainBody } from "./shared.ts";
+
+const closed = { additionalProperties: false };
+
+const passphrase = Type.Optional(
+  Type.String({
+    minLength: 1,
+    maxLength: 1_024,
+    description: "Encrypts the secrets in the backup. Without it, they are left out.",
+    examples: ["correct horse battery staple"],
+  }),
+);
+
+const header = Type.Object(
+  {
+    format: Type.Integer(),
+    version: Type.String(),
+    at: Type.Integer({ minimum: 0, maximum: 8e15 }),
+    nodes: Type.Array(Type.String()),
+    lock: Type.Optional(
+      Type.Object({
+        salt: Type.String(),
+        check: Type.Object({ keyId: Type.String(), data: Type.String() }),
+      }),
+    ),
+  },
+  {
+    title: "BackupHeader",
+    description: "The first line of the backup.",
+    examples: [{ format: 1, version: "0.3.0", at: 1_795_514_400_000, nodes: ["12D3KooWotter"] }],
+  },
+);
+
+const Done = Type.Object({});
+
+export const takeBackup = {
+  method: "POST",
+  path: "/backup",
+  refusesAnybody: true,
+  summary: "Stream a backup of the whole cluster.",
+  body: Type.Object(
+    {
+      results: Type.Optional(Type.Boolean({ description: "Also save logs and result files." })),
+      passphrase,
+      task: Type.Optional(
+        Type.String({
+          description: "The id of the task that takes the backup. It is saved as cancelled.",
+          examples: [exampleId],
+        }),
+      ),
+    },
+    closed,
+  ),
+  answers: {
+    200: plainBody("application/jsonl", "A backup file before its compression with gzip."),
+  },
+  errors: ["NODE_SYNCING"],
+} as const satisfies Route;
+
+export const beginRestore = {
+  method: "POST",
+  path: "/restore",
+  refusesAnybody: true,
+  summary: "Check that this cluster can take a backup, and begin to restore it.",
+  body: Type.Object(
+    {
+      header,
+      passphrase,
+      requires: Type.Array(Type.String(), {
+        description: "The features that the backup's manifest lists.",
+        examples: [["groups"]],
+      }),
+    },
+    closed,
+  ),
+  answers: { 200: Done },
+  errors: ["TRANSITION_ILLEGAL", "FEATURE_UNSUPPORTED", "TASK_UNDECIDED"],
+} as const satisfies Route;
+
+export const restoreEntries = {
+  method: "POST",
+  path: "/restore/entries",
+  refusesAnybody: true,
+  summary: "Restore a batch of tasks, tokens and named records. Existing ones are unchanged.",
+  body: Type.Object(
+    {
+      header,
+      passphrase,
+      entries: Type.Array(Type.Unknown(), {
+        description: "Lines of the kinds `task`, `token` and `named`, exactly as in the backup.",
+        examples: [[]],
+      }),
+      isLast: Type.Optional(Type.Boolean({ description: "This batch completes the restore." })),
+    },
+    closed,
+  ),
+  answers: {
+    200: Type.Object({
+      restored: Type.Integer(),
+      present: Type.Integer({ description: "Tasks and tokens that the cluster already had." }),
+      interrupted: Type.Integer({ description: "Restored tasks that were running at the backup." }),
+      leftOut: Type.Array(
+        Type.Object({
+          what: Type.String(),
+          isMissing: Type.Boolean({ description: "False if it is left out by design." }),
+        }),
+      ),
+    }),
+  },
+  errors: ["TRANSITION_ILLEGAL", "FEATURE_UNSUPPORTED", "TASK_UNDECIDED", "SPEC_TOO_LARGE"],
+} as const satisfies Route;
+
+export const restoreResults = {
+  method: "PUT",
+  path: "/restore/results/:task/:attempt",
+  refusesAnybody: true,
+  summary: "Restore the logs and result files of one attempt.",
+  params: Type.Object({
+    task: Type.String({
+      description: "The whole id of a restored task.",
+      examples: ["0e4f61d2-0000-8000-8000-000000000000"],
+    }),
+    attempt: Type.String({ description: "The attempt's number, from 1.", examples: ["1"] }),
+  }),
+  body: plainBody("application/gzip", "The attempt's directory as a tar.gz."),
+  answers: { 200: Done },
+  errors: ["TRANSITION_ILLEGAL", "UPLOAD_INVALID"],
+} as const satisfies Route;
+
+export const resumeRestore = {
+  method: "POST",
+  path: "/restore/resume",
+  summary: "Resume the tasks and schedules that a restore paused.",
+  answers: { 200: Type.Object({ tasks: Type.Integer(), schedules: Type.Integer() }) },
+  errors: ["TRANSITION_ILLEGAL", "TASK_UNDECIDED"],
+} as const satisfies Route;

@@ -1,0 +1,91 @@
+// The contents of a backup. @see docs/protocol.md#backups
+
+import type { AccessToken } from "../access/access-token.ts";
+import type { Encrypted } from "../named/values.ts";
+import type { TaskRecord } from "../task/record.ts";
+import type { NamedHeader } from "../task/spec.ts";
+
+export const backupFormat = 1;
+
+/** The first line of a backup. */
+export interface BackupHeader {
+  readonly format: number;
+  /** The version of the node that took it. */
+  readonly version: string;
+  /** When it was taken, in Unix milliseconds. This also identifies the backup. */
+  readonly at: number;
+  /** The ids of the cluster's nodes. */
+  readonly nodes: readonly string[];
+  /** Set if it has secrets. `check` decrypts only with the right passphrase. */
+  readonly lock?: { readonly salt: string; readonly check: Encrypted };
+}
+
+/** The label of `lock.check`. No secret can have this name. */
+export const checkLabel = "passphrase check";
+
+/** The reason of a task or schedule that waits for `blanket restore --resume`. */
+export const restoredReason = "it was restored from a backup";
+
+export type TaskEntry = {
+  readonly kind: "task";
+  readonly record: TaskRecord;
+  /** The names of the nodes that it ran on, by id. */
+  readonly nodes: Readonly<Record<string, string>>;
+};
+
+/** A line that a restore sends to the node as it is. */
+export type BackupEntry =
+  | TaskEntry
+  | { readonly kind: "token"; readonly token: AccessToken }
+  | { readonly kind: "named"; readonly named: NamedHeader };
+
+export type Attachment =
+  | { readonly kind: "blob"; readonly sha256: string; readonly sizeBytes: number }
+  /** The directory of one attempt, as a tar.gz. */
+  | { readonly kind: "results"; readonly id: string; readonly attempt: number };
+
+export type WithBytes = Attachment & { readonly bytes: AsyncIterable<Uint8Array> };
+
+export interface LeftOut {
+  readonly what: string;
+  /** It should be there, so the command fails. Otherwise it is left out by design. */
+  readonly isMissing: boolean;
+}
+
+/**
+ * The header comes first. A blob comes before the records that need it, and results after theirs.
+ */
+export type BackupItem =
+  | ({ readonly kind: "header" } & BackupHeader)
+  | BackupEntry
+  | WithBytes
+  | ({ readonly kind: "left-out" } & LeftOut);
+
+/** The last line of a backup. */
+export interface Manifest {
+  /** By the kind of entry, attachment or named record. `unfinished` is part of `task`. */
+  readonly counts: Readonly<Record<string, number>>;
+  /** The features that a cluster needs to restore it. */
+  readonly requires: readonly string[];
+  readonly leftOut: readonly LeftOut[];
+  /** The positions, among all attachments, of those that could not be read to their end. */
+  readonly broken: readonly number[];
+}
+
+/** What one batch of a restore did. */
+export interface RestoreCounts {
+  readonly restored: number;
+  /** The cluster already had these, and they are unchanged. */
+  readonly present: number;
+  /** Restored tasks that were running at the backup. */
+  readonly interrupted: number;
+  readonly leftOut: readonly LeftOut[];
+}
+
+export function omitted(what: string) {
+  return { kind: "left-out", what, isMissing: false } as const;
+}
+
+export function missing(what: string) {
+  return { kind: "left-out", what, isMissing: true } as const;
+}

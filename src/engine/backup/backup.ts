@@ -1,0 +1,211 @@
+import {
+  backupFormat,
+  type BackupHeader,
+  type BackupItem,
+  checkLabel,
+  missing,
+  omitted,
+} from "../../core/backup/backup.ts";
+import { closedAs, currentValue } from "../../core/backup/restored.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { hexOf, type TaskId } from "../../core/ids.ts";
+import { hasNamedValue, valueIn } from "../../core/named/named.ts";
+import { referencedFiles } from "../../core/output/referenced-files.ts";
+import { endedAttemptsOf } from "../../core/task/holder.ts";
+import type { TaskRecord } from "../../core/task/record.ts";
+import type { Cipher } from "../../ports/cipher.ts";
+import type { BackupControl, BackupRequest } from "../../ports/control/backup.ts";
+import type { Tokens } from "../access/tokens.ts";
+import { chunksOf } from "../base/chunks.ts";
+import { assertReady, errorMessage, type Session } from "../base/session.ts";
+import { everyNode } from "../files/fetch-blobs.ts";
+import { fetchFiles } from "../files/file-lists.ts";
+import { createResultFiles } from "../files/result-files.ts";
+import { lagging } from "../groups/availability.ts";
+import { ownerNames } from "../query/export-tasks.ts";
+import type { Quarantine } from "../replica/quarantine.ts";
+import { type Snapshot, type SnapshotDeps, takeSnapshot } from "./snapshot.ts";
+
+type BackupDeps = SnapshotDeps &
+  Parameters<typeof createResultFiles>[0] & {
+    readonly session: Session;
+    readonly tokens: Tokens;
+    readonly quarantine: Quarantine;
+  };
+
+/** One backup in progress. */
+interface Run {
+  readonly deps: BackupDeps;
+  readonly request: BackupRequest;
+  /** The hashes of the blobs that were written or reported. */
+  readonly blobs: Set<string>;
+  /** The ended records of groups that were retried before they were read. */
+  readonly reopened: Map<TaskId, TaskRecord>;
+}
+
+/** Records per store read. */
+const chunkTasks = 200;
+const saltBytes = 16;
+
+export function createBackup(deps: BackupDeps): BackupControl["backup"] {
+  const runs = new Set<Run>();
+  deps.replica.onPublished(({ record, before }) => {
+    if (before?.decided.value.phase !== "CLOSED" || record.decided.value.phase === "CLOSED") return;
+    for (const { reopened } of runs) if (!reopened.has(before.id)) reopened.set(before.id, before);
+  });
+
+  async function* tracked(run: Run): AsyncGenerator<BackupItem> {
+    runs.add(run);
+    try {
+      yield* items(run);
+    } finally {
+      runs.delete(run);
+    }
+  }
+
+  return (request) => {
+    assertReady(deps);
+    if (deps.session.isSyncing) throw lagging("the cluster's records");
+    return tracked({ deps, request, blobs: new Set(), reopened: new Map() });
+  };
+}
+
+async function* items(run: Run): AsyncGenerator<BackupItem> {
+  const { deps, request } = run;
+  const snapshot = await takeSnapshot(deps);
+  const { cipher, ...lock } = await lockFor(run);
+  yield {
+    kind: "header",
+    format: backupFormat,
+    version: deps.options.version.version,
+    at: snapshot.at,
+    nodes: [...new Set([deps.options.nodeId, ...everyNode(deps)])],
+    ...lock,
+  };
+  for (const token of deps.tokens.all()) yield { kind: "token", token };
+  for (const ids of chunksOf([...snapshot.ended], chunkTasks)) {
+    const found = await deps.ports.store.getMany("task", ids);
+    // The others were deleted meanwhile, or are damaged, which is reported below.
+    const records = found.flatMap((record) =>
+      record === undefined || record.removed ? [] : record,
+    );
+    yield* taskItems(
+      run,
+      records.map((record) => run.reopened.get(record.id) ?? record),
+    );
+  }
+  for (const records of chunksOf([...snapshot.unfinished.values()], chunkTasks)) {
+    yield* taskItems(
+      run,
+      records.map((each) => (each.id === request.task ? cancelled(each, snapshot) : each)),
+    );
+  }
+  // Last, because a pool takes back the permits of runs that it does not find.
+  for (const record of snapshot.named.filter(hasNamedValue)) yield* namedItems(run, record, cipher);
+  for (const each of snapshot.leftOut) yield { kind: "left-out", ...each };
+  yield* neverSaved(run);
+}
+
+async function lockFor({
+  deps,
+  request,
+}: Run): Promise<Pick<BackupHeader, "lock"> & { cipher?: Cipher }> {
+  const { ports, named } = deps;
+  if (request.passphrase === undefined || named.all("secret").length === 0) return {};
+  const salt = hexOf(ports.random.bytes(saltBytes));
+  const cipher = await ports.cipher.withPassphrase(request.passphrase, salt);
+  return { cipher, lock: { salt, check: cipher.encrypt(checkLabel, "") } };
+}
+
+/** Restored as lost, the backup's own task would count as a failure, or overwrite the backup. */
+function cancelled(record: TaskRecord, { at }: Snapshot): TaskRecord {
+  const before = currentValue(record);
+  if (before.phase !== "CLAIMED") return record;
+  const value = closedAs(before, { kind: "stopped", at, reason: "it was taking the backup" });
+  return { ...record, decided: { ...record.decided, value }, started: {} };
+}
+
+async function* taskItems(run: Run, records: readonly TaskRecord[]): AsyncGenerator<BackupItem> {
+  for (const record of records)
+    if (referencedFiles(record).length > 0) yield* blobItems(run, record);
+  for (const record of records) yield { kind: "task", record, nodes: ownerNames(run.deps, record) };
+  if (run.request.results !== true) return;
+  for (const record of records) {
+    if (record.decided.value.phase === "CLOSED") yield* resultItems(run, record);
+  }
+}
+
+async function* blobItems({ deps, blobs }: Run, record: TaskRecord): AsyncGenerator<BackupItem> {
+  const { ports, members } = deps;
+  const wanted = referencedFiles(record).filter(({ sha256 }) => !blobs.has(sha256));
+  const { expanded, unreachable } = await fetchFiles(deps, wanted, everyNode(deps));
+  const { named } = record.decided.spec;
+  for (const { path, sha256 } of [...wanted, ...expanded]) {
+    if (blobs.has(sha256)) continue;
+    blobs.add(sha256);
+    const sizeBytes = await ports.files.keepBlob(sha256);
+    if (sizeBytes !== undefined) {
+      yield { kind: "blob", sha256, sizeBytes, bytes: ports.files.readBlob(sha256) };
+      continue;
+    }
+    const what = `the file ${path} of the ${named ? `${named.kind} ${named.name}` : `task ${record.id}`}`;
+    const away = unreachable.map(members.nameOf).join(", ");
+    const isNeeded = record.decided.value.phase !== "CLOSED";
+    if (away !== "") yield missing(`${what}: ${away} may have it, but could not be reached`);
+    else yield (isNeeded ? missing : omitted)(`${what}: no node has it any longer`);
+  }
+}
+
+async function* resultItems({ deps }: Run, record: TaskRecord): AsyncGenerator<BackupItem> {
+  const { id } = record;
+  for (const attempt of endedAttemptsOf(record)) {
+    try {
+      // Undefined if retention or a quota has deleted the files.
+      const bytes = await createResultFiles(deps).pack(id, attempt);
+      if (bytes !== undefined) yield { kind: "results", id, attempt, bytes };
+    } catch (error) {
+      if (!(error instanceof BlanketError)) throw error;
+      if (error.code === "TASK_UNKNOWN") return;
+      const report = error.code === "FILES_GONE" ? omitted : missing;
+      yield report(`the results of ${id}, attempt ${attempt}: ${errorMessage(error)}`);
+    }
+  }
+}
+
+async function* namedItems(
+  run: Run,
+  record: TaskRecord,
+  cipher?: Cipher,
+): AsyncGenerator<BackupItem> {
+  const { named } = record.decided.spec;
+  if (named === undefined || named.kind === "restore") return;
+  const secret = valueIn(record, "secret");
+  if (secret === undefined) {
+    yield* blobItems(run, record);
+    return yield { kind: "named", named };
+  }
+  const { name } = named;
+  if (cipher === undefined) return yield omitted(`the secret ${name}: no passphrase was given`);
+  const text = run.deps.ports.cipher.decrypt(name, secret.value);
+  if (text === undefined) return yield missing(`the secret ${name}: this node lacks its key`);
+  const locked = { ...named, secret: { ...secret, value: cipher.encrypt(name, text) } };
+  yield { kind: "named", named: locked };
+}
+
+function* neverSaved({ deps, request }: Run): Generator<BackupItem> {
+  const { ports, replica, quarantine, options } = deps;
+  for (const id of new Set([...replica.damaged, ...quarantine.ids()])) {
+    yield missing(`the record ${id}: ${options.name} cannot read it; back up from another node`);
+  }
+  if (ports.store.status().corrupted)
+    yield missing(`any records in the damaged store of ${options.name}`);
+  yield omitted(
+    request.results === true
+      ? "the logs and result files of unfinished tasks"
+      : "logs and result files (--results adds them)",
+  );
+  yield omitted(
+    "each node's own files: its configuration with channels and plug-ins, its task type files and its archive",
+  );
+  yield omitted("the nodes, their added workers and the cluster secret");
+}
