@@ -15,7 +15,7 @@ import { reportFailure } from "../terminal/report-failure.ts";
 import { print, say } from "../terminal/terminal.ts";
 import { resolveId } from "./task-ids.ts";
 import { followTask, reportEnd, waitForTask } from "./wait-for-task.ts";
-import { type UploadFlags, withUploads } from "./with-uploads.ts";
+import { checkUploads, type UploadFlags, withUploads } from "./with-uploads.ts";
 
 /** Output flags shared by `run` and `submit`. */
 export const reportFlags = {
@@ -98,9 +98,10 @@ export async function checkReportFlags(tell: Tell): Promise<void> {
 export async function reportSubmitted(
   client: Client,
   submitted: SubmittedTask,
-  tell: Tell,
+  tell: Tell & UploadFlags,
 ): Promise<void> {
   tellWarnings(submitted);
+  await checkUploads(client, submitted.task, tell);
   if (tell.follow === true) await follow(client, submitted, tell);
   else if (tell.wait === true || tell.get !== undefined) await wait(client, submitted, tell);
   else if (tell.json === true)

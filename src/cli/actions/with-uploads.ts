@@ -6,14 +6,29 @@ import { pipeline } from "node:stream/promises";
 
 import type { Client } from "../../client/client.ts";
 import type { UploadFile } from "../../client/multipart.ts";
+import type { TaskView } from "../../core/task/task-view.ts";
+import { harmless } from "../../present/harmless.ts";
 import { readUpload } from "../flags/task-flags.ts";
 import { stdinFile } from "../flags/user-fields.ts";
+import { say } from "../terminal/terminal.ts";
 import type { Send, SendOptions } from "../uploads/send-uploads.ts";
 
 export type UploadFlags = SendOptions & {
   readonly file?: readonly string[] | undefined;
   readonly stdin?: boolean | undefined;
 };
+
+/** Warns if `-f` seems meant to replace a file of the task, but does not. */
+export async function checkUploads(
+  client: Client,
+  task: TaskView | undefined,
+  { file }: Pick<UploadFlags, "file">,
+): Promise<void> {
+  if (task === undefined || file === undefined) return;
+  const { misplacedUploads } = await import("../uploads/misplaced.ts");
+  for (const warning of await misplacedUploads(client, task, file))
+    say(`blanket: warning: ${harmless(warning)}`);
+}
 
 /** Uploads what `-f` and `--stdin` name, and `extra`, and calls `send` with the references. */
 export async function withUploads<T>(

@@ -7,7 +7,7 @@ import type { TaskView } from "../../core/task/task-view.ts";
 import { changesIn, editableText } from "../actions/edit-text.ts";
 import { asJson } from "../actions/submit.ts";
 import { idArgument, resolveId } from "../actions/task-ids.ts";
-import { withUploads } from "../actions/with-uploads.ts";
+import { checkUploads, withUploads } from "../actions/with-uploads.ts";
 import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -78,6 +78,7 @@ export class Edit extends Command {
       : await withUploads(client, flags, (fields, files) =>
           client.editTask(id, { ...changes, ...fields }, { files }),
         );
+    await checkUploads(client, task, flags);
     await print(flags.json ? asJson(task) : `${taskSentence(task, Date.now())}\n`);
   }
 }

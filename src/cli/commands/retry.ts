@@ -7,7 +7,7 @@ import { actionStates } from "../../core/task/bulk-action.ts";
 import { changeFlags, changeTasks, forceFlag, heldAdvice } from "../actions/change-tasks.ts";
 import { followToEnd } from "../actions/submit.ts";
 import { idsArgument } from "../actions/task-ids.ts";
-import { withUploads } from "../actions/with-uploads.ts";
+import { checkUploads, withUploads } from "../actions/with-uploads.ts";
 import { connect } from "../connect/connect.ts";
 import type { FlagTable, GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
@@ -72,6 +72,7 @@ export class Retry extends Command {
     const tasks = await withUploads(client, flags, (fields, files) =>
       retryAll(args.id, flags, { ...changes, ...fields }, files),
     );
+    await checkUploads(client, tasks[0], flags);
     if (flags.follow) {
       for (const task of tasks) {
         if (process.exitCode !== interruptedExitCode)

@@ -1,0 +1,64 @@
+/**
+ * Goal: the CLI says so when a workflow does something other than what its user expects.
+ * Method: one `blanket node`, and the commands as a user types them.
+ *
+ * @module-tag smoke
+ */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+import { createCli, type Cli } from "../../support/cli.ts";
+import { startTestNode, type TestNode } from "../../support/node.ts";
+
+const files = {
+  "types/checked.toml": `steps.check.command = 'grep good "data/m 5.txt"'`,
+  "types/lenient.toml": `[steps]
+lint = { command = "false", allow_failure = true }
+build = { command = "true" }`,
+  "types/gate.toml": 'steps.deploy = { command = "true", approve = "Go?" }',
+  "types/sites.toml": 'steps.site = { type = "gate", each = ["a"] }',
+  "data/m 5.txt": "bad",
+  "my.csv": "sample,reads\na,5\n",
+};
+
+let directory: string;
+let node: TestNode;
+let cli: Cli;
+
+beforeAll(async () => {
+  directory = mkdtempSync(join(tmpdir(), "blanket-messages-"));
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), text);
+  }
+  node = await startTestNode();
+  cli = createCli(node.url);
+  await cli.output("apply", join(directory, "types"));
+});
+
+afterAll(async () => {
+  await node.dispose();
+  rmSync(directory, { recursive: true });
+});
+
+test("a retry warns about a file that misses its directory, and its advice works", async () => {
+  const id = await cli.submitted("checked", "-f", join(directory, "data"));
+  await node.reaches(id, "ERROR");
+  const path = join(directory, "data/m 5.txt");
+  writeFileSync(path, "good");
+  const missed = await cli.blanket("retry", id, "-f", path, "--wait");
+  expect(missed.err).toContain(`-f '${path}:data/m 5.txt'?`);
+  const replaced = await cli.blanket("retry", id, "-f", `${path}:data/m 5.txt`, "--wait");
+  expect(replaced.code).toBe(0);
+  expect(replaced.err).not.toContain("warning");
+});
+
+test("submit warns about a sheet that no step reads", async () => {
+  const path = join(directory, "my.csv");
+  const { code, err } = await cli.blanket("submit", "samples_example", "-f", path);
+  expect(code).toBe(0);
+  expect(err).toContain(`did you mean -f ${path}:samples.csv?`);
+});
