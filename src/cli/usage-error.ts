@@ -28,7 +28,7 @@ export function usageError(error: unknown): BlanketError | undefined {
   const id = parse?.input?.context?.id;
   const command = id === undefined ? "blanket" : `blanket ${id}`;
   const sentence =
-    unknownFlag(flags, command, parse) ?? wrongArguments(args, command) ?? plain(message);
+    unknownFlag(flags, command, parse) ?? wrongArguments(args, command, parse) ?? plain(message);
   return new BlanketError("COMMAND_INVALID", sentence, {}, error);
 }
 
@@ -73,14 +73,23 @@ function ownNameOf(flag: string, known: readonly string[]): string | undefined {
   return otherNames.find(([theirs, ours]) => theirs.test(flag) && known.includes(ours))?.[1];
 }
 
-function wrongArguments(args: ParseError["args"], command: string): string | undefined {
+function wrongArguments(
+  args: ParseError["args"],
+  command: string,
+  parse: ParseError["parse"],
+): string | undefined {
   const [first] = args ?? [];
   if (first === undefined) return undefined;
   if (typeof first === "string") {
     return `unexpected argument ${JSON.stringify(first)}; see \`${command} --help\`.`;
   }
   const name = first.name.toUpperCase();
-  return `\`${command}\` requires ${name}; see \`${command} --help\`.`;
+  const hasItems = parse?.input?.argv?.some((word) => /^--each(?:=|$)/.test(word));
+  const advice =
+    command === "blanket run" && hasItems
+      ? "add `-- COMMAND {}`, or `-- {}` to run each item as a command line"
+      : `see \`${command} --help\``;
+  return `\`${command}\` requires ${name}; ${advice}.`;
 }
 
 /** Keeps only the first line of a message such as "Flag --limit expects a value". */

@@ -62,3 +62,9 @@ test("submit warns about a sheet that no step reads", async () => {
   expect(code).toBe(0);
   expect(err).toContain(`did you mean -f ${path}:samples.csv?`);
 });
+
+test("run --each without a command suggests {}", async () => {
+  const { code, err } = await cli.blanket("run", "--each", join(directory, "my.csv"));
+  expect(code).toBe(2);
+  expect(err).toContain("-- {}");
+});
