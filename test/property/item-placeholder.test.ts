@@ -179,6 +179,16 @@ test.each<[string[], RegExp]>([
   expect(warnings.join("\n")).toMatch(expected);
 });
 
+test.each<[string[], RegExp]>([
+  [["echo", "{1}"], /use \{\} for the item/],
+  [["echo", "img{1}.png"], /use \{\} for the item/],
+  [['echo "got {1}"'], /use \{\} for the item/],
+  [["grep", "-E", "[0-9]{1}", "x{4}", "{}"], /^$/],
+  [["python3", "-c", "print('a {1}'.format(1, 2))"], /^$/],
+])("without columns, %j warns %s", (command, expected) => {
+  expect(markColumns(command, []).warnings.join("\n")).toMatch(expected);
+});
+
 test.each([[["{}"]], [["bash", "-c", "{}"]], [["sh", "-ec", "{}"]]])(
   "%j runs the item as a command line, unless it is the path of a program",
   async (command) => {

@@ -92,7 +92,8 @@ function judge(form: string, columns: Columns, context: Context): Verdict {
     : !isTemplate && beforeOtherName.test(prefix);
   const column = columnOf(form, columns);
   if (column === undefined) {
-    return isCode || isInDoubt ? {} : { warning: whyUnknown(form, columns) };
+    // A regular expression has no need to repeat something once.
+    return isCode || (isInDoubt && form !== "{1}") ? {} : { warning: whyUnknown(form, columns) };
   }
   const advice = `to get the column, read the environment variable ${column}`;
   if (isCode) return { warning: `it is part of a program or template; ${advice}` };
