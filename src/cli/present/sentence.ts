@@ -77,8 +77,11 @@ function groupSentence(task: TaskView, group: GroupView, now: number): string {
   const time = hasRun
     ? ` in ${formatDuration(Date.parse(finishedAt) - Date.parse(startedAt))}`
     : "";
-  // A failed group's reason is its counts, after the cause if there is one.
-  const cause = state === "ERROR" ? /^(.+): [^:]+$/.exec(task.reason ?? "")?.[1] : undefined;
+  // An ended group's reason is its counts, after the steps that failed or another cause.
+  const cause =
+    state === "ERROR" || state === "SUCCESS"
+      ? /^(.+): [^:]+$/.exec(task.reason ?? "")?.[1]
+      : undefined;
   const why = (group.gang && state === "WAITING" ? gangWait(task) : cause) ?? "";
   return `${verb} (${totalText(group)}${time})${why === "" ? "" : `: ${why}`}`;
 }

@@ -109,7 +109,13 @@ export function groupOutcome(spec: TaskSpec, plan: Plan, at: number): Outcome {
   const { progress, cancelledIn } = spec;
   const codes = progress?.steps.split("") ?? [];
   const summary = describeCounts(groupView(spec, true, () => ({ kind: "failed" })));
-  if (!codes.some(isBad)) return { kind: "success", at, reason: summary };
+  if (!codes.some(isBad)) {
+    const excused = plan.flatMap(({ name }, step) =>
+      codes[step] === stepCodes.excused ? name : [],
+    );
+    const note = excused.length === 0 ? "" : `${listed(excused)} failed under allow_failure: `;
+    return { kind: "success", at, reason: note + summary };
+  }
   if (cancelledIn === progress?.round || progress?.teardown === "cancelled")
     return { kind: "stopped", at, reason: summary };
   if (progress?.teardown === "timeout") {
@@ -140,7 +146,10 @@ export function failedSteps(progress: Progress | undefined, plan: Plan): readonl
 }
 
 function whyFailed(progress: Progress | undefined, plan: Plan): string {
-  const names = failedSteps(progress, plan);
+  return `${listed(failedSteps(progress, plan))} did not succeed`;
+}
+
+function listed(names: readonly string[]): string {
   const more = names.length > stepsNamedMax ? ` and ${names.length - stepsNamedMax} more` : "";
-  return `${names.slice(0, stepsNamedMax).join(", ")}${more} did not succeed`;
+  return names.slice(0, stepsNamedMax).join(", ") + more;
 }

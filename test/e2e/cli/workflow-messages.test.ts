@@ -68,3 +68,8 @@ test("run --each without a command suggests {}", async () => {
   expect(code).toBe(2);
   expect(err).toContain("-- {}");
 });
+
+test("the last line names the steps that were allowed to fail", async () => {
+  const out = await cli.output("submit", "lenient", "--wait");
+  expect(out).toMatch(/succeeded \(.* in [\d.]+m?s\): lint failed.*allow_failure/);
+});
