@@ -69,14 +69,20 @@ const groupVerbs: Readonly<Partial<Record<TaskState, string>>> = {
   STOPPED: "was stopped",
 };
 
+const sinceFirstStart = "since its first start";
+
+/** A group keeps its start time, so its duration includes the time before each retry. */
+function isRetriedGroup({ group, attempt }: TaskView): boolean {
+  return Boolean(group) && attempt > 0;
+}
+
 function groupSentence(task: TaskView, group: GroupView, now: number): string {
   const { state, startedAt, finishedAt } = task;
   const verb = groupVerbs[state];
   if (verb === undefined) return `(${sizeText(group)}) ${sentences[state](task, now)}`;
   const hasRun = startedAt !== null && finishedAt !== null && group.total > 0;
-  const time = hasRun
-    ? ` in ${formatDuration(Date.parse(finishedAt) - Date.parse(startedAt))}`
-    : "";
+  const took = hasRun && formatDuration(Date.parse(finishedAt) - Date.parse(startedAt));
+  const time = took ? (isRetriedGroup(task) ? `; ${took} ${sinceFirstStart}` : ` in ${took}`) : "";
   // An ended group's reason is its counts, after the steps that failed or another cause.
   const cause =
     state === "ERROR" || state === "SUCCESS"
@@ -137,7 +143,9 @@ function because(task: TaskView, now: number): string {
 }
 
 function after(task: TaskView, now: number): string {
-  return task.startedAt === null ? " before it started" : ` after ${ranFor(task, now)}`;
+  if (task.startedAt === null) return " before it started";
+  const took = ranFor(task, now);
+  return isRetriedGroup(task) ? ` (${took} ${sinceFirstStart})` : ` after ${took}`;
 }
 
 /** `before` is the task as it was before the removal. */

@@ -73,3 +73,10 @@ test("the last line names the steps that were allowed to fail", async () => {
   const out = await cli.output("submit", "lenient", "--wait");
   expect(out).toMatch(/succeeded \(.* in [\d.]+m?s\): lint failed.*allow_failure/);
 });
+
+test("the last line of a retry says where its duration starts", async () => {
+  const id = await cli.submitted("lenient");
+  await node.reaches(id, "SUCCESS");
+  const { out } = await cli.blanket("retry", id, "--from", "build", "--wait");
+  expect(out).toMatch(/succeeded \(.*s since its first start\)/);
+});
