@@ -6,6 +6,7 @@ import { connect } from "../connect/connect.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
+import { lastAnswered } from "../groups/approvals.ts";
 import { shortId } from "../present/short-id.ts";
 import { resolveRun, runArgument } from "../schedule/find.ts";
 import { print } from "../terminal/terminal.ts";
@@ -29,10 +30,17 @@ export class Approve extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Approve);
     const client = connect(flags);
-    const run = await client.answerStep(await resolveRun(client, args.id), this.answer, args.step);
+    const id = await resolveRun(client, args.id);
+    const run = await client.answerStep(id, this.answer, args.step);
     if (flags.json) return print(asJson(run));
     const verb = this.answer === "approve" ? "approved" : "rejected";
-    const step = harmless(args.step ?? "the waiting step");
-    await print(`${verb} ${step} (blanket show ${shortId(run.id)})\n`);
+    // The answer is stored, so a failure to look up the step must not fail the command.
+    const { path, top } = await lastAnswered(client, id, run).catch(() => ({
+      path: args.step,
+      top: run,
+    }));
+    await print(
+      `${verb} ${harmless(path ?? "the waiting step")} (blanket show ${shortId(top.id)})\n`,
+    );
   }
 }

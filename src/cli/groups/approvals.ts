@@ -5,6 +5,7 @@ import { harmless } from "../../present/harmless.ts";
 import { shellWord } from "../../present/shell-word.ts";
 import { shortId } from "../present/short-id.ts";
 import { say } from "../terminal/terminal.ts";
+import { placeOf } from "./members.ts";
 
 /** For each step that waits for approval: its question, and a line with the commands to answer. */
 export async function approvalNotices(client: Client, run: TaskView): Promise<readonly string[]> {
@@ -13,6 +14,21 @@ export async function approvalNotices(client: Client, run: TaskView): Promise<re
     const asks = harmless(`${path} waits for approval: ${question}`);
     return `${asks}\n  blanket approve ${words}, or blanket reject ${words}`;
   });
+}
+
+/** The path of the step of `run` with the newest answer, from the run `id` that contains it. */
+export async function lastAnswered(client: Client, id: string, run: TaskView) {
+  const last = (await client.steps(run.id))
+    .flatMap(({ name, approval }) => (approval?.at ? { name, at: Date.parse(approval.at) } : []))
+    .toSorted((a, b) => a.at - b.at)
+    .at(-1);
+  const places: string[] = [];
+  let top = run;
+  while (top.parent !== null && !top.id.startsWith(id)) {
+    places.unshift(...placeOf(top));
+    top = await client.task(top.parent);
+  }
+  return { path: last && [...places, last.name].join("/"), top };
 }
 
 /** Returns a function for each poll of a task, which prints every question once. Never rejects. */

@@ -11,6 +11,7 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { createCli, type Cli } from "../../support/cli.ts";
+import { eventually } from "../../support/eventually.ts";
 import { startTestNode, type TestNode } from "../../support/node.ts";
 
 const files = {
@@ -79,4 +80,13 @@ test("the last line of a retry says where its duration starts", async () => {
   await node.reaches(id, "SUCCESS");
   const { out } = await cli.blanket("retry", id, "--from", "build", "--wait");
   expect(out).toMatch(/succeeded \(.*s since its first start\)/);
+});
+
+test.each([
+  ["gate", "approve", "approved deploy"],
+  ["sites", "reject", "rejected site/1/deploy"],
+])("in a run of %s, %s names the step", async (type, answer, expected) => {
+  const id = await cli.submitted(type);
+  await eventually("the step asks", async () => (await cli.output("show", id)).includes("Go?"));
+  expect(await cli.output(answer, id)).toBe(`${expected} (blanket show ${id.slice(0, 8)})\n`);
 });
