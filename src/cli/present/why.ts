@@ -86,6 +86,7 @@ Once the group has ended, rerun it (it may run twice): blanket retry ${shortId(g
 `;
   }
   return `If the nodes will not return, you can:
+  blanket recover NODE...          continue all tasks without them
   blanket retry --force ${id}   submit the task again (it may run twice)
   blanket cancel --force ${id}  give up on the task
 `;

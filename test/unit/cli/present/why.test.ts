@@ -58,6 +58,7 @@ The task will start as soon as a node can run it.
       `0e4f61d2 is held: its only voter is away (badger)
   badger  unreachable 4m  lacks gpu
 If the nodes will not return, you can:
+  blanket recover NODE...          continue all tasks without them
   blanket retry --force 0e4f61d2   submit the task again (it may run twice)
   blanket cancel --force 0e4f61d2  give up on the task
 `,
