@@ -1,6 +1,9 @@
 import { expect, onTestFinished } from "vitest";
 
 import { expectAccessible, test } from "../../support/browser.ts";
+import { startTestCluster } from "../../support/cluster.ts";
+import { eventually } from "../../support/eventually.ts";
+import { installWebOn } from "../../support/web-cluster.ts";
 
 test("a node gets a worker and is drained", { tags: ["smoke"] }, async ({ open, node }) => {
   const page = await open("nodes");
@@ -48,4 +51,28 @@ test("a node gets a worker and is drained", { tags: ["smoke"] }, async ({ open, 
   await worker.getByRole("button", { name: "Stop" }).click();
   await dialog.getByRole("button", { name: "Stop" }).click();
   await worker.waitFor({ state: "detached" });
+});
+
+test("a dead node's task is recovered", { tags: ["smoke"] }, async ({ open }) => {
+  const nodes = await startTestCluster([{ name: "stays" }, { name: "lost" }, { name: "too" }]);
+  onTestFinished(() => Promise.all(nodes.map((node) => node.dispose())));
+  const [stays, lost, too] = nodes;
+  installWebOn(stays);
+  const environment = { DEFAULT_COMMAND: "exec sleep 600" };
+  const { id } = await lost.submit({ type: "bash_task", environment, tags: ["node:lost"] });
+  await stays.reaches(id, "RUNNING");
+  await Promise.all([lost.kill("SIGKILL"), too.kill("SIGKILL")]);
+  const isDead = async (name: string) =>
+    (await (await stays.request("GET", `/node/${name}`)).json()).state === "dead";
+  await eventually("both are dead", async () => (await isDead("lost")) && isDead("too"), 60_000);
+
+  const page = await open(`${stays.url}/ui/nodes`);
+  await page.getByRole("link", { name: "lost", exact: true }).click();
+  await page.getByRole("button", { name: "Recover" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByText(`1 task with an unknown outcome: ${id.slice(0, 8)}`).waitFor();
+  await expectAccessible(page);
+  await dialog.getByRole("button", { name: "Recover" }).click();
+  await page.getByText("The lost nodes were removed.").waitFor();
+  expect((await stays.task(id)).state).toBe("LOST");
 });

@@ -1,0 +1,108 @@
+/**
+ * Goal: a recovery holds in the situations that operators of other quorum systems have reported.
+ * Method: whole engines in virtual time run an array, and some of them lose their power.
+ */
+import { expect, test } from "vitest";
+
+import { range, startGroupCluster, trio } from "../../support/group-cluster.ts";
+
+/** Loses these machines while an array of 40 is running. */
+async function disaster(lost, names = trio) {
+  const cluster = await startGroupCluster(names);
+  const { at, machines, job, script, pass, sees, until, ended, labels } = cluster;
+  script.a = { runMs: 2_000 };
+  const array = await job("a", range(40));
+  await pass(3_000);
+  for (const name of lost) machines[name].cutPower();
+  for (const name of lost) await sees("rabbit", name, "dead");
+  return {
+    ...cluster,
+    async recover(nodes = lost) {
+      await at((control) => control.recover(nodes));
+      const isSettled = async () => (await at((control) => control.recover([]))).remaining === 0;
+      await until("it is settled", isSettled);
+    },
+    async expectEachRanOnce() {
+      await pass(60_000);
+      await ended(array);
+      expect([labels().length, new Set(labels()).size]).toEqual([40, 40]);
+    },
+  };
+}
+
+test("exactly half of six nodes are lost", async () => {
+  const lost = ["otter", "badger", "fox"];
+  const { recover, expectEachRanOnce } = await disaster(lost, ["rabbit", ...lost, "owl", "hare"]);
+  await recover();
+  await expectEachRanOnce();
+});
+
+test("the removed nodes return with their disks, and learn that they must exit", async () => {
+  const lost = ["otter", "badger"];
+  const { recover, machines, runs, pass, expectEachRanOnce } = await disaster(lost);
+  await recover();
+  const before = runs.length;
+  for (const name of lost) {
+    machines[name].restorePower();
+    machines[name].startDaemon();
+  }
+  for (let ms = 0; lost.some((name) => machines[name].hasDaemon()) && ms < 5_000; ms += 1) {
+    for (const name of lost) if (machines[name].endReason()) machines[name].killDaemon();
+    await pass(1);
+  }
+  await expectEachRanOnce();
+  expect(runs.slice(before).flatMap(({ node }) => (node === "rabbit" ? [] : node))).toEqual([]);
+});
+
+test("the machines were reinstalled under their old names before the recovery", async () => {
+  const lost = ["otter", "badger"];
+  const { recover, machines, start, pass, at, list } = await disaster(lost);
+  for (const name of lost) {
+    machines[name].loseDisk();
+    machines[name].restorePower();
+  }
+  await start(...lost);
+  await pass(10_000);
+  await recover();
+  await pass(60_000);
+  const nodes = await at((control) => control.nodes());
+  expect(nodes.map(({ state }) => state)).toEqual(["alive", "alive", "alive"]);
+  expect(await list({})).toMatchObject([{ state: "ERROR", group: { succeeded: 36, failed: 4 } }]);
+});
+
+test("the survivor is killed in the middle of the recovery", async () => {
+  const lost = ["otter", "badger"];
+  const { recover, machines, start, pass, expectEachRanOnce } = await disaster(lost);
+  void machines.rabbit.ask((control) => control.recover(lost));
+  await pass(5);
+  machines.rabbit.killDaemon();
+  await start("rabbit");
+  await pass(30_000);
+  await recover();
+  await expectEachRanOnce();
+});
+
+test("a recovery changes nothing in a healthy cluster", async () => {
+  const { recover, at, expectEachRanOnce } = await disaster([]);
+  await recover();
+  expect(await at((control) => control.nodes())).toHaveLength(3);
+  await expectEachRanOnce();
+});
+
+test("a forced retry makes a new plan if only the lost node had the old one", async () => {
+  const cluster = await startGroupCluster(["rabbit", "otter"]);
+  const { workflow, script, started, machines, sees, at, ended, pass } = cluster;
+  script.slow = { runMs: 10_000 };
+  const run = await workflow('[steps]\nslow = { command = "slow" }');
+  await started("slow");
+  await pass(1_000);
+  machines.rabbit.cutPower();
+  machines.otter.files().loseBlobs();
+  machines.otter.killDaemon();
+  await cluster.start("otter");
+  await sees("otter", "rabbit", "dead");
+  await at((control) => control.removeNode("rabbit"));
+  await pass(10_000);
+  const copy = await at((control) => control.retry(run.id, "test", true));
+  expect((await ended(copy)).state).toBe("SUCCESS");
+});
