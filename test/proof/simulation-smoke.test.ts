@@ -17,6 +17,7 @@ it.each([
   { mode: "gangs", seeds: "5" },
   { mode: "pools", seeds: "5" },
   { mode: "cleanups", seeds: "5" },
+  { mode: "disasters", seeds: "3" },
 ])("finds nothing in $seeds seeds of mode $mode", async ({ mode, seeds }) => {
   const { code, output } = await runSimulator("--mode", mode, "--seed", "101", "--seeds", seeds);
   expect(code, output).toBe(0);

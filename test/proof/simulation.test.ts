@@ -47,6 +47,12 @@ describe("the simulator", () => {
     expect(code, output).toBe(0);
   });
 
+  it("finds nothing in the first 200 seeds of mode disasters", async () => {
+    const { code, output } = await runSimulator("--mode", "disasters", "--seeds", "200");
+    expect(code, output).toBe(0);
+    expect(output).toMatch(/\d{3,} {2}recover/);
+  });
+
   it.concurrent.for(bugNames)("finds the bug %s", async (bug, { expect: expectOfBug }) => {
     const { code, output } = await runSimulator("--seeds", "500", "--workers", "1", "--bug", bug);
     // Not 12: a text that is no longer there to be rewritten is a crash, too.

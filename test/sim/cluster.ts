@@ -27,6 +27,8 @@ export interface History {
   disksLost: number;
   /** Two machines have one identity: nothing is promised until that is noticed. */
   hasTwins: boolean;
+  /** The operator runs `recover`, so a lost quorum excuses nothing. */
+  isRecovering: boolean;
   readonly disturbances: Disturbances;
 }
 

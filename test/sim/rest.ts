@@ -30,7 +30,8 @@ export async function comeToRest(
   let wasTicking = schedules !== undefined;
   let fault: string | undefined;
   do {
-    users.operator.removeLost();
+    if (world.history.isRecovering) users.operator.recover();
+    else users.operator.removeLost();
     users.operator.uncordonAll();
     const unrotated = rejoinLockedOut(world);
     // Most looks find a task that has not ended, and to see that takes short lists only.

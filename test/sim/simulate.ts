@@ -1,9 +1,10 @@
 import type { Chance } from "../support/chance.ts";
 import { createFaults } from "./faults/faults.ts";
+import { loseMajority } from "./faults/machine-faults.ts";
 import { Finding } from "./judge/finding.ts";
 import { comeToRest, listed } from "./rest.ts";
 import { passTime } from "./turns.ts";
-import { cleanupTypes, pooledTypes, type SimType } from "./types.ts";
+import { cleanupTypes, pooledTypes, type SimType, simTypes } from "./types.ts";
 import { ganged, linked, tendGroups } from "./users/groups.ts";
 import { rotate } from "./users/rotation.ts";
 import { createScheduleUsers, type ScheduleUsers } from "./users/schedules.ts";
@@ -20,8 +21,17 @@ import { createWorld, type World } from "./world.ts";
  * - `gangs`: as `liveness`, with gangs that compete with each other and with ordinary tasks
  * - `cleanups`: as `liveness`, with task types that have a cleanup
  * - `pools`: as `liveness`, with types that have limits and rates
+ * - `disasters`: as `groups` and `pools`, until a majority loses its disks and `recover` is run
  */
-export type Mode = "safety" | "liveness" | "schedules" | "groups" | "gangs" | "cleanups" | "pools";
+export type Mode =
+  | "safety"
+  | "liveness"
+  | "schedules"
+  | "groups"
+  | "gangs"
+  | "cleanups"
+  | "pools"
+  | "disasters";
 
 /** What came of one seed. */
 export interface Life {
@@ -43,6 +53,7 @@ const faultsMsOf = {
   pools: () => 45_000,
   cleanups: () => 60_000,
   gangs: () => 45_000,
+  disasters: (chance: Chance) => 15_000 + 15_000 * chance.float(),
 } as const;
 
 /** The shortest mean pause between two actions of users. */
@@ -54,21 +65,33 @@ const userPausesMs = {
   cleanups: 400,
   gangs: 800,
   pools: 250,
+  disasters: 600,
 } as const;
 
-const variations: Partial<Record<Mode, Variation>> = { groups: linked, gangs: ganged };
+const variations: Partial<Record<Mode, Variation>> = {
+  groups: linked,
+  gangs: ganged,
+  disasters: linked,
+};
 
 /** The types that users submit, if not the ordinary ones. */
 const typesOf: Partial<Record<Mode, readonly SimType[]>> = {
   cleanups: cleanupTypes,
   pools: pooledTypes,
+  // A large array under a rate would outlast the time that the cluster has to come to rest.
+  disasters: [...simTypes, ...pooledTypes.filter((type) => type !== "metered")],
+};
+
+/** The further types that machines have, if users do not submit them as plain tasks. */
+const installed: Partial<Record<Mode, readonly SimType[]>> = {
+  groups: workflowNames,
+  disasters: [...workflowNames, ...pooledTypes],
 };
 
 /** Lives through one seed. */
 export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Life> {
-  const hasGroups = mode === "groups";
   const plainTypes = typesOf[mode];
-  const world = createWorld(seed, isTraced, undefined, hasGroups ? workflowNames : plainTypes);
+  const world = createWorld(seed, isTraced, undefined, installed[mode] ?? plainTypes);
   const users = createUsers(world, variations[mode], plainTypes);
   const isOver = (): boolean => world.judge.finding() !== undefined;
   return witness(world, async () => {
@@ -83,6 +106,7 @@ export function simulate(seed: number, mode: Mode, isTraced = false): Promise<Li
       );
     }
     await passTime(world.timeline, untilMs, isOver);
+    if (mode === "disasters") loseMajority(world);
     if (mode === "safety") await listed(world, users, isOver, "all");
     else await comeToRest(world, users, isOver, schedules);
   });

@@ -59,6 +59,7 @@ export function createWorld(
     hasStoppedTasks: false,
     disksLost: 0,
     hasTwins: false,
+    isRecovering: false,
     disturbances: createDisturbances(timeline),
   };
   const judge = createJudge({ timeline, machines, history });

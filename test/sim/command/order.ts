@@ -35,6 +35,7 @@ export const usage = `Simulate clusters in virtual time and check Blanket's guar
                 pools: as liveness, with types that have limits and rates
                 cleanups: as liveness, with task types that have a cleanup
                 gangs: as liveness, with gangs that compete for nodes
+                disasters: groups and pools, until most disks are lost; then recover
   --trace       print every event
   --bug NAME    plant a flaw before the run (names below)
   --story NAME  run a scripted scenario from test/sim/stories instead of random faults
@@ -85,7 +86,16 @@ export async function readOrder(argv: readonly string[]): Promise<Order> {
   };
 }
 
-const modes = ["safety", "liveness", "schedules", "groups", "pools", "gangs", "cleanups"] as const;
+const modes = [
+  "safety",
+  "liveness",
+  "schedules",
+  "groups",
+  "pools",
+  "gangs",
+  "cleanups",
+  "disasters",
+] as const;
 
 function modeOf(mode = "liveness"): Mode {
   const known = modes.find((each) => each === mode);

@@ -1,4 +1,5 @@
 import type { TaskId } from "../../../src/core/ids.ts";
+import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
 
 /** The keys of all that is about a task begin with its id. */
@@ -60,12 +61,8 @@ export const machineFaults: readonly Fault[] = [
   {
     name: "disk lost",
     weight: 1,
-    strike({ history, judge }, machine, pass) {
-      history.hasLostRuns = true;
-      history.disksLost += 1;
-      machine.cutPower();
-      judge.voterLost(machine.nodeId());
-      machine.loseDisk();
+    strike(world, machine, pass) {
+      loseDisk(world, machine);
       pass(500, 40_000, () => {
         machine.restorePower();
         machine.startDaemon();
@@ -155,3 +152,19 @@ export const machineFaults: readonly Fault[] = [
     },
   },
 ];
+
+function loseDisk({ history, judge }: World, machine: Machine): void {
+  history.hasLostRuns = true;
+  history.disksLost += 1;
+  machine.cutPower();
+  judge.voterLost(machine.nodeId());
+  machine.loseDisk();
+}
+
+/** At least half of the machines lose their disks at once, but never all. */
+export function loseMajority(world: World): void {
+  const { chance, history, machines } = world;
+  const spared = 1 + chance.below(Math.max(1, Math.floor(machines.length / 2)));
+  for (const machine of chance.shuffled(machines).slice(spared)) loseDisk(world, machine);
+  history.isRecovering = true;
+}

@@ -68,7 +68,9 @@ const rules: readonly Rule[] = [
   function isTrue(answer) {
     if (answer.groups.explains(answer.facts.id, answer.task.state)) return undefined;
     const hasReason = reasons[answer.task.state];
-    return hasReason === undefined || hasReason(answer) ? undefined : "that is not what happened";
+    return hasReason === undefined || hasReason(answer)
+      ? undefined
+      : `that is not what happened (${answer.task.reason ?? "no reason"})`;
   },
 
   function neverMeansNever(answer) {
@@ -86,7 +88,7 @@ const reasons: Partial<Record<TaskState, (answer: Answer) => boolean>> = {
   RUNNING: ({ facts, task }) =>
     facts.runs.some(({ attempt, machine }) => showsAttempt(task, attempt, machine.name)),
   SUCCESS: (answer) => endOf(answer)?.exitCode === 0,
-  ERROR: (answer) => (endOf(answer)?.exitCode ?? 0) !== 0,
+  ERROR: (answer) => (endOf(answer)?.exitCode ?? 0) !== 0 || lacksFile(answer),
   TIMEDOUT: (answer) => endOf(answer)?.cause === "timedout",
   STOPPED: (answer) =>
     answer.facts.isStopAsked || answer.cluster.history.hasStoppedTasks || isStoppedStray(answer),
@@ -115,6 +117,18 @@ function mayBeGivenUp({ cluster: { history } }: Answer): boolean {
 function isStoppedStray(answer: Answer): boolean {
   const { owner } = answer.record?.decided.value ?? {};
   return endOf(answer)?.cause === "stopped" && owner && !holderOf(answer.cluster, owner);
+}
+
+/**
+ * The attempt did not start, and one of its files, or one in their lists, was only on lost disks.
+ */
+function lacksFile(answer: Answer): boolean {
+  const { machines, history } = answer.cluster;
+  if (!history.isRecovering || endOf(answer) !== undefined) return false;
+  const own = answer.record?.decided.spec.files?.map(({ sha256 }) => sha256) ?? [];
+  const listed = /\b[0-9a-f]{64}\b/.exec(answer.task.reason ?? "") ?? [];
+  const left = new Set(machines.flatMap(({ files }) => files().blobs()));
+  return [...own, ...listed].some((blob) => !left.has(blob));
 }
 
 /** How the attempt that counts did end. */

@@ -128,6 +128,7 @@ function isStuck(cluster: Cluster, { disk }: Machine, pool: string): boolean {
   const record: TaskRecord | undefined =
     disk().get("task", poolId(pool)) ?? disk().get("task", keySpace);
   if (record === undefined || isBeyondRepair(cluster, poolId(pool))) return true;
+  if (cluster.history.isRecovering) return false; // I33
   const voters = votersOf(cluster, record);
   return voters.filter((voter) => voter !== undefined).length < quorum(voters.length);
 }

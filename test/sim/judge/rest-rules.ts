@@ -181,6 +181,11 @@ function cannotStart(
 ): boolean {
   const record = machine.disk().get("task", id);
   if (state === "HELD") {
+    // I33. An operator cannot name an identity that no node has in its list of members.
+    const named = record?.chain
+      .at(-1)
+      ?.voters.every((voter) => machine.disk().get("member", voter));
+    if (cluster.history.isRecovering && named) return false;
     const voters = record === undefined ? [] : votersOf(cluster, record);
     return voters.filter((voter) => voter !== undefined).length < quorum(voters.length);
   }

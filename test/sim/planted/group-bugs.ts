@@ -37,6 +37,18 @@ export const groupBugs: Bugs = {
       },
     ],
   },
+  "members-stranded": {
+    what: "a recovery takes over groups, but not their members (F66)",
+    mode: "disasters",
+    changes: [
+      {
+        file: "src/engine/groups/task-takeover.ts",
+        text: "const stranded = records.filter((record) => isStranded(members, record))",
+        fault:
+          "const stranded = records.filter((one) => isStranded(members, one) && !one.decided.spec.member)",
+      },
+    ],
+  },
   "run-unpermitted": {
     what: "a run returns its permit when it begins (F65)",
     story: "crowded-runs",

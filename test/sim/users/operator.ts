@@ -11,6 +11,8 @@ export interface Operator {
   cordon(): void;
   /** Removes for good what went with its disk or its key, as soon as a node has heard of it. */
   removeLost(): void;
+  /** Runs `recover` on some node, with the lost nodes that it has heard of. */
+  recover(): void;
   /** Looks for a task that is HELD, and settles it with `--force`. */
   force(): void;
   /** Lets all nodes take work again. */
@@ -42,6 +44,16 @@ export function createOperator(world: World, client: Client): Operator {
         );
         if (!isRemoved) order("rm node", id);
       }
+    },
+    recover() {
+      const machine = chance.pick(machines);
+      const lost = machines
+        .flatMap((each) => each.lostIds())
+        .filter((id) => machine.disk().get("member", id) !== undefined);
+      const act = (control: Control) => control.recover(lost);
+      client.ask(machine, ["recover", lost.join()], act, () => {
+        trace.count(machine.name, "recover", () => lost.join());
+      });
     },
     force() {
       const page = { limit: 20, offset: 0, newestFirst: true };
