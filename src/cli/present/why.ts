@@ -1,6 +1,6 @@
 import { restoredReason } from "../../core/backup/backup.ts";
-import { saysStranded } from "../../core/membership/no-quorum.ts";
 import type { NodeWhy, Why } from "../../core/placement/explanation.ts";
+import { saysStranded } from "../../core/register/no-quorum.ts";
 import { isFinal } from "../../core/task/state.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import { harmless } from "../../present/harmless.ts";

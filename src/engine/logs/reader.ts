@@ -97,7 +97,7 @@ export async function* pollLog(
   }
 }
 
-/** Treats an unreachable node as having no new output, unless this log is the last of an ended task. */
+/** An unreachable node has no new output, unless this log is the last of an ended task. */
 async function* ignoreUnreachable(
   changes: AsyncIterable<LogChange>,
   follow: boolean,

@@ -1,6 +1,5 @@
 import { restraintOn } from "../../core/group/restraint.ts";
 import { shortIdDigits } from "../../core/ids.ts";
-import { saysStranded } from "../../core/membership/no-quorum.ts";
 import {
   type StartBlocker,
   type StartFacts,
@@ -8,6 +7,7 @@ import {
 } from "../../core/placement/start-blocker.ts";
 import { permitRule } from "../../core/pool/membership.ts";
 import { isPermitted } from "../../core/pool/pool.ts";
+import { saysStranded } from "../../core/register/no-quorum.ts";
 import { type Value, initialValue } from "../../core/register/value.ts";
 import { whyLeased, whyOwnerAway, whyOwnerRemoved } from "../../core/task/lost-owner.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";

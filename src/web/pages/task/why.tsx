@@ -1,6 +1,6 @@
 import { shortIdDigits } from "../../../core/ids.ts";
-import { saysStranded } from "../../../core/membership/no-quorum.ts";
 import type { NodeWhy, Why } from "../../../core/placement/explanation.ts";
+import { saysStranded } from "../../../core/register/no-quorum.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { messageOf } from "../../api/request.ts";
 import { link } from "../../api/urls.ts";

@@ -54,11 +54,12 @@ test("pool show lists the types' tables only if they differ", () => {
 
 test("doctor reports permits that a lost node keeps", () => {
   const holder = { id: "9ab03c11", type: "a", name: null, node: "otter", value: null };
-  const findings = (state, waiting) =>
-    poolFindings({ ...pool, waiting, holders: [{ ...holder, state }] });
+  const findings = (state, waiting, isStranded = false) =>
+    poolFindings({ ...pool, waiting, holders: [{ ...holder, state }] }, () => isStranded);
   expect(findings("RUNNING", 1)).toEqual([]);
   expect(findings("HELD", 0)).toMatchObject([{ severity: "warning" }]);
   expect(findings("HELD", 1)).toMatchObject([
     { severity: "bad", command: "blanket cancel --force 9ab03c11" },
   ]);
+  expect(findings("HELD", 1, true)).toMatchObject([{ command: "blanket recover" }]);
 });

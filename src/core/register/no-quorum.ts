@@ -1,4 +1,4 @@
-import { quorum } from "../register/value.ts";
+import { quorum } from "./value.ts";
 
 /** The names of a record's absent voters. */
 interface AbsentVoters {
