@@ -88,13 +88,14 @@ function groupSentence(task: TaskView, group: GroupView, now: number): string {
     state === "ERROR" || state === "SUCCESS"
       ? /^(.+): [^:]+$/.exec(task.reason ?? "")?.[1]
       : undefined;
-  const why = (group.gang && state === "WAITING" ? gangWait(task) : cause) ?? "";
+  const why = (state === "WAITING" ? whyWaiting(task, group) : cause) ?? "";
   return `${verb} (${totalText(group)}${time})${why === "" ? "" : `: ${why}`}`;
 }
 
-/** A gang that has no members yet has only its counts as its reason. */
-function gangWait({ reason }: TaskView): string | undefined {
-  return reason === null || /^\d+ waiting$/.test(reason) ? undefined : reason;
+/** Such as a full `max_runs`. Undefined if the reason is the group's counts. */
+function whyWaiting({ reason }: TaskView, { gang }: GroupView): string | undefined {
+  const counts = gang ? /^\d+ waiting$/ : /^(?:\d|no items)/;
+  return reason === null || counts.test(reason) ? undefined : reason;
 }
 
 type Sentence = (task: TaskView, now: number) => string;

@@ -21,6 +21,8 @@ lint = { command = "false", allow_failure = true }
 build = { command = "true" }`,
   "types/gate.toml": 'steps.deploy = { command = "true", approve = "Go?" }',
   "types/sites.toml": 'steps.site = { type = "gate", each = ["a"] }',
+  "types/single.toml": 'max_runs = 1\nsteps.deploy = { command = "true", approve = "Go?" }',
+  "types/hasty.toml": 'run_timeout = "1s"\nsteps.deploy = { command = "true", approve = "Go?" }',
   "data/m 5.txt": "bad",
   "my.csv": "sample,reads\na,5\n",
 };
@@ -89,4 +91,10 @@ test.each([
   const id = await cli.submitted(type);
   await eventually("the step asks", async () => (await cli.output("show", id)).includes("Go?"));
   expect(await cli.output(answer, id)).toBe(`${expected} (blanket show ${id.slice(0, 8)})\n`);
+});
+
+test("why says that a run waits for max_runs", async () => {
+  const first = await cli.submitted("single");
+  await eventually("it starts", async () => (await cli.output("show", first)).includes("Go?"));
+  expect(await cli.output("why", await cli.submitted("single"))).toContain("single.max_runs");
 });
