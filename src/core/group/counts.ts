@@ -3,7 +3,7 @@ import type { Outcome } from "../register/value.ts";
 import type { Decided } from "../task/record.ts";
 import type { TaskSpec } from "../task/spec.ts";
 import { countEnds, hasTooManyFailures, isBad, isUnfinished } from "./advance.ts";
-import { describeQuestions } from "./approval.ts";
+import { describeAnswer, describeQuestions } from "./approval.ts";
 import type { StateOf } from "./member-state.ts";
 import type { Plan } from "./plan.ts";
 import { type Progress, stepCodes } from "./progress.ts";
@@ -146,7 +146,10 @@ export function failedSteps(progress: Progress | undefined, plan: Plan): readonl
 }
 
 function whyFailed(progress: Progress | undefined, plan: Plan): string {
-  return `${listed(failedSteps(progress, plan))} did not succeed`;
+  const names = failedSteps(progress, plan);
+  const answer = progress?.approvals?.[plan.findIndex(({ name }) => name === names[0])]?.answer;
+  const isRejected = names.length === 1 && answer?.isApproved === false;
+  return `${listed(names)} ${isRejected ? `was ${describeAnswer(answer)}` : "did not succeed"}`;
 }
 
 function listed(names: readonly string[]): string {

@@ -98,3 +98,9 @@ test("why says that a run waits for max_runs", async () => {
   await eventually("it starts", async () => (await cli.output("show", first)).includes("Go?"));
   expect(await cli.output("why", await cli.submitted("single"))).toContain("single.max_runs");
 });
+
+test("the last line says that a step was rejected", async () => {
+  const id = await cli.submitted("gate");
+  await eventually("it is rejected", async () => (await cli.blanket("reject", id)).code === 0);
+  expect((await cli.blanket("wait", id)).err).toContain("deploy was rejected by local");
+});
