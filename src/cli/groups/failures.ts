@@ -56,10 +56,10 @@ function unlaunchedFailures(steps: readonly StepView[]): readonly string[] {
     .map(({ name, reason }) => harmless(`${name}: ${reason ?? "failed before it started"}`));
 }
 
-/** Returns undefined unless the group ended with failed or cancelled members. */
+/** Returns undefined unless the group timed out, or ended with failed or cancelled members. */
 export function retryAdvice({ id, state, group }: TaskView): string | undefined {
   if (!group || !isFinal(state) || state === "SUCCESS") return undefined;
-  if (group.failed + group.cancelled === 0) return undefined;
+  if (group.failed + group.cancelled === 0 && state !== "TIMEDOUT") return undefined;
   if (group.gang) return `To rerun the whole gang: blanket retry ${shortId(id)}`;
   const what = group.kind === "array" ? "rerun the members" : "resume at the steps";
   return `To ${what} that did not succeed: blanket retry ${shortId(id)}`;

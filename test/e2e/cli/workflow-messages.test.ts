@@ -104,3 +104,7 @@ test("the last line says that a step was rejected", async () => {
   await eventually("it is rejected", async () => (await cli.blanket("reject", id)).code === 0);
   expect((await cli.blanket("wait", id)).err).toContain("deploy was rejected by local");
 });
+
+test("a run that timed out at an approval suggests a retry", async () => {
+  expect((await cli.blanket("submit", "hasty", "--wait")).err).toMatch(/timed out.*blanket retry/s);
+});
