@@ -189,8 +189,14 @@ function timeRows(task: TaskView, now: number): readonly Row[] {
   ];
 }
 
+function timeoutText({ timeout, group }: TaskView): string {
+  if (timeout === 0) return "none";
+  const scope = group?.kind === "workflow" ? " (for its steps, not for the whole run)" : "";
+  return formatDuration(timeout * 1_000) + scope;
+}
+
 function optionRows(task: TaskView): readonly Row[] {
-  const { tags, priority, key, timeout, onLost, retryOf } = task;
+  const { tags, priority, key, onLost, retryOf } = task;
   // A 0.1.0 node sends none of these.
   const { name, labels, retries, cwd, stdin, retriedBy, notify }: Partial<TaskView> = task;
   const pairs = Object.entries(labels ?? {}).map(([label, value]) => `${label}=${value}`);
@@ -202,7 +208,7 @@ function optionRows(task: TaskView): readonly Row[] {
     ...(tags.length === 0 ? [] : [["needs", tags.join(", ")] as const]),
     ...(priority === 0 ? [] : [["priority", String(priority)] as const]),
     ...(key === null ? [] : [["key", harmless(key)] as const]),
-    ["timeout", timeout === 0 ? "none" : formatDuration(timeout * 1_000)],
+    ["timeout", timeoutText(task)],
     ...(retries ? [["retries", String(retries)] as const] : []),
     ["if lost", onLost],
     ...(notify ? [["notify", describeNotify(notify)] as const] : []),

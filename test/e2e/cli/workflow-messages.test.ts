@@ -108,3 +108,7 @@ test("the last line says that a step was rejected", async () => {
 test("a run that timed out at an approval suggests a retry", async () => {
   expect((await cli.blanket("submit", "hasty", "--wait")).err).toMatch(/timed out.*blanket retry/s);
 });
+
+test("show says that the timeout of a run is that of its steps", async () => {
+  expect(await cli.output("show", await cli.submitted("hasty"))).toMatch(/^timeout +1h .*steps/m);
+});
