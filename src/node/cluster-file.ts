@@ -14,18 +14,24 @@ import { BlanketError, errnoOf } from "../core/errors.ts";
 import type { KeyringStore } from "../ports/keyring.ts";
 import { sha256 } from "./sha256.ts";
 
+export interface ClusterHome {
+  readonly dataDirectory: string;
+  /** Nothing is written: the node never restarts, and a kill would leave the secret behind. */
+  readonly isTemporary?: boolean;
+}
+
 export function clusterFilePath(dataDirectory: string): string {
   return join(dataDirectory, "cluster.json");
 }
 
 /** The KeyringStore port on `cluster.json`, starting from the cluster that the node has claimed. */
-export function createKeyringFile(dataDirectory: string, claimed: KeptCluster): KeyringStore {
+export function createKeyringFile(home: ClusterHome, claimed: KeptCluster): KeyringStore {
   let kept = claimed;
   return {
     read: () => keyringIn(kept),
     async write(keyring) {
       const next = withKeyring(kept, keyring);
-      await writeClusterFile(clusterFilePath(dataDirectory), next);
+      await writeClusterFile(home, next);
       kept = next;
     },
   };
@@ -52,7 +58,9 @@ export async function readClusterFile(path: string): Promise<KeptCluster | undef
 }
 
 /** Writes atomically, with mode 0600. @throws STORE_UNREADABLE */
-export async function writeClusterFile(path: string, cluster: KeptCluster): Promise<void> {
+export async function writeClusterFile(home: ClusterHome, cluster: KeptCluster): Promise<void> {
+  if (home.isTemporary) return;
+  const path = clusterFilePath(home.dataDirectory);
   try {
     await writeSynced(path, formatClusterFile(cluster));
     await syncPath(dirname(path));

@@ -12,7 +12,12 @@ import { limits } from "../core/limits.ts";
 import type { TableName } from "../core/stored-tables.ts";
 import type { Log } from "../ports/log.ts";
 import type { Store, StoreOperation } from "../ports/store.ts";
-import { clusterFilePath, readClusterFile, writeClusterFile } from "./cluster-file.ts";
+import {
+  clusterFilePath,
+  type ClusterHome,
+  readClusterFile,
+  writeClusterFile,
+} from "./cluster-file.ts";
 import { hasTasks } from "./has-tasks.ts";
 import { sha256 } from "./sha256.ts";
 
@@ -24,12 +29,11 @@ import { sha256 } from "./sha256.ts";
  */
 export async function claimCluster(
   { log }: { readonly log: Log },
-  config: Pick<NodeConfig, "dataDirectory" | "join" | "secret">,
+  config: ClusterHome & Pick<NodeConfig, "join" | "secret">,
   store: Store,
 ): Promise<KeptCluster> {
   const { dataDirectory } = config;
-  const path = clusterFilePath(dataDirectory);
-  const kept = await readClusterFile(path);
+  const kept = await readClusterFile(clusterFilePath(dataDirectory));
   const known = config.join.secret ?? config.secret ?? kept?.secret;
   const claimed = withSeeds(chooseCluster(log, config, kept), config.join.addresses);
   const [inside, lost] = await store.getMany("meta", ["cluster", "lostCluster"]);
@@ -41,7 +45,7 @@ export async function claimCluster(
     await enterCluster({ log, store }, { before, now: claimed.id, lost, holdsTasks });
   }
   if (kept === undefined || !sameData(keyringIn(kept), keyringIn(claimed)))
-    await writeClusterFile(path, claimed);
+    await writeClusterFile(config, claimed);
   return claimed;
 }
 

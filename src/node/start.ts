@@ -35,7 +35,7 @@ import { startApplying } from "./apply-directory.ts";
 import { baseEnvironment } from "./base-environment.ts";
 import { detectTags } from "./capabilities.ts";
 import { detectCapacity } from "./capacity/capacity.ts";
-import { createKeyringFile } from "./cluster-file.ts";
+import { type ClusterHome, createKeyringFile } from "./cluster-file.ts";
 import { claimCluster, joinToken } from "./cluster.ts";
 import { resolveConfig } from "./config/resolve-config.ts";
 import { shownConfig } from "./config/shown-config.ts";
@@ -182,18 +182,20 @@ function endingOf(
   };
 }
 
-/** Opens the data directory and creates the adapters. */
-async function openPorts(
-  config: NodeConfig,
-  { environment }: NodeOptions,
-  { taskUser }: LocalUsers,
-  stops: Stops,
-): Promise<{
+interface OpenPorts {
   readonly nodeId: NodeId;
   readonly cluster: KeptCluster;
   readonly ports: EnginePorts;
   readonly queues: Queues;
-}> {
+}
+
+/** Opens the data directory and creates the adapters. */
+async function openPorts(
+  config: NodeConfig,
+  { environment, temporary }: NodeOptions,
+  { taskUser }: LocalUsers,
+  stops: Stops,
+): Promise<OpenPorts> {
   const { dataDirectory } = config;
   await makeDataDirectory(dataDirectory);
   const clock = createSystemClock();
@@ -207,7 +209,8 @@ async function openPorts(
   const store = await openStore({ log, clock, metrics }, config, plugins);
   stops.push(() => store.close());
   const user = await admitTaskUser(log, dataDirectory, taskUser);
-  const { cluster, nodeId, privateKey } = await claimMembership({ clock, log, store }, config);
+  const home = { ...config, isTemporary: temporary !== undefined };
+  const { cluster, nodeId, privateKey } = await claimMembership({ clock, log, store }, home);
   const runner = createRunner({ clock, log }, config, environment["LD_LIBRARY_PATH"], user);
   await runner.start();
   stops.push(() => runner.disconnect());
@@ -227,7 +230,7 @@ async function openPorts(
   );
   // The engine also stops it, but only if the engine started successfully.
   stops.push(() => network.stop());
-  const keyring = createKeyringFile(dataDirectory, cluster);
+  const keyring = createKeyringFile(home, cluster);
   const driverContext = { clock, log, runner, config, environment, plugins, onStop };
   const ports: EnginePorts = {
     clock,
@@ -256,7 +259,7 @@ async function openPorts(
 
 async function claimMembership(
   { clock, log, store }: Pick<EnginePorts, "clock" | "log" | "store">,
-  config: NodeConfig,
+  config: NodeConfig & ClusterHome,
 ) {
   const { dataDirectory } = config;
   const cluster = await claimCluster({ log }, config, store);

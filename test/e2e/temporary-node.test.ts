@@ -1,6 +1,6 @@
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -34,6 +34,10 @@ test("it hands over everything on TERM, and removes its data", { tags: ["smoke"]
   expect((await login.reaches(done.id, "SUCCESS", "ERROR")).state).toBe("SUCCESS");
   await login.reaches(cut.id, "RUNNING");
   expect(readdirSync(scratch)).toHaveLength(1);
+  // A kill would leave these files behind.
+  const { secret } = JSON.parse(readFileSync(join(login.dataDirectory, "cluster.json"), "utf8"));
+  const search = ["-rlF", "-D", "skip", "-e", secret, "-e", token, scratch];
+  expect(spawnSync("grep", search, { encoding: "utf8" })).toMatchObject({ stdout: "", stderr: "" });
 
   child.kill("SIGTERM");
   expect((await once(child, "exit"))[0], await said).toBe(0);

@@ -37,6 +37,17 @@ beforeEach(async () => {
   store = await openLevelStore({ log }, { directory: dataDirectory, module: "memory-level" });
 });
 
+test("a temporary node keeps the secret in memory only, also after a rotation", async () => {
+  const config = { dataDirectory, join: { secret, addresses: [otter] }, secret: undefined };
+  const home = { ...config, isTemporary: true };
+  const cluster = await claimCluster({ log }, home, store);
+  const file = createKeyringFile(home, cluster);
+  const rotated = keyringOf(cluster.id, { generation: 1, secret: hexOf(other) });
+  await file.write(rotated);
+  expect(file.read().active).toEqual(rotated.active);
+  expect(readdirSync(dataDirectory)).not.toContain("cluster.json");
+});
+
 /** A start, with what was given for `--join` and for the secret. */
 function start(wish: Partial<JoinOptions> = {}, given?: Uint8Array) {
   const config = { dataDirectory, join: { secret: undefined, addresses: [], ...wish } };
@@ -225,7 +236,7 @@ describe("after a rotation", () => {
   const next = { generation: 1, secret: hexOf(other) };
 
   test("a member ignores the old secret in its configuration", async () => {
-    const file = createKeyringFile(dataDirectory, await start({ secret }));
+    const file = createKeyringFile({ dataDirectory }, await start({ secret }));
     await holdTask();
     await file.write(withOlderRevoked(file.read(), next));
     for (const again of [await start(), await start({ secret }), await start({}, secret)]) {
@@ -248,7 +259,7 @@ describe("after a rotation", () => {
   });
 
   test("a node that joined with the bare secret keeps its tasks under the real id", async () => {
-    const file = createKeyringFile(dataDirectory, await start({}, other));
+    const file = createKeyringFile({ dataDirectory }, await start({}, other));
     await holdTask();
     await file.write(mergeKeyrings(file.read(), keyringOf(id, next)));
     expect(await start({}, other)).toMatchObject({ id, secret: other });
