@@ -1,6 +1,6 @@
 import type { Scope } from "../core/access/scope.ts";
-import type { TokenView, UnconfirmedNodes } from "../core/access/token-view.ts";
-import { apiOf } from "./api/call.ts";
+import type { TokenView, TokenWork, UnconfirmedNodes } from "../core/access/token-view.ts";
+import { apiOf, noTimeout } from "./api/call.ts";
 import type { Http } from "./http.ts";
 
 export interface TokenOptions {
@@ -18,8 +18,11 @@ export interface AccessRequests {
   createAccessToken(
     options: TokenOptions,
   ): Promise<TokenView & UnconfirmedNodes & { readonly token: string }>;
-  /** By name, id or unique prefix of an id. */
-  removeAccessToken(nameOrId: string): Promise<TokenView & UnconfirmedNodes>;
+  /** By name, id or unique prefix of an id. A node before 0.3.0 does not name the work. */
+  removeAccessToken(
+    nameOrId: string,
+    stop?: boolean,
+  ): Promise<TokenView & UnconfirmedNodes & Partial<TokenWork>>;
 }
 
 export function accessRequests(http: Http): AccessRequests {
@@ -27,6 +30,7 @@ export function accessRequests(http: Http): AccessRequests {
   return {
     accessTokens: () => api("GET /token/"),
     createAccessToken: (options) => api("POST /token/", {}, options),
-    removeAccessToken: (id) => api("DELETE /token/:id", { id }),
+    removeAccessToken: (id, stop) =>
+      api("DELETE /token/:id", { id, stop: stop || undefined }, undefined, stop ? noTimeout : {}),
   };
 }

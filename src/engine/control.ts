@@ -30,6 +30,7 @@ export function createControl(services: ScheduleServices, storeGuard: StoreGuard
   const streaming = { ...services, streamSlots: createStreamSlots() };
   const nodeApi = createNodeApi(services);
   const workerApi = createWorkerApi(services);
+  const scheduleApi = createScheduleApi(services);
   const externalPoll = createExternalPoll(services);
   const listing = createListing({
     replica,
@@ -49,9 +50,9 @@ export function createControl(services: ScheduleServices, storeGuard: StoreGuard
     ...workerApi,
     ...createExternalWorkerApi({ ...services, externalPoll, workerApi }),
     ...nodeApi,
-    ...createAccessApi(services),
+    ...createAccessApi({ ...services, scheduleApi }),
     ...createSecretApi(services),
-    ...createScheduleApi(services),
+    ...scheduleApi,
     ...createPoolApi(services),
     ...createChannelApi(services),
     ...createStatsApi(services),

@@ -32,7 +32,7 @@ export function createFakeAccess(): FakeAccess {
       }
       tokens.delete(nameOrId);
       bearers.delete(nameOrId);
-      return { ...token, untold: [] };
+      return { ...token, untold: [], schedules: [], tasks: [], taskCount: 0, unstopped: [] };
     },
   };
 }

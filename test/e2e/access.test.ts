@@ -37,6 +37,22 @@ async function tokenFor(scope: string, ...more: readonly string[]): Promise<stri
   return made.out.trim();
 }
 
+it("`token rm` names the work of the token, and --stop stops it", async () => {
+  const leaked = await tokenFor("submit", "--name", "leaked");
+  const id = (await here.blanket("submit", "echo_task", "--tags", "nowhere", "-q")).out.trim();
+  await here.blanket("edit", id, "--token", leaked, "--priority", "1");
+  await here.blanket("schedule", "add", "--token", leaked, "mine", "@every 1h", "--", "true");
+  const { out, err } = await here.blanket("token", "rm", "leaked");
+  expect(out).toBe("leaked was revoked\n");
+  expect(err).toContain("1 schedule: mine.");
+  expect(err).toContain(`1 unfinished task: ${id.slice(0, 8)}.`);
+  expect((await node.task(id)).state).toBe("WAITING");
+  await here.blanket(...(/token rm \w+ --stop/.exec(err)?.[0].split(" ") ?? []));
+  expect((await node.task(id)).state).toBe("STOPPED");
+  expect(JSON.parse(await here.output("schedule", "show", "mine", "--json")).paused).toBe(true);
+  expectFailed(await here.blanket("token", "ls", "--stop"), 2, "--stop");
+});
+
 describe("from another machine", () => {
   skipUnless(outside !== undefined, "needs a network interface besides loopback");
   const url = () => `http://${outside}:${node.port}`;

@@ -9,9 +9,14 @@ import { connect } from "../connect/connect.ts";
 import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
-import { invalidFlag } from "../flags/read-flag.ts";
+import { invalidFlag, refuseFlags } from "../flags/read-flag.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { renderTokens, rotationSentences, untoldSentence } from "../present/tokens.ts";
+import {
+  renderTokens,
+  rotationSentences,
+  untoldSentence,
+  workSentences,
+} from "../present/tokens.ts";
 import { readScreen } from "../terminal/screen.ts";
 import { outliveReaders, print, say } from "../terminal/terminal.ts";
 
@@ -41,6 +46,11 @@ const tokenFlags = {
     summary: "Name of the new token, shown in logs and in each task's submittedBy field.",
     fallback: "derived from its id",
   },
+  stop: {
+    kind: "switch",
+    summary:
+      "With rm: also pause the schedules and cancel the unfinished tasks that the token made or changed. It also works for a token that is already revoked.",
+  },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
@@ -53,7 +63,7 @@ export class Token extends Command {
     "Without arguments, prints a join token for `blanket node --join`. It contains the cluster secret and this node's addresses, and it works until the secret is rotated. Anyone who has it can run commands on every node, so you can get it only on the node's machine or with an admin access token.",
     "`rotate` gives all live members a new cluster secret while they keep working, and prints a new join token. Older join tokens stop working. It names the members that were away; restart those with --join and the new token. If it is interrupted, run it again. See docs/security.md#rotate-the-cluster-secret.",
     "`create`, `ls` and `rm` manage access tokens. Clients on other machines pass an access token with --token or $BLANKET_TOKEN. See docs/security.md#access-tokens.",
-    "An access token is valid on every node, and you can revoke it on any node. `rm` lists the nodes that it could not reach; they accept the token until they reconnect.",
+    "An access token is valid on every node, and you can revoke it on any node. `rm` lists the nodes that it could not reach; they accept the token until they reconnect. It also names the schedules and unfinished tasks that the token made or changed. They go on unless you pass --stop.",
   ].join("\n\n");
   static override usage = "token [rotate|create|ls|rm NAME…]";
   static override examples = [
@@ -64,6 +74,7 @@ export class Token extends Command {
     "blanket token create --scope submit --types echo_task --name greeter",
     "blanket token ls",
     "blanket token rm ci",
+    "blanket token rm ci --stop",
   ];
   static override args = {
     action: wordArgument({
@@ -78,6 +89,7 @@ export class Token extends Command {
     const { args, flags } = await this.parse(Token);
     const [action, ...names] = args.action ?? [];
     if (action !== "create") refuseCreateFlags(flags);
+    if (action !== "rm") refuseFlags(flags, ["stop"], "applies only to `blanket token rm`");
     if (action !== "rm" && names.length > 0) throw misunderstood(names[0] ?? "");
     if (action === undefined) await showJoinToken(connect(flags), flags);
     else if (action === "rotate") await rotateSecret(connect(flags), flags);
@@ -138,7 +150,11 @@ async function listTokens(client: Client, { json }: Flags): Promise<void> {
   else await print(renderTokens(tokens, { ...readScreen(process.env), now: Date.now() }));
 }
 
-async function removeTokens(client: Client, names: readonly string[], { json }: Flags) {
+async function removeTokens(
+  client: Client,
+  names: readonly string[],
+  { json, stop = false }: Flags,
+) {
   if (names.length === 0) {
     throw new BlanketError(
       "COMMAND_INVALID",
@@ -147,8 +163,12 @@ async function removeTokens(client: Client, names: readonly string[], { json }: 
   }
   outliveReaders();
   await forEachId(names, async (name) => {
-    const removed = await client.removeAccessToken(name);
+    const removed = await client
+      .removeAccessToken(name, stop)
+      .catch(explainOldNode(client, "token-work", ({ code }) => code === "QUERY_INVALID"));
     if (removed.untold.length > 0) say(untoldSentence(removed));
+    for (const sentence of workSentences(removed, stop)) say(sentence);
+    if (removed.unstopped?.length) process.exitCode = 1;
     return json === true ? asJson(removed) : `${removed.name} was revoked\n`;
   });
 }

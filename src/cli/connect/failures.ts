@@ -13,6 +13,7 @@ const purposes = {
   restore: "back up or restore a cluster",
   rotation: "rotate the cluster secret",
   "restricted-tokens": "restrict a token to task types",
+  "token-work": "stop a token's work",
 };
 
 /** For `catch`: replaces an old node's refusal. By default, that is "no such route". */

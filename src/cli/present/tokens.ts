@@ -1,6 +1,8 @@
-import type { TokenView, UnconfirmedNodes } from "../../core/access/token-view.ts";
+import type { TokenView, TokenWork, UnconfirmedNodes } from "../../core/access/token-view.ts";
 import type { Rotation } from "../../core/membership/node-view.ts";
+import { counted, countText } from "../../present/count.ts";
 import { age, shortDuration } from "../../present/times.ts";
+import { shortId } from "./short-id.ts";
 import { renderTable, type Screen } from "./table.ts";
 
 export function renderTokens(
@@ -33,6 +35,30 @@ export function untoldSentence({ untold }: UnconfirmedNodes): string {
   return untold.length === 1
     ? `${nodes} has not received this change yet, and will apply it when it reconnects.`
     : `${nodes} have not received this change yet, and will apply it when they reconnect.`;
+}
+
+const tasksNamedMax = 10;
+
+/** Names the work of a revoked token, and says how to stop what is left of it. */
+export function workSentences(
+  revoked: TokenView & Partial<TokenWork>,
+  isStopped: boolean,
+): readonly string[] {
+  const { id, name, schedules = [], tasks = [], taskCount = 0, unstopped = [] } = revoked;
+  if (schedules.length + taskCount === 0) return [];
+  const ids = tasks.slice(0, tasksNamedMax).map(shortId);
+  const more = taskCount > ids.length ? ` and ${countText(taskCount - ids.length)} more` : "";
+  const work = [
+    schedules.length > 0 && `${counted(schedules.length, "schedule")}: ${schedules.join(", ")}`,
+    taskCount > 0 && `${counted(taskCount, "unfinished task")}: ${ids.join(", ")}${more}`,
+  ];
+  return [
+    ...work.flatMap((text) => (text ? `${name} made or changed ${text}.` : [])),
+    ...unstopped.map((each) => `Could not stop ${each.name}: ${each.reason}`),
+    isStopped && unstopped.length === 0
+      ? "Stopped this work: schedules are paused, and tasks are cancelled."
+      : `To stop this work: blanket token rm ${id} --stop`,
+  ];
 }
 
 export function rotationSentences({ nodes, interrupted, away }: Rotation): readonly string[] {

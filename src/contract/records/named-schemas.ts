@@ -74,6 +74,7 @@ const schedule = Type.Object({
   anchor: milliseconds,
   createdAt: milliseconds,
   ...changed,
+  changedBy: Type.Optional(texts),
   cursor: Type.Object({ wall: milliseconds, isRepeat: flag }),
   queue: listOf(milliseconds),
   isReplacing: flag,

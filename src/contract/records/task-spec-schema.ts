@@ -58,6 +58,7 @@ export const taskSpec = Type.Object({
     }),
   ),
   submittedBy: text,
+  changedBy: Type.Optional(texts),
   schedule: Type.Optional(Type.Object({ name: text, at: milliseconds })),
   cleanup: Type.Optional(Type.Object({ fromCheckpoint: Type.Boolean() })),
   cleanupOf: Type.Optional(

@@ -40,6 +40,24 @@ const untold = Type.Array(Type.String(), {
   examples: [[]],
 });
 
+/** Mirrors `TokenWork` in core. */
+const tokenWork = {
+  schedules: Type.Array(Type.String(), {
+    description: "The schedules that the token made or changed.",
+    examples: [["nightly"]],
+  }),
+  tasks: Type.Array(Type.String(), {
+    description:
+      "The ids of the oldest 100 unfinished tasks that it made or changed, or that those schedules started.",
+    examples: [[]],
+  }),
+  taskCount: Type.Integer({ description: "The number of all such tasks.", examples: [0] }),
+  unstopped: Type.Array(Type.Object({ name: Type.String(), reason: Type.String() }), {
+    description: "Up to 100 schedules and task ids that `stop` could not stop. Repeat the request.",
+    examples: [[]],
+  }),
+};
+
 export const NewTokenBody = Type.Object(
   {
     scope: ScopeChoice,
@@ -103,7 +121,18 @@ export const removeAccessToken = {
       examples: ["ci"],
     }),
   }),
-  answers: { 200: Type.Interface([AccessToken], { untold }) },
+  query: Type.Object(
+    {
+      stop: Type.Optional(
+        Type.Boolean({
+          description:
+            "Also pause the schedules and cancel the tasks that the token made or changed. The token may have been revoked earlier.",
+        }),
+      ),
+    },
+    { additionalProperties: false },
+  ),
+  answers: { 200: Type.Interface([AccessToken], { untold, ...tokenWork }) },
 } as const satisfies Route;
 
 /** Mirrors `CallerView` in core. */

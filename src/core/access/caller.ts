@@ -37,6 +37,19 @@ export function callerName(caller: Caller): string {
 /** The names of callers without a token. */
 export const reservedNames: readonly string[] = ["local", "anybody"];
 
+/** The tokens that a task or schedule remembers. The oldest is forgotten first. */
+const changersMax = 16;
+
+/** Notes that the caller `name` has changed a task or schedule, if it is a token. */
+export function withChanger<Changed extends { readonly changedBy?: readonly string[] }>(
+  changed: Changed,
+  name: string | undefined,
+): Changed {
+  const { changedBy = [] } = changed;
+  if (!name || reservedNames.includes(name) || changedBy.includes(name)) return changed;
+  return { ...changed, changedBy: [...changedBy, name].slice(-changersMax) };
+}
+
 /** The task types that the caller is restricted to. Undefined if it is unrestricted. */
 export function restrictionOf(caller: Caller | undefined): readonly string[] | undefined {
   return caller?.kind === "token" ? caller.types : undefined;

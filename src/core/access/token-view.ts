@@ -18,3 +18,15 @@ export interface UnconfirmedNodes {
   /** Names of the nodes that have not confirmed it. They catch up once they are reachable. */
   readonly untold: readonly string[];
 }
+
+/** The work that a token made or changed, which outlives its revocation. */
+export interface TokenWork {
+  readonly schedules: readonly string[];
+  /** The ids of the oldest unfinished tasks. `taskCount` counts all of them. */
+  readonly tasks: readonly string[];
+  readonly taskCount: number;
+  /** The schedules and tasks that were to be stopped, but could not be. */
+  readonly unstopped: readonly { readonly name: string; readonly reason: string }[];
+}
+
+export type RevokedToken = TokenView & UnconfirmedNodes & TokenWork;

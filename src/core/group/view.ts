@@ -71,6 +71,8 @@ export interface RetryOptions {
   readonly isDryRun?: boolean;
   /** As in a spec. Set for a restricted token. */
   readonly inherits?: readonly string[];
+  /** The caller's name. */
+  readonly by?: string;
 }
 
 /** What the retry of a group does with one step. An array has one step, whose name is empty. */

@@ -1,5 +1,6 @@
 // The changes that users make to a schedule.
 
+import { withChanger } from "../access/caller.ts";
 import { canonicalBytes } from "../canonical.ts";
 import { sameData } from "../compare.ts";
 import { BlanketError } from "../errors.ts";
@@ -50,7 +51,7 @@ export function withSettings(
   }
   const { isRestored, ...kept } = paused && !before.paused ? withoutQueue(before) : before;
   const after = { ...kept, ...changed, ...(paused && isRestored && { isRestored }) };
-  return withMovedCursor(before, after, facts);
+  return withMovedCursor(before, withChanger(after, before.updatedBy), facts);
 }
 
 function withMovedCursor(before: Schedule, after: Schedule, facts: ChangeFacts): Schedule {

@@ -106,6 +106,8 @@ export interface Schedule {
   readonly createdAt: number;
   readonly updatedAt: number;
   readonly updatedBy: string;
+  /** The names of the access tokens that made or changed it before its last change. */
+  readonly changedBy?: readonly string[];
   /** Every tick up to this time has been run, queued or skipped. */
   readonly cursor: NominalTime;
   /** Ticks that wait for the previous run, in the order in which they will start. */

@@ -88,6 +88,8 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly retention?: Retention;
   /** The name of the submitter's access token, or `local`. */
   readonly submittedBy: string;
+  /** The names of the access tokens that have edited the task, or retried it under its own id. */
+  readonly changedBy?: readonly string[];
   /** Set in a schedule's run: the schedule, and the time of the tick in Unix milliseconds. */
   readonly schedule?: { readonly name: string; readonly at: number };
   /** The task starts only after these have ended. */

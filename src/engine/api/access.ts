@@ -17,8 +17,9 @@ import { assertReady, assertLoaded, type Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
 import { assertClusterSupports } from "../membership/feature-gate.ts";
 import type { Members } from "../membership/members.ts";
+import { tokenWork, type TokenWorkDeps } from "./token-work.ts";
 
-interface AccessApiDeps {
+interface AccessApiDeps extends TokenWorkDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly session: Session;
@@ -47,11 +48,12 @@ export function createAccessApi(deps: AccessApiDeps): AccessControl {
       const text = credentialText({ kind: "access", id: token.id, secret });
       return { ...toView(token), token: text, untold };
     },
-    async removeAccessToken(nameOrId) {
+    async removeAccessToken(nameOrId, stoppedBy) {
       assertReady(deps);
-      const token = { ...findToken(deps, nameOrId), revoked: true };
+      const token = { ...findToken(deps, nameOrId, stoppedBy !== undefined), revoked: true };
       await tokens.merge([token]);
-      return { ...toView(token), untold: await broadcastToken(deps, token) };
+      const untold = await broadcastToken(deps, token);
+      return { ...toView(token), untold, ...(await tokenWork(deps, token.name, stoppedBy)) };
     },
   };
 }
@@ -138,8 +140,12 @@ function assertNameAvailable({ tokens, ports }: AccessApiDeps, name: string): vo
   );
 }
 
-function findToken({ tokens, ports }: AccessApiDeps, nameOrId: string): AccessToken {
-  const known = tokens.all().filter(({ revoked }) => !revoked);
+function findToken(
+  { tokens, ports }: AccessApiDeps,
+  nameOrId: string,
+  withRevoked: boolean,
+): AccessToken {
+  const known = tokens.all().filter(({ revoked }) => withRevoked || !revoked);
   const named = known.filter(({ id, name }) => id === nameOrId || name === nameOrId);
   // An expired token is still listed, and a valid token may have reused its name.
   const valid = named.filter((token) => isValid(token, ports.clock.now()));

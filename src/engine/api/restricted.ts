@@ -146,12 +146,12 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
       const inherits = settable(rules);
       return api.submit({ ...submission, ...(after && { after }), inherits }, submittedBy);
     },
-    async edit(idOrPrefix, edit, revisions) {
+    async edit(idOrPrefix, edit, revisions, by) {
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
       const rules = await fetchAllRules(deps, decided.spec.type);
       assertInputAllowed(rules, edit);
       if (edit.tags !== undefined) assertTagsKept(rules, edit.tags);
-      return api.edit(id, edit, revisions);
+      return api.edit(id, edit, revisions, by);
     },
     async retry(idOrPrefix, submittedBy, isForced, revisions, asked = {}) {
       // The copy is this token's submission, even if another caller submitted the original.

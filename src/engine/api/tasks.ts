@@ -113,13 +113,13 @@ export function createTaskApi(deps: TaskApiDeps): TaskControl {
       if (revisions !== undefined) return remove();
       return removeEvenOnFullDisk(deps, idOrPrefix, isForced === true, remove);
     },
-    edit: async (idOrPrefix, edit, revisions) =>
+    edit: async (idOrPrefix, edit, revisions, by) =>
       change(idOrPrefix, async (id) => {
         if (deps.options.strictEnvironment === true) {
           const { type } = (await deps.lookup.record(id)).decided.spec;
           await assertDeclared(deps, { ...edit, type });
         }
-        return editor.edit(id, edit, revisions);
+        return editor.edit(id, edit, revisions, by);
       }),
     taskFile: async (idOrPrefix, path) =>
       openUpload(deps, await deps.lookup.record(idOrPrefix), path),
@@ -195,7 +195,7 @@ async function retry(
   else if (isForced !== true)
     throw illegal(found, presenter, "has not ended and cannot be retried; cancel it first");
   if (isResumable(found)) {
-    const { record, steps } = await retryGroup(deps, found, options);
+    const { record, steps } = await retryGroup(deps, found, { ...options, by: submittedBy });
     return { ...presenter.show(record), steps };
   }
   assertClusterSupports(deps, spec);

@@ -1,3 +1,4 @@
+import { withChanger } from "../../core/access/caller.ts";
 import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -138,7 +139,8 @@ async function planRetry(deps: RetryGroupDeps, group: TaskRecord, options: Retry
   const plans = [await deps.plans.of(timeless), await deps.plans.of(spec)] as const;
   // A gang keeps none of its members.
   const steps = retryViews(isGang(spec) ? { ...last, tallies: {} } : progress, ...plans, changes);
-  return { spec: plannedSpec(deps, group, withProgress(spec, progress), changes), steps, isPlain };
+  const next = withChanger(withProgress(spec, progress), options.by);
+  return { spec: plannedSpec(deps, group, next, changes), steps, isPlain };
 }
 
 /** The group's own spec if its voters must plan the round. */
@@ -183,7 +185,8 @@ async function storePlan(deps: RetryGroupDeps, next: TaskRecord, spec: TaskSpec)
     const { spec: current, value } = base.decided;
     if (value.specHash !== next.decided.value.specHash || hasBegun(base.decided)) {
       // A concurrent retry has the same effect if it had the same plan.
-      return sameData({ ...current, progress: 0 }, { ...spec, progress: 0 });
+      const ignored = { progress: 0, changedBy: 0 };
+      return sameData({ ...current, ...ignored }, { ...spec, ...ignored });
     }
     if ((await propose(deps, base, { spec })) !== undefined) return true;
   }

@@ -1,3 +1,4 @@
+import { withChanger } from "../../core/access/caller.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { missingFeatures, pipelinesFeature } from "../../core/features.ts";
 import { answered } from "../../core/group/approval.ts";
@@ -49,7 +50,7 @@ export interface Editor {
    * @throws TRANSITION_ILLEGAL if the task was claimed; the error says by which node and when
    * @throws TASK_CHANGED if the task is at another revision
    */
-  edit(id: TaskId, edit: TaskEdit, revisions?: readonly number[]): Promise<TaskRecord>;
+  edit(id: TaskId, edit: TaskEdit, revisions?: Revisions, by?: string): Promise<TaskRecord>;
   /** @throws TRANSITION_ILLEGAL, TASK_CHANGED */
   setPaused(id: TaskId, paused: boolean, revisions?: Revisions): Promise<TaskRecord>;
   /** Decides that a group is cancelled. Its voters then cancel the members, and close it. */
@@ -87,11 +88,11 @@ const groupTriesMax = 64;
 
 export function createEditor(deps: EditorDeps): Editor {
   return {
-    async edit(id, given, revisions) {
+    async edit(id, given, revisions, by) {
       const before = deps.replica.live(id)?.working.decided;
       const edit =
         before?.value.phase === "OPEN" ? await withDriverChosen(deps, before.spec, given) : given;
-      return applyChange(deps, id, editChange(deps, edit, revisions));
+      return applyChange(deps, id, editChange(deps, edit, revisions, by));
     },
     setPaused: async (id, paused, revisions) =>
       applyChange(deps, id, pauseChange(paused, revisions)),
@@ -223,7 +224,8 @@ function tornDown(deps: EditorDeps, spec: TaskSpec): TaskSpec {
 function editChange(
   deps: EditorDeps,
   edit: TaskEdit,
-  revisions: readonly number[] | undefined,
+  revisions: Revisions,
+  by: string | undefined,
 ): Change {
   const tooLate = (record: TaskRecord): BlanketError => alreadyClaimed(deps, record);
   return {
@@ -237,7 +239,7 @@ function editChange(
       const before = record.decided.spec;
       assertNodeSupports(deps, before);
       if (isGroup(before)) assertKeepsMembers(before, edit);
-      const spec = editedSpec(deps, before, edit);
+      const spec = withChanger(editedSpec(deps, before, edit), by);
       const content = { hash: specHash(deps.ports.hash, spec), spec };
       return { value, content, paused: value.paused };
     },

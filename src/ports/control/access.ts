@@ -1,6 +1,6 @@
 import type { Bearer } from "../../core/access/caller.ts";
 import type { NewToken } from "../../core/access/new-token.ts";
-import type { TokenView, UnconfirmedNodes } from "../../core/access/token-view.ts";
+import type { RevokedToken, TokenView, UnconfirmedNodes } from "../../core/access/token-view.ts";
 
 /** Authenticates requests and manages access tokens. */
 export interface AccessControl {
@@ -21,8 +21,9 @@ export interface AccessControl {
     createdBy: string,
   ): Promise<TokenView & UnconfirmedNodes & { readonly token: string }>;
   /**
-   * Permanently revokes a token on all nodes, by name, id or unique id prefix.
+   * Permanently revokes a token on all nodes, by name, id or unique id prefix. With `stoppedBy`,
+   * it also pauses the token's schedules and cancels its tasks, even if it was revoked earlier.
    * @throws TOKEN_UNKNOWN, ID_AMBIGUOUS
    */
-  removeAccessToken(nameOrId: string): Promise<TokenView & UnconfirmedNodes>;
+  removeAccessToken(nameOrId: string, stoppedBy?: string): Promise<RevokedToken>;
 }

@@ -73,7 +73,12 @@ export interface TaskControl {
    * @throws TASK_CHANGED if the revision does not match
    * @throws FILE_UNKNOWN, UPLOAD_INVALID, UPLOAD_TOO_LARGE, and the validation errors of `submit`
    */
-  edit(idOrPrefix: string, edit: TaskEdit, revisions?: readonly number[]): Promise<TaskView>;
+  edit(
+    idOrPrefix: string,
+    edit: TaskEdit,
+    revisions?: readonly number[],
+    by?: string,
+  ): Promise<TaskView>;
   /** A file that was uploaded with the task. @throws TASK_UNKNOWN, FILE_UNKNOWN, NODE_AWAY */
   taskFile(idOrPrefix: string, path: string): Promise<Extract<ResultNode, { kind: "file" }>>;
   /** @throws TRANSITION_ILLEGAL unless the task is open and not paused */

@@ -20,7 +20,12 @@ export function serveAccess(app: FastifyInstance, { control }: RouteDeps<AccessC
     const token = await control.createAccessToken(wish, submitterOf(request));
     return reply.header("cache-control", "no-store").code(201).send(token);
   });
-  serve(app, removeAccessToken, ({ params }) => control.removeAccessToken(params.id));
+  serve(app, removeAccessToken, (request) =>
+    control.removeAccessToken(
+      request.params.id,
+      request.query.stop ? submitterOf(request) : undefined,
+    ),
+  );
 }
 
 export function serveCaller(

@@ -43,7 +43,12 @@ export async function serveEdits(app: FastifyInstance, deps: Deps): Promise<void
   ): Promise<TaskView> {
     return withRevision(
       reply,
-      await controlFor(request, control).edit(id, wanted, revisionsOf(request)),
+      await controlFor(request, control).edit(
+        id,
+        wanted,
+        revisionsOf(request),
+        submitterOf(request),
+      ),
     );
   }
 
