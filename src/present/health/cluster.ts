@@ -123,8 +123,8 @@ export function poolFindings(
 
 export function restoreFindings(phase: "loading" | "paused" | undefined): readonly Finding[] {
   if (phase === undefined) return [];
-  const incomplete = "a restore is running or was interrupted; if it was, run it again";
-  const paused = "the cluster was restored from a backup, and its tasks and schedules are paused";
+  const incomplete = "the restore is incomplete; if it was interrupted, run it again";
+  const paused = "the cluster was restored from a backup; its tasks and schedules are paused";
   return [
     phase === "loading"
       ? onCluster("warning", "tasks", incomplete)

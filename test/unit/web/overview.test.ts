@@ -45,6 +45,15 @@ test("a busy queue, a stopped node and a schedule that recovered are no problems
   ).toEqual([]);
 });
 
+test.each([
+  ["paused", "blanket restore --resume"],
+  ["loading", "run it again"],
+])("a restore that is %s says what to do", (restore, advice) => {
+  expect(problems({ status: { ...status, restore } })).toMatchObject([
+    { tone: "warning", detail: expect.stringContaining(advice) },
+  ]);
+});
+
 test("each problem links to the place to fix it", () => {
   const queues = [{ type: "train", tags: ["gpu"], waiting: 2, next: "t2", problem: "no gpu" }];
   const found = problems({

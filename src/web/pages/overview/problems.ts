@@ -2,6 +2,7 @@ import type { Finding } from "../../../core/health/finding.ts";
 import type { CurrentStatsView } from "../../../core/stats/view.ts";
 import type { TaskView } from "../../../core/task/task-view.ts";
 import { counted } from "../../../present/count.ts";
+import { restoreFindings } from "../../../present/health/cluster.ts";
 import { findingText } from "../../../present/health/finding.ts";
 import { taskName } from "../../../present/task-name.ts";
 
@@ -28,6 +29,7 @@ export interface Failures {
 }
 
 export interface Health {
+  readonly status: { readonly restore?: "loading" | "paused" } | undefined;
   readonly findings: readonly Finding[];
   readonly current: CurrentStatsView | undefined;
   readonly firstHeld: TaskView | undefined;
@@ -39,6 +41,10 @@ export function problemsOf(health: Health): readonly Problem[] {
   // The row for held tasks follows events and links to the task, so it replaces their finding.
   const findings = health.findings.filter(({ about }) => about !== "tasks");
   return [
+    ...restoreFindings(health.status?.restore).map((finding) => ({
+      ...toProblem(finding, 0),
+      key: "restore",
+    })),
     ...heldProblems(health),
     ...queueProblems(health.current),
     ...findings.filter(({ severity }) => severity === "bad").map(toProblem),
