@@ -86,6 +86,7 @@ function count({ counts }: Tally, kind: string): void {
 }
 
 function countEntry(tally: Tally, entry: BackupEntry): void {
+  if (entry.kind === "token" && entry.token.revoked) return;
   count(tally, entry.kind === "named" ? entry.named.kind : entry.kind);
   if (entry.kind === "named") tally.requires.add(entry.named.kind);
   if (entry.kind !== "task" || entry.record.decided.value.phase === "CLOSED") return;

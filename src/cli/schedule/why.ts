@@ -1,3 +1,4 @@
+import { restoredReason } from "../../core/backup/backup.ts";
 import { atBoot } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { hasFailed, isFinal } from "../../core/task/state.ts";
@@ -37,7 +38,8 @@ export function explainSchedule(schedule: ScheduleView, now: number): ScheduleWh
     const label = notRun.kind === "missed" ? "Missed" : "Skipped";
     details.push(`${label}: ${skippedText(schedule, notRun)}`);
   }
-  if (state === "PAUSED") details.push(`To resume it: blanket schedule resume ${name}`);
+  if (schedule.reason === restoredReason) details.push("To resume it: blanket restore --resume");
+  else if (state === "PAUSED") details.push(`To resume it: blanket schedule resume ${name}`);
   if (state === "HELD") {
     details.push(
       `It needs a quorum of its voters: ${voters.join(", ")}. If the others can reach each other, it runs there.`,
@@ -48,7 +50,7 @@ export function explainSchedule(schedule: ScheduleView, now: number): ScheduleWh
 
 function summaryOf(schedule: ScheduleView, now: number): string {
   const { state, reason, queued, when } = schedule;
-  if (state === "PAUSED") return "is paused";
+  if (state === "PAUSED" && reason !== restoredReason) return "is paused";
   if (reason !== null) return `is ${state === "ACTIVE" ? "stuck" : state.toLowerCase()}: ${reason}`;
   if (queued > 0) return `is waiting for the previous run, with ${counted(queued, "tick")} queued`;
   const [next] = schedule.next;

@@ -165,7 +165,7 @@ export function restoredSchedule(saved: Schedule, facts: ChangeFacts): Schedule 
     ...withSettings({ ...rest, skipped, paused }, { definition, paused: true }, facts),
     updatedAt,
     updatedBy,
-    ...(!saved.paused && { isRestored: true }),
+    ...((!saved.paused || saved.isRestored) && { isRestored: true }),
   };
 }
 

@@ -38,10 +38,14 @@ const pausedReason = "the schedule was paused";
  */
 export function withSettings(
   before: Schedule | undefined,
-  { definition, paused = before?.paused ?? false }: ScheduleSettings,
+  settings: ScheduleSettings,
   facts: ChangeFacts,
 ): Schedule {
-  if (before?.paused === paused && sameData(before.definition, definition)) return before;
+  const { definition, paused = before?.paused ?? false } = settings;
+  // An explicit pause replaces that of a restore, so that `blanket restore --resume` keeps it.
+  const isRestored = settings.paused === undefined ? before?.isRestored : undefined;
+  const isSame = before?.paused === paused && before.isRestored === isRestored;
+  if (isSame && sameData(before.definition, definition)) return before;
   assertSize(definition);
   const { now, by } = facts;
   const changed = { definition, paused, updatedAt: now, updatedBy: by };
@@ -49,8 +53,8 @@ export function withSettings(
     const empty = { queue: [], lastRuns: [], skipped: [], createdAt: now };
     return { ...empty, ...changed, ...newTiming(definition, now, facts) };
   }
-  const { isRestored, ...kept } = paused && !before.paused ? withoutQueue(before) : before;
-  const after = { ...kept, ...changed, ...(paused && isRestored && { isRestored }) };
+  const { isRestored: _mark, ...kept } = paused && !before.paused ? withoutQueue(before) : before;
+  const after = { ...kept, ...changed, ...(isRestored && { isRestored }) };
   return withMovedCursor(before, withChanger(after, before.updatedBy), facts);
 }
 

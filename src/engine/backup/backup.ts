@@ -178,6 +178,10 @@ async function* namedItems(
   cipher?: Cipher,
 ): AsyncGenerator<BackupItem> {
   const { named } = record.decided.spec;
+  if (valueIn(record, "restore")?.phase === "loading")
+    yield missing(
+      "the rest of an unfinished restore of this cluster: run `blanket restore FILE` again",
+    );
   if (named === undefined || named.kind === "restore") return;
   const secret = valueIn(record, "secret");
   if (secret === undefined) {
@@ -204,6 +208,7 @@ function* neverSaved({ deps, request }: Run): Generator<BackupItem> {
       ? "the logs and result files of unfinished tasks"
       : "logs and result files (--results adds them)",
   );
+  yield omitted("where and when the earlier attempts of unfinished tasks ran");
   yield omitted(
     "each node's own files: its configuration with channels and plug-ins, its task type files and its archive",
   );

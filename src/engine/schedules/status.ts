@@ -1,3 +1,4 @@
+import { restoredReason } from "../../core/backup/backup.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
@@ -61,11 +62,11 @@ export async function scheduleStatus(
 
 function stateOf(
   deps: ScheduleStatusDeps,
-  { paused, queue, definition }: Schedule,
+  { paused, isRestored, queue, definition }: Schedule,
   undecided: string | undefined,
   isOver: boolean,
 ): Pick<ScheduleStatus, "state" | "reason"> {
-  if (paused) return { state: "PAUSED", reason: "it is paused" };
+  if (paused) return { state: "PAUSED", reason: isRestored ? restoredReason : "it is paused" };
   if (isOver && queue.length === 0) return { state: "FINISHED", reason: "it has no more ticks" };
   if (undecided === undefined) return { state: "ACTIVE", reason: whyRunsFail(deps, definition) };
   return { state: "HELD", reason: `this node cannot start its runs, because ${undecided}` };

@@ -100,6 +100,10 @@ describe("routes", () => {
         "/worker/",
         "/metrics",
         "/health/report",
+        "/backup",
+        "/restore",
+        "/restore/entries",
+        "/restore/resume",
       ]),
     );
     for (const route of closed) {
