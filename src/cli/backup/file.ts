@@ -1,7 +1,8 @@
 import { createReadStream, createWriteStream } from "node:fs";
-import { open, rename, rm, stat } from "node:fs/promises";
+import { lstat, open, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline as connect } from "node:stream";
+import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
 
@@ -13,11 +14,13 @@ import { BlanketError } from "../../core/errors.ts";
 import type { Ask } from "../actions/save-archive.ts";
 import { invalidFlag } from "../flags/read-flag.ts";
 
-export function linesOf(path: string): AsyncIterable<string> {
-  const unzipped = createGunzip();
-  // Errors reach the reader through `unzipped`.
-  connect(createReadStream(path), unzipped, () => undefined);
-  return readLines(unzipped as AsyncIterable<Uint8Array>);
+/** A backup that was saved from `POST /backup`, or unpacked, is not compressed. */
+export async function* linesOf(path: string): AsyncGenerator<string> {
+  const isPlain = (await text(createReadStream(path, { end: 0 }))) === "{";
+  const file = createReadStream(path);
+  // Errors reach the reader through the last stream.
+  const bytes = isPlain ? file : connect(file, createGunzip(), () => undefined);
+  yield* readLines(bytes as AsyncIterable<Uint8Array>);
 }
 
 /** Reads the whole file. @throws COMMAND_INVALID, UPLOAD_INVALID, FEATURE_UNSUPPORTED */
@@ -39,7 +42,7 @@ export async function verifyFile(path: string) {
 function causeOf(error: unknown): string {
   const { code = "", message } = error as NodeJS.ErrnoException;
   if (code === "Z_BUF_ERROR") return "it is truncated";
-  if (code.startsWith("Z_")) return `it is damaged or not compressed with gzip: ${message}`;
+  if (code.startsWith("Z_")) return `it is damaged, or another kind of file: ${message}`;
   return message;
 }
 
@@ -48,13 +51,19 @@ function causeOf(error: unknown): string {
  * @throws COMMAND_INVALID, DOWNLOAD_FAILED
  */
 export async function saveBackup(ask: Ask, path: string) {
+  // A rename would replace a link, and leave the backup on the link's disk.
+  const target = await realpath(path).catch(() => path);
   if (
-    (await stat(path).catch(() => undefined))?.isFile() === false ||
+    (await lstat(target).catch(() => undefined))?.isFile() === false ||
     path === "-" ||
     path.endsWith("/")
   )
-    throw invalidFlag("FILE", path, "a backup needs a regular file, so choose another path");
-  const part = join(dirname(path), `.blanket-backup-${crypto.randomUUID()}`);
+    throw invalidFlag(
+      "FILE",
+      path,
+      "a backup needs a regular file or a link to one, so choose another path",
+    );
+  const part = join(dirname(target), `.blanket-backup-${crypto.randomUUID()}`);
   const handle = await open(part, "wx", 0o600).catch((error: unknown) => {
     throw invalidFlag("FILE", path, `${whyUnusable(error)}, so choose another path`);
   });
@@ -62,8 +71,8 @@ export async function saveBackup(ask: Ask, path: string) {
   try {
     await pipeline(await ask(), createGzip(), createWriteStream(part, { flush: true }));
     const saved = await verifyBackup(linesOf(part));
-    await rename(part, path);
-    await syncPath(dirname(path));
+    await rename(part, target);
+    await syncPath(dirname(target));
     return saved;
   } catch (error) {
     await rm(part, { force: true });

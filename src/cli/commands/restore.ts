@@ -14,7 +14,7 @@ import { explainOldNode } from "../connect/failures.ts";
 import { connectionFlags, jsonFlag } from "../flags/flag-table.ts";
 import { oclifFlags } from "../flags/oclif-flags.ts";
 import { wordArgument } from "../flags/word-argument.ts";
-import { print } from "../terminal/terminal.ts";
+import { print, say } from "../terminal/terminal.ts";
 
 export class Restore extends Command {
   static override summary = "Fill a new cluster from a backup.";
@@ -44,6 +44,10 @@ export class Restore extends Command {
     const resumed = await client.resumeRestore().catch(explainOldNode(client, "restore"));
     const text = `resumed ${counted(resumed.tasks, "task")} and ${counted(resumed.schedules, "schedule")}\n`;
     await print(isJson ? asJson(resumed) : text);
+    if (resumed.schedules > 0)
+      say(
+        "Ticks that were due since the backup do not run; to run them, use `blanket schedule backfill`.",
+      );
   }
 }
 
