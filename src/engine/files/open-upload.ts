@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { isGroup, isGroupFile } from "../../core/group/plan.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
@@ -26,7 +27,9 @@ export async function openUpload(
   record: TaskRecord,
   path: string,
 ): Promise<Extract<ResultNode, { kind: "file" }>> {
-  const uploads = record.decided.spec.files;
+  const { spec } = record.decided;
+  // A group's items and plans contain variables unmasked.
+  const uploads = spec.files.filter((file) => !isGroup(spec) || !isGroupFile(file));
   const lists = uploads.filter(({ isList }) => isList);
   if (lists.length > 0) await fetchUploads(deps, record, lists);
   // A list can be read under its own path. The last upload that provides a file wins.

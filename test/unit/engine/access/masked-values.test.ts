@@ -78,3 +78,13 @@ it("shows the rest of an item", async () => {
     { item, defaultEnv: { KEY: "***", N: "1", BLANKET_INDEX: "1", BLANKET_ITEM: item } },
   ]);
 });
+
+it("does not serve the items or the plan of a group as uploads", async () => {
+  const cluster = await startGroupCluster(["rabbit"]);
+  const files = [await cluster.upload("items.csv", `DB_PASSWORD\n${secret}\n`)];
+  const { id } = await cluster.workflow(step(""), { array: { items: table }, files });
+  const read = (path: string) => cluster.at((control) => control.taskFile(id, path));
+  const error = await read(".blanket/items").catch((caught) => caught);
+  expect(error.code).toBe("FILE_UNKNOWN");
+  expect(error.message).not.toContain(".blanket/plans");
+});
