@@ -3,16 +3,22 @@
 
 import { declaredDriver } from "../driver/choice.ts";
 import { BlanketError } from "../errors.ts";
+import { isGroupFile } from "../group/plan.ts";
+import { resultFileName } from "../output/result.ts";
 import { readResources } from "../resources/parse-resources.ts";
 import { amountOf, type Resources } from "../resources/resources.ts";
 import { undeclaredVariables } from "../task-type/environment.ts";
 import { pathBelow } from "../task/spec.ts";
+import type { UserFieldChanges, UserFieldName } from "../task/user-fields.ts";
 import { overlapsIncluded, type StepRules, stepRulesOf } from "./step-rules.ts";
 
 /** What a task type accepts from a restricted token. */
 export interface InputRules extends StepRules {
   readonly name: string;
   readonly variables: readonly { readonly name: string }[];
+  /** Those that only a step declares, in a workflow whose other steps run types. */
+  readonly stepOnly: readonly string[];
+  readonly isWorkflow: boolean;
   /** Files and directories that may be uploaded. `.` allows any. */
   readonly uploadPaths: readonly string[];
   readonly tags: readonly string[];
@@ -39,12 +45,17 @@ interface RuleKeys {
 /** Reads a valid type file's document, which is all that a node has of another node's type. */
 export function inputRulesOf(name: string, document: object): InputRules {
   const { allow_uploads: uploads = false, tags = [], steps = {} } = document as RuleKeys;
-  const tables = [document as RuleKeys, ...Object.values(steps)];
+  const stepRules = stepRulesOf(document);
+  const own = declaredIn(document);
+  const ofSteps = Object.values(steps).flatMap(declaredIn);
+  const stepOnly = ofSteps.filter((each) => !own.some((one) => one.name === each.name));
   const listed = typeof uploads === "boolean" ? [] : uploads;
   return {
-    ...stepRulesOf(document),
+    ...stepRules,
     name,
-    variables: tables.flatMap(({ environment = {} }) => Object.values(environment).flat()),
+    variables: [...own, ...ofSteps],
+    stepOnly: stepRules.stepTypes.length === 0 ? [] : stepOnly.map((each) => each.name),
+    isWorkflow: Object.keys(steps).length > 0,
     uploadPaths:
       uploads === true ? ["."] : listed.map((path) => path.replace(/^\.\/(?=.)|\/$/g, "")),
     tags,
@@ -55,20 +66,15 @@ export function inputRulesOf(name: string, document: object): InputRules {
   };
 }
 
+function declaredIn({ environment = {} }: Pick<RuleKeys, "environment">): InputRules["variables"] {
+  return Object.values(environment).flat();
+}
+
 /** The parts of a submission, an edit or a retried task that can change what runs. */
-export interface TaskInput {
+export interface TaskInput extends UserFieldChanges {
   readonly environment?: object;
   readonly files?: readonly { readonly path: string }[];
   readonly removedFiles?: readonly string[];
-  readonly stdin?: string | null;
-  readonly cwd?: string | null;
-  readonly pool?: string | null;
-  readonly driver?: string | null;
-  readonly image?: string | null;
-  readonly driverOptions?: object | null;
-  readonly notify?: { readonly to: readonly string[] } | null;
-  readonly outputs?: readonly string[] | null;
-  readonly resources?: Readonly<Record<string, number | null>> | null;
 }
 
 /** @throws SCOPE_EXCEEDED */
@@ -82,14 +88,44 @@ export function assertTypeAllowed(types: readonly string[], type: string): void 
 
 /** @throws SCOPE_EXCEEDED */
 export function assertInputAllowed(rules: InputRules, input: TaskInput): void {
-  const { environment = {}, files = [], removedFiles = [], stdin } = input;
+  const { environment = {}, files = [], removedFiles = [] } = input;
   const [undeclared] = undeclaredVariables(rules, Object.keys(environment));
   if (undeclared !== undefined) {
     throw exceeded(`with this token, ${undeclared.message}`, { variable: undeclared.name });
   }
-  assertOptionsAllowed(rules, input);
-  const paths = [...files.map(({ path }) => path), ...removedFiles, ...(stdin ? [stdin] : [])];
+  for (const [field, check] of Object.entries(restrictedFields)) {
+    if (check !== "free" && input[field as UserFieldName] !== undefined) check(rules, input, field);
+  }
+  const paths = [...files.map(({ path }) => path), ...removedFiles];
   assertStepsKept(rules, Object.keys(environment), paths);
+  assertPathsAllowed(rules, paths);
+  assertNoneReserved(paths);
+}
+
+/** A result sets the variables of later steps, and a group's files decide what its members get. */
+export function assertNoneReserved(paths: readonly string[]): void {
+  const path = paths.find((one) => one === resultFileName || isGroupFile({ path: one }));
+  if (path === undefined) return;
+  throw exceeded(
+    `this token cannot upload or remove ${path}, because Blanket reads that file itself; leave it out.`,
+    { path },
+  );
+}
+
+/** Its workflow decides what a step runs and where, and someone may have approved that. */
+export function assertStepKept(edit: TaskInput): void {
+  const [field] = Object.entries(edit).flatMap(([name, value]) => {
+    const isNoFile = /files$/i.test(name) && Array.isArray(value) && value.length === 0;
+    return isNoFile || restrictedFields[name as UserFieldName] === "free" ? [] : name;
+  });
+  if (field === undefined) return;
+  throw exceeded(
+    `this token cannot change ${field} in a step, because the workflow decides it; cancel the run, and pass the changes to \`blanket retry\`.`,
+    { field },
+  );
+}
+
+function assertPathsAllowed(rules: InputRules, paths: readonly string[]): void {
   const path = paths.find((one) => !mayUpload(rules, one));
   if (path === undefined) return;
   const { name, uploadPaths } = rules;
@@ -114,6 +150,13 @@ function assertStepsKept(
       { variable },
     );
   }
+  const local = variables.find((name) => rules.stepOnly.includes(name));
+  if (local !== undefined) {
+    throw exceeded(
+      `this token cannot set ${local}, because only a step of ${rules.name} declares it, and the steps of other types would get it too; leave it unset, or declare it at the top of the workflow's file.`,
+      { variable: local },
+    );
+  }
   for (const inner of rules.inner ?? []) {
     const path = paths.find((one) => overlapsIncluded(inner, one) && !mayUpload(inner, one));
     if (path === undefined) continue;
@@ -129,31 +172,47 @@ export function isPassed(rules: InputRules, variable: string): boolean {
   return [rules, ...(rules.inner ?? [])].some(({ passed }) => passed.includes(variable));
 }
 
-const driverFields = ["driver", "image", "driverOptions"] as const;
+type FieldCheck = (rules: InputRules, input: TaskInput, field: string) => void;
 
-function assertOptionsAllowed(rules: InputRules, input: TaskInput): void {
-  if (input.cwd !== undefined) {
-    throw exceeded(
-      "this token cannot set cwd, because the directory can decide what the command runs; leave it unset.",
-      { field: "cwd" },
-    );
-  }
-  if (input.pool !== undefined) {
-    throw exceeded(
-      "this token cannot choose a pool, because other task types share its permits; leave pool unset, or set [concurrency] in the type's file.",
-      { field: "pool" },
-    );
-  }
-  const field = driverFields.find((name) => input[name] !== undefined);
-  if (field !== undefined) {
-    throw exceeded(
-      `this token cannot set ${field}, because it decides what the command runs; leave it unset, or set it in the type's file.`,
-      { field },
-    );
-  }
-  if (input.notify !== undefined) assertChannelsKept(rules, input.notify?.to ?? []);
-  if (input.outputs !== undefined) assertOutputsKept(rules, input.outputs ?? []);
-  if (input.resources !== undefined) assertResourcesKept(rules, input.resources);
+function never(because: string, instead: string): FieldCheck {
+  return (_rules, _input, field) => {
+    const message = `this token cannot set ${field}, because ${because}; leave it unset${instead}.`;
+    throw exceeded(message, { field });
+  };
+}
+
+const ofDriver = never("it decides what the command runs", ", or set it in the type's file");
+
+/** What a restricted token may do with each option. A free one cannot change what runs. */
+export const restrictedFields: Readonly<Record<UserFieldName, FieldCheck | "free">> = {
+  name: "free",
+  labels: "free",
+  priority: "free",
+  notBefore: "free",
+  expires: "free",
+  timeoutMs: "free",
+  onLost: "free",
+  retries: "free",
+  cwd: never("the directory can decide what the command runs", ""),
+  pool: never("other task types share its permits", ", or set [concurrency] in the type's file"),
+  driver: ofDriver,
+  image: ofDriver,
+  driverOptions: ofDriver,
+  stdin: (rules, { stdin }) => assertStdinAllowed(rules, stdin),
+  notify: (rules, { notify }) => assertChannelsKept(rules, notify?.to ?? []),
+  outputs: (rules, { outputs }) => assertOutputsKept(rules, outputs ?? []),
+  resources: (rules, { resources }) => assertResourcesKept(rules, resources),
+};
+
+/** Every step gets the run's stdin, and the type of a step may read commands from it. */
+function assertStdinAllowed(rules: InputRules, stdin: TaskInput["stdin"]): void {
+  if (!stdin) return;
+  assertPathsAllowed(rules, [stdin]);
+  if (rules.stepTypes.length === 0) return;
+  throw exceeded(
+    `this token cannot set stdin, because the steps of ${rules.name} that run other types would read it; leave it unset.`,
+    { field: "stdin" },
+  );
 }
 
 /** A channel can start a task of another type, so only the type chooses the channels. */
@@ -174,10 +233,16 @@ function assertOutputsKept({ name, outputs }: InputRules, given: readonly string
   );
 }
 
-/** Other amounts could lift the type's limits, or reserve a whole node. */
-function assertResourcesKept({ name, resources }: InputRules, given: TaskInput["resources"]): void {
+/**
+ * Other amounts could lift the type's limits, or reserve a whole node. A run's amounts replace
+ * those of its steps, so it can have none.
+ */
+function assertResourcesKept(rules: InputRules, given: TaskInput["resources"]): void {
+  const { name, resources, isWorkflow } = rules;
   const isKept = given
-    ? Object.entries(given).every(([key, amount]) => (amount ?? 0) === amountOf(resources, key))
+    ? Object.entries(given).every(
+        ([key, amount]) => !isWorkflow && (amount ?? 0) === amountOf(resources, key),
+      )
     : Object.keys(resources).length === 0;
   if (isKept) return;
   throw exceeded(
@@ -196,6 +261,14 @@ export function assertOutputsAccepted(rules: InputRules, dependency: string): vo
   throw exceeded(
     `with this token, ${rules.name} accepts no files from its dependency ${dependency}; add inputs to allow_uploads in the type's file.`,
     { path: "inputs" },
+  );
+}
+
+/** A dependent gets the outputs of all steps, where the token could read them. */
+export function hiddenOutputs(dependency: string): BlanketError {
+  return exceeded(
+    `with this token, a task cannot depend on ${dependency}, because a step of another type has outputs; add the task as a step of that workflow, or use a token that has the step's type.`,
+    { id: dependency },
   );
 }
 

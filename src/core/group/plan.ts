@@ -51,12 +51,12 @@ export function planPath(sha256: string): string {
   return planDirectory + sha256;
 }
 
-export function isPlanFile({ path }: FileReference): boolean {
+export function isPlanFile({ path }: Pick<FileReference, "path">): boolean {
   return path.startsWith(planDirectory);
 }
 
 /** Whether the file is one that a group keeps for itself, and not an upload for its members. */
-export function isGroupFile(file: FileReference): boolean {
+export function isGroupFile(file: Pick<FileReference, "path">): boolean {
   return file.path === itemsPath || isPlanFile(file);
 }
 

@@ -1,12 +1,16 @@
 import {
   assertAnyUploadAllowed,
   assertInputAllowed,
+  assertNoneReserved,
   assertOutputsAccepted,
+  assertStepKept,
   assertTagsKept,
   assertTypeAllowed,
+  hiddenOutputs,
   inputRulesOf,
   type InputRules,
   isPassed,
+  withoutOtherTasks,
 } from "../../core/access/restriction.ts";
 import { BlanketError } from "../../core/errors.ts";
 import type { EventView } from "../../core/events/event.ts";
@@ -14,17 +18,23 @@ import type { DependencyRequest } from "../../core/group/dependency.ts";
 import { isGroup, isGroupFile } from "../../core/group/plan.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import type { TaskEdit } from "../../core/task/edit.ts";
+import type { FileReference } from "../../core/task/file-reference.ts";
 import type { TaskFilter } from "../../core/task/filter.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import type { Submission } from "../../core/task/submission.ts";
 import type { EventItem } from "../../ports/control/events.ts";
 import type { RestrictedControl, RestrictionControl } from "../../ports/control/restricted.ts";
+import { requireBlob } from "../groups/availability.ts";
+import type { Plans, PlansDeps } from "../groups/plans.ts";
 import type { TaskPresenter } from "../query/task-view.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Lookup } from "../replication/lookup.ts";
 import { arrayUploads, arrayVariables, storedArrayInput } from "./array-input.ts";
 import { fetchAllRules, type InputRulesDeps } from "./input-rules.ts";
 
-interface RestrictedApiDeps extends InputRulesDeps {
+interface RestrictedApiDeps extends InputRulesDeps, PlansDeps {
+  readonly plans: Plans;
   readonly replica: Replica;
   readonly lookup: Lookup;
   readonly presenter: TaskPresenter;
@@ -140,17 +150,24 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
       assertTypeAllowed(types, submission.type);
       const rules = await fetchAllRules(deps, submission.type);
       assertInputAllowed(rules, { ...submission, files: placedFiles(submission) });
+      await assertTreesAllowed(deps, submission.files);
       await assertArrayAllowed(restriction, rules, submission);
       const after =
         submission.after && (await visibleDependencies(restriction, rules, submission.after));
       const inherits = settable(rules);
-      return api.submit({ ...submission, ...(after && { after }), inherits }, submittedBy);
+      return api
+        .submit({ ...submission, ...(after && { after }), inherits }, submittedBy)
+        .catch((error: unknown) => {
+          throw error instanceof BlanketError && error.code === "KEY_REUSED"
+            ? withoutOtherTasks(error)
+            : error;
+        });
     },
     async edit(idOrPrefix, edit, revisions, by) {
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
       const rules = await fetchAllRules(deps, decided.spec.type);
-      assertInputAllowed(rules, edit);
-      if (edit.tags !== undefined) assertTagsKept(rules, edit.tags);
+      await assertEditAllowed(deps, rules, edit);
+      if ((decided.spec.step ?? decided.spec.member?.step) !== undefined) assertStepKept(edit);
       return api.edit(id, edit, revisions, by);
     },
     async retry(idOrPrefix, submittedBy, isForced, revisions, asked = {}) {
@@ -158,17 +175,49 @@ function changing(restriction: Restriction): Pick<RestrictedControl, Changing> {
       const { id, decided } = await deps.lookup.record(idOrPrefix, types);
       const { spec } = decided;
       const rules = await fetchAllRules(deps, spec.type);
-      const files = spec.files.filter((file) => !isGroup(spec) || !isGroupFile(file));
-      const { driver, ...options } = spec;
-      assertInputAllowed(rules, { ...(driver === rules.driver ? options : spec), files });
-      assertInputAllowed(rules, await storedArrayInput(deps, spec));
-      const { edit = {} } = asked;
-      assertInputAllowed(rules, edit);
-      if (edit.tags !== undefined) assertTagsKept(rules, edit.tags);
-      const inherits = spec.workflow?.given && { inherits: settable(rules) };
+      await assertSpecAllowed(deps, rules, spec);
+      await assertEditAllowed(deps, rules, asked.edit ?? {});
+      // The data of a dependency that has ended is in the spec already.
+      const awaited = (spec.after ?? []).flatMap(({ id: task, on, ended }) =>
+        ended ? [] : { task, on },
+      );
+      await visibleDependencies(restriction, rules, awaited);
+      const inherits = (awaited.length > 0 || spec.workflow?.given) && {
+        inherits: settable(rules),
+      };
       return api.retry(id, submittedBy, isForced, revisions, { ...asked, ...inherits });
     },
   };
+}
+
+async function assertEditAllowed(deps: RestrictedApiDeps, rules: InputRules, edit: TaskEdit) {
+  assertInputAllowed(rules, edit);
+  if (edit.tags !== undefined) assertTagsKept(rules, edit.tags);
+  await assertTreesAllowed(deps, edit.files ?? []);
+}
+
+/** A spec also has the options that came from its type. */
+async function assertSpecAllowed(deps: RestrictedApiDeps, rules: InputRules, spec: TaskSpec) {
+  const files = spec.files.filter((file) => !isGroup(spec) || !isGroupFile(file));
+  const { driver, resources, ...options } = spec;
+  const chosen = spec.workflow?.given ? spec.workflow.given.resources : resources;
+  assertInputAllowed(rules, {
+    ...options,
+    ...(driver !== undefined && driver !== rules.driver && { driver }),
+    ...(chosen && { resources: chosen }),
+    files,
+  });
+  assertInputAllowed(rules, await storedArrayInput(deps, spec));
+  await assertTreesAllowed(deps, files);
+}
+
+/** A directory that is uploaded as `.` can contain a file that the token may not upload alone. */
+async function assertTreesAllowed(deps: RestrictedApiDeps, files: readonly FileReference[]) {
+  for (const tree of files.filter(({ path, unpack }) => unpack && path === ".")) {
+    await requireBlob(deps, tree, "the uploaded directory");
+    const paths = (await deps.ports.files.listTree(tree.sha256)).map(({ path }) => path);
+    assertNoneReserved(paths);
+  }
 }
 
 /** The token chooses the names of its dependencies and the columns of its tables. */
@@ -201,18 +250,30 @@ async function assertArrayAllowed(
 
 /** Replaces each reference with an id, so that the engine cannot find a task of another type. */
 async function visibleDependencies(
-  { deps, types }: Restriction,
+  restriction: Restriction,
   rules: InputRules,
   requests: readonly DependencyRequest[],
 ): Promise<readonly DependencyRequest[]> {
+  const { deps, types } = restriction;
   const visible: DependencyRequest[] = [];
   for (const { task, on } of requests) {
     const { id, decided } = await deps.lookup.dependency(task, types);
     const { outputs = [], workflow } = decided.spec;
     if (outputs.length > 0 || workflow !== undefined) assertOutputsAccepted(rules, id);
+    if (await hasHiddenOutputs(restriction, decided.spec)) throw hiddenOutputs(id);
     visible.push({ task: id, on });
   }
   return visible;
+}
+
+async function hasHiddenOutputs(restriction: Restriction, spec: TaskSpec): Promise<boolean> {
+  const { deps, types } = restriction;
+  if (spec.workflow === undefined) return spec.outputs !== undefined && !types.includes(spec.type);
+  for (const step of await deps.plans.of(spec)) {
+    // The outermost run keeps the plans of those inside it.
+    if (await hasHiddenOutputs(restriction, { ...step.spec, files: spec.files })) return true;
+  }
+  return false;
 }
 
 /**

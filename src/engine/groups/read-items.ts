@@ -10,7 +10,7 @@ import { limits } from "../../core/limits.ts";
 import { matchPaths, slicesOf } from "../../core/output/match-tree.ts";
 import { outputsOf } from "../../core/output/referenced-files.ts";
 import { type FileReference, parseFileList } from "../../core/task/file-reference.ts";
-import { pathBelow } from "../../core/task/spec.ts";
+import { pathBelow, type TaskSpec } from "../../core/task/spec.ts";
 import type { StoredBlob, TreeFile } from "../../ports/files.ts";
 import { readWhole } from "../files/blob-text.ts";
 import { expandLists } from "../files/file-lists.ts";
@@ -100,8 +100,19 @@ async function itemsFromStep(
   if (outputs && source.kind === "parts") return splitOutputs(deps, step.name, outputs, source);
   const path = source.kind === "parts" ? source.files : source.file;
   const found = outputs && (await deps.ports.files.openInTree(outputs.sha256, path));
-  if (found) return readFound(found, path);
+  if (found) return readProduced(group.decided.spec, found, path);
   throw new BlanketError("FILE_UNKNOWN", `${step.name} did not produce the file ${path}.`);
+}
+
+/** A step can pass on an upload as its output, with the header that a restricted token wrote. */
+async function readProduced(
+  { inherits, files }: TaskSpec,
+  found: TreeFile,
+  path: string,
+): Promise<Items> {
+  const items = await readFound(found, path);
+  if (inherits && !files.every(isGroupFile)) assertColumnsAllowed(items, path, inherits);
+  return items;
 }
 
 async function readFound(found: TreeFile, path: string): Promise<Items> {
