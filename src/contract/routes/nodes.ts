@@ -274,7 +274,7 @@ const removalCounts = {
   scheduleLosses: Type.Optional(
     Type.Array(
       Type.Object({
-        kind: Type.Union([Type.Literal("type"), Type.Literal("channel")]),
+        kind: Type.Enum(["type", "channel"]),
         name: Type.String(),
         schedules: Type.Array(Type.String(), { description: "The schedules that use it." }),
       }),

@@ -33,6 +33,7 @@ const refusedHere: Readonly<Record<string, number>> = {
   "PUT /worker/{id}/resume": 409,
   "DELETE /node/{id}": 409,
   "POST /cluster/evacuation": 409,
+  "POST /cluster/recovery": 409,
   "GET /node/{id}/evacuation": 409,
   "DELETE /token/{id}": 404,
   "DELETE /secret/{name}": 404,
