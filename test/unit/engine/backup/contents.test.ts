@@ -164,6 +164,24 @@ test("a schedule that is paused by hand before the resume stays paused", async (
   expect(new Set(target.labels())).toEqual(new Set(["report"]));
 });
 
+test("the work of a token that leaked after the backup can be stopped before the resume", async () => {
+  const source = await startGroupCluster();
+  await source.at((control) =>
+    control.createAccessToken({ name: "test", scope: "submit" }, "local"),
+  );
+  const array = await source.job("a", { tags: ["heron"], ...range(3) });
+  await schedule(source, "tick");
+  const target = await restored(source);
+  expect(await target.at((control) => control.removeAccessToken("test", "local"))).toMatchObject({
+    schedules: ["tick"],
+    unstopped: [],
+  });
+  await resume(target);
+  await target.pass(20_000);
+  expect(await target.find(array)).toMatchObject({ state: "STOPPED" });
+  expect(target.labels()).toEqual([]);
+});
+
 test("a schedule whose only time has passed is restored, and can be backfilled", async () => {
   const source = await startGroupCluster();
   const at = Math.ceil(source.machines["rabbit"].clock.now() / 60_000) * 60_000 + 60_000;
