@@ -247,8 +247,9 @@ export function createFakeControl(): FakeControl {
     },
     pause: async (idOrPrefix) => open(idOrPrefix, { state: "PAUSED" }),
     resume: async (idOrPrefix) => open(idOrPrefix, { state: "WAITING" }),
-    async retry(idOrPrefix, _submittedBy, isForced = false) {
+    async retry(idOrPrefix, _submittedBy, isForced = false, _revisions, options = {}) {
       const of = found(idOrPrefix);
+      if (isForced && options.isDryRun) return of;
       const isGivenUp = isForced && of.state === "HELD";
       if (isGivenUp) set(of.id, { state: "LOST" });
       if (isFinal(of.state) || isGivenUp) return newTask({ retryOf: of.id });
