@@ -1,4 +1,5 @@
 import { BlanketError } from "../../core/errors.ts";
+import { isInputFile } from "../../core/group/plan.ts";
 import { isGroup, isGroupFile } from "../../core/group/plan.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
@@ -78,12 +79,15 @@ export async function fetchUploads(
   uploads: readonly FileReference[],
 ): Promise<void> {
   const unreachable = await fetchBlobs(deps, uploads, votersOf(record));
-  for (const { path, sha256 } of uploads) {
+  for (const upload of uploads) {
+    const { path, sha256 } = upload;
     if (await deps.ports.files.hasBlob(sha256)) continue;
     if (unreachable.length === 0 && isGoneForGood(deps, record)) {
       throw new BlanketError(
         "FILES_GONE",
-        `the uploaded file ${path} is gone, because the nodes that had it were removed; submit the task with it again.`,
+        record.decided.spec.after && isInputFile(upload)
+          ? `${path} is gone, because the nodes that had it were removed; retry the dependency that made it, and then this task.`
+          : `the uploaded file ${path} is gone, because the nodes that had it were removed; submit the task with it again.`,
         { id: record.id, path },
       );
     }

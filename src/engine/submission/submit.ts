@@ -29,7 +29,7 @@ import type { CleanupIndex } from "../replica/cleanup-index.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Creator } from "./create.ts";
-import { latestOf } from "./latest-retry.ts";
+import { latestOf, withoutStaleInputs } from "./latest-retry.ts";
 import { linkedSpec, type LinkedSpecDeps } from "./linked-spec.ts";
 import { requiredBy } from "./submission-spec.ts";
 import type { KeyedSubmitter } from "./submit-keyed.ts";
@@ -125,7 +125,8 @@ async function copyOf(
   original: TaskRecord,
   submittedBy: string,
 ): Promise<TaskSpec> {
-  const { key: _key, givenHash: _givenHash, ...spec } = withoutTimes(original.decided.spec);
+  const fresh = withoutStaleInputs(deps.replica, original.decided.spec);
+  const { key: _key, givenHash: _givenHash, ...spec } = withoutTimes(fresh);
   const { progress: _progress, cancelledIn: _cancelledIn, grownAfter: _grown, ...own } = spec;
   const { member: _member, typeVersion: _version, resumes: _resumes, ...rest } = own;
   const after =

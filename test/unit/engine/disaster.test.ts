@@ -245,3 +245,19 @@ test("a failed group is retried after its voters were evacuated and removed", as
   expect(await ended(await retry(array))).toMatchObject({ id: array.id, state: "SUCCESS" });
   expect(repeated()).toEqual(["a/2"]);
 });
+
+test("a dependent's retry takes its inputs from the retry of a dependency that had succeeded", async () => {
+  const { job, script, ended, retry, read, runs } = await start();
+  script.make = { files: { out: "old" }, result: "OLD=1" };
+  script.use = { exits: [1] };
+  const make = await job("make", { outputs: ["out"] });
+  const use = await ended(await job("use", after("success", make)));
+  script.make = { runMs: 2_000, files: { out: "new" }, result: "NEW=1" };
+  await retry(make);
+  await ended(await retry(use));
+  const last = runs.at(-1);
+  expect([last.label, await read(last, "inputs/make/out")]).toEqual(["use", "new"]);
+  expect(Object.keys(last.environment).filter((name) => name.startsWith("MAKE_"))).toEqual([
+    "MAKE_NEW",
+  ]);
+});
