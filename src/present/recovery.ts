@@ -25,7 +25,7 @@ export function recoveryRows(plan: Recovery): readonly (readonly [action: string
       `${tasks(rerun)} with on_lost = "rerun" that ran on the lost nodes: ${idsOf(rerun)}`,
     ],
     [givenUp.count, "give up", `${tasks(givenUp)} with an unknown outcome: ${idsOf(givenUp)}`],
-    [filesLost, "lose", `the logs and results of ${counted(filesLost, "ended task")}`],
+    [filesLost, "lose", `the logs, results and outputs of ${counted(filesLost, "ended task")}`],
   ] as const;
   return rows.flatMap(([count, action, what]) => (count > 0 ? [[action, what] as const] : []));
 }

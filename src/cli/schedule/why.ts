@@ -43,6 +43,7 @@ export function explainSchedule(schedule: ScheduleView, now: number): ScheduleWh
   if (state === "HELD") {
     details.push(
       `It needs a quorum of its voters: ${voters.join(", ")}. If the others can reach each other, it runs there.`,
+      "If they will not return: blanket recover NODE...",
     );
   }
   return { schedule, summary: `schedule ${name} ${summaryOf(schedule, now)}`, details };

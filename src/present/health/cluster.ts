@@ -114,7 +114,10 @@ export function poolFindings(
   const queue = waiting === 0 ? "" : `, and ${counted(waiting, "waiting task")}`;
   const [text, command] = holders.some((holder) => releaseCommand(holder) && isStranded(holder))
     ? [`${kept} that removed nodes have stranded${queue}`, recoverCommand]
-    : [`${kept} on lost nodes${queue}; bring the nodes back, or give up a task`, commands[0]];
+    : [
+        `${kept} that depend on lost nodes${queue}; bring the nodes back, or go on without them`,
+        commands[0],
+      ];
   return [
     held !== null && finding("warning", "pools", `the pool ${name} is held: ${held}`),
     commands.length > 0 && finding(waiting === 0 ? "warning" : "bad", "pools", text, command),

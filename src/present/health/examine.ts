@@ -67,8 +67,23 @@ export function examine(facts: Facts, now: number): readonly Finding[] {
   const passed = agreement(others.length, live).filter(
     ({ about }) => !findings.some((finding) => finding.about === about),
   );
-  return [...findings, ...passed].toSorted(
+  return [...withRecovery(findings, facts), ...passed].toSorted(
     (a, b) => checks.indexOf(a.about) - checks.indexOf(b.about),
+  );
+}
+
+/**
+ * Without a quorum, a task is HELD even while it runs here. Giving it up would kill it, and
+ * removing the nodes would strand it.
+ */
+function withRecovery(findings: readonly Finding[], { nodes, quorums }: Facts): readonly Finding[] {
+  const dead = nodes.flatMap(({ name, state }) => (state === "dead" ? name : []));
+  if (!quorums?.blocked || dead.length === 0) return findings;
+  const command = `blanket recover ${dead.join(" ")}`;
+  return findings.map((finding) =>
+    /^blanket (?:rm node|cancel --force) /.test(finding.command ?? "")
+      ? Object.assign({}, finding, { command })
+      : finding,
   );
 }
 

@@ -25,7 +25,7 @@ test("why and doctor name the missing quorum", async () => {
   const held = await show();
   expect(explainSchedule(held, 0)).toMatchObject({
     summary: expect.stringMatching(/^schedule job is held: .*2 of its 3/),
-    details: [expect.stringContaining("quorum")],
+    details: [expect.stringContaining("quorum"), expect.stringContaining("blanket recover")],
   });
   expect(scheduleFindings([held])).toMatchObject([{ severity: "bad", command: "blanket why job" }]);
 });

@@ -119,6 +119,18 @@ it("names another node whose disk is full, even once that has put it out of sync
   );
 });
 
+it("advises recover, and not to give up a holder, while dead nodes keep tasks from a quorum", () => {
+  const holders = [{ id: "9ab03c11", state: "HELD", node: "rabbit" }];
+  const facts = {
+    ...sound,
+    nodes: [rabbit, { ...otter, state: "dead" }],
+    pools: [{ name: "db", holders, waiting: 1, held: null }],
+    quorums: { stranded: 0, strandedIds: [], strandedRecords: 0, blocked: 1, blockedBy: ["otter"] },
+  };
+  const commands = examine(facts, now).flatMap(({ command }) => command ?? []);
+  expect(commands).toEqual(["blanket recover otter", "blanket recover otter"]);
+});
+
 const polling = { memory: "polling", cpus: "none", pids: "polling", reason: "r" };
 
 it.each<[string, Partial<Facts>]>([
