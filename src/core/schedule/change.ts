@@ -24,6 +24,8 @@ export interface ChangeFacts {
 export interface ScheduleSettings {
   readonly definition: ScheduleDefinition;
   readonly paused?: boolean;
+  /** Skips the queued ticks even if the schedule was already paused, which ends a backfill. */
+  readonly dropsQueue?: true;
 }
 
 /** A cursor this far ahead came from a wrong clock. Debian's cron draws the same line. */
@@ -45,7 +47,9 @@ export function withSettings(
   // An explicit pause replaces that of a restore, so that `blanket restore --resume` keeps it.
   const isRestored = settings.paused === undefined ? before?.isRestored : undefined;
   const isSame = before?.paused === paused && before.isRestored === isRestored;
-  if (isSame && sameData(before.definition, definition)) return before;
+  const hasQueue = before !== undefined && before.queue.length > 0;
+  const dropsQueue = (paused && !before?.paused) || (hasQueue && settings.dropsQueue === true);
+  if (isSame && !dropsQueue && sameData(before.definition, definition)) return before;
   assertSize(definition);
   const { now, by } = facts;
   const changed = { definition, paused, updatedAt: now, updatedBy: by };
@@ -53,7 +57,7 @@ export function withSettings(
     const empty = { queue: [], lastRuns: [], skipped: [], createdAt: now };
     return { ...empty, ...changed, ...newTiming(definition, now, facts) };
   }
-  const { isRestored: _mark, ...kept } = paused && !before.paused ? withoutQueue(before) : before;
+  const { isRestored: _mark, ...kept } = dropsQueue ? withoutQueue(before) : before;
   const after = { ...kept, ...changed, ...(isRestored && { isRestored }) };
   return withMovedCursor(before, withChanger(after, before.updatedBy), facts);
 }

@@ -1,3 +1,4 @@
+import { withChanger } from "../../core/access/caller.ts";
 import { sameData } from "../../core/compare.ts";
 import { didYouMean } from "../../core/did-you-mean.ts";
 import { BlanketError } from "../../core/errors.ts";
@@ -89,7 +90,7 @@ export function createScheduleApi(deps: ScheduleApiDeps): ScheduleControl {
       return show(deps, name, existing(deps, name, before));
     },
     runSchedule: (name, by) => runNow(deps, name, by),
-    backfillSchedule: (name, request, isDryRun = false) => backfill(deps, name, request, isDryRun),
+    backfillSchedule: (...request) => backfill(deps, ...request),
     previewSchedule: (request) =>
       previewOf(request, named.get("schedule", request.name), calendarFacts()),
     upcomingTicks(request) {
@@ -103,7 +104,8 @@ async function backfill(
   deps: ScheduleApiDeps,
   name: string,
   request: BackfillRequest,
-  isDryRun: boolean,
+  isDryRun = false,
+  by?: string,
 ): Promise<BackfillView> {
   let result: Omit<Backfill, "schedule"> = { queued: [], alreadyRun: 0 };
   async function change(value: Schedule | undefined): Promise<Schedule> {
@@ -116,7 +118,7 @@ async function backfill(
     const now = deps.scheduleClock.changeTime();
     const { schedule, ...counted } = withBackfill(before, request, { now, timetable, ran });
     result = counted;
-    return schedule;
+    return schedule === before ? before : withChanger(schedule, by);
   }
   await (isDryRun ? change(find(deps, name)) : deps.namedRecords.update("schedule", name, change));
   return { queued: result.queued.map(rfc3339), alreadyRun: result.alreadyRun };

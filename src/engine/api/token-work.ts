@@ -37,7 +37,7 @@ export async function tokenWork(
       : await failuresOf(schedules, (each) =>
           deps.scheduleApi.editSchedule(
             each,
-            async (definition) => ({ definition, paused: true }),
+            async (definition) => ({ definition, paused: true, dropsQueue: true }),
             stoppedBy,
           ),
         );

@@ -49,6 +49,7 @@ export interface ScheduleControl {
     name: string,
     request: BackfillRequest,
     isDryRun?: boolean,
+    by?: string,
   ): Promise<BackfillView>;
   /** Stores nothing, and needs no schedule of that name. @throws FIELD_INVALID */
   previewSchedule(request: PreviewRequest): PreviewView;

@@ -66,9 +66,11 @@ export function serveSchedules(app: FastifyInstance, { control }: Deps): void {
   serve(app, runSchedule, async (request, reply) =>
     reply.code(201).send(await control.runSchedule(request.params.name, submitterOf(request))),
   );
-  serve(app, backfillSchedule, ({ params, query, body }) =>
-    control.backfillSchedule(params.name, parseBackfill(body), query.dryRun),
-  );
+  serve(app, backfillSchedule, (request) => {
+    const { params, query, body } = request;
+    const by = submitterOf(request);
+    return control.backfillSchedule(params.name, parseBackfill(body), query.dryRun, by);
+  });
   serve(app, previewSchedule, (request) => control.previewSchedule(parsePreview(request.query)));
   serve(app, upcomingTicks, (request) => control.upcomingTicks(parseUpcoming(request.query)));
 }

@@ -56,3 +56,24 @@ it("names and stops what the token made or changed, and nothing else", async () 
   const schedules = await at((control) => control.schedules());
   expect(schedules.filter(({ paused }) => paused).map(({ name }) => name)).toEqual(work.schedules);
 });
+
+it.each([false, true])("stops a backfill by the token (paused: %s)", async (paused) => {
+  const cluster = await startGroupCluster();
+  const { at } = cluster;
+  await at((control) => control.createAccessToken({ scope: "submit", name: "ci" }, "local"));
+  cluster.script["tick"] = { runMs: 30_000 };
+  const task = { type: "plain", environment: { LABEL: "tick" }, tags: [], files: [] };
+  const { definition } = parseSchedule({ when: "@daily", task: { type: "plain" } });
+  const settings = { definition: { ...definition, task }, paused };
+  await at((control) => control.setSchedule("report", settings, "local"));
+  const to = cluster.machines["rabbit"].clock.now();
+  const days = { from: to - 5 * 86_400_000, to, again: false };
+  await at((control) => control.backfillSchedule("report", days, false, "ci"));
+  await cluster.started("tick");
+  await cluster.pass(1_000);
+
+  const stopped = await at((control) => control.removeAccessToken("ci", "local"));
+  expect(stopped).toMatchObject({ schedules: ["report"], taskCount: 1, unstopped: [] });
+  await cluster.pass(90_000);
+  expect(cluster.labels()).toEqual(["tick"]);
+});
