@@ -71,6 +71,8 @@ export type Command =
       readonly cleaned?: number;
       /** Removes the mark of a restore even if the task stays paused. */
       readonly endsRestore?: true;
+      /** A user's pause, which outlasts that of a restore. */
+      readonly keepsPause?: true;
     }
   /** Replaces the spec during attempt `n` with one that asks more of later attempts' nodes. */
   | {
@@ -247,7 +249,8 @@ function edit(
   value: OpenValue,
   command: Extract<Command, { kind: "edit" }>,
 ): OpenValue | undefined {
-  const { restored, ...unmarked } = value;
+  const { restored: mark, ...unmarked } = value;
+  const restored = mark && command.keepsPause ? "paused" : mark;
   const { cleanup, ...withoutOrder } = unmarked;
   const isNewSpec = command.specHash !== value.specHash;
   if (isNewSpec && cleanup !== undefined && command.cleaned !== cleanup.attempt) return undefined;

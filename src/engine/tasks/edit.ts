@@ -137,7 +137,11 @@ async function applyChange(deps: EditorDeps, id: TaskId, change: Change): Promis
     const { value, content, paused } = draft;
     const op = hexOf(deps.ports.random.bytes(8));
     const edit = { kind: "edit", op, rev: value.rev, specHash: content.hash, paused } as const;
-    const command = { ...edit, ...(value.cleanup && { cleaned: value.cleanup.attempt }) };
+    const command = {
+      ...edit,
+      ...(value.cleanup && { cleaned: value.cleanup.attempt }),
+      ...(value.restored && change.action === "paused" && { keepsPause: true as const }),
+    };
     const decided = decide(deps, task, { command, content }, change.action);
     // The task is still queued under its old requirements.
     picker.withdraw(id);
@@ -188,7 +192,8 @@ function pauseChange(paused: boolean, revisions: Revisions): Change {
       const { value, spec } = record.decided;
       if (value.phase !== "OPEN") throw tooLate(record);
       assertRevisionOf(record, revisions);
-      if (value.paused === paused) throw tooLate(record);
+      const replacesRestore = paused && value.restored === "active";
+      if (value.paused === paused && !replacesRestore) throw tooLate(record);
       return { value, content: { hash: value.specHash, spec }, paused };
     },
   };

@@ -237,3 +237,20 @@ test("a backup of a restored cluster resumes the same work, and reports half a r
   await target.pass(5_000);
   expect(new Set(target.labels())).toEqual(new Set(["waiting", "on"]));
 });
+
+test("a task or group that is paused by hand before the resume stays paused", async () => {
+  const source = await startGroupCluster();
+  const task = await source.job("task", { tags: ["heron"] });
+  const array = await source.job("array", { tags: ["heron"], ...range(2) });
+  await source.job("other", { tags: ["heron"] });
+  await source.pass(1_000);
+  const target = await restored(source);
+  for (const { id } of [task, array]) await target.at((control) => control.pause(id));
+  await resume(target);
+  await target.pass(10_000);
+  expect(target.labels()).toEqual(["other"]);
+  for (const paused of [task, array]) {
+    await target.at((control) => control.resume(paused.id));
+    expect(await target.ended(paused)).toMatchObject({ state: "SUCCESS" });
+  }
+});
