@@ -24,7 +24,13 @@ export async function sendBackup(
   source: RestoreSource,
   manifest: Manifest,
 ): Promise<RestoreCounts> {
-  const total = { restored: 0, present: 0, interrupted: 0, leftOut: [] as LeftOut[] };
+  const total = {
+    restored: 0,
+    present: 0,
+    interrupted: 0,
+    isResumed: false,
+    leftOut: [] as LeftOut[],
+  };
   const progress = createProgress();
   const batch: BackupEntry[] = [];
   let [batchBytes, tasks] = [0, 0];
@@ -33,6 +39,7 @@ export async function sendBackup(
     if (batch.length === 0 && !isLast) return;
     const counts = await client.restoreEntries(source, batch.splice(0), isLast);
     for (const name of ["restored", "present", "interrupted"] as const) total[name] += counts[name];
+    total.isResumed = counts.isResumed;
     total.leftOut.push(...counts.leftOut);
     batchBytes = 0;
     reportTransferProgress(progress, tasks, manifest.counts["task"]);

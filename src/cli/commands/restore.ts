@@ -65,7 +65,9 @@ async function restore(client: Client, file: string, isJson: boolean): Promise<v
     ...(interrupted > 0
       ? [`running at the backup, and treated as lost: ${counted(interrupted, "task")}`]
       : []),
-    "Nothing starts until you run: blanket restore --resume\n",
+    sent.isResumed
+      ? "This cluster was already resumed, so nothing was paused.\n"
+      : "Nothing starts until you run: blanket restore --resume\n",
   ];
   await print(
     isJson ? asJson({ takenAt, counts: manifest.counts, ...sent, leftOut }) : lines.join("\n"),

@@ -102,6 +102,9 @@ export const restoreEntries = {
       restored: Type.Integer(),
       present: Type.Integer({ description: "Tasks and tokens that the cluster already had." }),
       interrupted: Type.Integer({ description: "Restored tasks that were running at the backup." }),
+      isResumed: Type.Boolean({
+        description: "The cluster was resumed before, so nothing waits for a resume.",
+      }),
       leftOut: Type.Array(
         Type.Object({
           what: Type.String(),

@@ -79,6 +79,8 @@ export interface RestoreCounts {
   readonly present: number;
   /** Restored tasks that were running at the backup. */
   readonly interrupted: number;
+  /** The cluster was resumed before, so nothing is paused, and only secrets were added. */
+  readonly isResumed: boolean;
   readonly leftOut: readonly LeftOut[];
 }
 

@@ -17,6 +17,7 @@ import { BlanketError } from "../../core/errors.ts";
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
+import { namedId } from "../../core/named/named.ts";
 import type { NamedKind, NamedValues, Restore } from "../../core/named/values.ts";
 import { referencedFiles } from "../../core/output/referenced-files.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
@@ -88,13 +89,17 @@ export async function beginRestore(
   await setPhase(deps, at, "loading");
 }
 
-/** Two backups would give a group of one the members of the other. @throws TRANSITION_ILLEGAL */
+/**
+ * Two backups would give a group of one the members of the other. A resume is final.
+ * @throws TRANSITION_ILLEGAL
+ */
 export async function setPhase(
   { namedRecords }: Pick<RestoreDeps, "namedRecords">,
   backupAt: number,
   phase: Restore["phase"],
 ): Promise<void> {
   await namedRecords.update("restore", "", (before) => {
+    if (before?.backupAt === backupAt && before.phase === "resumed") return before;
     if (before === undefined || before.backupAt === backupAt) return { backupAt, phase };
     throw refusal(
       `this cluster was restored from the backup of ${rfc3339(before.backupAt)}; restore another backup into a new cluster.`,
@@ -111,10 +116,15 @@ async function unlock({ ports }: RestoreDeps, { header: { lock }, passphrase }: 
   throw new BlanketError("FIELD_INVALID", message, { field: "passphrase" });
 }
 
+/** The whole backup was restored before the resume, so what is absent now was deleted since. */
+function isResumed({ named }: RestoreDeps): boolean {
+  return named.get("restore", "")?.phase === "resumed";
+}
+
 function assertLoading(deps: RestoreDeps, backupAt: number): void {
   assertReady(deps);
   const restore = deps.named.get("restore", "");
-  if (restore?.phase === "loading" && restore.backupAt === backupAt) return;
+  if (restore?.backupAt === backupAt && restore.phase !== "paused") return;
   throw refusal("no restore of this backup is in progress; run `blanket restore FILE`.");
 }
 
@@ -152,6 +162,7 @@ export async function restoreBatch(deps: RestoreDeps, batch: RestoreBatch): Prom
     restored: count("restored") + interrupted,
     present: count("present"),
     interrupted,
+    isResumed: isResumed(deps),
     leftOut: results.flatMap((each) =>
       typeof each === "string" ? [] : { what: each.what, isMissing: each.isMissing },
     ),
@@ -192,13 +203,14 @@ async function restoreTasks(
   throw incomplete("too few nodes confirmed its tasks");
 }
 
-function obstacleTo({ replica, gone }: RestoreDeps, record: TaskRecord): Result | undefined {
+function obstacleTo(deps: RestoreDeps, record: TaskRecord): Result | undefined {
+  const { replica, gone } = deps;
   const { id, createdAt, decided } = record;
   const row = replica.rows.get(id);
   if (row?.createdAt === createdAt) return "present";
   if (row !== undefined)
     return missing(`the task ${id}: its key ${decided.spec.key} belongs to another task here`);
-  const isDeleted = gone.has(record) || replica.removed.has(id);
+  const isDeleted = isResumed(deps) || gone.has(record) || replica.removed.has(id);
   return isDeleted ? omitted(`the task ${id}: it was deleted from this cluster`) : undefined;
 }
 
@@ -238,6 +250,13 @@ async function restoreNamed(
   const { ports, scheduleClock } = deps;
   const { name, secret, schedule, pool } = named;
   const kind = named.kind as NamedKind;
+  // A secret that has no record was left out for want of the passphrase.
+  const isDeleted = (current: unknown) =>
+    current === undefined &&
+    isResumed(deps) &&
+    (secret === undefined || deps.replica.live(namedId(ports.hash, kind, name)) !== undefined);
+  const deleted = omitted(`the ${kind} ${name}: it was deleted from this cluster`);
+  if (isDeleted(deps.named.get(kind, name))) return [deleted];
   let value = named[kind];
   if (secret !== undefined) {
     const text = cipher?.decrypt(name, secret.value);
@@ -256,7 +275,10 @@ async function restoreNamed(
       timetable,
     });
   }
-  const { before } = await deps.namedRecords.update(kind, name, (current) => current ?? value);
+  const { before, after } = await deps.namedRecords.update(kind, name, (current) =>
+    isDeleted(current) ? undefined : (current ?? value),
+  );
+  if (after === undefined) return [deleted];
   if (before !== undefined)
     return [omitted(`the ${kind} ${name}: this cluster already has it, and it is unchanged`)];
   const ticks = schedule?.queue.length ?? 0;

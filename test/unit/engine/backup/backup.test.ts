@@ -292,3 +292,29 @@ test(
     }
   },
 );
+
+test("a restore after the resume adds the secrets, but no pause and nothing deleted", async () => {
+  const source = await startGroupCluster();
+  for (const name of ["OLD", "LATE"])
+    await source.at((control) => control.setSecret(name, "frogs", "test"));
+  await schedule(source, "tick", true);
+  const lines = await backUp(source, { passphrase: "toads" });
+  const target = await startGroupCluster(newNames);
+  await restore(target, lines);
+  await target.at((control) => control.setSecret("OLD", "newts", "test"));
+  await resume(target);
+  await target.at((control) => control.removeSecret("OLD"));
+  await target.at((control) => control.removeSchedule("tick"));
+  await target.pass(60_000);
+  await target.restartAll();
+
+  const again = await restore(target, lines, Infinity, "vole", "toads");
+  expect(again).toMatchObject({ restored: 1, isResumed: true });
+  expect(again.leftOut.map(({ what }) => what).toSorted()).toEqual([
+    "the schedule tick: it was deleted from this cluster",
+    "the secret OLD: it was deleted from this cluster",
+  ]);
+  expect(await target.at(async (control) => control.status().restore)).toBeUndefined();
+  expect(await target.at(async (control) => control.secrets())).toMatchObject([{ name: "LATE" }]);
+  expect(await target.at((control) => control.schedules())).toEqual([]);
+});

@@ -50,6 +50,7 @@ export async function restore(
   lines: readonly string[],
   entriesMax = Infinity,
   node?: string,
+  passphrase?: string,
 ) {
   const { header, manifest } = await verifyBackup(Readable.from(lines));
   await cluster.at((control) => control.beginRestore({ header }, manifest.requires), node);
@@ -63,6 +64,7 @@ export async function restore(
   }
   const batch = {
     header,
+    passphrase,
     entries: entries.slice(0, entriesMax),
     isLast: entries.length <= entriesMax,
   };
