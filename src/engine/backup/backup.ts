@@ -41,6 +41,8 @@ interface Run {
   readonly blobs: Set<string>;
   /** The ended records of groups that were retried before they were read. */
   readonly reopened: Map<TaskId, TaskRecord>;
+  /** The tasks whose results were lost with a removed node, by its name. */
+  readonly gone: Map<string, Set<TaskId>>;
 }
 
 /** Records per store read. */
@@ -66,7 +68,7 @@ export function createBackup(deps: BackupDeps): BackupControl["backup"] {
   return (request) => {
     assertReady(deps);
     if (deps.session.isSyncing) throw lagging("the cluster's records");
-    return tracked({ deps, request, blobs: new Set(), reopened: new Map() });
+    return tracked({ deps, request, blobs: new Set(), reopened: new Map(), gone: new Map() });
   };
 }
 
@@ -103,6 +105,10 @@ async function* items(run: Run): AsyncGenerator<BackupItem> {
   // Last, because a pool takes back the permits of runs that it does not find.
   for (const record of snapshot.named.filter(hasNamedValue)) yield* namedItems(run, record, cipher);
   for (const each of snapshot.leftOut) yield { kind: "left-out", ...each };
+  for (const [node, { size }] of run.gone) {
+    const why = `${node} was removed from the cluster, and no other node has a copy`;
+    yield omitted(`the results of ${size} ${size === 1 ? "task" : "tasks"}: ${why}`);
+  }
   yield* neverSaved(run);
 }
 
@@ -156,7 +162,7 @@ async function* blobItems({ deps, blobs }: Run, record: TaskRecord): AsyncGenera
   }
 }
 
-async function* resultItems({ deps }: Run, record: TaskRecord): AsyncGenerator<BackupItem> {
+async function* resultItems({ deps, gone }: Run, record: TaskRecord): AsyncGenerator<BackupItem> {
   const { id } = record;
   for (const attempt of endedAttemptsOf(record)) {
     try {
@@ -166,8 +172,9 @@ async function* resultItems({ deps }: Run, record: TaskRecord): AsyncGenerator<B
     } catch (error) {
       if (!(error instanceof BlanketError)) throw error;
       if (error.code === "TASK_UNKNOWN") return;
-      const report = error.code === "FILES_GONE" ? omitted : missing;
-      yield report(`the results of ${id}, attempt ${attempt}: ${errorMessage(error)}`);
+      const node = String(error.details["node"]);
+      if (error.code === "FILES_GONE") gone.set(node, (gone.get(node) ?? new Set()).add(id));
+      else yield missing(`the results of ${id}, attempt ${attempt}: ${errorMessage(error)}`);
     }
   }
 }

@@ -254,3 +254,16 @@ test("a task or group that is paused by hand before the resume stays paused", as
     expect(await target.ended(paused)).toMatchObject({ state: "SUCCESS" });
   }
 });
+
+test("the results that were lost with a removed node are left out in one line", async () => {
+  const source = await startGroupCluster();
+  for (const name of ["a", "b", "c"])
+    await source.ended(await source.job(name, { tags: ["otter"] }));
+  source.machines["otter"].cutPower();
+  await source.sees("rabbit", "otter", "dead");
+  await source.at((control) => control.removeNode("otter"));
+  const { manifest } = await verifyBackup(Readable.from(await backUp(source, { results: true })));
+  expect(manifest.leftOut.filter(({ what }) => what.includes("otter"))).toMatchObject([
+    { what: expect.stringContaining("the results of 3 tasks"), isMissing: false },
+  ]);
+});
