@@ -28,6 +28,7 @@ export async function sendBackup(
     restored: 0,
     present: 0,
     interrupted: 0,
+    rerun: 0,
     isResumed: false,
     leftOut: [] as LeftOut[],
   };
@@ -38,7 +39,8 @@ export async function sendBackup(
   async function flush(isLast = false): Promise<void> {
     if (batch.length === 0 && !isLast) return;
     const counts = await client.restoreEntries(source, batch.splice(0), isLast);
-    for (const name of ["restored", "present", "interrupted"] as const) total[name] += counts[name];
+    for (const name of ["restored", "present", "interrupted", "rerun"] as const)
+      total[name] += counts[name];
     total.isResumed = counts.isResumed;
     total.leftOut.push(...counts.leftOut);
     batchBytes = 0;

@@ -3,7 +3,7 @@ import { Command } from "@oclif/core/command";
 import type { Client } from "../../client/client.ts";
 import { BlanketError } from "../../core/errors.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import { counted, countText } from "../../present/count.ts";
+import { counted } from "../../present/count.ts";
 import { asJson } from "../actions/submit.ts";
 import { verifyFile } from "../backup/file.ts";
 import { readPassphrase } from "../backup/passphrase.ts";
@@ -56,15 +56,14 @@ async function restore(client: Client, file: string, isJson: boolean): Promise<v
   const source = { header, passphrase: header.lock && (await readPassphrase(false)) };
   await client.beginRestore(source, manifest.requires).catch(explainOldNode(client, "restore"));
   const sent = await sendBackup(client, file, source, manifest);
-  const { present, interrupted } = sent;
+  const { present, interrupted, rerun } = sent;
   const leftOut = [...manifest.leftOut, ...sent.leftOut];
   const takenAt = rfc3339(header.at);
   const lines = [
     `restored the backup of ${takenAt}, which has ${contentsText(manifest)}`,
-    ...(present > 0 ? [`already here, and unchanged: ${countText(present)}`] : []),
-    ...(interrupted > 0
-      ? [`running at the backup, and treated as lost: ${counted(interrupted, "task")}`]
-      : []),
+    ...tasksLine("already here, and unchanged", present),
+    ...tasksLine("running at the backup, and treated as lost", interrupted - rerun),
+    ...tasksLine('running at the backup, and to run again (on_lost = "rerun")', rerun),
     sent.isResumed
       ? "This cluster was already resumed, so nothing was paused.\n"
       : "Nothing starts until you run: blanket restore --resume\n",
@@ -73,4 +72,8 @@ async function restore(client: Client, file: string, isJson: boolean): Promise<v
     isJson ? asJson({ takenAt, counts: manifest.counts, ...sent, leftOut }) : lines.join("\n"),
   );
   reportLeftOut(leftOut, "the cluster lacks the missing data above; everything else was restored.");
+}
+
+function tasksLine(what: string, count: number): readonly string[] {
+  return count > 0 ? [`${what}: ${counted(count, "task")}`] : [];
 }

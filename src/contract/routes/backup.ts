@@ -100,8 +100,9 @@ export const restoreEntries = {
   answers: {
     200: Type.Object({
       restored: Type.Integer(),
-      present: Type.Integer({ description: "Tasks and tokens that the cluster already had." }),
+      present: Type.Integer({ description: "Tasks that the cluster already had." }),
       interrupted: Type.Integer({ description: "Restored tasks that were running at the backup." }),
+      rerun: Type.Integer({ description: "Those of `interrupted` that run again." }),
       isResumed: Type.Boolean({
         description: "The cluster was resumed before, so nothing waits for a resume.",
       }),

@@ -75,10 +75,12 @@ export interface Manifest {
 /** What one batch of a restore did. */
 export interface RestoreCounts {
   readonly restored: number;
-  /** The cluster already had these, and they are unchanged. */
+  /** The cluster already had these tasks, and they are unchanged. */
   readonly present: number;
   /** Restored tasks that were running at the backup. */
   readonly interrupted: number;
+  /** Those of `interrupted` that run again. */
+  readonly rerun: number;
   /** The cluster was resumed before, so nothing is paused, and only secrets were added. */
   readonly isResumed: boolean;
   readonly leftOut: readonly LeftOut[];

@@ -57,7 +57,7 @@ export interface RestoreDeps extends StoreOnQuorumDeps {
 }
 
 /** A `LeftOut` is an entry that was not restored. */
-type Result = "restored" | "interrupted" | "present" | LeftOut;
+type Result = "restored" | "lost" | "rerun" | "present" | LeftOut;
 
 const storeTriesMax = 3;
 const namedAtOnceMax = 8;
@@ -133,7 +133,7 @@ export async function restoreBatch(deps: RestoreDeps, batch: RestoreBatch): Prom
   assertLoading(deps, header.at);
   const results: Result[] = [];
   const tokens = entries.flatMap((entry) => (entry.kind === "token" ? entry.token : []));
-  for (const { id } of tokens) results.push(deps.tokens.get(id) ? "present" : "restored");
+  for (const { id } of tokens) if (!deps.tokens.get(id)) results.push("restored");
   await deps.tokens.merge(tokens);
   await mapConcurrent(tokens, namedAtOnceMax, (token) => broadcastToken(deps, token));
   results.push(
@@ -157,11 +157,12 @@ export async function restoreBatch(deps: RestoreDeps, batch: RestoreBatch): Prom
     await setPhase(deps, header.at, "paused");
   }
   const count = (kind: Result) => results.filter((result) => result === kind).length;
-  const interrupted = count("interrupted");
+  const interrupted = count("lost") + count("rerun");
   return {
     restored: count("restored") + interrupted,
     present: count("present"),
     interrupted,
+    rerun: count("rerun"),
     isResumed: isResumed(deps),
     leftOut: results.flatMap((each) =>
       typeof each === "string" ? [] : { what: each.what, isMissing: each.isMissing },
@@ -190,10 +191,11 @@ async function restoreTasks(
   const records: TaskRecord[] = [];
   for (const entry of entries) {
     const obstacle = obstacleTo(deps, entry.record);
+    const own = obstacle === undefined ? restoredRecords(entry, facts) : [];
     const wasRunning = currentValue(entry.record).phase === "CLAIMED";
-    results.push(obstacle ?? (wasRunning ? "interrupted" : "restored"));
-    if (obstacle !== undefined) continue;
-    records.push(...restoredRecords(entry, facts).filter((each) => !obstacleTo(deps, each)));
+    const fate = own.at(-1)?.decided.value.phase === "OPEN" ? "rerun" : "lost";
+    results.push(obstacle ?? (wasRunning ? fate : "restored"));
+    records.push(...own.filter((each) => !obstacleTo(deps, each)));
   }
   if (records.length === 0) return results;
   await spreadFiles(deps, records, voters);
@@ -257,10 +259,13 @@ async function restoreNamed(
     (secret === undefined || deps.replica.live(namedId(ports.hash, kind, name)) !== undefined);
   const deleted = omitted(`the ${kind} ${name}: it was deleted from this cluster`);
   if (isDeleted(deps.named.get(kind, name))) return [deleted];
+  const unchanged = omitted(
+    `the ${kind} ${name}: this cluster already has it, and it is unchanged`,
+  );
   let value = named[kind];
   if (secret !== undefined) {
     const text = cipher?.decrypt(name, secret.value);
-    if (text === undefined && deps.named.get(kind, name)) return ["present"];
+    if (text === undefined && deps.named.get(kind, name)) return [unchanged];
     if (text === undefined)
       return [missing(`the secret ${name}: restore again with the passphrase`)];
     value = { ...secret, value: ports.cipher.encrypt(name, text) };
@@ -279,8 +284,7 @@ async function restoreNamed(
     isDeleted(current) ? undefined : (current ?? value),
   );
   if (after === undefined) return [deleted];
-  if (before !== undefined)
-    return [omitted(`the ${kind} ${name}: this cluster already has it, and it is unchanged`)];
+  if (before !== undefined) return [unchanged];
   const ticks = schedule?.queue.length ?? 0;
   return ticks === 0
     ? ["restored"]

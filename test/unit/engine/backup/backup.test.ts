@@ -318,3 +318,16 @@ test("a restore after the resume adds the secrets, but no pause and nothing dele
   expect(await target.at(async (control) => control.secrets())).toMatchObject([{ name: "LATE" }]);
   expect(await target.at((control) => control.schedules())).toEqual([]);
 });
+
+test("a restore counts the tasks that run again, and a repeat counts only tasks", async () => {
+  const source = await startGroupCluster();
+  await source.at((control) => control.createAccessToken({ name: "ci", scope: "read" }, "local"));
+  for (const type of ["plain", "again"]) {
+    source.script[type] = { runMs: hour };
+    await source.job(type, { type });
+    await source.started(type);
+  }
+  const [lines, target] = [await backUp(source), await startGroupCluster(newNames)];
+  expect(await restore(target, lines)).toMatchObject({ restored: 3, interrupted: 2, rerun: 1 });
+  expect(await restore(target, lines)).toMatchObject({ restored: 0, present: 2 });
+});
