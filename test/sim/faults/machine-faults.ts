@@ -167,4 +167,9 @@ export function loseMajority(world: World): void {
   const spared = 1 + chance.below(Math.max(1, Math.floor(machines.length / 2)));
   for (const machine of chance.shuffled(machines).slice(spared)) loseDisk(world, machine);
   history.isRecovering = true;
+  // A damaged copy may now be the last one.
+  for (const { disk, nodeId } of machines) {
+    for (const id of disk().damagedKeys("task"))
+      world.judge.damaged(nodeId(), "task", id as TaskId);
+  }
 }

@@ -8,6 +8,7 @@ import type { Machine } from "../host/machine.ts";
 import { lacksCleanup } from "./cleanup-judge.ts";
 import {
   isBeyondRepair,
+  isRecoverable,
   isUnreadable,
   recordOf,
   unreadableCleanups,
@@ -181,11 +182,7 @@ function cannotStart(
 ): boolean {
   const record = machine.disk().get("task", id);
   if (state === "HELD") {
-    // I33. An operator cannot name an identity that no node has in its list of members.
-    const named = record?.chain
-      .at(-1)
-      ?.voters.every((voter) => machine.disk().get("member", voter));
-    if (cluster.history.isRecovering && named) return false;
+    if (isRecoverable(cluster, machine, record)) return false; // I33
     const voters = record === undefined ? [] : votersOf(cluster, record);
     return voters.filter((voter) => voter !== undefined).length < quorum(voters.length);
   }
