@@ -47,8 +47,7 @@ export function withSettings(
   // An explicit pause replaces that of a restore, so that `blanket restore --resume` keeps it.
   const isRestored = settings.paused === undefined ? before?.isRestored : undefined;
   const isSame = before?.paused === paused && before.isRestored === isRestored;
-  const hasQueue = before !== undefined && before.queue.length > 0;
-  const dropsQueue = (paused && !before?.paused) || (hasQueue && settings.dropsQueue === true);
+  const dropsQueue = before !== undefined && isQueueDropped(before, settings);
   if (isSame && !dropsQueue && sameData(before.definition, definition)) return before;
   assertSize(definition);
   const { now, by } = facts;
@@ -60,6 +59,12 @@ export function withSettings(
   const { isRestored: _mark, ...kept } = dropsQueue ? withoutQueue(before) : before;
   const after = { ...kept, ...changed, ...(isRestored && { isRestored }) };
   return withMovedCursor(before, withChanger(after, before.updatedBy), facts);
+}
+
+function isQueueDropped({ paused, queue }: Schedule, settings: ScheduleSettings): boolean {
+  return (
+    (settings.paused === true && !paused) || (settings.dropsQueue === true && queue.length > 0)
+  );
 }
 
 function withMovedCursor(before: Schedule, after: Schedule, facts: ChangeFacts): Schedule {
