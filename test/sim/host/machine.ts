@@ -189,7 +189,12 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
       random,
       calendar: createSimCalendar(machine.hasOtherZoneData),
       courier: options.courier ?? { send: () => Promise.resolve() },
-      cipher: createNodeCipher({ random }, () => knownSecrets(keyring.read())),
+      cipher: {
+        ...createNodeCipher({ random }, () => knownSecrets(keyring.read())),
+        // Key stretching takes real time, which virtual time does not wait for.
+        withPassphrase: async (text, salt) =>
+          createNodeCipher({ random }, () => [sha256(text + salt)]),
+      },
       store,
       runner: connectRunner(timeline, keeper, process, lagMs, clock),
       drivers: options.drivers?.(clock.of(process)) ?? [],
