@@ -34,7 +34,7 @@ export function backupRequests(http: Http) {
     restoreResults: (task: string, attempt: number, read: () => AsyncIterable<Uint8Array>) =>
       http.json({
         ...endpoint("PUT /restore/results/:task/:attempt", { task, attempt: String(attempt) }),
-        headers: { "content-type": "application/gzip" },
+        headers: { "content-type": "application/octet-stream" },
         body: { kind: "stream", open: () => Readable.from(read(), { objectMode: false }) },
         ...noTimeout,
       }),

@@ -129,7 +129,7 @@ export const restoreResults = {
     }),
     attempt: Type.String({ description: "The attempt's number, from 1.", examples: ["1"] }),
   }),
-  body: plainBody("application/gzip", "The attempt's directory as a tar.gz."),
+  body: plainBody("application/octet-stream", "The attempt's directory as a tar.gz."),
   answers: { 200: Done },
   errors: ["TRANSITION_ILLEGAL", "UPLOAD_INVALID"],
 } as const satisfies Route;
