@@ -1,7 +1,7 @@
 import type { NodeId } from "./ids.ts";
 import type { JournalEntry, RunFacts } from "./journal.ts";
 import type { Command } from "./register/commands.ts";
-import type { Outcome, Value } from "./register/value.ts";
+import { carried, type Outcome, type Value } from "./register/value.ts";
 import { commandAfter, outcomeOf } from "./retry.ts";
 import type { RetryPolicy } from "./task/spec.ts";
 import type { OnLost } from "./task/user-fields.ts";
@@ -134,7 +134,7 @@ function lostOutcome(at: number): Outcome {
 }
 
 function standingOf(value: Value, attempt: number, self: NodeId): Standing {
-  const current = value.phase === "MOVED" ? value.carry : value;
+  const current = carried(value);
   if (current.n < attempt) return "not-yet";
   if (current.n > attempt || current.phase === "OPEN" || current.owner !== self) return "over";
   if (current.phase === "CLAIMED") return current.stop ? "stopping" : "claimed";

@@ -8,6 +8,7 @@ import type { Client } from "../../client/client.ts";
 import type { ImportedTask } from "../../client/export-import.ts";
 import { archiveNameOf, keptArchiveOf, uploadPathOf } from "../../contract/rest/exported-task.ts";
 import { BlanketError, type ErrorCode } from "../../core/errors.ts";
+import { carried } from "../../core/register/value.ts";
 import { unfinishedFormat, type ExportedTask } from "../../core/task/exported-task.ts";
 import { startingFiles } from "../../core/task/record.ts";
 import { countText } from "../../present/count.ts";
@@ -168,7 +169,7 @@ async function importUnfinished(
 
 function warnIfStarted({ id, record }: ExportedTask, copyId: string): void {
   const { value } = record.decided;
-  if ((value.phase === "MOVED" ? value.carry : value).phase !== "CLAIMED") return;
+  if (carried(value).phase !== "CLAIMED") return;
   say(
     `${shortId(id)} was running when it was exported, and is paused here as ${shortId(copyId)}; resuming it runs the command again, so check the original first`,
   );

@@ -7,6 +7,7 @@ import { runsPoolSuffix } from "../pool/membership.ts";
 import type { Pool } from "../pool/pool.ts";
 import { apply } from "../register/commands.ts";
 import {
+  carried,
   type ClaimedValue,
   type CleanupOrder,
   type ClosedValue,
@@ -36,7 +37,7 @@ export interface RestoreFacts {
 
 /** The value that a task has, or continues with after a move. */
 export function currentValue({ decided: { value } }: TaskRecord) {
-  return value.phase === "MOVED" ? value.carry : value;
+  return carried(value);
 }
 
 /** The task's record in the new cluster, after that of the cleanup that its lost attempt needs. */

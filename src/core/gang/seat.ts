@@ -1,5 +1,5 @@
 import type { NodeId } from "../ids.ts";
-import type { Outcome } from "../register/value.ts";
+import { carried, type Outcome } from "../register/value.ts";
 import { givenUpReason } from "../task/lost-owner.ts";
 import type { TaskRecord } from "../task/record.ts";
 
@@ -31,7 +31,7 @@ export function seatOf(record: TaskRecord | undefined, owners: Owners): Seat {
     return { kind: "ended", outcome: { kind: "stopped", at: 0, reason: givenUpReason } };
   }
   const decided = record.decided.value;
-  const value = decided.phase === "MOVED" ? decided.carry : decided;
+  const value = carried(decided);
   const attempt = value.n;
   if (value.phase === "OPEN") return { kind: "open", attempt };
   if (value.phase === "CLOSED") {

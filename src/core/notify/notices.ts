@@ -6,7 +6,7 @@ import { openQuestions } from "../group/approval.ts";
 import { isGroup } from "../group/plan.ts";
 import type { Hash, NodeId } from "../ids.ts";
 import { valueIn } from "../named/named.ts";
-import { awaitsResume, type Value } from "../register/value.ts";
+import { carried, awaitsResume, type Value } from "../register/value.ts";
 import type { Schedule, SkippedTicks } from "../schedule/schedule.ts";
 import { endedElsewhere } from "../task/imported.ts";
 import { finishedAt } from "../task/leaves-at.ts";
@@ -173,7 +173,7 @@ function failureTimes(
 export function overdueAt(record: TaskRecord): number | undefined {
   const { spec, value: decided } = record.decided;
   const overdueMs = spec.notify?.overdueMs;
-  const value = decided.phase === "MOVED" ? decided.carry : decided;
+  const value = carried(decided);
   if (overdueMs === undefined || (record.removed && value.phase !== "CLOSED")) return undefined;
   const startedAt = record.started[value.n]?.at;
   if (value.phase === "CLOSED") return startedAt && startedAt + overdueMs;
@@ -208,7 +208,7 @@ function attemptLostInMs(
   { decided: { value: decided, spec }, removed }: TaskRecord,
   awayMs: NoticeFacts["awayMs"],
 ): number | undefined {
-  const value = decided.phase === "MOVED" ? decided.carry : decided;
+  const value = carried(decided);
   const away = value.phase === "CLAIMED" && !removed ? awayMs(value.owner) : undefined;
   // The other policies act by themselves after `ownerAwayMs`, unless the voters have no quorum.
   return away === undefined ? undefined : ownerAwayMs * (spec.onLost === "hold" ? 1 : 3) - away;

@@ -2,7 +2,7 @@
 
 import type { TaskId } from "../ids.ts";
 import { limits } from "../limits.ts";
-import type { MovedValue, Value } from "../register/value.ts";
+import { carried, type MovedValue, type Value } from "../register/value.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { addPermit, type Permit, type Pool, shortageOf, type Starts, sumUp } from "./pool.ts";
 import type { PoolRule } from "./rule.ts";
@@ -30,7 +30,7 @@ export function permitState(permit: Permit, record: TaskRecord | undefined): Per
   // An operator who gives a task up accepts that it may still be running.
   if (record.createdAt > createdAt || record.forced || record.removed) return "spent";
   const decided = record.decided.value;
-  const value = decided.phase === "MOVED" ? decided.carry : decided;
+  const value = carried(decided);
   // A run holds its permit from the change that begins a round until the round ends.
   const hasBegun = value.n + 1 === attempt && record.decided.spec.progress?.round === value.n;
   if (hasBegun) return value.phase === "CLOSED" ? "spent" : "started";

@@ -100,9 +100,14 @@ export interface OpenValue extends ValueBase {
   readonly restored?: "active" | "paused";
 }
 
+/** The value itself, or the one with which the task continues after a move. */
+export function carried(value: Value) {
+  return value.phase === "MOVED" ? value.carry : value;
+}
+
 /** Whether the task waits for `blanket restore --resume`. Until then it causes nothing. */
 export function awaitsResume(value: Value): boolean {
-  const current = value.phase === "MOVED" ? value.carry : value;
+  const current = carried(value);
   return current.phase === "OPEN" && current.restored !== undefined;
 }
 

@@ -1,4 +1,5 @@
 import type { NodeId } from "../ids.ts";
+import { carried } from "../register/value.ts";
 import type { TaskRecord } from "./record.ts";
 import { isSensor } from "./spec.ts";
 
@@ -78,7 +79,7 @@ export function newestAttemptOf({ decided: { value }, started }: TaskRecord): nu
 /** The kept attempts that have ended, so that their files can be copied. Oldest first. */
 export function endedAttemptsOf(record: TaskRecord): readonly number[] {
   const decided = record.decided.value;
-  const value = decided.phase === "MOVED" ? decided.carry : decided;
+  const value = carried(decided);
   const earlier = Object.keys(record.started)
     .map(Number)
     .filter((attempt) => attempt < value.n);
