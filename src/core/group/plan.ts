@@ -72,6 +72,11 @@ export function isGroup({ array, workflow }: TaskSpec): boolean {
   return array !== undefined || workflow !== undefined;
 }
 
+/** A task's files, without those that a group keeps for itself. */
+export function uploadsOf(spec: TaskSpec): readonly FileReference[] {
+  return isGroup(spec) ? spec.files.filter((file) => !isGroupFile(file)) : spec.files;
+}
+
 /** An array is a plan of one step, whose members are copies of the group. */
 export function arrayPlan(group: TaskSpec, { total: _total, isGang, ...array }: ArraySpec): Plan {
   const { type, priority, onLost, retry, retries, timeoutMs, cwd, stdin, outputs } = group;

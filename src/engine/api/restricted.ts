@@ -15,7 +15,7 @@ import {
 import { BlanketError } from "../../core/errors.ts";
 import type { EventView } from "../../core/events/event.ts";
 import type { DependencyRequest } from "../../core/group/dependency.ts";
-import { isGroup, isGroupFile } from "../../core/group/plan.ts";
+import { uploadsOf } from "../../core/group/plan.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import type { TaskEdit } from "../../core/task/edit.ts";
@@ -198,7 +198,7 @@ async function assertEditAllowed(deps: RestrictedApiDeps, rules: InputRules, edi
 
 /** A spec also has the options that came from its type. */
 async function assertSpecAllowed(deps: RestrictedApiDeps, rules: InputRules, spec: TaskSpec) {
-  const files = spec.files.filter((file) => !isGroup(spec) || !isGroupFile(file));
+  const files = uploadsOf(spec);
   const { driver, resources, ...options } = spec;
   const chosen = spec.workflow?.given ? spec.workflow.given.resources : resources;
   assertInputAllowed(rules, {

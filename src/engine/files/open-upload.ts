@@ -1,6 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import { isInputFile } from "../../core/group/plan.ts";
-import { isGroup, isGroupFile } from "../../core/group/plan.ts";
+import { uploadsOf } from "../../core/group/plan.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { fileUnknown } from "../../core/task/edit.ts";
 import type { FileReference } from "../../core/task/file-reference.ts";
@@ -30,7 +30,7 @@ export async function openUpload(
 ): Promise<Extract<ResultNode, { kind: "file" }>> {
   const { spec } = record.decided;
   // A group's items and plans contain variables unmasked.
-  const uploads = spec.files.filter((file) => !isGroup(spec) || !isGroupFile(file));
+  const uploads = uploadsOf(spec);
   const lists = uploads.filter(({ isList }) => isList);
   if (lists.length > 0) await fetchUploads(deps, record, lists);
   // A list can be read under its own path. The last upload that provides a file wins.
