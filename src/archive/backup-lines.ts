@@ -33,7 +33,7 @@ type Line =
   | Attachment
   | { readonly kind: "data"; readonly base64: string }
   | ({ readonly kind: "manifest" } & Manifest)
-  /** Of all lines before it. */
+  /** The SHA-256 of all earlier lines. */
   | { readonly kind: "checksum"; readonly sha256: string };
 
 /** Collects the manifest. */

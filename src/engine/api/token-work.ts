@@ -28,8 +28,7 @@ export async function tokenWork(
   const schedules = deps.named
     .all("schedule")
     .filter(({ value }) => value.updatedBy === name || value.changedBy?.includes(name))
-    .map((schedule) => schedule.name)
-    .toSorted();
+    .map((schedule) => schedule.name);
   // The schedules go first, so that no tick starts a task after the tasks were listed.
   const unpaused =
     stoppedBy === undefined
