@@ -8,6 +8,7 @@ import { createRunPruner } from "./schedules/prune-runs.ts";
 import { createRunHistory } from "./schedules/run-history.ts";
 import { createScheduleClock } from "./schedules/schedule-clock.ts";
 import { createScheduler } from "./schedules/scheduler.ts";
+import { createWatchdog } from "./schedules/watchdog.ts";
 import { createCurrentStats } from "./stats/current.ts";
 
 /** The named services, plus those of the modules `schedules` to `stats`. */
@@ -27,6 +28,6 @@ export function createScheduleServices(named: NamedServices) {
   const advancer = createAdvancer(services);
   lifecycle.add(createScheduler({ ...services, advancer }));
   lifecycle.add(createRunPruner(services));
-  declareScheduleGauges(services);
+  declareScheduleGauges({ ...services, watchdog: lifecycle.add(createWatchdog(services)) });
   return services;
 }

@@ -122,10 +122,11 @@ export const peerGauges = {
 /** The first word of a name is also the name of its label. */
 export const namedGauges = {
   schedule_last_success_timestamp_seconds:
-    "When a run of the schedule last ended in success (Unix time), or 0 if none has.",
+    "When a tick of the schedule last ended in success (Unix time), or 0 if none has.",
   schedule_next_tick_timestamp_seconds:
     "The schedule's next tick (Unix time). Absent if it is paused or has no more ticks.",
   schedule_paused: "1 if the schedule is paused, otherwise 0.",
+  schedule_stuck: "1 if the schedule's ticks do not start, otherwise 0.",
   pool_limit: "The pool's limit; with per, the limit for each value. Absent if it has only a rate.",
   pool_holders: "Tasks that hold a permit of the pool.",
   pool_waiting: "Tasks that lack only a permit of the pool.",

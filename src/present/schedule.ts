@@ -1,10 +1,7 @@
 import type { RemovalPreview } from "../core/membership/removal.ts";
-import { atBoot } from "../core/schedule/schedule.ts";
+import { atBoot, originLabel } from "../core/schedule/schedule.ts";
 import type { ScheduleView, TemplateView } from "../core/schedule/view.ts";
 import { commandText } from "./task-name.ts";
-
-/** The label that marks an imported job, and tells the files apart. */
-export const originLabel = "crontab";
 
 export function dependsOnZone({ when }: Pick<ScheduleView, "when">): boolean {
   return when !== atBoot && !/^@every\b/i.test(when);

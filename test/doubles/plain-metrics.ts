@@ -3,6 +3,7 @@ import type {
   GaugeName,
   HistogramName,
   Metrics,
+  NamedGaugeName,
   PeerGaugeName,
 } from "../../src/ports/metrics.ts";
 
@@ -16,6 +17,7 @@ export interface PlainMetrics extends Metrics {
   gaugeValue(name: GaugeName): number | undefined;
   /** The same of a gauge with a value for each other node. */
   peerValues(name: PeerGaugeName): ReadonlyMap<string, number>;
+  namedValues(name: NamedGaugeName): ReadonlyMap<string, number>;
   queueDepth(queue: string): number | undefined;
 }
 
@@ -40,7 +42,8 @@ export function createPlainMetrics(): PlainMetrics {
     peerGauge(name, read) {
       peerGauges.set(name, read);
     },
-    namedGauge() {},
+    namedGauge: (name, read) => void peerGauges.set(name, read),
+    namedValues: (name) => peerGauges.get(name)?.() ?? new Map(),
     resourceGauge() {},
     queueGauge: (queue, read) => void queues.set(queue, read),
     queueDepth: (queue) => queues.get(queue)?.(),

@@ -34,7 +34,11 @@ export interface World extends Cluster {
  */
 export interface Plan {
   readonly machines: number;
+  /** Whether they have the channel `ops`. */
+  readonly hasChannel?: boolean;
 }
+
+const ops = { kind: "webhook", url: "http://127.0.0.1/", format: "json" } as const;
 
 /** Clocks are wrong by up to an hour, or hardly. */
 const anHourMs = 3_600_000;
@@ -88,6 +92,7 @@ export function createWorld(
         clockRate: 0.98 + chance.float() * 0.04,
         seeds: (self) => (isFounder(self) ? [] : seedsOf(self).map(network.addressOf)),
         asStored,
+        channels: plan?.hasChannel ? { ops } : {},
       },
     );
     machines.push(machine);

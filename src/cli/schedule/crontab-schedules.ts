@@ -3,11 +3,10 @@ import { createHash } from "node:crypto";
 import type { CrontabEntry } from "../../calendar/crontab.ts";
 import type { NewSchedule, ScheduleTask } from "../../client/schedules.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
-import { atBoot } from "../../core/schedule/schedule.ts";
+import { atBoot, originLabel } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
 import { posixShellOf } from "../../core/task-type/executor.ts";
 import { quoteWord } from "../../core/task-type/template.ts";
-import { originLabel } from "../../present/schedule.ts";
 
 export interface ImportOptions {
   /** The name of the importing node. */

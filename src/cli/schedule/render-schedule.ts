@@ -8,7 +8,7 @@ import { describeNotification, describeNotify } from "../notify/present.ts";
 import { colourOf, paint } from "../present/colour.ts";
 import { shortId } from "../present/short-id.ts";
 import { renderRows, type ListScreen } from "../present/table.ts";
-import { nextTicks, skippedText, timeIn, timingText } from "./describe.ts";
+import { nextTicks, runText, skippedText, timeIn, timingText } from "./describe.ts";
 
 /** A row without a value is omitted. */
 type Row = readonly [label: string, value: string | null | undefined | false];
@@ -31,6 +31,7 @@ export function renderSchedule(schedule: ScheduleView, screen: ListScreen): stri
     ["source", schedule.source],
     ["changed", `${age(updatedAt, now)} ago by ${schedule.updatedBy}`],
     ["last success", lastSuccessAt && `${age(lastSuccessAt, now)} ago (${lastSuccessAt})`],
+    ["last failure", schedule.lastFailure && runText(schedule.lastFailure, now)],
     ["takes", typicalDuration !== null && shortDuration(typicalDuration * 1_000)],
     ...schedule.skipped.map((ticks): Row => [ticks.kind, skippedText(schedule, ticks)]),
     ...schedule.notifications.map((message): Row => ["message", describeNotification(message)]),

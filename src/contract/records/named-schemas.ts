@@ -81,6 +81,9 @@ const schedule = Type.Object({
   outbox: Type.Optional(outbox),
   lastRuns: listOf(taskId),
   firedAt: Type.Optional(milliseconds),
+  fault: Type.Optional(Type.Object({ cause: Type.Enum(["refused", "missed"]), reason: text })),
+  notify: taskSpec.properties.notify,
+  gap: Type.Optional(Type.Object(range)),
   lastSuccessAt: Type.Optional(milliseconds),
   skipped: listOf(
     Type.Object({

@@ -60,6 +60,7 @@ export const taskSpec = Type.Object({
   submittedBy: text,
   changedBy: Type.Optional(texts),
   schedule: Type.Optional(Type.Object({ name: text, at: milliseconds })),
+  startBy: Type.Optional(milliseconds),
   cleanup: Type.Optional(Type.Object({ fromCheckpoint: Type.Boolean() })),
   cleanupOf: Type.Optional(
     Type.Object({ id: taskId, createdAt: milliseconds, attempt: count, node: nodeId }),

@@ -2,6 +2,7 @@ import { Type, type Static } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import { catchUpPolicies, overlapPolicies } from "../../core/schedule/schedule.ts";
+import { troubleCauses } from "../../core/schedule/trouble.ts";
 import { scheduleStates, type TemplateView } from "../../core/schedule/view.ts";
 import type { JsonSchema } from "../openapi/json-schema.ts";
 import type { MergePatch } from "../schema/merge-patch.ts";
@@ -181,10 +182,15 @@ const Schedule = Type.Object(
       description: "HELD means that this node reaches no quorum of the schedule's voters.",
     }),
     reason: orNull(Type.String(), "Why the next tick will not start a run."),
+    cause: orNull(
+      Type.Enum([...troubleCauses]),
+      "The kind of that reason, unless it is paused or finished.",
+    ),
     description: Type.String({ description: "`when` in words.", examples: ["at 02:30"] }),
     next: Type.Array(Rfc3339, { description: "The next three ticks." }),
     recentRuns: Type.Array(RunSummary, { description: "The latest runs, newest first." }),
-    lastSuccessAt: orNull(Rfc3339, "When a run last ended in success."),
+    lastSuccessAt: orNull(Rfc3339, "When a tick last ended in success."),
+    lastFailure: orNull(RunSummary, "The newest run that failed. It is kept however old it is."),
     typicalDuration: orNull(Type.Number(), "The median of the recent successful runs, in seconds."),
     queued: Type.Integer({ description: "How many ticks wait for the previous run." }),
     skipped: Type.Array(SkippedTicks, {

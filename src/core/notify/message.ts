@@ -101,6 +101,24 @@ export function missedMessage(
   };
 }
 
+/** An alarm about a schedule whose ticks do not start, or its recovery. */
+export function alarmMessage(
+  id: string,
+  { event, since, alarm }: Notice,
+  schedule: string,
+): Message {
+  if (alarm === undefined)
+    return { ...heading(id, event, since, `${schedule} recovered`), schedule };
+  const reason = oneLine(alarm.reason, limits.messageLineCharactersMax);
+  return {
+    ...heading(id, event, since, `${schedule} is stuck: ${reason}`),
+    schedule,
+    scheduledAt: rfc3339(alarm.tick ?? since),
+    reason,
+    count: 1,
+  };
+}
+
 /** `first` has the messages of the first few of `events`. */
 export function summaryMessage(
   id: string,

@@ -8,11 +8,13 @@ import type { Hash, NodeId } from "../ids.ts";
 import { valueIn } from "../named/named.ts";
 import { carried, awaitsResume, type Value } from "../register/value.ts";
 import type { Schedule, SkippedTicks } from "../schedule/schedule.ts";
+import type { Watch } from "../schedule/trouble.ts";
 import { endedElsewhere } from "../task/imported.ts";
 import { finishedAt } from "../task/leaves-at.ts";
 import { ownerAwayMs } from "../task/lost-owner.ts";
 import type { TaskRecord } from "../task/record.ts";
 import { isFinal, ownState, type TaskState } from "../task/state.ts";
+import { alarmNotices } from "./alarms.ts";
 import { deliveryState, type Receipt, receiptOf, recoveredBy } from "./receipt.ts";
 import { type NotifyEvent, notifyEvents, type NotifyRule, reportsApprovals } from "./rule.ts";
 
@@ -26,6 +28,7 @@ export interface Notice {
   readonly since: number;
   readonly receipt: Receipt | undefined;
   readonly missed?: SkippedTicks;
+  readonly alarm?: { readonly reason: string; readonly tick: number | undefined };
 }
 
 /** What a node knows beyond the record. */
@@ -35,6 +38,8 @@ export interface NoticeFacts {
   readonly followsFailure: boolean;
   /** If it is a group, its claimed members. */
   readonly claimedMembers?: readonly TaskRecord[];
+  /** If it is a schedule that has had trouble. */
+  readonly watch?: Watch | undefined;
   /** Undefined for a live node. */
   awayMs(node: NodeId): number | undefined;
 }
@@ -45,10 +50,13 @@ export const noFacts: NoticeFacts = { now: 0, followsFailure: false, awayMs: () 
 /** All of a record's messages so far, whether or not they were sent. */
 export function noticesOf(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
   if (awaitsResume(record.decided.value)) return [];
+  const { watch } = facts;
   return [
     ...ruleNotices(record, facts),
     ...approvalNotices(record),
     ...outcomeNotices(record, facts),
+    ...(watch?.to.flatMap<Notice>((channel) => alarmNotices(record, channel, watch, facts.now)) ??
+      []),
   ];
 }
 
@@ -128,6 +136,13 @@ export function isFailure(state: TaskState): boolean {
   return isFinal(state) && state !== "SUCCESS" && state !== "STOPPED";
 }
 
+/** A run that expired under its catch-up policy. Its schedule reports that, once for a series. */
+export function isMissedRun(record: TaskRecord): boolean {
+  const { startBy, expires, notify } = record.decided.spec;
+  const isReported = notify?.on.includes("missed") === true;
+  return isReported && startBy !== undefined && !expires && ownState(record) === "EXPIRED";
+}
+
 type EventTimes = Partial<Record<NotifyEvent, number | undefined>>;
 
 function eventTimes(record: TaskRecord, rule: NotifyRule, facts: NoticeFacts): EventTimes {
@@ -144,7 +159,9 @@ function eventTimes(record: TaskRecord, rule: NotifyRule, facts: NoticeFacts): E
     const isRecovery = facts.followsFailure || wasReportedBroken(record, rule);
     return { overdue, success: at, recovery: isRecovery ? at : undefined };
   }
-  return isFailure(state) ? { overdue, ...failureTimes(record, state, rule, at) } : { overdue };
+  return isFailure(state) && !isMissedRun(record)
+    ? { overdue, ...failureTimes(record, state, rule, at) }
+    : { overdue };
 }
 
 /** A group is retried under its own id, so the failure that it recovers from is its own. */

@@ -1,5 +1,4 @@
 import { supports } from "../features.ts";
-import { canExpire } from "../gang/gang.ts";
 import { hasBegun } from "../group/advance.ts";
 import { unended } from "../group/dependency.ts";
 import { isGroup } from "../group/plan.ts";
@@ -10,6 +9,7 @@ import { type Clocks, claimableInMs } from "../task/claimable-at.ts";
 import { traitsOf } from "../task/kind.ts";
 import type { TaskRecord } from "../task/record.ts";
 import type { TaskSpec } from "../task/spec.ts";
+import { expiryOf } from "./expiry.ts";
 
 /** Why this node must not claim a task now. Free workers, tags and types are checked elsewhere. */
 export type StartBlocker =
@@ -65,12 +65,11 @@ type StartRecord = Pick<TaskRecord, "decided" | "seq" | "forced">;
  * it, so a new condition for starting needs only a new case here.
  */
 export function startBlocker(record: StartRecord, facts: StartFacts): StartBlocker | undefined {
-  const { value, spec } = record.decided;
+  const { value } = record.decided;
   if (value.phase !== "OPEN" || record.forced || !traitsOf(record).isDispatched) {
     return { kind: "not-open" };
   }
-  const isExpired =
-    spec.expires !== undefined && spec.expires <= facts.now && canExpire(record.decided);
+  const isExpired = (expiryOf(record) ?? Infinity) <= facts.now;
   if (value.paused && (!isExpired || value.restored)) return { kind: "paused" };
   if (facts.heldReason !== undefined) return { kind: "held", reason: facts.heldReason };
   if (facts.isRecovering === true) return { kind: "recovering" };

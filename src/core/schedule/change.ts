@@ -7,7 +7,7 @@ import { BlanketError } from "../errors.ts";
 import { limits } from "../limits.ts";
 import { rfc3339 } from "../rfc3339.ts";
 import { atBoot, type Schedule, type ScheduleDefinition, type TimeRange } from "./schedule.ts";
-import { skipRange, skipTicks } from "./step.ts";
+import { cursorAheadMsMax, skipRange, skipTicks } from "./step.ts";
 import { firstTicks, ticksOf, timingOf } from "./ticks.ts";
 import type { Timetable, Timing } from "./timetable.ts";
 
@@ -27,9 +27,6 @@ export interface ScheduleSettings {
   /** Skips the queued ticks even if the schedule was already paused, which ends a backfill. */
   readonly dropsQueue?: true;
 }
-
-/** A cursor this far ahead came from a wrong clock. Debian's cron draws the same line. */
-export const cursorAheadMsMax = 3 * 3_600_000;
 
 const pausedReason = "the schedule was paused";
 

@@ -1,4 +1,5 @@
 import type { NodeId, TaskId } from "../ids.ts";
+import type { NotifyRule } from "../notify/rule.ts";
 import type { TaskSpec } from "../task/spec.ts";
 import type { PlainSubmission } from "../task/submission.ts";
 import type { NominalTime } from "./timetable.ts";
@@ -12,6 +13,9 @@ export const catchUpPolicies = ["latest", "none", "all"] as const;
 
 /** The expression of a schedule that runs once per boot of a machine, and has no ticks. */
 export const atBoot = "@reboot";
+
+/** The label that marks an imported job, and tells the files apart. */
+export const originLabel = "crontab";
 
 export type TaskTemplate = Omit<PlainSubmission, "key" | "notBefore" | "expires" | "requires">;
 
@@ -118,6 +122,12 @@ export interface Schedule {
   /** The runs of the latest outbox, and when they were decided. */
   readonly lastRuns: readonly TaskId[];
   readonly firedAt?: number;
+  /** What was wrong with those runs: they could not be submitted, or some nodes got none. */
+  readonly fault?: { readonly cause: "refused" | "missed"; readonly reason: string };
+  /** The rule that those runs had. It stands in for that of a task type that has gone. */
+  readonly notify?: NotifyRule;
+  /** The latest hours in which no tick was handled. A clock that returns into them was wrong. */
+  readonly gap?: TimeRange;
   /** When a run last ended in success. It is stored because it outlasts the run's retention. */
   readonly lastSuccessAt?: number;
   /** Oldest first. Only the newest are kept. */

@@ -1,5 +1,5 @@
 import { limits } from "../limits.ts";
-import type { Schedule, SkippedTicks } from "./schedule.ts";
+import { originLabel, type Schedule, type SkippedTicks } from "./schedule.ts";
 import { firstTicks, lastTicks, type NextTick, ticksOf } from "./ticks.ts";
 import type { Timetable } from "./timetable.ts";
 
@@ -22,6 +22,8 @@ export interface Step {
 
 /** A tick is missed if it is older than this. Cron also starts a job anywhere in its minute. */
 const latenessMsMax = 60_000;
+/** A cursor this far ahead came from a wrong clock. Debian's cron draws the same line. */
+export const cursorAheadMsMax = 3 * 3_600_000;
 /** An interruption up to this long, such as a failover, makes a tick late but not missed. */
 const interruptionMsMax = 2_000;
 
@@ -60,7 +62,61 @@ function withDueTicks(before: Schedule, facts: StepFacts): Schedule {
   const due = isAll ? onTime : [...caughtUp, ...onTime];
   const after = due.reduce((each, tick) => withTick(each, tick, facts, isDraining), queued);
   const [last = first] = onTime.length > 0 ? onTime.slice(-1) : lastTicks(next, cursor, now, 1);
-  return { ...after, cursor: timetable.nominal(last) };
+  const gap = now - first > cursorAheadMsMax && { gap: { from: cursor, to: now } };
+  return { ...after, ...gap, cursor: timetable.nominal(last) };
+}
+
+/**
+ * Undoes what a clock that was far ahead has left behind. No tick of the gap has run, so going back
+ * into it repeats none. A clock that shows an earlier time is taken to be wrong itself.
+ */
+export function withClockCorrected(before: Schedule, now: number, timetable: Timetable): Schedule {
+  if (!isClockCorrected(before, now)) return before;
+  const { gap: _gap, firedAt: _firedAt, lastSuccessAt = Infinity, ...rest } = before;
+  return {
+    ...rest,
+    ...(lastSuccessAt <= now && { lastSuccessAt }),
+    cursor: timetable.nominal(now),
+    queue: rest.queue.filter((tick) => tick <= now),
+    skipped: rest.skipped.filter(({ to }) => to <= now),
+  };
+}
+
+export function isClockCorrected({ gap }: Schedule, now: number): boolean {
+  return gap !== undefined && gap.from <= now && now < gap.to - cursorAheadMsMax;
+}
+
+/**
+ * The time after which the catch-up policy no longer lets the run of a tick start. Undefined if it
+ * may start at any time.
+ */
+export function startByOf(
+  schedule: Schedule,
+  tick: number,
+  { now, timetable }: Pick<StepFacts, "now" | "timetable">,
+): number | undefined {
+  const { catchUp, catchUpWindowMs, overlap, jitterMs, task } = schedule.definition;
+  // Cron never drops a job because others are running, so an imported one waits for its slot.
+  if (task.labels?.[originLabel] !== undefined) return undefined;
+  const windowEnd = tick + (catchUp === "none" ? 0 : catchUpWindowMs || Infinity);
+  // Under the other policies, the run stands for the ticks that are skipped behind it.
+  const isSuperseded = catchUp === "latest" && overlap === "allow";
+  const next = (isSuperseded ? ticksOf(schedule, timetable)(tick) : undefined) ?? Infinity;
+  const end = Math.max(Math.min(windowEnd, next), now + latenessMsMax) + jitterMs;
+  return Number.isFinite(end) ? end : undefined;
+}
+
+/** Records that some of the nodes that should run these ticks got no run. */
+export function withAbsence(
+  schedule: Schedule,
+  ticks: readonly number[],
+  reason: string,
+): Schedule {
+  const [from, to] = [Math.min(...ticks), Math.max(...ticks)];
+  const added = { kind: "missed", from, to, count: ticks.length, reason } as const;
+  // Each of these ticks starts runs, which would otherwise end the entry.
+  const firedAt = schedule.fault?.reason === reason ? 0 : Infinity;
+  return { ...schedule, skipped: withSkipped({ ...schedule, firedAt }, added, true).skipped };
 }
 
 /** The ticks in (after, until]. */

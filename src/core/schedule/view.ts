@@ -5,6 +5,7 @@ import { maskSecrets } from "../task-type/mask.ts";
 import type { FileReference } from "../task/file-reference.ts";
 import type { TaskView } from "../task/task-view.ts";
 import type { Schedule, ScheduleDefinition, SkippedTicks, TaskTemplate } from "./schedule.ts";
+import type { Trouble } from "./trouble.ts";
 
 export const scheduleStates = ["ACTIVE", "PAUSED", "HELD", "FINISHED"] as const;
 
@@ -48,12 +49,15 @@ export interface ScheduleStatus {
   readonly state: (typeof scheduleStates)[number];
   /** Why the next tick will not start a run, or null. */
   readonly reason: string | null;
+  /** The kind of that reason, unless it is paused or finished. Nodes before 0.3.0 leave it out. */
+  readonly cause: Trouble["cause"] | null;
   readonly description: string;
   /** Up to three times. */
   readonly next: readonly string[];
   /** Newest first. */
   readonly recentRuns: readonly RunSummary[];
   readonly lastSuccessAt: string | null;
+  readonly lastFailure: RunSummary | null;
   /** The messages about missed ticks: each channel's latest, and those still to be sent. */
   readonly notifications: TaskView["notifications"];
   readonly voters: readonly string[];

@@ -92,6 +92,8 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly changedBy?: readonly string[];
   /** Set in a schedule's run: the schedule, and the time of the tick in Unix milliseconds. */
   readonly schedule?: { readonly name: string; readonly at: number };
+  /** A schedule's run expires at this time if it has never started. Older nodes start it late. */
+  readonly startBy?: number;
   /** The task starts only after these have ended. */
   readonly after?: readonly Dependency[];
   /** Variables from the results of dependencies. The task's own variables take precedence. */

@@ -1,7 +1,7 @@
 import { offerFor } from "../../core/driver/offer.ts";
-import { canExpire } from "../../core/gang/gang.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { hasTags, type Needs, needsOf } from "../../core/placement/eligible.ts";
+import { expiryOf } from "../../core/placement/expiry.ts";
 import {
   type ClaimTurn,
   createReadyQueues,
@@ -204,9 +204,8 @@ function waitFor(state: State, task: LiveTask, blocker: StartBlocker): void {
 }
 
 function watchExpiry({ timers }: State, { id, working }: LiveTask): void {
-  const { expires } = working.decided.spec;
-  // A group that has started no longer expires, so its timer would fire again and again.
-  if (expires !== undefined && canExpire(working.decided)) timers.at(expires, id);
+  const expires = expiryOf(working);
+  if (expires !== undefined) timers.at(expires, id);
 }
 
 function withdraw({ waiting, held, queues, timers, claimOrder }: State, id: TaskId): void {

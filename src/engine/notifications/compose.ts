@@ -2,6 +2,7 @@ import { describeQuestions } from "../../core/group/approval.ts";
 import { shortIdDigits } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import {
+  alarmMessage,
   attemptDurationMs,
   type Message,
   missedMessage,
@@ -54,6 +55,7 @@ function messageOf({ ports, presenter }: ComposeDeps, { id, record, notice }: Ow
   const { missed } = notice;
   const { spec } = record.decided;
   if (missed !== undefined) return missedMessage(id, notice, spec.named?.name ?? "", missed);
+  if (spec.named !== undefined) return alarmMessage(id, notice, spec.named.name);
   const task = presenter.show(record);
   const answer = `Run \`blanket approve ${record.id.slice(0, shortIdDigits)}\`, or \`reject\`.`;
   const reason = notice.event === "approval" ? `${describeQuestions(spec)} ${answer}` : task.reason;

@@ -2,6 +2,7 @@ import { compareData } from "../../core/compare.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
+import { alarmReceipt } from "../../core/notify/alarms.ts";
 import { oneLine } from "../../core/notify/message.ts";
 import {
   type DeliveryState,
@@ -48,7 +49,8 @@ export async function storeReceipts(
       ...(summary === undefined ? {} : { summary }),
     };
     const failure = notice.event === "recovery" ? deps.noticeIndex.failureBefore(id) : undefined;
-    await raiseFields(deps, id, { [receiptField(notice.event, notice.channel)]: receipt });
+    const field = receiptField(notice.alarm ? alarmReceipt : notice.event, notice.channel);
+    await raiseFields(deps, id, { [field]: receipt });
     if (failure !== undefined) await raiseFields(deps, failure, recoveredFields(id));
   });
 }

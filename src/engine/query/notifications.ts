@@ -1,14 +1,14 @@
-import type { TaskId } from "../../core/ids.ts";
 import { type Notice, noticesOf } from "../../core/notify/notices.ts";
 import { type NotificationView, toNotificationView } from "../../core/notify/view.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import { channelNodes, type ChannelNodesDeps } from "../membership/channel-nodes.ts";
 import { claimedMembers } from "../replica/claimed-members.ts";
+import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
 
 export interface NoticesDeps extends ChannelNodesDeps {
   readonly replica: Pick<Replica, "rows">;
-  readonly noticeIndex: { failureBefore(id: TaskId): TaskId | undefined };
+  readonly noticeIndex: Pick<NoticeIndex, "failureBefore" | "watchOf">;
 }
 
 /** The messages of a task or a schedule, as far as this node can tell. */
@@ -19,6 +19,7 @@ export function currentNotices(deps: NoticesDeps, record: TaskRecord): readonly 
     now: deps.members.time(),
     followsFailure: deps.noticeIndex.failureBefore(record.id) !== undefined,
     claimedMembers: claimedMembers(deps.replica.rows, record),
+    watch: deps.noticeIndex.watchOf(record.id),
     awayMs: deps.members.awayMs,
   });
 }

@@ -1,7 +1,9 @@
+import { sameData } from "../../core/compare.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { isFailure, isOwed, noFacts, noticesOf } from "../../core/notify/notices.ts";
+import { isFailure, isMissedRun, isOwed, noFacts, noticesOf } from "../../core/notify/notices.ts";
 import { recoveredBy } from "../../core/notify/receipt.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
+import type { Watch } from "../../core/schedule/trouble.ts";
 import { firstPassing } from "../../core/sorted-list.ts";
 import { endedElsewhere } from "../../core/task/imported.ts";
 import { finishedAt } from "../../core/task/leaves-at.ts";
@@ -27,6 +29,9 @@ export interface NoticeIndex {
   failureBefore(id: TaskId): TaskId | undefined;
   /** Whether deleting the task now could lose a message. */
   isNeeded(id: TaskId): boolean;
+  /** What this node has seen of a schedule's trouble. Records do not have it. */
+  watchOf(schedule: TaskId): Watch | undefined;
+  setWatch(schedule: TaskId, watch: Watch | undefined): void;
   reset(): void;
 }
 
@@ -46,6 +51,7 @@ interface State {
   readonly endings: Map<TaskId, Ending>;
   /** Oldest first. */
   readonly series: Map<string, Ending[]>;
+  readonly watches: Map<TaskId, Watch>;
   readonly listeners: ((id: TaskId) => void)[];
 }
 
@@ -54,9 +60,10 @@ export function createNoticeIndex(named: NamedIndex): NoticeIndex {
     unsettled: new Set(),
     endings: new Map(),
     series: new Map(),
+    watches: new Map(),
     listeners: [],
   };
-  const { unsettled, endings, series, listeners } = state;
+  const { unsettled, endings, series, watches, listeners } = state;
   return {
     put: (record) => put(state, record),
     forget(id) {
@@ -73,8 +80,15 @@ export function createNoticeIndex(named: NamedIndex): NoticeIndex {
         unsettled.has(id) || (ending?.isFailure === true && decidesRecovery(state, named, ending))
       );
     },
+    watchOf: (id) => watches.get(id),
+    setWatch(id, watch) {
+      if (sameData(watches.get(id), watch)) return;
+      if (watch === undefined) watches.delete(id);
+      else watches.set(id, watch);
+      unsettle(state, id);
+    },
     reset() {
-      for (const each of [unsettled, endings, series]) each.clear();
+      for (const each of [unsettled, endings, series, watches]) each.clear();
     },
   };
 }
@@ -84,7 +98,7 @@ function put(state: State, record: TaskRecord): void {
   if (decided.spec.notify === undefined) {
     const mayOwe = (decided.spec.named ?? decided.spec.publishTo) !== undefined;
     const isOwing = mayOwe && noticesOf(record, noFacts).some(isOwed);
-    if (isOwing || state.unsettled.has(id)) unsettle(state, id);
+    if (isOwing || state.unsettled.has(id) || state.watches.has(id)) unsettle(state, id);
     return;
   }
   removeEnding(state, id);
@@ -105,7 +119,8 @@ function unsettle({ unsettled, listeners }: State, id: TaskId): void {
 function endingOf(record: TaskRecord): Ending | undefined {
   const { type, name, schedule, tags, notify, workflow, member } = record.decided.spec;
   const [at, state] = [finishedAt(record), ownState(record)];
-  if (at === 0 || state === "STOPPED" || endedElsewhere(record)) return undefined;
+  if (at === 0 || state === "STOPPED" || endedElsewhere(record) || isMissedRun(record))
+    return undefined;
   // A nested run reports only its approvals.
   if (workflow && member) return undefined;
   // A success on one node says nothing about the runs that are pinned to another.

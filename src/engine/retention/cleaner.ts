@@ -12,6 +12,8 @@ import { readFileList } from "../files/file-lists.ts";
 import { removeFiles } from "../files/remove-files.ts";
 import type { Members } from "../membership/members.ts";
 import type { CleanupIndex } from "../replica/cleanup-index.ts";
+import { isKeptRun } from "../replica/kept-runs.ts";
+import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Collector } from "./collect.ts";
@@ -25,6 +27,7 @@ interface CleanerDeps {
   readonly replica: Replica;
   readonly cleanupIndex: CleanupIndex;
   readonly noticeIndex: NoticeIndex;
+  readonly named: NamedIndex;
   readonly members: Members;
   readonly votes: Votes;
   readonly tokens: Tokens;
@@ -78,7 +81,10 @@ async function deleteExpired(deps: CleanerDeps): Promise<void> {
   // Use cluster time: deletions spread to all nodes, so one fast clock could empty the cluster.
   const now = members.time();
   const isExpired = (id: TaskId): boolean =>
-    replica.isOver(id, now) && !deps.noticeIndex.isNeeded(id) && !deps.cleanupIndex.owed.has(id);
+    replica.isOver(id, now) &&
+    !deps.noticeIndex.isNeeded(id) &&
+    !deps.cleanupIndex.owed.has(id) &&
+    !isKeptRun(replica.rows, deps.named, id);
   while (session.phase === "ready" && session.isRecovered) {
     // An attempt that was given up may still be running here, and needs its files.
     const running = new Set(deps.runs.all().map(({ id }) => id));

@@ -4,8 +4,16 @@ import { withMissedNotice } from "../../core/notify/notices.ts";
 import { hasTags, needsOf } from "../../core/placement/eligible.ts";
 import { isStopping } from "../../core/register/value.ts";
 import { pinnedNode, runId } from "../../core/schedule/runs.ts";
-import { atBoot, type Schedule } from "../../core/schedule/schedule.ts";
-import { skipTicks, type Step, stepSchedule } from "../../core/schedule/step.ts";
+import { atBoot, type Outbox, type Schedule } from "../../core/schedule/schedule.ts";
+import {
+  isClockCorrected,
+  skipTicks,
+  startByOf,
+  type Step,
+  stepSchedule,
+  withAbsence,
+  withClockCorrected,
+} from "../../core/schedule/step.ts";
 import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import { errorMessage } from "../base/session.ts";
@@ -13,7 +21,7 @@ import type { NamedRecords } from "../named/named-records.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { TaskActions } from "../tasks/task-actions.ts";
 import type { OutboxDelivery } from "./deliver.ts";
-import type { RunPlanner } from "./plan-runs.ts";
+import { absentNodes, type RunPlanner } from "./plan-runs.ts";
 import type { RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
 import { type UnrunnableDeps, whyUnrunnable } from "./why-unrunnable.ts";
@@ -75,6 +83,7 @@ function dueInMs(deps: AdvancerDeps, current: Current): number | undefined {
   if (isNewBoot(deps, schedule)) return 0;
   if (!votersOf(record).includes(options.nodeId)) return undefined;
   if (outbox !== undefined && !delivery.hasArrived(outbox)) return 0;
+  if (schedule.gap && isClockCorrected(schedule, deps.scheduleClock.changeTime())) return 0;
   const canDequeue = (): boolean =>
     definition.overlap === "allow" || runHistory.unfinished(name).length === 0;
   if (queue.length > 0 && canDequeue()) return 0;
@@ -139,7 +148,8 @@ async function afterTicks(
   const isBusy = unfinished.length > 0 && !isPerNode;
   const [waiting] = unfinished.filter(({ decided }) => decided.value.phase === "OPEN");
   const stuck = waiting && whyUnrunnable(deps, needsOf(waiting.decided.spec));
-  const stepped = stepSchedule(schedule, { ...facts, timetable, isBusy, stuck });
+  const corrected = withClockCorrected(schedule, deps.scheduleClock.changeTime(), timetable);
+  const stepped = stepSchedule(corrected, { ...facts, timetable, isBusy, stuck });
   const step = {
     ...stepped,
     schedule: await withNotice(deps, current, stepped.schedule, facts.now),
@@ -149,7 +159,12 @@ async function afterTicks(
     : [];
   const reason = `the previous run had not ended on ${busy.toSorted().slice(0, 5).join(", ")}`;
   const after = busy.length === 0 ? step.schedule : skipTicks(step.schedule, step.fired, reason);
-  return withRuns(deps, current, { ...step, schedule: after }, { now: facts.now, without: busy });
+  const { now } = facts;
+  const last = step.fired.at(-1);
+  // Ticks that have waited in the queue, such as those of a backfill, run however late it is.
+  const isDirect = last !== undefined && !step.fired.some((tick) => schedule.queue.includes(tick));
+  const startBy = isDirect ? startByOf(schedule, last, { now, timetable }) : undefined;
+  return withRuns(deps, current, { ...step, schedule: after }, { now, without: busy, startBy });
 }
 
 /** Makes the change that records missed ticks also say who must hear of them. */
@@ -160,7 +175,8 @@ async function withNotice(
   at: number,
 ): Promise<Schedule> {
   const missed = after.skipped.find(
-    (one) => one.kind === "missed" && !before.skipped.includes(one),
+    // An entry that only grows has been reported.
+    (one) => one.kind === "missed" && !one.notify && !before.skipped.includes(one),
   );
   if (missed === undefined) return after;
   const stamp = { revision: record.decided.value.rev, at };
@@ -187,16 +203,32 @@ function afterBoot(deps: AdvancerDeps, current: Current, now: number): Promise<S
 }
 
 async function withRuns(
-  { ports, runPlanner }: AdvancerDeps,
+  deps: AdvancerDeps,
   { record }: Current,
   { schedule, fired }: Step,
   placement: Parameters<RunPlanner["plan"]>[3],
 ): Promise<Schedule> {
+  const { ports, runPlanner } = deps;
   const outbox =
     fired.length === 0 ? undefined : await runPlanner.plan(record, schedule, fired, placement);
   if (outbox === undefined) return schedule;
   const lastRuns = outbox.runs.map((run) => runId(ports.hash, outbox, run));
-  return { ...schedule, outbox, lastRuns, firedAt: placement.now };
+  const fault = faultOf(deps, schedule, outbox);
+  const recorded =
+    fault?.cause === "missed" ? withAbsence(schedule, fired, fault.reason) : schedule;
+  const { fault: _fault, notify: _notify, ...rest } = recorded;
+  const { notify } = outbox.spec;
+  const latest = { outbox, lastRuns, firedAt: placement.now };
+  return { ...rest, ...latest, ...(fault && { fault }), ...(notify && { notify }) };
+}
+
+function faultOf(deps: AdvancerDeps, { definition }: Schedule, outbox: Outbox): Schedule["fault"] {
+  if (outbox.failure !== undefined) return { cause: "refused", reason: outbox.failure };
+  const isSpread = definition.nodes === "all" && definition.when !== atBoot;
+  const absent = isSpread ? absentNodes(deps, outbox) : [];
+  if (absent.length === 0) return undefined;
+  const names = absent.slice(0, 5).join(", ") + (absent.length > 5 ? " and others" : "");
+  return { cause: "missed", reason: `did not run on ${names}, which could not be reached` };
 }
 
 /** Does not wait: the end of each run wakes the schedule. */

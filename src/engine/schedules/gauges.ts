@@ -6,6 +6,7 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
+import type { Watchdog } from "./watchdog.ts";
 
 interface ScheduleGaugesDeps {
   readonly ports: EnginePorts;
@@ -13,6 +14,7 @@ interface ScheduleGaugesDeps {
   readonly named: NamedIndex;
   readonly scheduleClock: ScheduleClock;
   readonly runHistory: RunHistory;
+  readonly watchdog: Watchdog;
 }
 
 /** Declares the gauges that have one value for each schedule. */
@@ -64,4 +66,5 @@ export function declareScheduleGauges(deps: ScheduleGaugesDeps): void {
   declare("schedule_last_success_timestamp_seconds", (...of) => lastSuccessAt(...of) / 1_000);
   declare("schedule_next_tick_timestamp_seconds", (...of) => nextTickAt(...of) / 1_000);
   declare("schedule_paused", (_name, { paused }) => Number(paused));
+  declare("schedule_stuck", (name) => Number(deps.watchdog.isStuck(name)));
 }

@@ -1,7 +1,7 @@
 import { BlanketError, errorKinds } from "../../core/errors.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
-import { type Needs, needsOf } from "../../core/placement/eligible.ts";
+import { hasTags, type Needs, needsOf } from "../../core/placement/eligible.ts";
 import { rendezvousOrder } from "../../core/placement/rank.ts";
 import { runId, uncheckedSpec } from "../../core/schedule/runs.ts";
 import type { Outbox, PlannedRun, Schedule } from "../../core/schedule/schedule.ts";
@@ -33,6 +33,8 @@ interface Placement {
   readonly now: number;
   readonly without?: readonly string[];
   readonly only?: string;
+  /** As in a spec. */
+  readonly startBy?: number | undefined;
 }
 
 /** Turns ticks into runs: checks the task against its type, and chooses nodes and numbers. */
@@ -68,7 +70,7 @@ async function plan(
   record: TaskRecord,
   schedule: Schedule,
   ticks: readonly number[],
-  { now, without = [], only }: Placement,
+  { now, without = [], only, startBy }: Placement,
 ): Promise<Outbox | undefined> {
   const { options, session } = deps;
   const checked = await check(deps, schedule);
@@ -86,7 +88,7 @@ async function plan(
     boot: session.boot,
     createdAt: now,
     voters: votersOf(record),
-    spec,
+    spec: startBy === undefined ? spec : { ...spec, startBy },
     ...(failure === undefined ? {} : { failure }),
     runs: [],
   };
@@ -98,15 +100,45 @@ async function plan(
 
 async function check(
   deps: RunPlannerDeps,
-  { definition: { task }, updatedBy }: Schedule,
+  schedule: Schedule,
 ): Promise<{ readonly spec: TaskSpec; readonly failure?: string }> {
+  const { definition, updatedBy } = schedule;
   try {
     assertQueueNotFull(deps);
-    return { spec: await checkedSpec(deps, task, updatedBy) };
+    return { spec: await checkedSpec(deps, definition.task, updatedBy) };
   } catch (error) {
     if (!(error instanceof BlanketError) || errorKinds[error.code] === "unavailable") throw error;
+    const notify = ruleOf(deps, schedule);
+    const task = { ...definition.task, ...(notify && { notify }) };
     return { spec: uncheckedSpec(task, updatedBy), failure: `could not start: ${error.message}` };
   }
+}
+
+/** The schedule's rule, or else its type's, without asking another node. */
+export function ruleOf(
+  { ports }: Pick<RunPlannerDeps, "ports">,
+  { definition: { task }, notify }: Schedule,
+): TaskSpec["notify"] {
+  const type = ports.types.lookup(task.type)?.type;
+  return task.notify ?? (type === undefined ? notify : type.notify);
+}
+
+/** The names of the unreachable members that would get a run of each tick if they were alive. */
+export function absentNodes(
+  { members }: Pick<RunPlannerDeps, "members">,
+  outbox: Outbox,
+): readonly string[] {
+  const needs = needsOf(outbox.spec);
+  const present = new Set(
+    members.all().flatMap(({ member }) => (members.isAlive(member.id) ? member.name : [])),
+  );
+  const absent = members.all().filter(({ member, status }) => {
+    const isExcused = status === "retired" || member.cordoned || member.temporary !== undefined;
+    if (isExcused || present.has(member.name) || member.types[needs.type] === undefined)
+      return false;
+    return member.groups.some(({ slots, tags }) => slots > 0 && hasTags(needs.tags, new Set(tags)));
+  });
+  return [...new Set(absent.map(({ member }) => member.name))].toSorted();
 }
 
 /** Why a tick cannot start its runs on this many nodes; undefined if it can. */

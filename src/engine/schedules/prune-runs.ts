@@ -3,6 +3,7 @@ import { type Loop, createPeriodic } from "../base/lifecycle.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { isCaughtUp, type Session } from "../base/session.ts";
 import type { Runs } from "../execution/runs.ts";
+import { isFailedRun } from "../replica/kept-runs.ts";
 import type { NamedIndex } from "../replica/named-index.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -61,7 +62,8 @@ function excessRuns(
   const keepRuns = named.get("schedule", name)?.definition.keepRuns ?? Infinity;
   if (replica.rows.bySchedule(name).length <= keepRuns) return [];
   const ended = runHistory.runs(name).filter(({ finishedAt }) => finishedAt > 0);
-  return ended.slice(keepRuns).map(({ id }) => id);
+  const failure = ended.find(isFailedRun);
+  return ended.slice(keepRuns).flatMap((run) => (run === failure ? [] : run.id));
 }
 
 function canDelete(deps: RunPrunerDeps, id: TaskId): boolean {

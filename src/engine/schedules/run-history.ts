@@ -1,5 +1,6 @@
 import type { TaskId } from "../../core/ids.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
+import { cursorAheadMsMax } from "../../core/schedule/step.ts";
 import { comparePositions } from "../../core/task/filter.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { Members } from "../membership/members.ts";
@@ -19,11 +20,11 @@ interface RunHistoryDeps {
 
 /** The runs of each schedule, from their own records. No lock is stored, so none can get stuck. */
 export interface RunHistory {
-  /** Newest first. */
+  /** Newest first, except that those from a clock that was far ahead come last. */
   runs(schedule: string): readonly Row[];
   /** The runs that the overlap policy counts. */
   unfinished(schedule: string): readonly TaskRecord[];
-  /** When the latest successful run ended, in Unix milliseconds; 0 if there is none. */
+  /** When the latest successful tick ended, in Unix milliseconds; 0 if there is none. */
   lastSuccessAt(schedule: string): number;
   /** Asks the other nodes for those of the runs that this node lacks. */
   fetchMissing(ids: readonly TaskId[]): Promise<void>;
@@ -38,20 +39,20 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
   const { replica, members, merger } = deps;
   const { rows } = replica;
   return {
-    runs: (schedule) => rows.bySchedule(schedule).toSorted((a, b) => comparePositions(b, a)),
+    runs(schedule) {
+      const horizon = members.time() + cursorAheadMsMax;
+      const rank = ({ createdAt }: Row): number => Number(createdAt > horizon);
+      return rows
+        .bySchedule(schedule)
+        .toSorted((a, b) => rank(a) - rank(b) || comparePositions(b, a));
+    },
     unfinished: (schedule) =>
       rows
         .bySchedule(schedule)
         .flatMap(({ finishedAt, record }) => (finishedAt === 0 && record ? [record] : []))
         .filter((record) => !record.forced && !isStuckOnLostNode(deps, schedule, record))
         .filter((record) => !cannotStart(deps, record)),
-    lastSuccessAt: (schedule) =>
-      rows
-        .bySchedule(schedule)
-        .reduce(
-          (last, row) => (row.bucket === "SUCCESS" ? Math.max(last, row.finishedAt) : last),
-          0,
-        ),
+    lastSuccessAt: (schedule) => lastSuccessAt(deps, schedule),
     async fetchMissing(ids) {
       const missing = ids.filter((id) => rows.get(id) === undefined && !replica.removed.has(id));
       if (missing.length === 0) return;
@@ -61,6 +62,30 @@ export function createRunHistory(deps: RunHistoryDeps): RunHistory {
       await merger.merge((await Promise.all(fetches)).flatMap(({ records }) => records));
     },
   };
+}
+
+function lastSuccessAt({ replica, named, members }: RunHistoryDeps, name: string): number {
+  const runs = replica.rows.bySchedule(name);
+  const schedule = named.get("schedule", name);
+  const horizon = members.time() + cursorAheadMsMax;
+  let successes = runs.filter((run) => run.bucket === "SUCCESS" && run.finishedAt < horizon);
+  if (schedule?.definition.nodes !== undefined) {
+    // A tick for several nodes succeeds only if all of them ran it.
+    const isCounted = (run: Row): boolean => replica.rows.retriedBy(run.id) === undefined;
+    const spoilt = new Set(
+      runs.filter((run) => run.bucket !== "SUCCESS" && isCounted(run)).map(tickOf),
+    );
+    const isMissed = (tick: number): boolean =>
+      schedule.skipped.some(
+        ({ kind, from, to }) => kind === "missed" && from <= tick && tick <= to,
+      );
+    successes = successes.filter((run) => !spoilt.has(tickOf(run)) && !isMissed(tickOf(run)));
+  }
+  return successes.reduce((last, { finishedAt }) => Math.max(last, finishedAt), 0);
+}
+
+function tickOf({ details }: Row): number {
+  return details?.schedule?.at ?? 0;
 }
 
 /** The schedule can outlive the voters of an earlier run, because it is taken over. */

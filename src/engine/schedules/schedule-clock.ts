@@ -25,6 +25,8 @@ export interface ScheduleClock extends Loop {
    * machine and a jump of the clock are interruptions.
    */
   runningSince(): number;
+  /** Calls `listener` when the clock has jumped back. No timer fires then. */
+  onJumpBack(listener: () => void): void;
 }
 
 /** Cluster time lags by the delay of the latest probes, so a small difference means nothing. */
@@ -37,6 +39,7 @@ const gapMsMax = heartbeatMs + 4_000;
 export function createScheduleClock({ ports, session, members }: ScheduleClockDeps): ScheduleClock {
   let beatAt = -Infinity;
   let since = 0;
+  const listeners: (() => void)[] = [];
 
   function now(): number {
     const [local, cluster] = [ports.clock.now(), members.time()];
@@ -46,7 +49,9 @@ export function createScheduleClock({ ports, session, members }: ScheduleClockDe
   function beat(): number {
     const time = now();
     if (session.phase !== "ready" || Math.abs(time - beatAt) > gapMsMax) since = time;
+    const isBack = beatAt - time > gapMsMax;
     beatAt = time;
+    if (isBack) for (const listener of listeners) listener();
     return since;
   }
 
@@ -59,6 +64,7 @@ export function createScheduleClock({ ports, session, members }: ScheduleClockDe
       return cluster - local > aheadMsMax ? Math.floor(cluster) : local;
     },
     runningSince: beat,
+    onJumpBack: (listener) => void listeners.push(listener),
     start() {
       beat();
       heartbeat.start();

@@ -1,7 +1,7 @@
 import type { NodeId, TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { namedId, valueIn } from "../../core/named/named.ts";
-import { votersOf } from "../../core/task/record.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
 import type { Loop, Resettable } from "../base/lifecycle.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import { errorMessage, isCaughtUp, type Session } from "../base/session.ts";
@@ -44,16 +44,19 @@ interface State {
   /** Schedules with work to do and no quorum, and when others last regained theirs. */
   readonly held: Set<TaskId>;
   readonly quorumSince: Map<TaskId, number>;
+  /** The number of epochs of each schedule that has had more than one. */
+  readonly epochs: Map<TaskId, number>;
 }
 
 export function createScheduler(deps: SchedulerDeps): Scheduler {
   const { ports, named, replica, members } = deps;
+  function scan(): void {
+    for (const { id } of named.all("schedule")) arm(state, id);
+  }
   const queue = createWorkQueue<TaskId>(deps, {
     name: "schedules",
     concurrency: limits.schedulesAdvancingMax,
-    scan() {
-      for (const { id } of named.all("schedule")) arm(state, id);
-    },
+    scan,
     work: (id) => advanceInTurn(state, id),
     onError(error, id) {
       warn(deps, id, error);
@@ -68,8 +71,11 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     lastFiredBy: new Map(),
     held: new Set(),
     quorumSince: new Map(),
+    epochs: new Map(),
   };
-  named.onChange("schedule", (name, { id }) => {
+  named.onChange("schedule", (name, record) => {
+    const { id } = record;
+    noteTakeover(state, record);
     const origin = named.get("schedule", name)?.outbox?.origin;
     if (origin !== undefined) state.lastFiredBy.set(origin, ports.clock.monotonic());
     state.turns.forget(id);
@@ -82,12 +88,13 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     arm(state, namedId(ports.hash, "schedule", name));
   });
   members.onChange(() => releaseHeld(state));
+  deps.scheduleClock.onJumpBack(scan);
   return {
     start: queue.start,
     stop: queue.stop,
     reset() {
       queue.reset();
-      for (const each of [state.turns, state.held, state.quorumSince]) each.clear();
+      for (const each of [state.turns, state.held, state.quorumSince, state.epochs]) each.clear();
     },
   };
 }
@@ -113,6 +120,14 @@ function advanceInTurn(state: State, id: TaskId): AgainInMs | Promise<undefined>
   const voters = votersOf(record).filter(members.isAlive);
   const waitMs = state.turns.inMs(id, voters, (first) => state.lastFiredBy.get(first));
   return waitMs > 0 ? waitMs : advance(state, id);
+}
+
+/** A takeover ends an outage, although this node may not have been a voter during it. */
+function noteTakeover({ deps, epochs, quorumSince }: State, { id, chain }: TaskRecord): void {
+  const before = chain.at(-2);
+  if (before === undefined || epochs.get(id) === chain.length) return;
+  epochs.set(id, chain.length);
+  if (deps.members.whyUndecided(before.voters)) quorumSince.set(id, deps.scheduleClock.now());
 }
 
 function releaseHeld(state: State): void {

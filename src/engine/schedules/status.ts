@@ -1,23 +1,24 @@
 import { restoredReason } from "../../core/backup/backup.ts";
-import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
-import { cursorAheadMsMax } from "../../core/schedule/change.ts";
 import { atBoot, type Schedule, type ScheduleDefinition } from "../../core/schedule/schedule.ts";
 import { firstTicks, ticksOf, timingOf } from "../../core/schedule/ticks.ts";
+import type { Trouble } from "../../core/schedule/trouble.ts";
 import type { RunSummary, ScheduleStatus } from "../../core/schedule/view.ts";
 import { votersOf, type TaskRecord } from "../../core/task/record.ts";
 import type { EngineOptions, EnginePorts } from "../base/ports.ts";
 import type { Members } from "../membership/members.ts";
 import { type NoticesDeps, showNotifications } from "../query/notifications.ts";
 import type { StartGate } from "../query/start-gate.ts";
+import { isFailedRun } from "../replica/kept-runs.ts";
 import { readRecords } from "../replica/read-records.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { RunHistory } from "./run-history.ts";
 import type { ScheduleClock } from "./schedule-clock.ts";
-import { type UnrunnableDeps, whyUnrunnable } from "./why-unrunnable.ts";
+import { type NamedSchedule, type TroubleDeps, troubleOf } from "./trouble.ts";
+import { whyUnrunnable } from "./why-unrunnable.ts";
 
-export interface ScheduleStatusDeps extends NoticesDeps, UnrunnableDeps {
+export interface ScheduleStatusDeps extends NoticesDeps, TroubleDeps {
   readonly ports: EnginePorts;
   readonly options: EngineOptions;
   readonly replica: Replica;
@@ -32,7 +33,7 @@ const nextTicksShown = 3;
 /** Reads the state of a schedule and its latest runs. It changes nothing. */
 export async function scheduleStatus(
   deps: ScheduleStatusDeps,
-  { id, name, value: schedule }: { id: TaskId; name: string; value: Schedule },
+  { id, name, value: schedule }: NamedSchedule,
 ): Promise<ScheduleStatus> {
   const { ports, replica, members, scheduleClock, runHistory } = deps;
   const timetable = ports.calendar.timetable(timingOf(name, schedule));
@@ -43,17 +44,21 @@ export async function scheduleStatus(
   const record = replica.live(id)?.published;
   const voters = record === undefined ? [] : votersOf(record);
   const lastSuccessAt = Math.max(runHistory.lastSuccessAt(name), schedule.lastSuccessAt ?? 0);
-  const ids = runHistory
-    .runs(name)
-    .slice(0, limits.recentRunsShown)
-    .map((row) => row.id);
+  const runs = runHistory.runs(name);
+  const summaries = async (rows: typeof runs): Promise<readonly RunSummary[]> =>
+    (
+      await readRecords(
+        deps,
+        rows.map((row) => row.id),
+      )
+    ).map((run) => summaryOf(deps, run));
   const isOver = ticks(cursor) === undefined && schedule.definition.when !== atBoot;
   return {
-    ...stateOf(deps, schedule, members.whyUndecided(voters), isOver),
-    ...(cursor - now > cursorAheadMsMax ? { reason: whyCursorAhead(cursor) } : {}),
+    ...stateOf(deps, schedule, troubleOf(deps, { id, name, value: schedule }), isOver),
     description: timetable.describe(),
     next: schedule.paused ? [] : next.map(rfc3339),
-    recentRuns: (await readRecords(deps, ids)).map((run) => summaryOf(deps, run)),
+    recentRuns: await summaries(runs.slice(0, limits.recentRunsShown)),
+    lastFailure: (await summaries(runs.filter(isFailedRun).slice(0, 1)))[0] ?? null,
     lastSuccessAt: lastSuccessAt === 0 ? null : rfc3339(lastSuccessAt),
     notifications: record === undefined ? [] : showNotifications(deps, record),
     voters: voters.map(members.nameOf),
@@ -63,13 +68,18 @@ export async function scheduleStatus(
 function stateOf(
   deps: ScheduleStatusDeps,
   { paused, isRestored, queue, definition }: Schedule,
-  undecided: string | undefined,
+  trouble: Trouble | undefined,
   isOver: boolean,
-): Pick<ScheduleStatus, "state" | "reason"> {
-  if (paused) return { state: "PAUSED", reason: isRestored ? restoredReason : "it is paused" };
-  if (isOver && queue.length === 0) return { state: "FINISHED", reason: "it has no more ticks" };
-  if (undecided === undefined) return { state: "ACTIVE", reason: whyRunsFail(deps, definition) };
-  return { state: "HELD", reason: `this node cannot start its runs, because ${undecided}` };
+): Pick<ScheduleStatus, "state" | "reason" | "cause"> {
+  if (paused)
+    return { state: "PAUSED", reason: isRestored ? restoredReason : "it is paused", cause: null };
+  if (isOver && queue.length === 0)
+    return { state: "FINISHED", reason: "it has no more ticks", cause: null };
+  const { cause = null, reason = null } = trouble ?? {};
+  if (cause === "quorum") return { state: "HELD", reason, cause };
+  // What keeps the next tick from starting matters more than what became of the last one.
+  const next = cause === "clock" || cause === "refused" ? null : whyRunsFail(deps, definition);
+  return { state: "ACTIVE", reason: next ?? reason, cause: next === null ? cause : "waiting" };
 }
 
 function whyRunsFail(deps: ScheduleStatusDeps, { when, task }: ScheduleDefinition): string | null {
@@ -78,10 +88,6 @@ function whyRunsFail(deps: ScheduleStatusDeps, { when, task }: ScheduleDefinitio
   const typeTags = deps.ports.types.lookup(task.type)?.type?.tags ?? [];
   const why = whyUnrunnable(deps, { type: task.type, tags: [...task.tags, ...typeTags] });
   return why === undefined ? null : `its runs cannot start: ${why}`;
-}
-
-function whyCursorAhead(cursor: number): string {
-  return `it has already run up to ${rfc3339(cursor)}, probably under a wrong clock; pause and resume it to continue from now`;
 }
 
 function summaryOf({ members, startGate }: ScheduleStatusDeps, record: TaskRecord): RunSummary {

@@ -128,7 +128,13 @@ async function copyOf(
   const fresh = withoutStaleInputs(deps.replica, original.decided.spec);
   const { key: _key, givenHash: _givenHash, ...spec } = withoutTimes(fresh);
   const { progress: _progress, cancelledIn: _cancelledIn, grownAfter: _grown, ...own } = spec;
-  const { member: _member, typeVersion: _version, resumes: _resumes, ...rest } = own;
+  const {
+    member: _member,
+    typeVersion: _version,
+    resumes: _resumes,
+    startBy: _startBy,
+    ...rest
+  } = own;
   const after =
     spec.after && (await Promise.all(spec.after.map((each) => latestOf(deps.replica, each))));
   const times = timesToKeep(original, deps.ports.clock.now());

@@ -1,5 +1,6 @@
 import { BlanketError } from "../../core/errors.ts";
 import type { TaskId } from "../../core/ids.ts";
+import { expiryOf } from "../../core/placement/expiry.ts";
 import type { Command } from "../../core/register/commands.ts";
 import { assertRevision, type Revisions } from "../../core/register/revision.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
@@ -76,7 +77,7 @@ export async function decideChange(
  * only (see "Time conditions" in docs/protocol.md).
  */
 function notBeforeOf(task: LiveTask, command: Command): number | undefined {
-  return command.kind === "expire" ? task.working.decided.spec.expires : undefined;
+  return command.kind === "expire" ? expiryOf(task.working) : undefined;
 }
 
 /**

@@ -68,8 +68,16 @@ export function scheduleFindings(schedules: readonly ScheduleView[]): readonly F
 
 /** A failed run is never bad, because it need not be the cluster's fault. */
 function scheduleFinding(schedule: ScheduleView): Finding | undefined {
-  const { name, state, reason } = schedule;
+  const { name, state, reason, cause } = schedule;
   const finding = findingOn("schedule", name);
+  // A long run may be intended, and the next tick may do better than the last.
+  if (cause === "overlap" || cause === "refused" || cause === "missed")
+    return finding(
+      "warning",
+      "schedules",
+      `the schedule ${name} is stuck: ${reason}`,
+      `blanket why ${name}`,
+    );
   if (state === "HELD" || (state === "ACTIVE" && reason !== null)) {
     const text = `the schedule ${name} ${state === "HELD" ? "is held" : "cannot start runs"}: ${reason}`;
     return finding("bad", "schedules", text, `blanket why ${name}`);

@@ -95,7 +95,7 @@ const reasons: Partial<Record<TaskState, (answer: Answer) => boolean>> = {
   LOST: (answer) => answer.facts.isForceAsked || mayBeGivenUp(answer),
   SKIPPED: mayBeGivenUp,
   EXPIRED({ record, cluster }) {
-    const { expires } = record?.decided.spec ?? {};
+    const { startBy, expires = startBy } = record?.decided.spec ?? {};
     return record === undefined || (expires !== undefined && hasCome(cluster, record, expires));
   },
 };

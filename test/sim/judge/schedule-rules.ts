@@ -1,14 +1,19 @@
 import { sameData } from "../../../src/core/compare.ts";
 import type { TaskId } from "../../../src/core/ids.ts";
 import { valueIn } from "../../../src/core/named/named.ts";
+import { alarmReceipt } from "../../../src/core/notify/alarms.ts";
+import { deliveryState, receiptOf } from "../../../src/core/notify/receipt.ts";
 import { runId } from "../../../src/core/schedule/runs.ts";
 import type { Schedule } from "../../../src/core/schedule/schedule.ts";
 import { firstTicks, ticksOf, timingOf } from "../../../src/core/schedule/ticks.ts";
+import { finishedAt } from "../../../src/core/task/leaves-at.ts";
 import type { TaskRecord } from "../../../src/core/task/record.ts";
 import { sha256 } from "../../../src/node/sha256.ts";
 import { hasCome, type Cluster } from "../cluster.ts";
+import type { Machine } from "../host/machine.ts";
 import { createSimCalendar, disputedOffsetMs, disputedZone } from "../host/sim-calendar.ts";
 import { isUnreadable } from "./copies.ts";
+import type { TaskBook } from "./task-facts.ts";
 
 /** Follows each revision of each schedule to the disks, and compares it with the one before. */
 export interface ScheduleBook {
@@ -104,6 +109,37 @@ export function dueTicks(name: string, schedule: Schedule, until: number): reado
   if (schedule.paused) return [];
   const timetable = createSimCalendar(false).timetable(timingOf(name, schedule));
   return firstTicks(ticksOf(schedule, timetable), schedule.cursor.wall, until, Infinity);
+}
+
+/**
+ * A tick that is over a minute old has started, or was skipped by its policy, or the machine knows
+ * that the channel `ops` has been told since a run last ended.
+ */
+export function silenceFault(
+  { disk, clock }: Machine,
+  tasks: TaskBook,
+  id: TaskId,
+): string | undefined {
+  const record = disk().get("task", id);
+  const [name, schedule] = [record.decided.spec.named.name, valueIn(record, "schedule")];
+  const until = clock.now() - 60_000;
+  const runs = disk()
+    .rows("task")
+    .map(([, run]) => run)
+    .filter((run) => run.decided.spec.schedule?.name === name);
+  const started = runs.filter((run) => tasks.of(run.id).runs.length > 0);
+  const waiting = runs
+    .filter((run) => !started.includes(run))
+    .map((run) => run.decided.spec.schedule.at);
+  const workedAt = Math.max(0, ...started.map(finishedAt));
+  const tick = [...waiting, ...dueTicks(name, schedule, until)].find(
+    (at) => at > workedAt && at <= until,
+  );
+  const receipt = receiptOf(record, alarmReceipt, "ops");
+  const isTold = deliveryState(receipt) === "delivered" && receipt.since >= workedAt;
+  return tick === undefined || isTold
+    ? undefined
+    : `nobody was told that ${tick} has not started (I34)`;
 }
 
 /** How much earlier than its nominal time a tick may be due on some machine. */

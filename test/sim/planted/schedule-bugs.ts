@@ -18,6 +18,17 @@ export const scheduleBugs: Bugs = {
       },
     ],
   },
+  "alarm-once": {
+    what: "a channel that has had one alarm about a schedule gets no other (F67)",
+    story: "stopped-twice",
+    changes: [
+      {
+        file: "src/core/notify/alarms.ts",
+        text: "alarm.workedAt > receipt.since ||",
+        fault: "",
+      },
+    ],
+  },
   "cursor-as-instant": {
     what: "the cursor is an instant instead of a nominal time (F12)",
     story: "disputed-zone",

@@ -1,8 +1,11 @@
 import { namedId, valueIn } from "../../../src/core/named/named.ts";
+import { defaultEvents } from "../../../src/core/notify/rule.ts";
 import type { ScheduleDefinition } from "../../../src/core/schedule/schedule.ts";
 import { sha256 } from "../../../src/node/sha256.ts";
 import type { Machine } from "../host/machine.ts";
 import { disputedZone } from "../host/sim-calendar.ts";
+import { Finding } from "../judge/finding.ts";
+import { silenceFault } from "../judge/schedule-rules.ts";
 import type { Scene } from "../scene.ts";
 import { definitionOf } from "../users/schedules.ts";
 import { begin, type Story } from "./story.ts";
@@ -97,7 +100,51 @@ function lostAfterTick(afterwards: (scene: Scene, survivor: Machine) => Promise<
   };
 }
 
+/** No node takes work, or one is alone, twice in a row. In between the schedule works. */
+const stoppedTwice: Story = {
+  machines: 3,
+  hasChannel: true,
+  async tell(scene) {
+    const { chance, judge } = scene.world;
+    const machines = await begin(scene);
+    const [first, ...others] = chance.shuffled(machines);
+    const policies = {
+      overlap: chance.pick(["skip", "allow"]),
+      catchUp: chance.pick(["none", "latest"]),
+    };
+    const { task, ...definition } = definitionOf("a", { when: "@every 5s", ...policies });
+    await set(scene, first, {
+      ...definition,
+      task: { ...task, notify: { on: defaultEvents, to: ["ops"] } },
+    });
+    async function setStopped(isQuorumLost: boolean, isStopped: boolean): Promise<void> {
+      for (const machine of isQuorumLost ? others : machines) {
+        if (!isQuorumLost)
+          await scene.ask(first, (control) => control.cordon(machine.nodeId(), isStopped));
+        else if (isStopped) machine.killDaemon();
+        else machine.startDaemon();
+      }
+    }
+    for (const isQuorumLost of [chance.holds(0.5), chance.holds(0.5)]) {
+      await scene.pass(20_000 + chance.below(5_000));
+      if (scene.fault() !== undefined) return;
+      const endDisturbance = scene.world.history.disturbances.begin(
+        others.map((each) => each.name),
+      );
+      await setStopped(isQuorumLost, true);
+      await scene.pass(70_000);
+      const fault = silenceFault(first, judge.tasks, id);
+      if (fault !== undefined) return judge.find(new Finding("liveness", fault));
+      await setStopped(isQuorumLost, false);
+      endDisturbance();
+    }
+    await scene.pass(20_000);
+    await removeAndRest(scene, first);
+  },
+};
+
 export const scheduleStories = {
+  "stopped-twice": stoppedTwice,
   "edited-at-tick": editedAtTick,
   "disputed-zone": disputedZoneData,
   "fast-majority": fastMajority,

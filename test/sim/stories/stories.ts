@@ -39,6 +39,6 @@ export const stories: Readonly<Record<string, Story>> = {
 export function tellStory(name: string, seed: number, isTraced = false): Promise<Life> {
   const story = stories[name];
   if (story === undefined) throw new RangeError(`there is no story ${name}.`);
-  const scene = createScene(seed, isTraced, { machines: story.machines });
+  const scene = createScene(seed, isTraced, story);
   return witness(scene.world, () => story.tell(scene));
 }

@@ -1,10 +1,10 @@
 import type { RegisterState } from "../../../src/core/register/acceptor-state.ts";
 import type { Machine } from "../host/machine.ts";
 import { orderOf, type Scene } from "../scene.ts";
+import type { Plan } from "../world.ts";
 
 /** What happens to a small cluster in the worst order, which chance would take long to hit upon. */
-export interface Story {
-  readonly machines: number;
+export interface Story extends Plan {
   readonly tell: (scene: Scene) => Promise<void>;
 }
 

@@ -136,6 +136,7 @@ function Skipped({ skipped }: { readonly skipped: readonly SkippedView[] }) {
 
 function Timing({ schedule }: { readonly schedule: ScheduleView }) {
   const { when, next, queued, startAt, endAt, lastSuccessAt, updatedAt, updatedBy } = schedule;
+  const { lastFailure } = schedule;
   const ticks = next.map((at) => (
     <div key={at}>
       {tickText(at)}{" "}
@@ -154,6 +155,14 @@ function Timing({ schedule }: { readonly schedule: ScheduleView }) {
           ["Start", startAt && tickText(startAt)],
           ["End", endAt && tickText(endAt)],
           ["Last success", lastSuccessAt && <RelativeTime at={lastSuccessAt} />],
+          [
+            "Last failure",
+            lastFailure && (
+              <a href={link("tasks", lastFailure.id)}>
+                <RelativeTime at={lastFailure.finishedAt ?? lastFailure.scheduledAt} />
+              </a>
+            ),
+          ],
           [
             "Changed",
             <>

@@ -1,0 +1,137 @@
+import { formatDuration } from "../../core/duration.ts";
+import { shortIdDigits, type TaskId } from "../../core/ids.ts";
+import { limits } from "../../core/limits.ts";
+import { needsOf } from "../../core/placement/eligible.ts";
+import { rfc3339 } from "../../core/rfc3339.ts";
+import type { Schedule } from "../../core/schedule/schedule.ts";
+import { cursorAheadMsMax } from "../../core/schedule/step.ts";
+import { ticksOf, timingOf } from "../../core/schedule/ticks.ts";
+import { hungAfterMs, startGraceMs, type Trouble } from "../../core/schedule/trouble.ts";
+import { type TaskRecord, votersOf } from "../../core/task/record.ts";
+import type { TaskPresenter } from "../query/task-view.ts";
+import { claimedMembers } from "../replica/claimed-members.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { RunHistory } from "./run-history.ts";
+import type { ScheduleClock } from "./schedule-clock.ts";
+import { type UnrunnableDeps, whyUnrunnable } from "./why-unrunnable.ts";
+
+export interface TroubleDeps extends UnrunnableDeps {
+  readonly replica: Replica;
+  readonly presenter: TaskPresenter;
+  readonly scheduleClock: ScheduleClock;
+  readonly runHistory: RunHistory;
+}
+
+export interface NamedSchedule {
+  readonly id: TaskId;
+  readonly name: string;
+  readonly value: Schedule;
+}
+
+/** The oldest runs say enough, and a backfill can have many. */
+const runsCheckedMax = limits.fanOutMax;
+
+/**
+ * Why the schedule's ticks do not start, as far as this node can tell. The schedule's view, its
+ * gauge and its alarms all come from here, so that they agree.
+ */
+export function troubleOf(deps: TroubleDeps, schedule: NamedSchedule): Trouble | undefined {
+  if (schedule.value.paused) return undefined;
+  const runs = deps.runHistory
+    .unfinished(schedule.name)
+    .toSorted((a, b) => a.createdAt - b.createdAt);
+  return (
+    undecidable(deps, schedule) ??
+    runs
+      .slice(0, runsCheckedMax)
+      .map((run) => waiting(deps, schedule.value, run))
+      .find(Boolean) ??
+    (runs[0] && hung(deps, schedule, runs[0])) ??
+    lastTick(deps, schedule)
+  );
+}
+
+function undecidable(deps: TroubleDeps, { id, name, value }: NamedSchedule): Trouble | undefined {
+  const { ports, replica, members, scheduleClock } = deps;
+  const timetable = ports.calendar.timetable(timingOf(name, value));
+  const cursor = timetable.instant(value.cursor);
+  const record = replica.live(id)?.published;
+  const why = record && members.whyUndecided(votersOf(record));
+  if (why === undefined && cursor - scheduleClock.now() <= cursorAheadMsMax) return undefined;
+  const tick = ticksOf(value, timetable)(cursor) ?? value.queue[0] ?? Infinity;
+  if (why !== undefined)
+    return { cause: "quorum", tick, reason: `this node cannot start its runs, because ${why}` };
+  const reason = `it has already run up to ${rfc3339(cursor)}, so a clock is or was wrong; correct it, or pause and resume the schedule to continue from now`;
+  return { cause: "clock", tick: cursor, reason };
+}
+
+/** A run that has not started, or a group that waits between its steps and so holds up a tick. */
+function waiting(deps: TroubleDeps, schedule: Schedule, run: TaskRecord): Trouble | undefined {
+  const { presenter, replica, scheduleClock } = deps;
+  const now = scheduleClock.now();
+  const isLate = ({ createdAt, decided: { spec, value } }: TaskRecord): boolean =>
+    value.phase === "OPEN" && Math.max(createdAt, spec.notBefore ?? 0) + startGraceMs <= now;
+  if (!isLate(run) || claimedMembers(replica.rows, run).length > 0) return undefined;
+  const view = presenter.show(run);
+  const tick = run.decided.spec.schedule?.at ?? run.createdAt;
+  const isGroup = run.decided.spec.progress !== undefined;
+  const hasStarted = isGroup
+    ? view.group?.succeeded !== 0 || view.group.failed !== 0
+    : run.decided.value.n > 0;
+  if (hasStarted && blockedTick(schedule, run) === undefined) return undefined;
+  const late = [run, ...waitingMembers(deps, run)].find(
+    (task) => !task.decided.spec.progress && isLate(task) && presenter.stateOf(task) === "WAITING",
+  );
+  if (late === undefined) return undefined;
+  const why = (isGroup ? undefined : whyUnrunnable(deps, needsOf(run.decided.spec))) ?? view.reason;
+  return { cause: "waiting", tick, reason: `its runs cannot start: ${why ?? "no slot is free"}` };
+}
+
+function waitingMembers(deps: TroubleDeps, { id }: TaskRecord): readonly TaskRecord[] {
+  return [...deps.replica.rows.membersOf(id)].flatMap(({ finishedAt, record }) =>
+    finishedAt === 0 && record ? [record, ...waitingMembers(deps, record)] : [],
+  );
+}
+
+/** The first tick that was skipped or queued since the run was created. */
+function blockedTick({ skipped, queue }: Schedule, { createdAt }: TaskRecord): number | undefined {
+  const skip = skipped.find(
+    ({ to, reason }) => to > createdAt && reason.startsWith("the previous run"),
+  );
+  return skip?.from ?? queue.find((tick) => tick > createdAt);
+}
+
+function hung(
+  deps: TroubleDeps,
+  { name, value }: NamedSchedule,
+  run: TaskRecord,
+): Trouble | undefined {
+  const tick = blockedTick(value, run);
+  if (tick === undefined || value.definition.overlap === "allow") return undefined;
+  const successes = deps.runHistory.runs(name).filter(({ bucket }) => bucket === "SUCCESS");
+  const durations = successes
+    .slice(0, limits.recentRunsShown)
+    .map((row) => row.finishedAt - row.createdAt);
+  const limitMs = hungAfterMs(durations);
+  if (deps.scheduleClock.now() - run.createdAt < limitMs) return undefined;
+  const limit = formatDuration(Math.round(limitMs / 1_000) * 1_000);
+  const reason = `its run ${run.id.slice(0, shortIdDigits)} has not ended after ${limit}, and keeps later ticks from starting`;
+  return { cause: "overlap", tick, reason };
+}
+
+/** What became of the last tick. It says nothing once a later run has started. */
+function lastTick(
+  { runHistory }: TroubleDeps,
+  { name, value }: NamedSchedule,
+): Trouble | undefined {
+  const { fault, firedAt = 0 } = value;
+  const last = runHistory.runs(name).find(({ bucket }) => bucket !== "open");
+  const tick = last?.details?.schedule?.at ?? firedAt;
+  const isRepaired =
+    fault?.cause === "refused" && last?.bucket === "SUCCESS" && last.createdAt > firedAt;
+  if (fault && !isRepaired)
+    return { cause: fault.cause, tick, reason: `its last tick ${fault.reason}` };
+  if (last?.bucket !== "EXPIRED") return undefined;
+  const reason = `its last tick could not start in time, and is not caught up (catch-up: ${value.definition.catchUp})`;
+  return { cause: "missed", tick, reason };
+}
