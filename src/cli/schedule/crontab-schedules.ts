@@ -1,7 +1,8 @@
+import { sameData } from "../../core/compare.ts";
 import { createHash } from "node:crypto";
 
 import type { CrontabEntry } from "../../calendar/crontab.ts";
-import type { NewSchedule, ScheduleTask } from "../../client/schedules.ts";
+import type { NewSchedule, ScheduleEdit, ScheduleTask } from "../../client/schedules.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { atBoot, originLabel } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
@@ -50,9 +51,12 @@ export function nameEntries(
   const named = entries
     .map((entry) => {
       const stem = stemOf(entry);
-      const isSameTime = ({ when }: Existing): boolean =>
-        when.toLowerCase() === entry.schedule.toLowerCase();
-      return { entry, stem, name: claim(stem, isSameTime) };
+      // Another file's entry is the same job only if it would run alike, as after a rename.
+      const { environment } = taskOf(entry, options);
+      const isSame = (one: Existing): boolean =>
+        one.when.toLowerCase() === entry.schedule.toLowerCase() &&
+        (isFromFile(one) || sameData(one.task.environment, environment));
+      return { entry, stem, name: claim(stem, isSame) };
     })
     .map(({ entry, stem, name }) => {
       // With the node in the name, machines can import one file at the same time.
@@ -105,6 +109,25 @@ export function scheduleOf(entry: CrontabEntry, options: ImportOptions): NewSche
   // With `nodes`, a tick fails while the node is down, instead of waiting for it to return.
   const nodes = options.isAnywhere || isBoot(entry) ? {} : { nodes: 1 };
   return { ...common, overlap: "allow", catchUp: "none", ...nodes };
+}
+
+/** Changes what a crontab can express, and keeps the rest, such as channels and the timeout. */
+export function editOf({ when, timezone, task, nodes, jitter }: NewSchedule, before: Existing): ScheduleEdit {
+  const { type, environment, tags, labels } = task;
+  const removed = Object.keys(before.task.environment).map((name) => [name, null] as const);
+  const ownTags = before.task.tags.filter((tag) => pinnedNode([tag]) === undefined);
+  return {
+    when,
+    timezone,
+    nodes: nodes ?? null,
+    ...(jitter !== undefined && { jitter }),
+    task: {
+      type,
+      labels,
+      tags: [...ownTags, ...(tags ?? [])],
+      environment: { ...Object.fromEntries(removed), ...environment },
+    },
+  } as ScheduleEdit;
 }
 
 /** Variables that would change how the node starts bash, so only the job's own shell gets them. */

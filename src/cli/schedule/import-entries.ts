@@ -5,7 +5,7 @@ import type { Client } from "../../client/client.ts";
 import type { SavedSchedule } from "../../client/schedules.ts";
 import { BlanketError, errorKinds, orUndefined } from "../../core/errors.ts";
 import { forEachId } from "../actions/for-each-id.ts";
-import { nameEntries, scheduleOf, type ImportOptions } from "./crontab-schedules.ts";
+import { editOf, nameEntries, scheduleOf, type ImportOptions } from "./crontab-schedules.ts";
 
 export interface ImportedEntry extends CrontabEntry {
   readonly name: string;
@@ -43,8 +43,12 @@ export async function importEntries(
   await forEachId([...wanted.keys()], async (name) => {
     const entry = wanted.get(name);
     if (entry === undefined) return "";
-    const schedule = { ...scheduleOf(entry, options), ...(given.isPaused && { paused: true }) };
-    const saved = await client.setSchedule(name, schedule).catch((error: unknown) => {
+    const [schedule, pause] = [scheduleOf(entry, options), given.isPaused && { paused: true }];
+    const before = existing.find((one) => one.name === name);
+    const saving = before
+      ? client.editSchedule(name, { ...editOf(schedule, before), ...pause })
+      : client.setSchedule(name, { ...schedule, ...pause });
+    const saved = await saving.catch((error: unknown) => {
       if (!isAboutEntry(error)) throw error;
       errors.push(errorOf(entry, "bad command", error.message));
     });

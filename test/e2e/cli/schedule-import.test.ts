@@ -102,3 +102,14 @@ test.concurrent("an anacron job catches up without a window", async () => {
     paused: true,
   });
 });
+
+test("importing again keeps the settings that a crontab cannot express", async () => {
+  const [{ name }] = (await imported(["OLD=1", "0 3 1 1 * echo kept"])).entries;
+  const edit = ["--notify", "ops", "--timeout", "2h", "--overlap", "skip"];
+  await createCli(node.url).blanket("schedule", "edit", name, ...edit);
+  const again = await imported(["NEW=1", "0 4 1 1 * echo kept"]);
+  expect(again.entries).toMatchObject([{ name, result: "changed" }]);
+  const { when, overlap, task } = await scheduleOf({ name });
+  expect([when, overlap, task.timeout, task.notify.to]).toEqual(["0 4 1 1 *", "skip", 7_200, ["ops"]]);
+  expect([task.environment.OLD, task.environment.NEW]).toEqual([undefined, "1"]);
+});

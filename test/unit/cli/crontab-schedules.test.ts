@@ -51,3 +51,10 @@ test("a job for one user fails on a node that runs tasks as another", () => {
     stderr: expect.stringContaining("stranger"),
   });
 });
+
+test("another file's entry is another job, unless it would run alike", () => {
+  const saved = new Map();
+  const shop = importInto(saved, ["SITE=shop", "0 1 * * * a"]);
+  expect(importInto(saved, ["SITE=blog", "0 1 * * * a"], { origin: "blog" })).not.toEqual(shop);
+  expect(importInto(saved, ["SITE=shop", "0 1 * * * a"], { origin: "renamed" })).toEqual(shop);
+});
