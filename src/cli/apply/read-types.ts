@@ -1,14 +1,17 @@
-import { realpathSync } from "node:fs";
+import { readdirSync, realpathSync } from "node:fs";
+import { join, relative } from "node:path";
 
 import { bundleFiles, type BundlePart } from "../../archive/bundle.ts";
 import { timetable } from "../../calendar/calendar.ts";
+import { typeNameOf } from "../../config/task-type/type-file-name.ts";
+import { whyNotAType } from "../../config/task-type/type-format.ts";
 import {
   includesOf,
   readTypeSource,
   typeFilesAt,
   type TypeSource,
 } from "../../config/task-type/type-source.ts";
-import { BlanketError } from "../../core/errors.ts";
+import { BlanketError, orUndefined } from "../../core/errors.ts";
 import { createNestingCheck, type WrittenType } from "../../core/group/nesting.ts";
 import { placedProblem } from "../../core/task-type/task-type.ts";
 import { harmless } from "../../present/harmless.ts";
@@ -19,11 +22,14 @@ export interface LocalType extends TypeSource {
 }
 
 /** Reads type files and their included files, and prints every problem. @throws TYPE_INVALID */
-export async function readTypes(paths: readonly string[]): Promise<readonly LocalType[]> {
+export async function readTypes(
+  paths: readonly string[],
+  below: readonly string[] = [],
+): Promise<readonly LocalType[]> {
   const sources = withoutRepeats(
-    paths
-      .flatMap((path) => typeFilesAt(path, (notice) => say(harmless(notice))))
-      .map((path) => readTypeSource(path, timetable)),
+    [...paths.flatMap((path) => filesAt(path, below)), ...below].map((path) =>
+      readTypeSource(path, timetable),
+    ),
   );
   const problems = [
     ...sources.flatMap(({ path, problems: own }) => own.map((each) => placedProblem(path, each))),
@@ -45,6 +51,35 @@ export async function readTypes(paths: readonly string[]): Promise<readonly Loca
   }
   assertNone(problems);
   return types;
+}
+
+/** A directory may have all of its types in subdirectories. */
+function filesAt(path: string, below: readonly string[]): readonly string[] {
+  const read = () => typeFilesAt(path, (notice) => say(harmless(notice)));
+  const hasMore = below.some((file) => !relative(path, file).startsWith(".."));
+  return hasMore ? (orUndefined(read) ?? []) : read();
+}
+
+/** The type files in the subdirectories of a path. It follows no link, and skips hidden folders. */
+export function typeFilesBelow(path: string, isTop = true): readonly string[] {
+  const entries = orUndefined(() => readdirSync(path, { withFileTypes: true })) ?? [];
+  return entries
+    .toSorted((a, b) => a.name.localeCompare(b.name))
+    .flatMap((entry) => {
+      const inner = join(path, entry.name);
+      if (!entry.isDirectory())
+        return isTop || typeNameOf(entry.name) === undefined || whyNotAType(inner) ? [] : inner;
+      return /^(?:\.|node_modules$)/.test(entry.name) ? [] : typeFilesBelow(inner, false);
+    });
+}
+
+/** Says which types these files have that are not applied. Returns the names of all files. */
+export function leaveOut(files: readonly string[]): readonly string[] {
+  const sources = files.map((path) => readTypeSource(path, timetable));
+  for (const { path, type } of sources) {
+    if (type) say(harmless(`not applying ${path}, which is in a subdirectory; pass --recursive`));
+  }
+  return sources.map(({ name }) => name);
 }
 
 /** `known` are the types that will exist afterwards. @throws TYPE_INVALID */

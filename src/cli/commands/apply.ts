@@ -21,6 +21,7 @@ const applyFlags = {
     kind: "switch",
     summary: "Also remove the cluster types that are not among the files, and their schedules.",
   },
+  recursive: { kind: "switch", summary: "Also apply the files in subdirectories." },
   ...connectionFlags,
   ...jsonFlag,
 } as const satisfies FlagTable;
@@ -48,10 +49,14 @@ export class Apply extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Apply);
     const isDryRun = flags["dry-run"];
-    const { readTypes } = await import("../apply/read-types.ts");
-    const types = await readTypes(args.path);
+    const { leaveOut, readTypes, typeFilesBelow } = await import("../apply/read-types.ts");
+    const below = args.path.flatMap((path) => typeFilesBelow(path));
+    const spared = flags.recursive ? [] : leaveOut(below);
+    const types = await readTypes(args.path, flags.recursive ? below : []);
     const client = connect(flags);
-    const steps = await stepsFor(client, types, flags.prune).catch(explainOldNode(client, "type"));
+    const steps = await stepsFor(client, types, flags.prune, spared).catch(
+      explainOldNode(client, "type"),
+    );
     // The node checks every file before the first one is stored.
     const planned: Change[] = [];
     for (const step of steps) planned.push(await step(true).catch(explainOldNode(client, "type")));
@@ -77,11 +82,16 @@ async function stepsFor(
   client: Client,
   types: readonly LocalType[],
   prunes: boolean,
+  spared: readonly string[],
 ): Promise<readonly Step[]> {
   const stored = prunes ? (await client.exportDefinitions()).types : [];
-  const others = stored.filter(({ name }) => types.every((type) => type.name !== name));
+  const others = stored.filter(
+    ({ name }) => !spared.includes(name) && types.every((type) => type.name !== name),
+  );
   const existing = types.some(({ type }) => type?.steps) ? await client.taskTypes() : [];
-  const kept = existing.filter(({ source }) => !prunes || source !== "cluster");
+  const kept = existing.filter(
+    ({ name, source }) => !prunes || source !== "cluster" || spared.includes(name),
+  );
   const known = [...types.map(({ name, document }) => ({ ...document, name })), ...kept];
   const { assertNesting } = await import("../apply/read-types.ts");
   assertNesting(types, known);

@@ -1,8 +1,8 @@
-import { sameData } from "../../core/compare.ts";
 import { createHash } from "node:crypto";
 
 import type { CrontabEntry } from "../../calendar/crontab.ts";
 import type { NewSchedule, ScheduleEdit, ScheduleTask } from "../../client/schedules.ts";
+import { sameData } from "../../core/compare.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import { atBoot, originLabel } from "../../core/schedule/schedule.ts";
 import type { ScheduleView } from "../../core/schedule/view.ts";
@@ -112,7 +112,10 @@ export function scheduleOf(entry: CrontabEntry, options: ImportOptions): NewSche
 }
 
 /** Changes what a crontab can express, and keeps the rest, such as channels and the timeout. */
-export function editOf({ when, timezone, task, nodes, jitter }: NewSchedule, before: Existing): ScheduleEdit {
+export function editOf(
+  { when, timezone, task, nodes, jitter }: NewSchedule,
+  before: Existing,
+): ScheduleEdit {
   const { type, environment, tags, labels } = task;
   const removed = Object.keys(before.task.environment).map((name) => [name, null] as const);
   const ownTags = before.task.tags.filter((tag) => pinnedNode([tag]) === undefined);

@@ -108,6 +108,17 @@ test("--prune and rm type remove types", async () => {
   ]);
 });
 
+test("a file in a subdirectory is named and not pruned, and --recursive applies it", async () => {
+  write("forest/db/deep.toml", 'command = "true"');
+  expect(await cli.output("apply", at("forest"), "--recursive")).toBe("type deep created\n");
+  write("jobs/db/deep.toml", 'command = "true"');
+  const pruned = await cli.blanket("apply", at("jobs"), "--prune");
+  expect(pruned).toMatchObject({ code: 0, err: expect.stringContaining("db/deep.toml") });
+  expect(pruned.out).not.toContain("removed");
+  rmSync(at("jobs/db"), { recursive: true });
+  expect(await cli.output("apply", at("jobs"), "--prune")).toContain("type deep removed");
+});
+
 test("a cycle or deep nesting is refused in whichever order the files come", async () => {
   const runs = (name: string, type: string) =>
     write(`nested/${name}.toml`, `steps.a.type = "${type}"`);

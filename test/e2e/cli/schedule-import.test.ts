@@ -110,6 +110,11 @@ test("importing again keeps the settings that a crontab cannot express", async (
   const again = await imported(["NEW=1", "0 4 1 1 * echo kept"]);
   expect(again.entries).toMatchObject([{ name, result: "changed" }]);
   const { when, overlap, task } = await scheduleOf({ name });
-  expect([when, overlap, task.timeout, task.notify.to]).toEqual(["0 4 1 1 *", "skip", 7_200, ["ops"]]);
+  expect([when, overlap, task.timeout, task.notify.to]).toEqual([
+    "0 4 1 1 *",
+    "skip",
+    7_200,
+    ["ops"],
+  ]);
   expect([task.environment.OLD, task.environment.NEW]).toEqual([undefined, "1"]);
 });
