@@ -18,7 +18,7 @@ import { createIntroductions, createSender, drainAndFinish, introduce } from "./
 import { handleRequest } from "./requests.ts";
 import { restoreRuns } from "./restore.ts";
 import { createRunTable, type RunTable } from "./run-table.ts";
-import { linesOf, type Run } from "./run.ts";
+import { isSparing, linesOf, type Run } from "./run.ts";
 import { createStartQueue } from "./start-queue.ts";
 import { start } from "./start.ts";
 import { createTerminator } from "./terminator.ts";
@@ -65,7 +65,7 @@ export function createKeeper(deps: KeeperDeps, options: KeeperOptions): Keeper {
   const journal = deps.openJournal(() => allLines(options, tombstones, table));
 
   const queue = createStartQueue<StartLine>(
-    () => table.liveByNonce.size,
+    () => [...table.liveByNonce.values()].filter((run) => !isSparing(run)).length,
     (line) => start(state, line),
   );
   const send = createSender(deps.send, queue.size);
@@ -152,7 +152,7 @@ function watchChildren(state: KeeperState, { pipes, helpers }: KeeperDeps): void
       const run = table.byPid.get(pid);
       const owner = run ?? ownerOfOrphan(table, pid);
       if (owner !== undefined) addReaped(owner.meter, usage);
-      if (run === undefined) return terminator.orphanEnded();
+      if (run === undefined) return terminator.orphanEnded(pid);
       table.byPid.delete(pid);
       run.exit = exit;
       terminator.commandEnded(run);

@@ -72,6 +72,7 @@ async function main(directory: string): Promise<void> {
       limits: true,
       controls: true,
       queues: true,
+      spares: true,
     },
     {
       take: (line) => keeper.take(line),

@@ -7,7 +7,7 @@ import { type JournalLine, type PastRun, runKey } from "./journal-lines.ts";
 import type { Confinement, Guard } from "./limits/guard.ts";
 import type { Loss } from "./output/disk.ts";
 import type { Output } from "./output/outputs.ts";
-import { readProcess } from "./process/processes.ts";
+import { readProcess, sparingNoncePrefix } from "./process/processes.ts";
 import type { ChildExit } from "./process/spawner.ts";
 import { nothing } from "./timer.ts";
 import { createMeter, type Meter, usageOf } from "./usage/meter.ts";
@@ -144,6 +144,11 @@ export function runFromPast(past: PastRun): Run {
   takeProcess(run, past);
   run.phase = run.end === undefined && run.voided === undefined ? "running" : "over";
   return run;
+}
+
+/** The nonce has this, so that it is in the journal and in each of the run's processes. */
+export function isSparing({ nonce }: Run): boolean {
+  return nonce.startsWith(sparingNoncePrefix);
 }
 
 /** Cached start time of the command. Older processes cannot belong to this run. */

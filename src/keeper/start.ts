@@ -5,7 +5,7 @@ import { formsToMask } from "../core/log/masker.ts";
 import { runKey } from "./journal-lines.ts";
 import type { KeeperState } from "./keeper-state.ts";
 import { launch, type LaunchResult, notRunnable } from "./launch.ts";
-import { nonceVariable, sharedNoncePrefix } from "./process/processes.ts";
+import { nonceVariable, sharedNoncePrefix, sparingNoncePrefix } from "./process/processes.ts";
 import { finish, forget } from "./report.ts";
 import { createRun, linesOf, type Run, startLine } from "./run.ts";
 import { nothing } from "./timer.ts";
@@ -29,7 +29,7 @@ export function start(state: KeeperState, line: StartLine): void {
   const run = createRun({
     id,
     attempt,
-    nonce: (line.control === undefined ? "" : sharedNoncePrefix) + nonce(),
+    nonce: noncePrefixOf(line) + nonce(),
     timeoutMs: line.timeoutMs,
     killGraceMs: line.killGraceMs,
     directory,
@@ -65,6 +65,11 @@ export function start(state: KeeperState, line: StartLine): void {
     if (isLater) turn();
   });
   isLater = true;
+}
+
+function noncePrefixOf({ control, sparesDescendants }: StartLine): string {
+  if (sparesDescendants) return sparingNoncePrefix;
+  return control === undefined ? "" : sharedNoncePrefix;
 }
 
 /** The random part keeps apart the runs of several nodes that share a cgroup. */

@@ -3,7 +3,7 @@ import type { Controls } from "./control/controls.ts";
 import { isLive, type ProcessStat } from "./process/proc-stat.ts";
 import { isInGroup, type ProcessScan } from "./process/process-scan.ts";
 import { nameOf, readProcess, signal } from "./process/processes.ts";
-import { startTicksOf, type Run } from "./run.ts";
+import { isSparing, startTicksOf, type Run } from "./run.ts";
 import { setLongTimeout } from "./timer.ts";
 
 /** Ensures that none of a run's processes is alive when its end is reported. */
@@ -17,7 +17,7 @@ export interface Terminator {
   /** The command has exited but is not reaped yet. Leftover processes get a short grace. */
   commandEnded(run: Run): void;
   /** A child that is not a command has ended. */
-  orphanEnded(): void;
+  orphanEnded(pid: number): void;
   /** Call it after each batch of ended children. */
   turn(): void;
   /** Watches an inherited run, whose command is not a child of this keeper. */
@@ -37,7 +37,6 @@ export function createTerminator(
 ): Terminator {
   const sweeping = new Set<Run>();
   let isOrphanGone = false;
-
   function lookAgain(run: Run, delayMs: number): void {
     sweeping.add(run);
     run.cancelSweep();
@@ -47,7 +46,8 @@ export function createTerminator(
     });
   }
 
-  function finish(run: Run): void {
+  function finish(run: Run, spares = false): void {
+    if (spares) scan.spare(run);
     sweeping.delete(run);
     run.cancelSweep();
     run.isGone = true;
@@ -56,7 +56,10 @@ export function createTerminator(
 
   /** Scans once. Finishes the run, or kills the rest if it is time and schedules the next scan. */
   function sweep(run: Run, nextLookMs = firstLookMs): void {
-    if (!Number.isFinite(run.killAtMs) && isStrayAlive(run)) return lookAgain(run, lastLookMs);
+    const isLeftAlone = !Number.isFinite(run.killAtMs);
+    if (isLeftAlone && isStillGoing(run))
+      return lookAgain(run, run.isChild ? nextLookMs : lastLookMs);
+    if (isLeftAlone && isSparing(run)) return finish(run, true);
     const { processes, areAll } = scan.survivors(run);
     const alive = processes.filter(({ pid }) => !run.beyondReach.has(pid));
     const isCommandAlive = isCommandAmong(run, alive);
@@ -81,14 +84,11 @@ export function createTerminator(
       sweep(run);
     },
     commandEnded(run) {
-      if (run.stopCause === undefined) {
-        if (!scan.mayHaveLeftBehind(run)) return finish(run);
-        // A run this short may not have been looked up yet, and cannot be once it is reaped.
-        startTicksOf(run);
-      }
-      sweep(run);
+      if (isAllOver(run, scan)) finish(run);
+      else sweep(run);
     },
-    orphanEnded() {
+    orphanEnded(pid) {
+      scan.forget(pid);
       isOrphanGone = true;
     },
     turn() {
@@ -98,6 +98,20 @@ export function createTerminator(
     },
     watch: (run) => sweep(run),
   };
+}
+
+/** Whether a command that has just exited has left nothing to look for. */
+function isAllOver(run: Run, scan: ProcessScan): boolean {
+  if (run.stopCause !== undefined) return false;
+  if (!isSparing(run) && !scan.mayHaveLeftBehind(run)) return true;
+  // A run this short may not have been looked up yet, and cannot be once it is reaped.
+  startTicksOf(run);
+  return false;
+}
+
+/** Like cron, a sparing run waits for its output, whose writer would otherwise die of SIGPIPE. */
+function isStillGoing(run: Run): boolean {
+  return isStrayAlive(run) || (isSparing(run) && run.output?.isHeld() === true);
 }
 
 /** For a child, only its exit status counts, not the scan. */

@@ -1,10 +1,13 @@
+import { userInfo } from "node:os";
 import { join } from "node:path";
 
 import type { NodeConfig } from "../contract/config/config.ts";
 import type { RunUser } from "../contract/keeper/as-user.ts";
 import { batchSystems } from "../core/driver/batch.ts";
 import { containerRuntimes } from "../core/driver/choice.ts";
+import { orUndefined } from "../core/errors.ts";
 import type { NodeId } from "../core/ids.ts";
+import { createCrontabDriver } from "../engine/drivers/crontab-driver.ts";
 import type { Clock } from "../ports/clock.ts";
 import type { Driver } from "../ports/driver.ts";
 import type { Log } from "../ports/log.ts";
@@ -32,6 +35,7 @@ export interface DriverContext {
  * Each returns the drivers that this node has of one kind, and loads its adapter only for those.
  */
 const openers: readonly ((context: DriverContext) => Promise<readonly Driver[]>)[] = [
+  openCrontab,
   openContainers,
   openPluginDrivers,
   openBatchDrivers,
@@ -39,6 +43,12 @@ const openers: readonly ((context: DriverContext) => Promise<readonly Driver[]>)
 
 export async function openDrivers(context: DriverContext): Promise<readonly Driver[]> {
   return (await Promise.all(openers.map((open) => open(context)))).flat();
+}
+
+/** A node without slots is meant to run nothing. */
+async function openCrontab({ runner, config }: DriverContext): Promise<readonly Driver[]> {
+  const user = config.taskUser ?? orUndefined(() => userInfo().username);
+  return config.slots === 0 ? [] : [createCrontabDriver(runner, user)];
 }
 
 /** Finds the runtimes on PATH, without running any. */

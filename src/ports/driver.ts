@@ -76,9 +76,7 @@ export interface Driver extends Pick<Runner, "stop" | "extend" | "acknowledge"> 
   /** Stored in the journal, so it must never change. */
   readonly name: string;
   readonly traits: DriverTraits;
-  /**
-   * For a driver that is not local: how many attempts it takes at once, without the node's slots.
-   */
+  /** How many attempts it takes at once. Absent if it is local and uses the node's slots. */
   readonly attemptsMax?: number;
   fingerprint?(): Fingerprint;
   /** Called first. */

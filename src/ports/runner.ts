@@ -29,6 +29,11 @@ export interface RunRequest {
   /** Set if the command is only a client. It then runs as the node's user, never the task user. */
   readonly control?: RunControl;
   /**
+   * The run ends once the command has exited and no process holds its output. What is still running
+   * then is left alone. Such a run does not count for `maxRunning`, and must have no `limits`.
+   */
+  readonly sparesDescendants?: true;
+  /**
    * If set, the start waits in the keeper, in order, until it runs fewer commands than this. A
    * waiting attempt is `voided` by `stop`, `inquire` or `withdraw`, and never starts without a
    * daemon.

@@ -1,5 +1,6 @@
 import type { RemovalPreview } from "../core/membership/removal.ts";
-import { atBoot, originLabel } from "../core/schedule/schedule.ts";
+import { importedCommand } from "../core/schedule/imported.ts";
+import { atBoot } from "../core/schedule/schedule.ts";
 import type { ScheduleView, TemplateView } from "../core/schedule/view.ts";
 import { commandText } from "./task-name.ts";
 
@@ -11,14 +12,6 @@ export function dependsOnZone({ when }: Pick<ScheduleView, "when">): boolean {
 export function templateText(task: TemplateView): string {
   const imported = importedCommand(task);
   return commandText(task.type, imported ? { DEFAULT_COMMAND: imported } : task.environment);
-}
-
-/** The command that `schedule import` wrapped; undefined for any other task. */
-export function importedCommand({ labels, environment }: TemplateView): string | undefined {
-  if (labels?.[originLabel] === undefined) return undefined;
-  const wrapped = environment["DEFAULT_COMMAND"] ?? "";
-  const [, quoted] = /"\$SHELL" -c '((?:[^']|'\\'')*)'/.exec(wrapped) ?? [];
-  return quoted?.replaceAll(String.raw`'\''`, "'").replace(/^trap wait EXIT; /, "");
 }
 
 /** More names would not fit in a warning. */

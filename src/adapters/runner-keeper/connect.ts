@@ -92,7 +92,14 @@ function isOutdated({ log }: RunnerState, link: KeeperLink): boolean {
   const hello = link.hello();
   if (hello === undefined || link.isOwn()) return false;
   const { pid, version: keeperVersion } = hello;
-  const isComplete = hello.masks && hello.users && hello.limits && hello.controls && hello.queues;
+  const isComplete = [
+    hello.masks,
+    hello.users,
+    hello.limits,
+    hello.controls,
+    hello.queues,
+    hello.spares,
+  ].every(Boolean);
   const differences = [
     ...(keeperVersion === version && isComplete ? [] : ["version"]),
     ...differentSettings(pid),
@@ -140,7 +147,7 @@ export function sayStart(state: RunnerState, run: HeldRun): void {
 
 function lackOf({ link, program }: RunnerState, run: HeldRun): string | undefined {
   const can: Partial<KeeperHello> = link?.hello() ?? {};
-  const { masked = [], limits, control, maxRunning } = run.request ?? {};
+  const { masked = [], limits, control, maxRunning, sparesDescendants } = run.request ?? {};
   const needs = [
     [program.user, can.users, "run tasks as another user"],
     [run.leaseUntilMs, can.leases, "enforce leases"],
@@ -148,6 +155,7 @@ function lackOf({ link, program }: RunnerState, run: HeldRun): string | undefine
     [limits, can.limits, "enforce limits"],
     [control, can.controls, "remove containers"],
     [maxRunning, can.queues, "queue tasks"],
+    [sparesDescendants, can.spares, "run cron jobs"],
   ] as const;
   return needs.find(([asked, isAble]) => asked !== undefined && isAble !== true)?.[2];
 }

@@ -71,6 +71,8 @@ export interface StartLine extends RunName {
   readonly limits?: RunLimits;
   /** Requires `controls` in the hello. */
   readonly control?: RunControl;
+  /** Requires `spares` in the hello. */
+  readonly sparesDescendants?: true;
   /** The start waits until fewer commands run. Requires `queues` in the hello. */
   readonly maxRunning?: number;
   /** An absolute path. */
@@ -122,6 +124,8 @@ export interface KeeperHello {
   readonly controls: boolean;
   /** Whether the keeper knows `maxRunning` and `withdraw`. An earlier one would start at once. */
   readonly queues: boolean;
+  /** Whether the keeper knows `sparesDescendants`. An earlier one would kill them. */
+  readonly spares: boolean;
 }
 
 /** The new lease deadline. It never moves earlier, except that 0 ends the lease permanently. */
@@ -184,6 +188,7 @@ export function parseKeeperLine(line: string): KeeperLine | IgnoredLine {
           limits: fields["limits"] === true,
           controls: fields["controls"] === true,
           queues: fields["queues"] === true,
+          spares: fields["spares"] === true,
         };
       case "started":
         return {
@@ -239,6 +244,7 @@ function startOf(fields: Fields): StartLine {
     ...(fields["user"] === undefined ? {} : { user: userOf(objectOf(fields["user"], "user")) }),
     ...limitsFieldOf(fields),
     ...controlFieldOf(fields),
+    ...(fields["sparesDescendants"] === true && { sparesDescendants: true }),
     ...(fields["maxRunning"] === undefined ? {} : { maxRunning: countOf(fields, "maxRunning") }),
     directory: textOf(fields, "directory"),
     timeoutMs: countOf(fields, "timeoutMs"),

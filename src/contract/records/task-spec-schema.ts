@@ -61,6 +61,7 @@ export const taskSpec = Type.Object({
   changedBy: Type.Optional(texts),
   schedule: Type.Optional(Type.Object({ name: text, at: milliseconds })),
   startBy: Type.Optional(milliseconds),
+  hours: Type.Optional(Type.Object({ from: count, to: count, timezone: text })),
   cleanup: Type.Optional(Type.Object({ fromCheckpoint: Type.Boolean() })),
   cleanupOf: Type.Optional(
     Type.Object({ id: taskId, createdAt: milliseconds, attempt: count, node: nodeId }),

@@ -1,4 +1,5 @@
 import { BlanketError } from "../errors.ts";
+import type { Needs } from "../placement/eligible.ts";
 import {
   containerRuntimes,
   isBatchDriver,
@@ -7,16 +8,21 @@ import {
   type TaskDriver,
   type TypeDriver,
 } from "./choice.ts";
+import { crontabDriverName } from "./names.ts";
 
 /**
  * Refuses a choice that would drop a setting. `task.driver` is from `chooseDriver`. The driver
  * `local` may drop the type's tables, because that is its purpose.
  * @throws FIELD_INVALID
  */
-export function assertDriverFits(type: TypeDriver & { name: string }, task: TaskDriver): void {
+export function assertDriverFits(
+  type: TypeDriver & { name: string },
+  task: TaskDriver & Pick<Needs, "resources">,
+): void {
   const { driver, image, driverOptions } = task;
   const table = tableOf(driver);
   assertOptionsApply(task);
+  assertResourcesApply(task);
   if (image !== undefined && (table === undefined || isBatchDriver(driver))) {
     refuse(
       "image",
@@ -25,7 +31,8 @@ export function assertDriverFits(type: TypeDriver & { name: string }, task: Task
   }
   if (table === undefined) {
     if (driverOptions === undefined) return;
-    const problem = driver === undefined ? "the task has no driver" : "the driver local has none";
+    const problem =
+      driver === undefined ? "the task has no driver" : `the driver ${driver} has none`;
     refuse(
       "driverOptions",
       `driver options are set, but ${problem}; choose a driver, or remove them.`,
@@ -43,6 +50,14 @@ export function assertDriverFits(type: TypeDriver & { name: string }, task: Task
       `the driver ${driver} needs an image; set one for the task, or in the [container] table of ${type.name}.`,
     );
   }
+}
+
+function assertResourcesApply({ driver, resources }: Pick<Needs, "driver" | "resources">): void {
+  if (driver !== crontabDriverName || resources === undefined) return;
+  refuse(
+    "driver",
+    `the driver ${driver} reserves no resources; remove them, or use the driver local.`,
+  );
 }
 
 /** `image` and the driver's name would replace these two options. */

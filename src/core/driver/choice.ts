@@ -1,6 +1,6 @@
 // Which driver runs a task, and with which options. @see docs/drivers.md#choosing-a-driver
 
-import { keeperDriverName } from "./names.ts";
+import { crontabDriverName, keeperDriverName } from "./names.ts";
 import type { DriverOptions } from "./options.ts";
 
 const containerDriverName = "container";
@@ -9,6 +9,7 @@ export const batchDriverNames = ["slurm", "pbs", "sge"] as const;
 
 export const builtInDriverNames: readonly string[] = [
   keeperDriverName,
+  crontabDriverName,
   containerDriverName,
   ...containerRuntimes,
   ...batchDriverNames,
@@ -41,9 +42,10 @@ export function isDriverName(name: string): boolean {
   return /^[A-Za-z0-9][\w-]{0,63}$/.test(name);
 }
 
-/** The table that configures a driver. Undefined for the keeper, which has no options. */
+/** The table that configures a driver. Undefined for those that have no options. */
 export function tableOf(driver: string | undefined): DriverTableName | undefined {
-  if (driver === undefined || driver === keeperDriverName) return undefined;
+  if (driver === undefined || driver === keeperDriverName || driver === crontabDriverName)
+    return undefined;
   if (driver === containerDriverName || isRuntime(driver)) return "container";
   return batchDriverNames.find((name) => name === driver) ?? "driver_options";
 }

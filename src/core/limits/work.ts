@@ -18,6 +18,12 @@ export const workLimits = {
   nodeChannelsMax: 32,
   /** One try to send a message. It must end well before another node takes over. */
   messageSendMsMax: 10_000,
+  /** The wait for a server's confirmation after a whole mail was handed over. */
+  mailConfirmMsMax: 60_000,
+  /** The longest pause that a receiver may ask for. */
+  retryAfterMsMax: 3_600_000,
+  /** A later call would tell a monitor that all is well when it may no longer be. */
+  heartbeatAgeMsMax: 300_000,
   /** The longest pause between tries, so that a receiver that is back is found soon. */
   messageRetryMsMax: 300_000,
   /** An older message is given up at its next failure, so that its task can be deleted. */
@@ -25,14 +31,19 @@ export const workLimits = {
   /** A channel gets this many messages at once, and then one per interval. More are summarised. */
   messageBurstMax: 10,
   messageIntervalMs: 10_000,
+  /** Jobs whose first failure or output is sent in full although the channel is at that limit. */
+  newsBurstMax: 30,
   /** Messages that one summary replaces. Each needs a receipt before the next summary. */
   summaryMessagesMax: 10_000,
   /** Messages that a summary lists. It must fit a chat message and a task's variables. */
   summaryListedMax: 10,
   /** A title, a reason or a delivery error. */
   messageLineCharactersMax: 200,
-  /** The end of the log in a message. Slack splits messages above 4,000 characters. */
+  /** The end of the log in a message, and in one whose rule has the event `output`. */
   messageLogCharactersMax: 2_500,
+  messageOutputCharactersMax: 25_000,
+  /** Imported cron jobs that a node runs at once, without slots. */
+  crontabJobsMax: 200,
   /** Runs in a schedule's view. */
   recentRunsShown: 10,
   /**

@@ -36,7 +36,7 @@ export type StartBlocker =
   | { readonly kind: "gang-elsewhere" }
   /** It is a group, so its voters start it and no worker does. */
   | { readonly kind: "group" }
-  /** Its start time or its retry delay has not passed. */
+  /** Its start time or its retry delay has not passed, or it is outside its hours. */
   | { readonly kind: "delayed"; readonly waitMs: number }
   /** It requires a feature that this node lacks. Another node may run it. */
   | { readonly kind: "unsupported" };
@@ -50,6 +50,8 @@ export interface StartFacts extends Clocks {
   readonly restraint?: Restraint | undefined;
   /** It is a member of a gang that may reserve no node now, or not this node for this member. */
   readonly gang?: "nowhere" | "elsewhere" | undefined;
+  /** How long until the hours in which it may start. */
+  readonly hoursInMs?: number | undefined;
   readonly isTypePaused?: boolean;
   readonly hasPermit?: boolean;
   /** It is a group, and none of its members has been claimed yet. */
@@ -81,7 +83,7 @@ function waitingFor(record: StartRecord, facts: StartFacts): StartBlocker | unde
   const { spec } = record.decided;
   if (spec.after !== undefined && unended(spec).length > 0) return { kind: "blocked" };
   const isUnderWay = hasBegun(record.decided);
-  const waitMs = isUnderWay ? 0 : claimableInMs(record, facts);
+  const waitMs = isUnderWay ? 0 : Math.max(claimableInMs(record, facts), facts.hoursInMs ?? 0);
   if (waitMs > 0) return { kind: "delayed", waitMs };
   if (facts.restraint !== undefined) return { kind: "restrained", why: facts.restraint };
   if (facts.isTypePaused === true) return { kind: "type-paused" };

@@ -14,9 +14,6 @@ export const catchUpPolicies = ["latest", "none", "all"] as const;
 /** The expression of a schedule that runs once per boot of a machine, and has no ticks. */
 export const atBoot = "@reboot";
 
-/** The label that marks an imported job, and tells the files apart. */
-export const originLabel = "crontab";
-
 export type TaskTemplate = Omit<PlainSubmission, "key" | "notBefore" | "expires" | "requires">;
 
 /** The part of a schedule that users write. */

@@ -1,5 +1,5 @@
 import { limits } from "../limits.ts";
-import { originLabel, type Schedule, type SkippedTicks } from "./schedule.ts";
+import type { Schedule, SkippedTicks } from "./schedule.ts";
 import { firstTicks, lastTicks, type NextTick, ticksOf } from "./ticks.ts";
 import type { Timetable } from "./timetable.ts";
 
@@ -95,9 +95,7 @@ export function startByOf(
   tick: number,
   { now, timetable }: Pick<StepFacts, "now" | "timetable">,
 ): number | undefined {
-  const { catchUp, catchUpWindowMs, overlap, jitterMs, task } = schedule.definition;
-  // Cron never drops a job because others are running, so an imported one waits for its slot.
-  if (task.labels?.[originLabel] !== undefined) return undefined;
+  const { catchUp, catchUpWindowMs, overlap, jitterMs } = schedule.definition;
   const windowEnd = tick + (catchUp === "none" ? 0 : catchUpWindowMs || Infinity);
   // Under the other policies, the run stands for the ticks that are skipped behind it.
   const isSuperseded = catchUp === "latest" && overlap === "allow";

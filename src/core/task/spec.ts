@@ -94,6 +94,8 @@ export interface TaskSpec extends UserFields, Requirements {
   readonly schedule?: { readonly name: string; readonly at: number };
   /** A schedule's run expires at this time if it has never started. Older nodes start it late. */
   readonly startBy?: number;
+  /** An anacron job starts only in these hours of the day. `to` is exclusive. */
+  readonly hours?: { readonly from: number; readonly to: number; readonly timezone: string };
   /** The task starts only after these have ended. */
   readonly after?: readonly Dependency[];
   /** Variables from the results of dependencies. The task's own variables take precedence. */

@@ -6,6 +6,7 @@ import { assertGangFitsPool } from "../../core/gang/pool.ts";
 import type { NodeId } from "../../core/ids.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
 import { namedId } from "../../core/named/named.ts";
+import { bareAddress } from "../../core/notify/channel.ts";
 import { assertPoolKnown } from "../../core/pool/membership.ts";
 import { rfc3339 } from "../../core/rfc3339.ts";
 import {
@@ -26,6 +27,7 @@ import {
   toScheduleView,
 } from "../../core/schedule/view.ts";
 import { votersOf } from "../../core/task/record.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
 import type { TaskView } from "../../core/task/task-view.ts";
 import type { SavedSchedule, ScheduleControl } from "../../ports/control/schedules.ts";
 import { awaitQuorum } from "../base/await-quorum.ts";
@@ -39,6 +41,7 @@ import type { NamedIndex } from "../replica/named-index.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import type { AntiEntropy } from "../replication/anti-entropy.ts";
 import type { OutboxDelivery } from "../schedules/deliver.ts";
+import { taskToSubmit } from "../schedules/imported-runs.ts";
 import type { RunPlanner } from "../schedules/plan-runs.ts";
 import { scheduleStatus, type ScheduleStatusDeps } from "../schedules/status.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
@@ -216,12 +219,24 @@ async function save(
     assertClusterSupports(deps, spec);
     assertPoolKnown(spec, (pool) => deps.named.get("pool", pool));
     assertGangFitsPool(spec, (pool) => deps.named.get("pool", pool));
-    warnings = submitter.warningsFor(spec);
+    warnings = [...submitter.warningsFor(spec), ...mailWarnings(deps, spec)];
     return next;
   });
   const schedule = await show(deps, name, existing(deps, name, after));
   const result = before === undefined ? "created" : before === after ? "unchanged" : "changed";
   return { schedule, result, warnings };
+}
+
+/** A channel's addresses stay on its nodes, so only those can tell that `MAILTO` is right. */
+function mailWarnings({ options }: ScheduleApiDeps, { environment, notify }: TaskSpec): string[] {
+  const wanted = environment["MAILTO"]?.toLowerCase().match(/[^\s,]+/g);
+  if (!wanted || !notify?.on.includes("output")) return [];
+  const actual = notify.to
+    .map((name) => options.channels?.[name])
+    .flatMap((channel) => (channel?.kind === "mail" ? channel.to : []))
+    .map((address) => bareAddress(address).toLowerCase());
+  if (sameData(actual.toSorted(), wanted.toSorted())) return [];
+  return [`MAILTO is ignored: the output goes to the recipients of ${notify.to.join(", ")}`];
 }
 
 /** Submits the schedule's task outside its register, whatever its state and its policies. */
@@ -233,7 +248,7 @@ async function runNow(
   const { scheduleClock, runPlanner, submitter, presenter } = deps;
   assertReady(deps);
   const schedule = find(deps, name);
-  const spec = await checkedSpec(deps, schedule.definition.task, by);
+  const spec = await checkedSpec(deps, taskToSubmit(deps.members, schedule.definition), by);
   const scheduledAt = scheduleClock.now();
   const nodes = runPlanner.nodesFor(schedule, spec, scheduledAt);
   if (nodes?.length === 0) {

@@ -4,12 +4,16 @@ import type { Driver } from "../../ports/driver.ts";
 
 /** Describes a configured driver for placement. `tags` are the node's. */
 export function offerOf(driver: Driver, tags: readonly string[]): DriverOffer {
-  const { name, traits, attemptsMax = 1 } = driver;
+  const { name, traits, attemptsMax } = driver;
   const problem = driver.fingerprint?.().problem?.slice(0, limits.driverProblemCharactersMax);
   return {
     name,
     takesSecrets: traits.takesSecrets,
     ...(problem !== undefined && { problem: problem.toWellFormed() }),
-    ...(!traits.isLocal && { jobs: { max: attemptsMax, tags } }),
+    ...(!takesSlots(driver) && { jobs: { max: attemptsMax ?? 1, tags } }),
   };
+}
+
+export function takesSlots({ traits, attemptsMax }: Driver): boolean {
+  return traits.isLocal && attemptsMax === undefined;
 }

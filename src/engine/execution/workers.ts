@@ -67,7 +67,7 @@ export interface Workers {
   setOffers(offers: readonly DriverOffer[], now: number): void;
   offers(): readonly DriverOffer[];
   /** A worker for an attempt of an earlier daemon: its own, if that exists and is free. */
-  forAdopted(journal: JournalStarting, isLocal: boolean): Worker | undefined;
+  forAdopted(journal: JournalStarting, takesSlot: boolean): Worker | undefined;
   /** Adds a worker that was read from the store, unless it already exists. */
   restore(stored: StoredWorker): void;
   remove(worker: Worker): void;
@@ -197,10 +197,10 @@ function driverMethods(
       for (const offer of offers) addDriverWorkers(state, offer, createdAt);
     },
     offers: () => state.offers,
-    forAdopted({ worker, driver }, isLocal) {
+    forAdopted({ worker, driver }, takesSlot) {
       const original = workers.get(worker);
       if (original !== undefined && original.task === undefined) return original;
-      if (isLocal) return slotFor(state, worker);
+      if (takesSlot) return slotFor(state, worker);
       // The driver's maximum may have been lowered, but the attempt must still count against it.
       const [other] = groups.get(driver ?? "")?.free ?? [];
       return other;

@@ -55,7 +55,8 @@ export interface StartGate {
 
 export function createStartGate(deps: StartGateDeps): StartGate {
   const { ports, members, unrecorded } = deps;
-  const common = ({ type }: TaskSpec): StartFacts => ({
+  const common = ({ type, hours }: TaskSpec): StartFacts => ({
+    hoursInMs: hours && hoursInMs(ports, hours),
     isTypePaused: deps.named.get("pause", type) !== undefined,
     now: ports.clock.now(),
     time: members.time,
@@ -88,6 +89,20 @@ export function createStartGate(deps: StartGateDeps): StartGate {
       });
     },
   };
+}
+
+function hoursInMs(
+  { calendar, clock }: EnginePorts,
+  { from, to, timezone }: NonNullable<TaskSpec["hours"]>,
+): number {
+  const minutes = calendar.timetable({
+    when: `* ${from}-${to - 1} * * *`,
+    timezone,
+    seed: "",
+    anchor: 0,
+  });
+  const now = clock.now();
+  return (minutes.next(now - 60_000) ?? now) - now;
 }
 
 function hasPermit({ named }: StartGateDeps, record: TaskRecord): boolean {

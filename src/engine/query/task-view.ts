@@ -175,12 +175,21 @@ function reasonFor(
   if (state === "HELD") return deps.startGate.heldReason(record) ?? null;
   const { spec, value } = record.decided;
   if (state === "LOST" && value.phase !== "CLOSED") return givenUpReason;
-  if (state === "SCHEDULED") return value.n > 0 && !group ? whyDelayed(deps, record) : null;
+  if (state === "SCHEDULED") return whyScheduled(deps, record, group);
   if (state === "BLOCKED")
     return deps.stalls.explain(record.id, `waiting for ${describeDependencies(unended(spec))}`);
   if (isFinal(state)) return null;
   if (value.phase === "OPEN" && value.restored === "active") return restoredReason;
   return jobStatusOf(record.job, value) || whyUnfinished(deps, record, state, group);
+}
+
+function whyScheduled(deps: PresenterDeps, record: TaskRecord, group?: GroupView): string | null {
+  const {
+    spec: { hours },
+    value,
+  } = record.decided;
+  if (hours) return `it starts only from ${hours.from}:00 to ${hours.to}:00 (${hours.timezone})`;
+  return value.n > 0 && !group ? whyDelayed(deps, record) : null;
 }
 
 /** A member of a paused group is restrained without being WAITING. */

@@ -13,6 +13,7 @@ import type { EnginePorts, EngineOptions } from "../base/ports.ts";
 import { noLease, type Leases } from "../consensus/leases.ts";
 import type { Completer } from "../dispatch/complete.ts";
 import type { Drivers } from "../drivers/drivers.ts";
+import { takesSlots } from "../drivers/offers.ts";
 import type { Runs } from "../execution/runs.ts";
 import type { UnrecordedAttempts } from "../execution/unrecorded-attempts.ts";
 import type { Worker, Workers } from "../execution/workers.ts";
@@ -245,7 +246,7 @@ export function reserve(
 ): Worker | undefined {
   // An unrecorded attempt has had its worker since before it could be adopted.
   const held = unrecorded.has(id) ? workers.busyWith(id, journal.reserved) : undefined;
-  const worker = held ?? workers.forAdopted(journal, drivers.of(journal).traits.isLocal);
+  const worker = held ?? workers.forAdopted(journal, takesSlots(drivers.of(journal)));
   if (worker !== undefined) workers.occupy(worker, id, journal.reserved);
   else workers.ledger.take(journal.reserved);
   return worker;

@@ -16,6 +16,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { TypeVersions } from "../replica/type-versions.ts";
 import { checkedSpec } from "../submission/checked-spec.ts";
 import { assertQueueNotFull } from "../submission/submit.ts";
+import { taskToSubmit, withHours } from "./imported-runs.ts";
 import { whyUnrunnable } from "./why-unrunnable.ts";
 
 interface RunPlannerDeps {
@@ -105,7 +106,8 @@ async function check(
   const { definition, updatedBy } = schedule;
   try {
     assertQueueNotFull(deps);
-    return { spec: await checkedSpec(deps, definition.task, updatedBy) };
+    const spec = await checkedSpec(deps, taskToSubmit(deps.members, definition), updatedBy);
+    return { spec: withHours(spec, definition) };
   } catch (error) {
     if (!(error instanceof BlanketError) || errorKinds[error.code] === "unavailable") throw error;
     const notify = ruleOf(deps, schedule);

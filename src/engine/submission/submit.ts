@@ -133,6 +133,7 @@ async function copyOf(
     typeVersion: _version,
     resumes: _resumes,
     startBy: _startBy,
+    hours: _hours,
     ...rest
   } = own;
   const after =

@@ -27,6 +27,8 @@ export interface Output {
   createLogs(): void;
   /** Moves the logs into the directory now, for a daemon that looks nowhere else. */
   reveal(): void;
+  /** Whether some process may still write to it. */
+  isHeld(): boolean;
   /**
    * Call it when the run's processes are gone. Writes the rest, moves the logs into the directory
    * and calls `done`, at once if there is nothing to wait for.
@@ -127,6 +129,7 @@ function open(pipes: Pipes | undefined, opening: Opening, isLive: boolean): Outp
   return {
     ends: pair?.pipes.map(({ writeEnd }) => writeEnd ?? -1) ?? opened,
     createLogs,
+    isHeld: () => pair?.isHeld() === true,
     reveal() {
       createLogs();
       if (isLive && moveLogsIn(directory))
@@ -185,6 +188,7 @@ function inherited(directory: string, standbys: readonly ProcessStat[]): Output 
   return {
     ends: [],
     createLogs: () => undefined,
+    isHeld: () => standbys.some(isStill),
     reveal: () => void moveLogsIn(directory),
     close(done) {
       const untilMs = performance.now() + limits.keeperStandbyWaitMs;

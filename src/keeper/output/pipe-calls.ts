@@ -11,6 +11,8 @@ export interface PipeCalls {
   openWriteEnd(pipe: number): number;
   /** Whether the pipe is empty and has no writers. */
   isEnded(pipe: number): boolean;
+  /** Whether the pipe has no writers. */
+  isHungUp(pipe: number): boolean;
   /** A file in memory, which needs no disk space and disappears with its last descriptor. */
   memoryFile(name: string): number;
   seekToEnd(file: number): void;
@@ -32,13 +34,14 @@ export interface PipeWatch {
   close(): void;
 }
 
-/** From fcntl.h, sys/mman.h, sys/ioctl.h and unistd.h. */
+/** From fcntl.h, sys/mman.h, sys/ioctl.h, poll.h and unistd.h. */
 const closeOnExec = 0o2_000_000;
 const pipeFlags = closeOnExec | fileConstants.O_NONBLOCK;
 const memoryFileCloseOnExec = 1;
 const spliceWithoutWaiting = 2;
 const unreadBytesRequest = 0x54_1b; // FIONREAD
 const fromEnd = 2;
+const hungUp = 0x10; // POLLHUP
 
 /** Linux's default limit on the size of a pipe. */
 const spliceBytesMax = 1024 * 1024;
@@ -55,6 +58,7 @@ export function createPipeCalls(koffi: Koffi): PipeCalls {
   );
   const openAt = library.func("int openat(int directory, const char *name, int flags)");
   const read = library.func("long read(int fd, void *bytes, size_t count)");
+  const poll = library.func("int poll(void *files, ulong count, int timeoutMs)");
   const numbers = Buffer.alloc(8);
   const discarded = Buffer.allocUnsafeSlow(4_096);
   const ownFiles = openSync("/proc/self/fd", fileConstants.O_RDONLY | fileConstants.O_DIRECTORY);
@@ -78,6 +82,11 @@ export function createPipeCalls(koffi: Koffi): PipeCalls {
     openWriteEnd: (pipe) =>
       checked(openAt(ownFiles, String(pipe), fileConstants.O_WRONLY | closeOnExec)),
     isEnded: (pipe) => read(pipe, discarded, discarded.length) === 0,
+    isHungUp(pipe) {
+      // A struct pollfd that asks for no events.
+      numbers.fill(0).writeInt32LE(pipe);
+      return poll(numbers, 1, 0) === 1 && (numbers.readInt16LE(6) & hungUp) !== 0;
+    },
     memoryFile: (name) => checked(memfd(name, memoryFileCloseOnExec)),
     seekToEnd: (file) => void lseek(file, 0, fromEnd),
     unreadBytes: (pipe) =>

@@ -13,6 +13,8 @@ export interface PipePair {
   readonly pipes: readonly Pipe[];
   /** Sets the logs that the standby would write to. */
   note(paths: readonly string[], isMasked: boolean): void;
+  /** Whether another process holds a write end. */
+  isHeld(): boolean;
   /** Returns the pair to the pool. Its pumps must be drained. */
   release(): void;
 }
@@ -87,7 +89,7 @@ export function createPipePool(calls: PipeCalls, startHelper: HelperStarter): Pi
   }
 
   function create(): Pair {
-    const pair = emptyPair(() => release(pair));
+    const pair = emptyPair(calls, () => release(pair));
     try {
       pair.noteFile = calls.memoryFile(standbyName);
       const stray = (pipe: Pipe) => (idle.has(pair) ? retire(pair) : reopen(calls, pipe));
@@ -128,7 +130,7 @@ function isUseless({ pipes, standby, heldSinceMs = Infinity }: Pair): boolean {
   return isBroken || performance.now() - heldSinceMs > heldMsMax;
 }
 
-function emptyPair(released: () => void): Pair {
+function emptyPair(calls: PipeCalls, released: () => void): Pair {
   const pair: Pair = {
     pipes: [],
     noteFile: undefined,
@@ -140,6 +142,7 @@ function emptyPair(released: () => void): Pair {
       if (bytes < noteBytes) ftruncateSync(pair.noteFile ?? -1, bytes);
       noteBytes = bytes;
     },
+    isHeld: () => pair.pipes.some((pipe) => hasWriter(calls, pipe)),
     release() {
       // Overwriting the start is cheaper than freeing the file's memory and allocating it again.
       codeOf(() => writeSync(pair.noteFile ?? -1, idleNote, 0));
@@ -171,6 +174,15 @@ function closePair({ pipes, noteFile }: Pair): void {
     if (writeEnd !== undefined) closeSync(writeEnd);
   }
   if (noteFile !== undefined) closeSync(noteFile);
+}
+
+/** Unlike `reopen`, it reads nothing, because the run's output may still be in the pipe. */
+function hasWriter(calls: PipeCalls, pipe: Pipe): boolean {
+  if (pipe.writeEnd !== undefined) closeSync(pipe.writeEnd);
+  pipe.writeEnd = undefined;
+  const isHungUp = calls.isHungUp(pipe.readEnd);
+  codeOf(() => (pipe.writeEnd = calls.openWriteEnd(pipe.readEnd)));
+  return !isHungUp;
 }
 
 /**

@@ -24,6 +24,10 @@ export interface ProcessScan {
   members(run: Run): readonly ProcessStat[];
   /** What carries the nonce of one of these runs, at the price of one walk for all of them. */
   marked(runs: readonly Run[]): readonly number[];
+  /** Keeps other runs from killing the orphans that this run may have left, unmarked ones too. */
+  spare(run: Run): void;
+  /** This orphan has ended. */
+  forget(pid: number): void;
 }
 
 export interface Survivors {
@@ -37,8 +41,10 @@ export function createProcessScan(
   { byPid, liveByNonce }: RunTable,
   keeperPid: number,
   adoptsOrphans: boolean,
-  isStandby: (pid: number) => boolean,
+  isHelper: (pid: number) => boolean,
 ): ProcessScan {
+  const spared = new Set<number>();
+  const isOfNoRun = (pid: number): boolean => isHelper(pid) || spared.has(pid);
   const readChildren = adoptsOrphans ? createChildrenReader(keeperPid) : undefined;
 
   /** Undefined: it ended before it could be told. */
@@ -47,7 +53,7 @@ export function createProcessScan(
       return run.isChild ? run.exit === undefined : process.startTicks === run.startTicks;
     }
     if (byPid.has(process.pid) || process.startTicks < (run.startTicks ?? 0)) return false;
-    if (isStandby(process.pid)) return false;
+    if (isOfNoRun(process.pid)) return false;
     if (isInGroup(run, process)) return true;
     if (run.control !== undefined) return false;
     const nonce = nonceOf(process.pid);
@@ -65,7 +71,7 @@ export function createProcessScan(
     for (let before = -1; dead.size > before;) {
       before = dead.size;
       for (const pid of readChildren()) {
-        if (pid === run.pid || byPid.has(pid) || isStandby(pid) || dead.has(pid)) continue;
+        if (pid === run.pid || byPid.has(pid) || isOfNoRun(pid) || dead.has(pid)) continue;
         const nonce = nonceOf(pid);
         const orphan = readProcess(pid);
         if (orphan === undefined || !isLive(orphan)) dead.add(pid);
@@ -80,27 +86,41 @@ export function createProcessScan(
     members(run) {
       if (run.isGone) return [];
       if (readChildren === undefined || !run.isChild) return scan.survivors(run).processes;
-      const isOthers = (pid: number) => pid !== run.pid && (byPid.has(pid) || isStandby(pid));
+      const isOthers = (pid: number) => pid !== run.pid && (byPid.has(pid) || isOfNoRun(pid));
       const children = readChildren().filter((pid) => !isOthers(pid));
       return treesOf(run, children);
     },
-    survivors(run) {
-      const { processes, isWhole } = listProcesses();
-      const living = processes.filter((process) => isLive(process) && process.pid !== keeperPid);
-      const roots: ProcessStat[] = [];
-      const untold: ProcessStat[] = [];
-      for (const process of living) {
-        const belongsTo = belongs(run, process);
-        if (belongsTo === true) roots.push(process);
-        else if (belongsTo === undefined) untold.push(process);
-      }
-      const isNoneMissed = isWhole || (run.isChild && !mayHaveLeftBehind(run));
-      const areAll = isNoneMissed && (untold.length === 0 || !mayBeOrphans(untold, living));
-      return { processes: withDescendants(roots, living), areAll };
-    },
+    survivors: (run) => survivorsOf(run, keeperPid, belongs, mayHaveLeftBehind),
     marked,
+    spare(run) {
+      const children = readChildren?.().filter((pid) => !isOfNoRun(pid) && !byPid.has(pid)) ?? [];
+      const others = [...liveByNonce.values()].filter((other) => other !== run);
+      for (const orphan of children.flatMap((pid) => readProcess(pid) ?? []))
+        if (!others.some((other) => isKnownToBelong(other, orphan))) spared.add(orphan.pid);
+    },
+    forget: (pid) => void spared.delete(pid),
   };
   return scan;
+}
+
+function survivorsOf(
+  run: Run,
+  keeperPid: number,
+  belongs: (run: Run, process: ProcessStat) => boolean | undefined,
+  mayHaveLeftBehind: ProcessScan["mayHaveLeftBehind"],
+): Survivors {
+  const { processes, isWhole } = listProcesses();
+  const living = processes.filter((process) => isLive(process) && process.pid !== keeperPid);
+  const roots: ProcessStat[] = [];
+  const untold: ProcessStat[] = [];
+  for (const process of living) {
+    const belongsTo = belongs(run, process);
+    if (belongsTo === true) roots.push(process);
+    else if (belongsTo === undefined) untold.push(process);
+  }
+  const isNoneMissed = isWhole || (run.isChild && !mayHaveLeftBehind(run));
+  const areAll = isNoneMissed && (untold.length === 0 || !mayBeOrphans(untold, living));
+  return { processes: withDescendants(roots, living), areAll };
 }
 
 function marked(runs: readonly Run[]): readonly number[] {

@@ -11,6 +11,8 @@ export const nonceVariable = "BLANKET_RUN_NONCE";
  * to no run: it may serve others too, as the holder of rootless podman's user namespace does.
  */
 export const sharedNoncePrefix = "shared-";
+/** Starts the nonce of a run that spares its descendants, so that no other run kills them. */
+export const sparingNoncePrefix = `${sharedNoncePrefix}spared-`;
 
 /** What `/proc` says of one process; undefined when there is none. */
 export function readProcess(pid: number): ProcessStat | undefined {

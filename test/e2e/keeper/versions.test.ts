@@ -76,6 +76,7 @@ const hello = {
   limits: true,
   controls: true,
   queues: true,
+  spares: true,
 } as const;
 
 describe("a keeper that says nothing", () => {

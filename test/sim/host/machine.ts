@@ -13,6 +13,7 @@ import type { Control } from "../../../src/ports/control/control.ts";
 import type { Courier } from "../../../src/ports/courier.ts";
 import type { Driver } from "../../../src/ports/driver.ts";
 import type { Log } from "../../../src/ports/log.ts";
+import type { Runner } from "../../../src/ports/runner.ts";
 import type { StoreOperation } from "../../../src/ports/store.ts";
 import { createMemoryFiles, type MemoryFiles } from "../../doubles/memory-files.ts";
 import { createPlainMetrics, type PlainMetrics } from "../../doubles/plain-metrics.ts";
@@ -123,7 +124,7 @@ export interface MachineOptions {
   readonly channels?: Readonly<Record<string, ChannelConfig>>;
   readonly courier?: Courier;
   /** Opens the configured drivers, at each start of the daemon. */
-  readonly drivers?: ((clock: Clock) => readonly Driver[]) | undefined;
+  readonly drivers?: ((clock: Clock, runner: Runner) => readonly Driver[]) | undefined;
   readonly borrowing?: Pick<EngineOptions, "temporary" | "allocations" | "name">;
   /** How wrong its wall clock is, and how fast its steady one. */
   readonly aheadMs: number;
@@ -196,8 +197,11 @@ export function createMachine(ground: Ground, options: MachineOptions): Machine 
           createNodeCipher({ random }, () => [sha256(text + salt)]),
       },
       store,
-      runner: connectRunner(timeline, keeper, process, lagMs, clock),
-      drivers: options.drivers?.(clock.of(process)) ?? [],
+      ...withDrivers(
+        connectRunner(timeline, keeper, process, lagMs, clock),
+        clock.of(process),
+        options,
+      ),
       files: onDisk(files, disk, process),
       types: createSimTypes(options.types),
       log,
@@ -373,4 +377,8 @@ const hostStatus = {
 /** Of one length, as real ones are: users may name a node by the beginning of its id. */
 function idOf(name: string, identity: number): NodeId {
   return `${name}.${identity.toString(36)}` as NodeId;
+}
+
+function withDrivers(runner: Runner, clock: Clock, { drivers }: MachineOptions) {
+  return { runner, drivers: drivers?.(clock, runner) ?? [] };
 }

@@ -1,13 +1,13 @@
 /** What the CLI says about a schedule that a real engine reports as HELD. */
 import { expect, test } from "vitest";
 
-import { scheduleOf } from "../../../src/cli/schedule/crontab-schedules.ts";
+import { scheduleOf } from "../../../src/cli/crontab/crontab-schedules.ts";
 import { lastRunOf } from "../../../src/cli/schedule/describe.ts";
 import { readPolicies } from "../../../src/cli/schedule/policy-flags.ts";
 import { explainSchedule } from "../../../src/cli/schedule/why.ts";
+import { importedCommand } from "../../../src/core/schedule/imported.ts";
 import { scheduleDefaults } from "../../../src/core/schedule/schedule.ts";
 import { scheduleFindings } from "../../../src/present/health/cluster.ts";
-import { importedCommand } from "../../../src/present/schedule.ts";
 import { startVirtualCluster } from "../../support/virtual-cluster.ts";
 
 test("why and doctor name the missing quorum", async () => {

@@ -53,6 +53,7 @@ const keeperHello = {
   limits: false,
   controls: false,
   queues: false,
+  spares: false,
 } as const;
 
 const keeperLines: readonly KeeperLine[] = [
@@ -68,6 +69,7 @@ const keeperLines: readonly KeeperLine[] = [
     limits: true,
     controls: true,
     queues: true,
+    spares: true,
   },
   { ...keeperHello, leases: false },
   { kind: "started", ...name, pid: 8, at: 4 },
@@ -164,6 +166,7 @@ function brokenOf(lines: readonly object[]): string[] {
             "masks",
             "controls",
             "queues",
+            "spares",
             "masked",
             "users",
             "user",

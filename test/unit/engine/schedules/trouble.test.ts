@@ -188,16 +188,6 @@ describe("a run that cannot start", () => {
     expect(runs).toHaveLength(starts);
   });
 
-  test("waits for its slot if it is an imported cron job", async () => {
-    const { schedule, at, pass, runs } = await start();
-    await at((control) => control.cordon("rabbit", true));
-    await schedule({ when: "@every 10m", catchUp: "none" }, { labels: { crontab: "stdin" } });
-    await pass(15 * minute);
-    await at((control) => control.cordon("rabbit", false));
-    await pass(5 * second);
-    expect(runs).toHaveLength(1);
-  });
-
   test("does not start late after a restart, and is reported as missed", async () => {
     const {
       schedule,

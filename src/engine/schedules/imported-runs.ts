@@ -1,0 +1,29 @@
+import { crontabDriverName } from "../../core/driver/names.ts";
+import { hasTags } from "../../core/placement/eligible.ts";
+import { originLabel, parseHours } from "../../core/schedule/imported.ts";
+import type { ScheduleDefinition, TaskTemplate } from "../../core/schedule/schedule.ts";
+import type { TaskSpec } from "../../core/task/spec.ts";
+import type { Members } from "../membership/members.ts";
+
+/**
+ * The task that a schedule submits. An imported job gets its driver here and not from the import,
+ * so that the jobs of earlier releases get it too, and a node of such a release still runs its own.
+ */
+export function taskToSubmit(members: Members, { task }: ScheduleDefinition): TaskTemplate {
+  const isPlain = (task.driver ?? task.image ?? task.resources ?? task.gang) === undefined;
+  if (task.labels?.[originLabel] === undefined || task.type !== "bash_task" || !isPlain)
+    return task;
+  const isOffered = members.all().some(({ member, status }) => {
+    const jobs = member.drivers?.find(({ name }) => name === crontabDriverName)?.jobs;
+    return status !== "retired" && jobs !== undefined && hasTags(task.tags, new Set(jobs.tags));
+  });
+  return isOffered ? { ...task, driver: crontabDriverName } : task;
+}
+
+/** Cron ignores `START_HOURS_RANGE`. Only anacron's jobs catch up. */
+export function withHours(spec: TaskSpec, { catchUp, timezone }: ScheduleDefinition): TaskSpec {
+  const hours = parseHours(spec.environment["START_HOURS_RANGE"]);
+  const isAnacron = spec.driver === crontabDriverName && catchUp !== "none";
+  const isLimited = isAnacron && hours !== undefined && hours.to - hours.from < 24;
+  return isLimited ? { ...spec, hours: { ...hours, timezone } } : spec;
+}
