@@ -25,6 +25,8 @@ const layers = {
       "adapters",
       "node",
     ],
+    // Webhooks follow the same proxy variables as the CLI.
+    files: ["client/proxy.ts"],
     packages: [],
     builtins: true,
   },
@@ -123,7 +125,7 @@ const layerRules = Object.entries(layers).flatMap(([folder, allowed]) => [
     name: `${folder}-imports-only-its-layers`,
     severity: "error",
     from: { path: `^src/${folder}/`, pathNot: "^src/cli/commands/(node|config|web)\\.ts$" },
-    to: { path: "^src/", pathNot: `^src/(${allowed.src.join("|")})/` },
+    to: { path: "^src/", pathNot: [`^src/(${allowed.src.join("|")})/`, ...(allowed.files ?? []).map((file) => `^src/${file}$`)] },
   },
   {
     name: `${folder}-imports-only-its-packages`,

@@ -1,5 +1,5 @@
 import type { ChannelTest, ChannelView } from "../core/notify/view.ts";
-import { apiOf } from "./api/call.ts";
+import { apiOf, noTimeout } from "./api/call.ts";
 import type { Http } from "./http.ts";
 
 export interface ChannelRequests {
@@ -12,6 +12,6 @@ export function channelRequests(http: Http): ChannelRequests {
   const api = apiOf(http);
   return {
     channels: () => api("GET /channel/"),
-    testChannel: (name) => api("POST /channel/:name/test", { name }),
+    testChannel: (name) => api("POST /channel/:name/test", { name }, undefined, noTimeout),
   };
 }

@@ -2,6 +2,9 @@
 // but would run the task without them. So a spec lists the features that it requires, and nodes
 // announce the features that they support.
 
+/** The event `output`, and `after_failures`. */
+export const alertsFeature = "alerts";
+
 /** A task requires it from its first checkpoint with files. */
 export const checkpointFilesFeature = "checkpoint-files";
 
@@ -50,6 +53,7 @@ export const supportedFeatures: readonly string[] = [
   repeatedHoldFeature,
   takeoverFeature,
   "restore",
+  alertsFeature,
 ];
 
 /** A spec, or anything else that may require features. */

@@ -90,7 +90,7 @@ export function createNodeServices(
     summaries,
     named,
     typeVersions,
-    noticeIndex: lifecycle.add(createNoticeIndex(named)),
+    noticeIndex: lifecycle.add(createNoticeIndex(named, () => ports.clock.now())),
     statsHistory: lifecycle.add(createStatsHistory(ports.clock)),
     secrets,
     trie,

@@ -16,13 +16,14 @@ export type ScheduleServices = ReturnType<typeof createScheduleServices>;
 
 export function createScheduleServices(named: NamedServices) {
   const { lifecycle } = named;
+  const runHistory = createRunHistory(named);
   const services = {
     ...named,
     scheduleClock: lifecycle.add(createScheduleClock(named)),
-    runHistory: createRunHistory(named),
+    runHistory,
     runPlanner: createRunPlanner(named),
     delivery: createOutboxDelivery(named),
-    notifier: lifecycle.add(createNotifier(named)),
+    notifier: lifecycle.add(createNotifier({ ...named, runHistory })),
     currentStats: createCurrentStats(named),
   };
   const advancer = createAdvancer(services);

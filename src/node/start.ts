@@ -18,6 +18,7 @@ import { enterLeaf } from "../adapters/runner-keeper/cgroup-leaf.ts";
 import { createKeeperRunner } from "../adapters/runner-keeper/runner-keeper.ts";
 import { createTomlTypes } from "../adapters/types-toml/types-toml.ts";
 import { timetable } from "../calendar/calendar.ts";
+import { proxyFor } from "../client/proxy.ts";
 import { shippedWeb, webDirectory } from "../config/web-files.ts";
 import { withKeyring, type KeptCluster } from "../contract/config/cluster.ts";
 import type { NodeConfig, NodeOptions, RunningNode } from "../contract/config/config.ts";
@@ -236,7 +237,7 @@ async function openPorts(
     clock,
     random,
     calendar: { timetable },
-    courier: createCourier({ clock }),
+    courier: createCourier({ clock, proxyFor: (url) => proxyFor(url, environment) }),
     publish: queues.publish,
     cipher: createNodeCipher({ random }, () => knownSecrets(keyring.read())),
     network,

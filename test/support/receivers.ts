@@ -31,7 +31,8 @@ export async function startHttpReceiver(
 
 /**
  * An SMTP server on loopback that accepts the password `hunter2`, even without TLS, and refuses
- * recipients named `nobody`. Like a careless server, it quotes a wrong password.
+ * recipients named `nobody` for good and `full` for now. Like a careless server, it quotes a wrong
+ * password.
  */
 export async function startMailReceiver({ certificate, key }: Certificate, options = {}) {
   const mails = [];
@@ -48,8 +49,11 @@ export async function startMailReceiver({ certificate, key }: Certificate, optio
       if (password === "hunter2") done(null, { user: username });
       else done(new Error(`${password} is wrong`));
     },
-    onRcptTo: ({ address }, _session, done) =>
-      done(address.startsWith("nobody@") ? new Error("no such user") : undefined),
+    onRcptTo({ address }, _session, done) {
+      if (address.startsWith("full@"))
+        done(Object.assign(new Error("full"), { responseCode: 452 }));
+      else done(address.startsWith("nobody@") ? new Error("no such user") : undefined);
+    },
     async onData(stream, { secure, user, envelope }, done) {
       const raw = await text(stream);
       mails.push({ raw, secure, user, to: envelope.rcptTo.map(({ address }) => address) });

@@ -1,38 +1,56 @@
 import { once } from "node:events";
 import { Socket } from "node:net";
+import { domainToASCII } from "node:url";
 
 import { createTransport } from "nodemailer";
 
-import type { MailChannel } from "../../core/notify/channel.ts";
+import { bareAddress, type MailChannel } from "../../core/notify/channel.ts";
 import { messageText } from "../../core/notify/formats.ts";
 import type { Message } from "../../core/notify/message.ts";
+import { Refusal } from "../../ports/courier.ts";
+
+/** Nodemailer's error for one recipient, or for the whole mail. */
+interface SmtpError extends NodeJS.ErrnoException {
+  readonly responseCode?: number | undefined;
+  readonly response?: string | undefined;
+  readonly rejectedErrors?: readonly SmtpError[] | undefined;
+  readonly recipient?: string | undefined;
+}
 
 export async function sendMail(
   channel: MailChannel,
   message: Message,
   signal: AbortSignal,
+  handedOver: () => void,
 ): Promise<void> {
   // Nodemailer's timeouts are for single steps. With the socket, the whole try can be ended.
   const socket = new Socket().unref();
-  const timeout = once(signal, "abort").then(() => "timeout" as const);
-  try {
-    const sent = await Promise.race([submit(channel, message, socket), timeout]);
-    if (sent === "timeout") throw new Error("timeout");
-    // Nodemailer reports success if the server accepts any one recipient.
-    const [refusal] = sent.rejectedErrors ?? [];
-    if (sent.rejected.length > 0) {
-      const count = `${sent.rejected.length} of ${channel.to.length} recipients`;
-      throw new Error(`the server refused ${count}: ${refusal?.response ?? "no reason given"}`);
-    }
-  } catch (error) {
-    // oxlint-disable-next-line preserve-caught-error -- The cause may contain the password.
-    throw new Error(describe(channel, error as NodeJS.ErrnoException));
-  } finally {
-    socket.destroy();
-  }
+  const timeout = once(signal, "abort").then(() => Promise.reject(new Error("timeout")));
+  // It reports success if the server accepts any one recipient.
+  const refusals = await Promise.race([submit(channel, message, socket, handedOver), timeout])
+    .then(
+      (sent): readonly SmtpError[] => sent.rejectedErrors ?? [],
+      (error: SmtpError) =>
+        error.rejectedErrors ?? Promise.reject(new Error(describe(channel, error))),
+    )
+    .finally(() => socket.destroy());
+  if (refusals.length === 0) return;
+  const refused = new Set(refusals.map(({ recipient = "" }) => comparable(recipient)));
+  const accepted = channel.to.filter((one) => !refused.has(comparable(one)));
+  const temporary = refusals.find(({ responseCode = 0 }) => responseCode < 500);
+  const count = `${refusals.length} of ${channel.to.length} recipients`;
+  const reason = masked(channel, (temporary ?? refusals[0])?.response ?? "no reason given");
+  throw new Refusal(`the server refused ${count}: ${reason}`, { isFinal: !temporary, accepted });
 }
 
-function submit(channel: MailChannel, message: Message, socket: Socket) {
+/** Nodemailer sends a domain in Punycode. */
+function comparable(address: string): string {
+  return bareAddress(address)
+    .toLowerCase()
+    .replace(/[^@]*$/, (domain) => domainToASCII(domain));
+}
+
+function submit(channel: MailChannel, message: Message, socket: Socket, handedOver: () => void) {
   const { host, port, tls, ca, login, from, to } = channel;
   const transport = createTransport({
     socket,
@@ -46,6 +64,10 @@ function submit(channel: MailChannel, message: Message, socket: Socket) {
     disableFileAccess: true,
     disableUrlAccess: true,
   });
+  transport.use("stream", (mail, done) => {
+    mail.message.processFunc((content) => content.once("end", handedOver));
+    done();
+  });
   return transport.sendMail({
     from,
     to: [...to],
@@ -57,18 +79,23 @@ function submit(channel: MailChannel, message: Message, socket: Socket) {
   });
 }
 
-/** A server may quote the credentials, plain or in base64, in its response. */
-function describe({ login }: MailChannel, error: NodeJS.ErrnoException): string {
+function describe(channel: MailChannel, error: SmtpError): string {
   if (error.syscall !== undefined) {
     return `the connection failed: ${/\bE[A-Z_]{3,}\b/.exec(error.message)?.[0] ?? error.code}`;
   }
-  if (login === undefined) return error.message;
+  if (error.code !== "ESOCKET" || !/certificate/i.test(error.message))
+    return masked(channel, error.message);
+  const plain = channel.login === undefined ? ', or tls = "none" for a local server' : "";
+  const problem = error.message.replace(/[;:].*/s, "");
+  return `the server's certificate is not trusted (${problem}); set ca to its file${plain}`;
+}
+
+/** A server may quote the credentials, plain or in base64, in its response. */
+function masked({ login }: MailChannel, response: string): string {
+  if (login === undefined) return response;
   const { user, password } = login;
   const encoded = [`\0${user}\0${password}`, password].map((text) =>
     Buffer.from(text).toString("base64"),
   );
-  return [...encoded, password].reduce(
-    (text, secret) => text.replaceAll(secret, "***"),
-    error.message,
-  );
+  return [...encoded, password].reduce((text, secret) => text.replaceAll(secret, "***"), response);
 }

@@ -1,51 +1,101 @@
 import { createHmac } from "node:crypto";
-import { request as httpRequest, STATUS_CODES } from "node:http";
-import { request as httpsRequest } from "node:https";
+import http, { type IncomingMessage, type OutgoingHttpHeaders, STATUS_CODES } from "node:http";
+import https from "node:https";
 
-import type { WebhookChannel } from "../../core/notify/channel.ts";
-import { slackPayload } from "../../core/notify/formats.ts";
+import { limits } from "../../core/limits.ts";
+import type { HeartbeatChannel, WebhookChannel } from "../../core/notify/channel.ts";
+import { webhookBody } from "../../core/notify/chat.ts";
 import type { Message } from "../../core/notify/message.ts";
+import { Refusal } from "../../ports/courier.ts";
+
+interface CallFacts {
+  readonly now: number;
+  readonly signal: AbortSignal;
+  readonly proxy: string | undefined;
+}
 
 /**
- * Posts a message. It follows no redirect and reads no response body, and its errors hold only
+ * Sends a message. It follows no redirect and reads no response body, and its errors hold only
  * codes, because the URL is often the secret.
  * @see https://www.standardwebhooks.com
  */
-export async function post(
-  { url, secret, format }: WebhookChannel,
+export async function call(
+  channel: WebhookChannel | HeartbeatChannel,
   message: Message,
-  now: number,
-  signal: AbortSignal,
+  facts: CallFacts,
 ): Promise<void> {
-  const body = JSON.stringify(format === "slack" ? slackPayload(message) : message);
+  // Every monitor takes a GET, and some take nothing else.
+  const { body, headers } = channel.kind === "webhook" ? contentOf(channel, message, facts) : {};
+  const all = { "user-agent": "blanket", ...headers, ...channel.headers };
+  const response = await request(channel.url, all, body, facts);
+  const { statusCode: status = 0 } = response;
+  if (status >= 200 && status < 300) return;
+  const problem = `the receiver responded with ${status} ${STATUS_CODES[status] ?? ""}`.trim();
+  const retryAfterMs = delayOf(response.headers["retry-after"] ?? "", facts.now);
+  throw new Refusal(problem + adviceOn(status, body), { isFinal: status === 410, retryAfterMs });
+}
+
+function contentOf(
+  { secret, format }: WebhookChannel,
+  message: Message,
+  { now }: CallFacts,
+): { readonly body?: string; readonly headers?: OutgoingHttpHeaders } {
+  const body = webhookBody(format, message);
   const timestamp = String(Math.floor(now / 1_000));
+  // ntfy reads a header that is encoded as in a mail (RFC 2047).
+  const title = `=?UTF-8?B?${Buffer.from(message.title).toString("base64")}?=`;
   const headers = {
-    "content-type": "application/json",
-    "user-agent": "blanket",
+    ...(format === "ntfy"
+      ? { "content-type": "text/plain; charset=utf-8", title }
+      : { "content-type": "application/json" }),
     "webhook-id": message.id,
     "webhook-timestamp": timestamp,
     ...(secret && { "webhook-signature": sign(secret, `${message.id}.${timestamp}.${body}`) }),
   };
-  const status = await new Promise<number>((resolve, reject) => {
-    const send = url.startsWith("https:") ? httpsRequest : httpRequest;
-    const request = send(url, { method: "POST", headers, signal, agent: false }, (response) => {
-      resolve(response.statusCode ?? 0);
+  return { body, headers };
+}
+
+function request(
+  url: string,
+  headers: OutgoingHttpHeaders,
+  body: string | undefined,
+  { signal, proxy }: CallFacts,
+): Promise<IncomingMessage> {
+  const protocol = url.startsWith("https:") ? https : http;
+  // The agent's timeout ends the wait for a tunnel, before the request has a socket.
+  const tunnel = {
+    proxyEnv: { http_proxy: proxy, https_proxy: proxy },
+    timeout: limits.messageSendMsMax,
+  };
+  const agent = proxy !== undefined && new protocol.Agent(tunnel);
+  const method = body === undefined ? "GET" : "POST";
+  const subject = agent ? "the request through the proxy" : "the request";
+  return new Promise((resolve, reject) => {
+    const sent = protocol.request(url, { method, headers, signal, agent }, (response) => {
+      resolve(response);
       response.destroy();
     });
     // A try in progress must not delay the node's exit; it is repeated after the restart.
-    request.on("socket", (socket) => socket.unref());
-    request.on("error", ({ code }: NodeJS.ErrnoException) =>
-      reject(new Error(`the request failed: ${code ?? "unknown error"}`)),
+    sent.on("socket", (socket) => socket.unref());
+    sent.on("error", ({ code }: NodeJS.ErrnoException) =>
+      reject(new Error(`${subject} failed: ${code ?? "unknown error"}`)),
     );
     // An unexpected protocol upgrade closes the request without a response or an error.
-    request.on("close", () => reject(new Error("the connection closed without a response")));
-    request.end(body);
+    sent.on("close", () => reject(new Error("the connection closed without a response")));
+    sent.end(body);
   });
-  if (status >= 200 && status < 300) return;
-  const advice = status >= 300 && status < 400 ? "; redirects are not followed" : "";
-  throw new Error(
-    `the receiver responded with ${status} ${STATUS_CODES[status] ?? ""}`.trim() + advice,
-  );
+}
+
+/** `Retry-After` is in seconds, or is a date. */
+function delayOf(header: string, now: number): number {
+  const ms = /^[\d.]+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - now;
+  return ms > 0 ? Math.min(Math.ceil(ms), limits.retryAfterMsMax) : 0;
+}
+
+function adviceOn(status: number, body: string | undefined): string {
+  if (status >= 300 && status < 400) return "; redirects are not followed";
+  const isAboutBody = body !== undefined && [400, 413, 415, 422].includes(status);
+  return isAboutBody ? "; check that the channel's format suits this server" : "";
 }
 
 function sign(secret: string, content: string): string {

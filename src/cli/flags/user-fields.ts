@@ -91,12 +91,17 @@ export const userFieldFlags = {
     kind: "texts",
     value: "TRIGGERS",
     summary:
-      "The events to send: success, failure, recovery, lost, missed, overdue, approval. Default: failure, recovery, lost, missed, approval.",
+      "The events to send: success, failure, recovery, lost, missed, overdue, approval, output. Default: failure, recovery, lost, missed, approval.",
   },
   "notify-overdue": {
     kind: "text",
     value: "DURATION",
     summary: "Also send a message if the task waits or runs longer than this.",
+  },
+  "notify-after-failures": {
+    kind: "text",
+    value: "N",
+    summary: "Send a failure only from this many in a row.",
   },
 } as const satisfies FlagTable;
 
@@ -159,14 +164,26 @@ function readOnLost(text: string): OnLost {
 }
 
 function readNotifyFlags(flags: Flags): UserFieldsBody["notify"] {
-  const { notify, "notify-on": on, "notify-overdue": overdue } = flags;
+  const {
+    notify,
+    "notify-on": on,
+    "notify-overdue": overdue,
+    "notify-after-failures": count,
+  } = flags;
   if (notify === undefined) {
-    refuseFlags(flags, ["notify-on", "notify-overdue"], "needs a channel; add --notify CHANNEL");
+    refuseFlags(
+      flags,
+      ["notify-on", "notify-overdue", "notify-after-failures"],
+      "needs a channel; add --notify CHANNEL",
+    );
     return undefined;
   }
   return {
     ...(on === undefined ? {} : { on: readList(on) }),
     to: readList(notify),
+    ...(count !== undefined && {
+      afterFailures: readWholeNumber("--notify-after-failures", count, 1, 1_000_000),
+    }),
     ...(overdue === undefined
       ? {}
       : { overdue: readDurationFlag("--notify-overdue", overdue) / 1_000 }),

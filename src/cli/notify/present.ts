@@ -4,10 +4,12 @@ import type { NotificationView } from "../../core/notify/view.ts";
 import { harmless } from "../../present/harmless.ts";
 
 /** Such as "ops on failure, overdue (1h)". */
-export function describeNotify({ on, to, overdue = 0 }: NotifyView): string {
-  const events = on.map((event) =>
-    event === "overdue" ? `overdue (${formatDuration(overdue * 1_000)})` : event,
-  );
+export function describeNotify({ on, to, overdue = 0, afterFailures }: NotifyView): string {
+  const terms: Partial<Record<string, string>> = {
+    overdue: ` (${formatDuration(overdue * 1_000)})`,
+    ...(afterFailures && { failure: ` (from ${afterFailures} in a row)` }),
+  };
+  const events = on.map((event) => event + (terms[event] ?? ""));
   return harmless(to.length === 0 ? "nobody" : `${to.join(", ")} on ${events.join(", ")}`);
 }
 
@@ -18,7 +20,8 @@ export function describeNotification(message: NotificationView): string {
   const details = {
     pending: error === null ? "pending" : `pending, will retry: ${error}`,
     failed: `given up at ${at}: ${error}`,
-    delivered: `delivered${how} by ${node} at ${at}`,
+    delivered: `delivered${how} by ${node} at ${at}${error === null ? "" : `, but ${error}`}`,
+    withheld: `not sent, because ${error}`,
   };
   return harmless(`${event} to ${channel}: ${details[state]}`);
 }

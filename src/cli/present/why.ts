@@ -65,7 +65,7 @@ function cleanupLines({ cleanups = [] }: Partial<TaskView>): string {
 /** A 0.1.0 node sends no messages. */
 function undelivered({ notifications = [] }: Partial<TaskView>): string {
   return notifications
-    .filter(({ state, error }) => state !== "delivered" && error !== null)
+    .filter(({ state, error }) => state !== "withheld" && error !== null)
     .map((message) => `Message about ${describeNotification(message)}\n`)
     .join("");
 }

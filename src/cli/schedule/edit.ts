@@ -93,7 +93,10 @@ function isEmpty(fields: object): boolean {
 function taskChanges({ task }: ScheduleView, flags: Flags, command: string | undefined): object {
   const { files: _removed, notify, ...others } = readChanges(flags);
   // As for a task, the flags replace the whole rule. A merge patch would keep parts of the old one.
-  const changes = { ...others, ...(notify && { notify: { on: null, overdue: null, ...notify } }) };
+  const changes = {
+    ...others,
+    ...(notify && { notify: { on: null, overdue: null, afterFailures: null, ...notify } }),
+  };
   const { type } = flags;
   const { environment } = changes;
   if (command !== undefined) return { ...changes, ...commandTask(command, { type, environment }) };

@@ -1,9 +1,18 @@
 import { Type, type Static } from "typebox";
 
+import { adviseOnDuration, parseDuration } from "../../core/duration.ts";
 import { isTable } from "../../core/input/is-table.ts";
 import { hasControlCharacter } from "../../core/input/text.ts";
 import { limits } from "../../core/limits.ts";
-import type { ChannelConfig, MailChannel, WebhookChannel } from "../../core/notify/channel.ts";
+import {
+  bareAddress,
+  type ChannelConfig,
+  type Endpoint,
+  type Folding,
+  type MailChannel,
+  type WebhookChannel,
+  webhookFormats,
+} from "../../core/notify/channel.ts";
 import { describeBadChannelName, isChannelName } from "../../core/notify/rule.ts";
 import { isTypeName } from "../../core/task-type/type-name.ts";
 import { checked, type TableReader } from "./checked-table.ts";
@@ -12,20 +21,28 @@ import { checked, type TableReader } from "./checked-table.ts";
 
 const closed = { additionalProperties: false } as const;
 const text = Type.String({ minLength: 1 });
-const kind = Type.Enum(["webhook", "mail", "task"]);
+const kind = Type.Enum(["webhook", "mail", "task", "heartbeat"]);
+const endpoint = { url: text, headers: Type.Optional(Type.Record(Type.String(), Type.String())) };
+const folding = {
+  fold: Type.Optional(Type.Boolean()),
+  remind: Type.Optional(Type.Unsafe<number | string>({ type: ["number", "string"] })),
+};
+const remindDefault = "4h";
 
 const webhook = Type.Object(
   {
     kind,
-    url: text,
+    ...endpoint,
+    ...folding,
     secret: Type.Optional(text),
-    format: Type.Optional(Type.Enum(["json", "slack"])),
+    format: Type.Optional(Type.Enum([...webhookFormats])),
   },
   closed,
 );
 const mail = Type.Object(
   {
     kind,
+    ...folding,
     host: text,
     port: Type.Optional(Type.Integer({ minimum: 1, maximum: 65_535 })),
     tls: Type.Optional(Type.Enum(["auto", "starttls", "implicit", "none"])),
@@ -37,7 +54,8 @@ const mail = Type.Object(
   },
   closed,
 );
-const task = Type.Object({ kind, type: text }, closed);
+const task = Type.Object({ kind, ...folding, type: text }, closed);
+const heartbeat = Type.Object({ kind, ...endpoint }, closed);
 
 export interface ChannelReader extends TableReader {
   /** The text of the file that a key names. */
@@ -78,29 +96,66 @@ function parseChannel(
       return readWebhook(checked(webhook, table, reader), reader);
     case "mail":
       return readMail(checked(mail, table, reader), reader);
+    case "heartbeat":
+      return { kind: "heartbeat", ...readEndpoint(checked(heartbeat, table, reader), reader) };
     case "task": {
-      const { type } = checked(task, table, reader);
+      const { type, ...given } = checked(task, table, reader);
       if (!isTypeName(type)) reader.refuse("type", "type must be the name of a task type.");
-      return { kind: "task", type };
+      return { kind: "task", type, ...readFolding(given, reader) };
     }
   }
 }
 
-function readWebhook(given: Static<typeof webhook>, reader: ChannelReader): WebhookChannel {
-  const { format = "json" } = given;
+function readFolding(
+  { fold, remind }: Pick<Static<typeof task>, "fold" | "remind">,
+  reader: ChannelReader,
+): Folding {
+  if (fold !== true) {
+    return remind === undefined ? {} : reader.refuse("remind", "remind needs fold = true.");
+  }
+  const remindMs = parseDuration(remind ?? remindDefault);
+  if (remindMs !== undefined && remindMs > 0) return { remindMs };
+  const advice = remindMs === 0 ? "it must be longer than 0" : adviseOnDuration(remind ?? "");
+  return reader.refuse("remind", `remind is not a valid duration: ${advice}.`);
+}
+
+function readEndpoint(
+  given: Pick<Static<typeof heartbeat>, "url" | "headers">,
+  reader: ChannelReader,
+): Endpoint {
   const url = URL.parse(given.url.trim());
   if (url === null || !["http:", "https:"].includes(url.protocol)) {
     return reader.refuse("url", "url must be a URL that starts with https:// or http://.");
   }
+  const headers = Object.entries(given.headers ?? {}).map(([name, value]) => {
+    if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name))
+      reader.refuse("headers", 'a header name is invalid; write headers = { NAME = "VALUE" }.');
+    if (/^(?:host|connection|content-length|transfer-encoding|webhook-.*)$/i.test(name))
+      reader.refuse("headers", `the header ${name} is set by Blanket; remove it.`);
+    if (!/^[\t -~]*$/.test(value.trim()))
+      reader.refuse("headers", `the header ${name} must be one line of ASCII text.`);
+    return [name.toLowerCase(), value.trim()] as const;
+  });
+  return { url: url.href, ...(headers.length > 0 && { headers: Object.fromEntries(headers) }) };
+}
+
+function readWebhook(given: Static<typeof webhook>, reader: ChannelReader): WebhookChannel {
+  const { format = "json" } = given;
+  const channel = {
+    kind: "webhook",
+    ...readEndpoint(given, reader),
+    ...readFolding(given, reader),
+    format,
+  } as const;
   const secret = given.secret?.trim().replace(/^whsec_/, "");
-  if (secret === undefined) return { kind: "webhook", url: url.href, format };
+  if (secret === undefined) return channel;
   if (!/^[A-Za-z0-9+/]{2,}={0,2}$/.test(secret) || secret.replaceAll("=", "").length % 4 === 1) {
     reader.refuse(
       "secret",
       "secret must be base64, with or without whsec_ in front; create one with `openssl rand -base64 32`.",
     );
   }
-  return { kind: "webhook", url: url.href, secret, format };
+  return { ...channel, secret };
 }
 
 function readMail(given: Static<typeof mail>, reader: ChannelReader): MailChannel {
@@ -121,6 +176,7 @@ function readMail(given: Static<typeof mail>, reader: ChannelReader): MailChanne
   if (!to.every(isAddress)) reader.refuse("to", "to must be a list of mail addresses.");
   return {
     kind: "mail",
+    ...readFolding(given, reader),
     host,
     port: given.port ?? (given.tls === "implicit" ? 465 : user === undefined ? 25 : 587),
     tls: readTls(given, reader),
@@ -146,8 +202,6 @@ function readTls(
   return password === undefined ? "auto" : "starttls";
 }
 
-/** `ops@example.org` or `Ops <ops@example.org>`. */
 function isAddress(given: string): boolean {
-  const address = /^[^<>,;]*<([^<>]*)>$/.exec(given)?.[1] ?? given;
-  return !hasControlCharacter(given) && /^[^\s@<>,;]+@[^\s@<>,;]+$/.test(address);
+  return !hasControlCharacter(given) && /^[^\s@<>,;]+@[^\s@<>,;]+$/.test(bareAddress(given));
 }

@@ -45,7 +45,12 @@ export const userFields = Type.Object({
   cwd: Type.Optional(text),
   stdin: Type.Optional(text),
   notify: Type.Optional(
-    Type.Object({ on: texts, to: texts, overdueMs: Type.Optional(milliseconds) }),
+    Type.Object({
+      on: texts,
+      to: texts,
+      overdueMs: Type.Optional(milliseconds),
+      afterFailures: Type.Optional(count),
+    }),
   ),
   outputs: Type.Optional(texts),
   resources: Type.Optional(resources),

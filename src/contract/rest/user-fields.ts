@@ -158,6 +158,7 @@ const restFields = {
           on: Type.Array(Type.String()),
           to: Type.Array(Type.String()),
           overdue: Type.Optional(Type.Number({ description: "In seconds." })),
+          afterFailures: Type.Optional(Type.Integer()),
         }),
         Type.Null(),
       ],

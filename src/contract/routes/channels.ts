@@ -7,7 +7,8 @@ const Channel = Type.Object(
   {
     name: Type.String({ examples: ["ops"] }),
     kind: Type.String({
-      description: "`webhook`, `mail`, `task` or `queue`, or `unknown` if no node has the channel.",
+      description:
+        "`webhook`, `mail`, `task`, `heartbeat` or `queue`, or `unknown` if no node has the channel.",
       examples: ["webhook"],
     }),
     nodes: Type.Array(Type.String(), {
@@ -15,7 +16,9 @@ const Channel = Type.Object(
       examples: [["rabbit"]],
     }),
     pending: Type.Integer({ description: "Messages that have not been delivered yet." }),
-    error: Type.Union([Type.String(), Type.Null()], { description: "Why they have not." }),
+    error: Type.Union([Type.String(), Type.Null()], {
+      description: "Why they have not, or else why the latest message did not reach everybody.",
+    }),
   },
   { title: "Channel" },
 );

@@ -62,7 +62,10 @@ const Notification = Type.Object({
   id: Type.String({ description: "The same on every node and in every retry." }),
   event: Type.String({ examples: ["failure"] }),
   channel: Type.String({ examples: ["ops"] }),
-  state: Type.Enum([...deliveryStates], { description: "`failed` means that it was given up." }),
+  state: Type.Enum([...deliveryStates, "withheld"], {
+    description:
+      "`failed` means that it was given up, and `withheld` that it was not worth sending.",
+  }),
   at: maybeTime,
   node: maybeText("The node that sent it, or last tried to."),
   error: maybeText("Why it has not been delivered."),
@@ -168,6 +171,11 @@ export const Task = Type.Object(
     }),
     retryOf: maybeText("The original task, if this one is a manual retry."),
     retriedBy: maybeText("The newest manual retry of this task, if the cluster still has one."),
+    foldedRuns: Type.Optional(
+      Type.Integer({
+        description: "In a `folded` list: the earlier runs that this one stands for.",
+      }),
+    ),
     revision: Type.Integer({
       description: "Increases with each edit, pause and resume. Also sent as the `ETag`.",
     }),

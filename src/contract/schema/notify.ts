@@ -12,7 +12,14 @@ import {
 } from "../../core/notify/rule.ts";
 import { listOf } from "./list-of.ts";
 
-/** The `[notify]` table of a task type, and the field `notify` of a task or a schedule. */
+const description = "Which events send a message, and to which channels.";
+const afterFailures = Type.Integer({
+  minimum: 1,
+  maximum: 1_000_000,
+  description: "Send `failure` only from this many failures in a row. Default: 1.",
+});
+
+/** The field `notify` of a task or a schedule. */
 export const notifySchema = Type.Object(
   {
     on: Type.Optional(
@@ -29,13 +36,29 @@ export const notifySchema = Type.Object(
           "Send `overdue` if the task waits or runs longer than this: seconds or a duration.",
       }),
     ),
+    afterFailures: Type.Optional(afterFailures),
   },
   {
     additionalProperties: false,
-    description: "Which events send a message, and to which channels.",
+    description,
     examples: [{ on: ["failure", "recovery"], to: ["ops"] }],
   },
 );
+
+const { afterFailures: _restName, ...commonKeys } = notifySchema.properties;
+
+/** The same as the `[notify]` table of a type file. */
+export const notifyTable = Type.Object(
+  { ...commonKeys, after_failures: Type.Optional(afterFailures) },
+  { additionalProperties: false, description },
+);
+
+export function fromNotifyTable({
+  after_failures: count,
+  ...rest
+}: Static<typeof notifyTable>): Static<typeof notifySchema> {
+  return count === undefined ? rest : { ...rest, afterFailures: count };
+}
 
 type Note = (key: string, sentence: string) => void;
 
@@ -55,8 +78,13 @@ export function readNotify(given: Static<typeof notifySchema>, note: Note): Noti
   }
   if (events.size === 0) note("notify.on", "notify.on is empty; list an event, such as failure.");
   const on = notifyEvents.filter((event) => events.has(event));
-  if (given.overdue === undefined) return { on, to };
-  return { on, to, overdueMs: readOverdue(given.overdue, note) };
+  const { overdue, afterFailures: count = 1 } = given;
+  return {
+    on,
+    to,
+    ...(overdue !== undefined && { overdueMs: readOverdue(overdue, note) }),
+    ...(count > 1 && { afterFailures: count }),
+  };
 }
 
 function readEvent(word: string, note: Note): string {

@@ -7,7 +7,7 @@ import { scheduleSourceOf } from "../../core/task-type/applied.ts";
 import { checkSubmission } from "../../core/task-type/environment.ts";
 import type { TaskType, TypeSchedule } from "../../core/task-type/task-type.ts";
 import { checkScheduleName, parseSchedule } from "../rest/schedule.ts";
-import { notifySchema } from "../schema/notify.ts";
+import { fromNotifyTable, notifyTable } from "../schema/notify.ts";
 
 const text = (description: string) => Type.Optional(Type.String({ description }));
 const integer = (description: string) => Type.Optional(Type.Integer({ description }));
@@ -41,7 +41,7 @@ const taskKeys = {
   timeout: amount("Overrides the type's timeout."),
   retries: integer("Overrides the type's number of retries."),
   on_lost: choice(["hold", "rerun", "skip"], "Overrides the type's on_lost."),
-  notify: Type.Optional(notifySchema),
+  notify: Type.Optional(notifyTable),
   resources: pairs("Each key replaces the type's."),
   driver: text("Overrides the type's driver."),
   image: text("Overrides the type's image."),
@@ -109,7 +109,11 @@ function readSchedule(type: TaskType, name: string, table: Tables[number]): Type
     ...(table.tz !== undefined && { timezone: table.tz }),
     ...restFieldsOf(table, timingKeys),
     source: scheduleSourceOf(type.name),
-    task: { type: type.name, ...restFieldsOf(table, taskKeys) },
+    task: {
+      type: type.name,
+      ...restFieldsOf(table, taskKeys),
+      ...(table.notify && { notify: fromNotifyTable(table.notify) }),
+    },
   });
   return {
     name: checkScheduleName(name),

@@ -2,7 +2,7 @@ import Type, { type Static } from "typebox";
 
 import { limits } from "../../core/limits.ts";
 import { noRetry } from "../../core/task/spec.ts";
-import { notifySchema } from "../schema/notify.ts";
+import { notifyTable } from "../schema/notify.ts";
 import { resourcesSchema } from "../schema/resources.ts";
 import { retentionSchema } from "../schema/retention.ts";
 import { concurrencySchema } from "./concurrency.ts";
@@ -251,7 +251,7 @@ export const taskTypeSchema = Type.Object(
     cleanup: Type.Optional(cleanup),
     retention: Type.Optional(retentionSchema),
     schedule: Type.Optional(scheduleTables),
-    notify: Type.Optional(notifySchema),
+    notify: Type.Optional(notifyTable),
   },
   closed,
 );

@@ -6,7 +6,7 @@ import { mergeResources } from "../../core/resources/resources.ts";
 import { posixShellOf } from "../../core/task-type/executor.ts";
 import type { TaskType } from "../../core/task-type/task-type.ts";
 import type { RetryPolicy } from "../../core/task/spec.ts";
-import { readNotify } from "../schema/notify.ts";
+import { fromNotifyTable, readNotify } from "../schema/notify.ts";
 import { readRetention } from "../schema/retention.ts";
 import { readConcurrency } from "./concurrency.ts";
 import { readDriver } from "./drivers/keys.ts";
@@ -44,7 +44,7 @@ export function readSettings(name: string, document: TaskTypeDocument, note: Not
     retry: readRetry(document, note),
     ...(document.retry?.attempts === 1 && { forbidsRetries: true }),
     retention: readRetention(document.retention ?? {}, note),
-    ...(document.notify && { notify: readNotify(document.notify, note) }),
+    ...(document.notify && { notify: readNotify(fromNotifyTable(document.notify), note) }),
     ...readOutputs(document, note),
     ...mergeResources(undefined, readResources(document.resources ?? {}, "task", note)),
     ...readDriver(document),

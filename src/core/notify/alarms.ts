@@ -18,7 +18,12 @@ export function alarmNotices(
 ) {
   const receipt = receiptOf(record, alarmReceipt, channel);
   const { reason = "its ticks did not start in time", tick } = alarm ?? {};
-  const message = { event: "missed", channel, alarm: { reason, tick } } as const;
+  const message = {
+    event: "missed",
+    channel,
+    receiptName: alarmReceipt,
+    alarm: { reason, tick },
+  } as const;
   if (alarm && isUntold(alarm, receipt, now)) {
     const about = Math.max(alarm.tick, (receipt?.about ?? 0) + 1);
     return [{ ...message, about, since: alarm.since, receipt: undefined }];

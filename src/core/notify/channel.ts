@@ -1,15 +1,37 @@
 /** One `[channels.NAME]` table of a node's configuration. It contains secrets. */
-export type ChannelConfig = WebhookChannel | MailChannel | TaskChannel | QueueChannel;
+export type ChannelConfig =
+  | WebhookChannel
+  | HeartbeatChannel
+  | MailChannel
+  | TaskChannel
+  | QueueChannel;
 
-export interface WebhookChannel {
-  readonly kind: "webhook";
-  readonly url: string;
-  /** The signing key in base64. */
-  readonly secret?: string;
-  readonly format: "json" | "slack";
+export const webhookFormats = ["json", "slack", "discord", "teams", "google-chat", "ntfy"] as const;
+
+export interface Folding {
+  /** Set if the repeated failures of a schedule are folded: the time between reminders. */
+  readonly remindMs?: number;
 }
 
-export interface MailChannel {
+export interface Endpoint {
+  readonly url: string;
+  /** The names are in lower case. */
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+export interface WebhookChannel extends Endpoint, Folding {
+  readonly kind: "webhook";
+  /** The signing key in base64. */
+  readonly secret?: string;
+  readonly format: (typeof webhookFormats)[number];
+}
+
+/** An outside monitor, which raises its alarm when the calls stop. */
+export interface HeartbeatChannel extends Endpoint {
+  readonly kind: "heartbeat";
+}
+
+export interface MailChannel extends Folding {
   readonly kind: "mail";
   readonly host: string;
   readonly port: number;
@@ -22,7 +44,7 @@ export interface MailChannel {
   readonly to: readonly string[];
 }
 
-export interface TaskChannel {
+export interface TaskChannel extends Folding {
   readonly kind: "task";
   readonly type: string;
 }
@@ -30,6 +52,11 @@ export interface TaskChannel {
 /** Takes the outcomes of a queue plug-in's tasks. It comes from `outcomes` in `[plugins.NAME]`. */
 export interface QueueChannel {
   readonly kind: "queue";
+}
+
+/** The address in `ops@example.org` or `Ops <ops@example.org>`. */
+export function bareAddress(given: string): string {
+  return /^[^<>,;]*<([^<>]*)>$/.exec(given)?.[1] ?? given;
 }
 
 /** The kind of each channel, which is all that may be shown or announced. */

@@ -1,7 +1,8 @@
-// A message as plain text, as a Slack payload and as a task's variables.
+// A message as plain text and as a task's variables.
 
 import { formatDuration } from "../duration.ts";
-import type { Message } from "./message.ts";
+import { limits } from "../limits.ts";
+import { endOf, type Message } from "./message.ts";
 
 /** Everything except the title. */
 export function messageText(message: Message): string {
@@ -9,6 +10,7 @@ export function messageText(message: Message): string {
   const fields = Object.entries({
     task: message.task,
     type: message.type,
+    command: message.command,
     schedule: message.schedule,
     scheduled: message.scheduledAt,
     state: message.state,
@@ -26,26 +28,12 @@ export function messageText(message: Message): string {
   return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
 }
 
-/**
- * All text goes into one code block, in which chat servers apply no markup. It is also escaped,
- * because push notifications and Slack's imitators read it differently.
- */
-export function slackPayload(message: Message): object {
-  const text = escapeChat(`${message.title}\n\n${messageText(message)}`);
-  return { text: `\`\`\`\n${text}\`\`\``, unfurl_links: false, unfurl_media: false };
-}
-
-/** A zero-width space breaks up code fences and mentions. */
-function escapeChat(text: string): string {
-  return text
-    .replaceAll("&", "&amp;")
-    .replaceAll("<", "&lt;")
-    .replaceAll(">", "&gt;")
-    .replaceAll(/[`@]/g, "$&\u200B");
-}
-
 /** Every variable is always set, so that a type may require it. */
-export function messageVariables(message: Message): Readonly<Record<string, string>> {
+export function messageVariables(whole: Message): Readonly<Record<string, string>> {
+  // The variables must fit a task's spec.
+  const log = whole.log?.replace(/^\[cut\]\n/, " ");
+  const isLong = log !== undefined && log.length > limits.messageLogCharactersMax;
+  const message = isLong ? { ...whole, log: endOf(log, limits.messageLogCharactersMax) } : whole;
   return {
     NOTIFY_ID: message.id,
     NOTIFY_EVENT: message.event,

@@ -1,5 +1,6 @@
 import { limits } from "../limits.ts";
 import { rfc3339 } from "../rfc3339.ts";
+import { importedCommand } from "../schedule/imported.ts";
 import type { SkippedTicks } from "../schedule/schedule.ts";
 import { finishedAt } from "../task/leaves-at.ts";
 import type { TaskRecord } from "../task/record.ts";
@@ -27,6 +28,10 @@ export interface Message {
   readonly attempt?: number;
   /** In seconds. */
   readonly duration?: number | null;
+  /** For an imported cron job. */
+  readonly command?: string;
+  /** For a failure or a recovery: the failures in a row, if they are counted. */
+  readonly failures?: number;
   readonly log?: string;
   /** For `missed`, the number of ticks. For `summary`, the number of messages. */
   readonly count?: number;
@@ -43,6 +48,7 @@ const verbs: Readonly<Record<NotifyEvent, string>> = {
   missed: "was missed",
   overdue: "is overdue",
   approval: "waits for approval",
+  output: "wrote output",
 };
 
 /** How long the latest attempt ran, or has been running. Undefined if it has not started. */
@@ -57,12 +63,17 @@ export function taskMessage(
   notice: Notice,
   task: TaskView,
   durationMs: number | undefined,
+  failures = 0,
 ): Message {
   const { name, type, schedule, scheduledAt, state, exitCode, node, attempt } = task;
   const given = task.reason ?? reasonOf(task);
   const reason = given && oneLine(given, limits.messageLineCharactersMax);
   const isExplained = reason && ["failure", "lost", "approval"].includes(notice.event);
-  const title = `${name ?? type} ${verbs[notice.event]}${isExplained ? `: ${reason}` : ""}`;
+  const command = importedCommand({ labels: task.labels, environment: task.defaultEnv });
+  const subject = command === undefined ? (name ?? type) : `${name} (${oneLine(command, 60)})`;
+  const inARow =
+    notice.event === "failure" ? ` ${failures} times in a row` : ` after ${failures} failures`;
+  const title = `${subject} ${verbs[notice.event]}${failures > 1 ? inARow : ""}${isExplained ? `: ${reason}` : ""}`;
   return {
     ...heading(id, notice.event, notice.since, title),
     task: task.id,
@@ -76,6 +87,8 @@ export function taskMessage(
     node,
     attempt,
     duration: durationMs === undefined ? null : durationMs / 1_000,
+    ...(command !== undefined && { command: oneLine(command, 1_000) }),
+    ...(failures > 0 && { failures }),
   };
 }
 
@@ -138,8 +151,11 @@ export function summaryMessage(
   };
 }
 
+/** It is as large as a failure with a full log, so that a receiver's limits show now. */
 export function testMessage(id: string, now: number, channel: string, node: string): Message {
-  return { ...heading(id, "test", now, `Test of the channel ${channel}`), node };
+  const line = "This line only gives the test the size of a real message: <&> `@here` größe\n";
+  const message = { ...heading(id, "test", now, `Test of the channel ${channel}`), node };
+  return withLog(message, line.repeat(limits.messageLogCharactersMax / line.length));
 }
 
 function heading(id: string, event: Message["event"], at: number, title: string): Message {
@@ -147,16 +163,23 @@ function heading(id: string, event: Message["event"], at: number, title: string)
 }
 
 /** Adds the end of the log, without terminal escapes and control characters. */
-export function withLog(message: Message, log: string): Message {
+export function withLog(
+  message: Message,
+  log: string,
+  max: number = limits.messageLogCharactersMax,
+): Message {
   const plain = log
     .replaceAll(/\p{Cc}\[[\d;?]*[A-Za-z]/gu, (match) => (match.startsWith("\u001B") ? "" : match))
     .replaceAll(/\r\n?/g, "\n")
     .replaceAll(/[^\P{Cc}\n\t]/gu, "\uFFFD");
-  const { messageLogCharactersMax: max } = limits;
   return {
     ...message,
-    log: plain.length <= max ? plain : `[cut]\n${plain.slice(-max).toWellFormed()}`,
+    log: endOf(plain, max),
   };
+}
+
+export function endOf(log: string, max: number): string {
+  return log.length <= max ? log : `[cut]\n${log.slice(log.length - max).toWellFormed()}`;
 }
 
 export function oneLine(text: string, charactersMax: number): string {

@@ -5,6 +5,7 @@ import { canonicalText } from "../canonical.ts";
 import { openQuestions } from "../group/approval.ts";
 import { isGroup } from "../group/plan.ts";
 import type { Hash, NodeId } from "../ids.ts";
+import { limits } from "../limits.ts";
 import { valueIn } from "../named/named.ts";
 import { carried, awaitsResume, type Value } from "../register/value.ts";
 import type { Schedule, SkippedTicks } from "../schedule/schedule.ts";
@@ -27,6 +28,8 @@ export interface Notice {
   /** When the event happened, in Unix milliseconds. */
   readonly since: number;
   readonly receipt: Receipt | undefined;
+  /** Set if the receipt is not named after the event. */
+  readonly receiptName?: string;
   readonly missed?: SkippedTicks;
   readonly alarm?: { readonly reason: string; readonly tick: number | undefined };
 }
@@ -40,6 +43,7 @@ export interface NoticeFacts {
   readonly claimedMembers?: readonly TaskRecord[];
   /** If it is a schedule that has had trouble. */
   readonly watch?: Watch | undefined;
+  isHeartbeat?(channel: string): boolean;
   /** Undefined for a live node. */
   awayMs(node: NodeId): number | undefined;
 }
@@ -51,13 +55,40 @@ export const noFacts: NoticeFacts = { now: 0, followsFailure: false, awayMs: () 
 export function noticesOf(record: TaskRecord, facts: NoticeFacts): readonly Notice[] {
   if (awaitsResume(record.decided.value)) return [];
   const { watch } = facts;
-  return [
+  const all = [
     ...ruleNotices(record, facts),
     ...approvalNotices(record),
     ...outcomeNotices(record, facts),
     ...(watch?.to.flatMap<Notice>((channel) => alarmNotices(record, channel, watch, facts.now)) ??
       []),
   ];
+  const heartbeats = record.decided.spec.notify?.to.filter((name) => facts.isHeartbeat?.(name));
+  return [
+    ...all.filter(({ channel }) => facts.isHeartbeat?.(channel) !== true),
+    ...(heartbeats ?? []).flatMap((channel) => heartbeatNotices(record, channel, facts.now)),
+  ];
+}
+
+/** A monitor hears of successes only, whatever the rule's events are, and of none that is old. */
+function heartbeatNotices(record: TaskRecord, channel: string, now: number): readonly Notice[] {
+  // A receipt named `success` would tell the other channels that they are owed that event too.
+  const receiptName = "heartbeat";
+  const receipt = receiptOf(record, receiptName, channel);
+  const notice = {
+    event: "success",
+    channel,
+    receiptName,
+    about: 0,
+    since: finishedAt(record),
+  } as const;
+  return receipt || isRecentSuccess(record, now) ? [{ ...notice, receipt }] : [];
+}
+
+export function isRecentSuccess(record: TaskRecord, now: number): boolean {
+  const { workflow, member } = record.decided.spec;
+  if (ownState(record) !== "SUCCESS" || endedElsewhere(record) || (workflow && member))
+    return false;
+  return now - finishedAt(record) < limits.heartbeatAgeMsMax;
 }
 
 /** A run has one receipt for each channel, so its message has all questions that are open. */
@@ -99,7 +130,9 @@ function ruleNotices(record: TaskRecord, facts: NoticeFacts): readonly Notice[] 
   const { notify } = record.decided.spec;
   if (notify === undefined) return missedNotices(record);
   // An imported task was reported by the cluster in which it ran.
-  const happened = endedElsewhere(record) ? {} : eventTimes(record, notify, facts);
+  const happened = endedElsewhere(record)
+    ? {}
+    : withOutput(record, notify, eventTimes(record, notify, facts));
   return notifyEvents.flatMap((event) => {
     if (event === "approval") return [];
     const receipts = notify.to.map((channel) => receiptOf(record, event, channel));
@@ -144,6 +177,15 @@ export function isMissedRun(record: TaskRecord): boolean {
 }
 
 type EventTimes = Partial<Record<NotifyEvent, number | undefined>>;
+
+/** The message about a task's end has its output, so no second one is needed. */
+function withOutput(record: TaskRecord, { on }: NotifyRule, times: EventTimes): EventTimes {
+  const isSent = (["success", "failure", "lost"] as const).some(
+    (event) => times[event] !== undefined && on.includes(event),
+  );
+  const hasRun = record.started[record.decided.value.n] !== undefined;
+  return isSent || !hasRun ? times : { ...times, output: finishedAt(record) || undefined };
+}
 
 function eventTimes(record: TaskRecord, rule: NotifyRule, facts: NoticeFacts): EventTimes {
   const state = ownState(record);

@@ -24,6 +24,15 @@ export interface Receipt {
   readonly error?: string;
   /** The id of the summary that replaced the message. */
   readonly summary?: string;
+  /** Why the message was not sent, although it counts as delivered. */
+  readonly withheld?: string;
+  /** The receiver has asked for no further try before this time. */
+  readonly retryAt?: number;
+  /** Hashes of the recipients of a mail who have it already. */
+  readonly reached?: string;
+  /** For a failure: its number in a row of failures, and when the channel last heard of those. */
+  readonly failures?: number;
+  readonly toldAt?: number;
 }
 
 /** The year 9999, beyond which RFC 3339 has no dates. */
@@ -43,12 +52,24 @@ export function receiptField(event: string, channel: string): string {
 export function receiptOf(record: TaskRecord, event: string, channel: string): Receipt | undefined {
   const value: unknown = Reflect.get(record, receiptField(event, channel));
   if (typeof value !== "object" || value === null) return undefined;
-  const { about, advance, at, since, node, error, summary }: Partial<Record<string, unknown>> =
-    value;
+  const { about, advance, at, since, node, ...rest }: Partial<Record<string, unknown>> = value;
+  const { error = "", summary = "", withheld = "", reached = "" } = rest;
+  const { retryAt = 0, failures = 0, toldAt = 0 } = rest;
   const isValid =
-    [about, advance, at, since].every(isTimeOrCount) &&
-    [node, error ?? "", summary ?? ""].every((text) => typeof text === "string");
+    [about, advance, at, since, retryAt, failures, toldAt].every(isTimeOrCount) &&
+    [node, error, summary, withheld, reached].every((text) => typeof text === "string");
   return isValid ? (value as Receipt) : undefined;
+}
+
+/** All of a record's receipts, each with its channel. */
+export function receiptsIn(record: TaskRecord): readonly (readonly [string, Receipt])[] {
+  return Object.keys(record)
+    .filter(isReceiptField)
+    .flatMap((field) => {
+      const [, event = "", channel = ""] = field.split("@");
+      const receipt = receiptOf(record, event, channel);
+      return receipt ? [[channel, receipt] as const] : [];
+    });
 }
 
 function isTimeOrCount(value: unknown): boolean {

@@ -1,3 +1,5 @@
+import { alertsFeature } from "../features.ts";
+
 /** @see docs/notifications.md#events */
 export const notifyEvents = [
   "success",
@@ -7,6 +9,7 @@ export const notifyEvents = [
   "missed",
   "overdue",
   "approval",
+  "output",
 ] as const;
 export type NotifyEvent = (typeof notifyEvents)[number];
 
@@ -25,16 +28,23 @@ export type NotifyRule = {
   readonly to: readonly string[];
   /** Set if and only if `on` has `overdue`. */
   readonly overdueMs?: number;
+  /** `failure` is sent only from this many failures in a row. Absent if it is 1. */
+  readonly afterFailures?: number;
 };
 
+/** The features that a rule requires in addition to `notify`. */
+export function featuresOfRule(rule: NotifyRule | undefined): readonly string[] {
+  return rule?.afterFailures !== undefined || rule?.on.includes("output") ? [alertsFeature] : [];
+}
+
 /** A rule as the REST API takes and returns it. */
-export interface NotifyView extends Pick<NotifyRule, "on" | "to"> {
+export interface NotifyView extends Omit<NotifyRule, "overdueMs"> {
   /** In seconds. */
   readonly overdue?: number;
 }
 
-export function toNotifyView({ on, to, overdueMs }: NotifyRule): NotifyView {
-  return { on, to, ...(overdueMs === undefined ? {} : { overdue: overdueMs / 1_000 }) };
+export function toNotifyView({ overdueMs, ...rule }: NotifyRule): NotifyView {
+  return { ...rule, ...(overdueMs === undefined ? {} : { overdue: overdueMs / 1_000 }) };
 }
 
 export function isChannelName(name: string): boolean {

@@ -9,7 +9,7 @@ export interface NotificationView {
   readonly id: string;
   readonly event: string;
   readonly channel: string;
-  readonly state: DeliveryState;
+  readonly state: DeliveryState | "withheld";
   /** When and on which node it reached that state; null before the first try. */
   readonly at: string | null;
   readonly node: string | null;
@@ -26,7 +26,7 @@ export interface ChannelView {
   readonly nodes: readonly string[];
   /** Messages that have not been delivered yet. */
   readonly pending: number;
-  /** Why one of them has not. */
+  /** Why one of them has not, or else why the latest message did not reach everybody. */
   readonly error: string | null;
 }
 
@@ -53,10 +53,10 @@ export function toNotificationView(
     id: noticeId(hash, record, notice),
     event,
     channel,
-    state: deliveryState(receipt),
+    state: receipt?.withheld === undefined ? deliveryState(receipt) : "withheld",
     at: receipt === undefined ? null : rfc3339(receipt.at),
     node: receipt?.node ?? null,
-    error: isStuck ? describeNoChannel(channel) : (receipt?.error ?? null),
+    error: isStuck ? describeNoChannel(channel) : (receipt?.withheld ?? receipt?.error ?? null),
     summary: receipt?.summary ?? null,
   };
 }

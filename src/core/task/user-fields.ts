@@ -1,5 +1,5 @@
 import type { TaskDriver } from "../driver/choice.ts";
-import { type NotifyRule, toNotifyView } from "../notify/rule.ts";
+import { featuresOfRule, type NotifyRule, toNotifyView } from "../notify/rule.ts";
 import { type Resources, toResourcesView } from "../resources/resources.ts";
 import { rfc3339 } from "../rfc3339.ts";
 
@@ -152,7 +152,8 @@ function patched(before: unknown, change: unknown): unknown {
 
 /** The features that the options set in `source` require. */
 export function featuresOfFields(source: Partial<UserFields>): readonly string[] {
-  return names.flatMap((name) => (source[name] === undefined ? [] : (rules[name].feature ?? [])));
+  const given = names.filter((name) => source[name] !== undefined);
+  return [...given.flatMap((name) => rules[name].feature ?? []), ...featuresOfRule(source.notify)];
 }
 
 export function withoutTimes<T extends Partial<UserFields>>(source: T): T {

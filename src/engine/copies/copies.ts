@@ -36,7 +36,7 @@ export interface Copies extends Loop, Resettable, Pick<CopyReceiver, "receive"> 
    * The end of the log of a task's last attempt, from whichever node has it.
    * @throws NODE_AWAY, FILES_GONE
    */
-  logEnd(record: TaskRecord): Promise<string>;
+  logEnd(record: TaskRecord, bytesMax: number): Promise<string>;
   /** A quota has deleted the task's files from this node. */
   filesDeleted(id: TaskId): void;
 }
@@ -118,7 +118,8 @@ export function createCopies(deps: SendDeps): Copies {
       return first && `the files of ${first[0]} cannot be copied: ${first[1].replace(/\.$/, "")}`;
     },
     onlyOn: (nodes) => countOnlyOn(deps, nodes),
-    logEnd: ({ id, decided }) => readLogEnd(deps, id, Math.max(1, decided.value.n)),
+    logEnd: ({ id, decided }, bytesMax) =>
+      readLogEnd(deps, id, Math.max(1, decided.value.n), bytesMax),
     filesDeleted(id) {
       if (replica.rows.get(id)?.details?.hasCopies === true) state.directories.add(id);
     },

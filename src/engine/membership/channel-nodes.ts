@@ -28,3 +28,14 @@ export function channelNodes(deps: ChannelNodesDeps, name: string): readonly Nod
   const having = nodes.filter((node) => Object.hasOwn(channelsOn(deps, node), name));
   return having.length < 2 ? having : rendezvousOrder(deps.ports.hash, name, having);
 }
+
+/** Includes the channels of unreachable nodes. */
+export function knownChannels(deps: ChannelNodesDeps): ReadonlyMap<string, string> {
+  const { members, options } = deps;
+  const ids = members.all().flatMap(({ member: { id } }) => (members.isRetired(id) ? [] : [id]));
+  return new Map([...ids, options.nodeId].flatMap((id) => Object.entries(channelsOn(deps, id))));
+}
+
+export function isHeartbeat(deps: ChannelNodesDeps, name: string): boolean {
+  return knownChannels(deps).get(name) === "heartbeat";
+}

@@ -1,16 +1,20 @@
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
+import { mapConcurrent } from "../../core/map-concurrent.ts";
+import type { Receipt } from "../../core/notify/receipt.ts";
 import { describeNoChannel } from "../../core/notify/view.ts";
 import { isQueueChannel } from "../../core/plugin/queue.ts";
 import { backoffMs } from "../../core/retry.ts";
+import { Refusal } from "../../ports/courier.ts";
 import { errorMessage } from "../base/session.ts";
-import { channelNodes, type ChannelNodesDeps } from "../membership/channel-nodes.ts";
-import { compose, type ComposeDeps, type Owed } from "./compose.ts";
+import { channelNodes, type ChannelNodesDeps, isHeartbeat } from "../membership/channel-nodes.ts";
+import { compose, type Owed } from "./compose.ts";
 import { publishOutcomes } from "./publish.ts";
 import { type ReceiptDeps, storeReceipts } from "./receipts.ts";
-import { type SendDeps, sendMessage } from "./send.ts";
+import { recipientHash, type SendDeps, sendMessage } from "./send.ts";
+import { judgedAfter, needsVerdict, type VerdictDeps, verdictOn } from "./verdicts.ts";
 
-export type ChannelQueueDeps = ChannelNodesDeps & ComposeDeps & ReceiptDeps & SendDeps;
+export type ChannelQueueDeps = ChannelNodesDeps & VerdictDeps & ReceiptDeps & SendDeps;
 
 /**
  * The undelivered messages of one channel. Every node keeps one, and sends from it when its turn
@@ -40,8 +44,11 @@ interface State {
   /** Reads these records from other nodes, and updates the queues. */
   readonly refresh: (ids: readonly TaskId[]) => Promise<void>;
   readonly entries: Map<TaskId, readonly Entry[]>;
-  /** A token bucket, as the time at which it is full again. */
+  /** Two token buckets, each as the time at which it is full again. The second is for news. */
   fullAt: number;
+  newsFullAt: number;
+  /** When the channel last heard of a failure or the output of each job. Oldest first. */
+  readonly heard: Map<string, number>;
 }
 
 /** Each node waits this much longer than the one before: more than a send and a storm's wait. */
@@ -51,6 +58,9 @@ const outcomesMax = 200;
 const retryMs = { first: 1_000, max: limits.messageRetryMsMax };
 /** A node that has just started may not have heard of the nodes that have the channel. */
 const unknownMsMin = 60_000;
+/** A job's failure or output is news if the channel has heard of none for this long. */
+const newsAfterMs = 600_000;
+const verdictsAtOnceMax = 16;
 
 export function createChannelQueue(
   deps: ChannelQueueDeps,
@@ -58,14 +68,23 @@ export function createChannelQueue(
   refresh: State["refresh"],
 ): ChannelQueue {
   const { clock } = deps.ports;
-  const state: State = { deps, name, refresh, entries: new Map(), fullAt: 0 };
+  const state: State = {
+    deps,
+    name,
+    refresh,
+    entries: new Map(),
+    fullAt: 0,
+    newsFullAt: 0,
+    heard: new Map(),
+  };
   const { entries } = state;
   return {
     set(record, all) {
       const before = entries.get(record) ?? [];
       const after = all.map((owed) => {
         const known = before.find((entry) => entry.owed.id === owed.id);
-        if (known !== undefined) return Object.assign(known, { owed });
+        if (known !== undefined)
+          return Object.assign(known, { owed: { ...owed, verdict: known.owed.verdict } });
         return { owed, seenAt: clock.monotonic(), tries: 0, nextAt: 0 };
       });
       if (after.length === 0) entries.delete(record);
@@ -83,31 +102,99 @@ async function work(state: State): Promise<boolean> {
   const nodes = channelNodes(deps, name);
   if (nodes.length === 0) await giveUpUnknown(state);
   const turn = nodes.indexOf(deps.options.nodeId);
-  const chosen = turn < 0 ? [] : choose(state, turn);
+  const due = turn < 0 ? [] : dueEntries(state, turn);
+  const unjudged = due.filter(({ owed }) => needsVerdict(deps, owed));
+  const chosen = unjudged.length > 0 ? unjudged.slice(0, outcomesMax) : choose(state, due);
   if (chosen.length === 0) return false;
   // This node may have missed a receipt, or a change that voids the message.
-  await state.refresh(chosen.map(({ owed }) => owed.record.id));
+  await state.refresh(
+    chosen.flatMap(({ owed }) => [owed.record.id, judgedAfter(deps, owed) ?? []].flat()),
+  );
   const batch = chosen.filter((entry) => entries.get(entry.owed.record.id)?.includes(entry));
+  if (unjudged.length > 0) return judge(state, batch);
   return batch.length === 0 || (isQueueChannel(name) ? publish : deliver)(state, batch);
 }
 
-/** One message, or all that are due if the rate limit would not let them through one by one. */
-function choose({ deps, name, entries, fullAt }: State, turn: number): readonly Entry[] {
-  const now = deps.ports.clock.monotonic();
-  const spent = Math.ceil(Math.max(0, fullAt - now) / limits.messageIntervalMs);
-  const tokens = limits.messageBurstMax - spent;
-  if (tokens <= 0) return [];
-  const due = [...entries.values()]
-    .flat()
+/** In the order in which they are sent. */
+function dueEntries({ deps, entries }: State, turn: number): readonly Entry[] {
+  const [now, time] = [deps.ports.clock.monotonic(), deps.members.time()];
+  const all = [...entries.values()].flat();
+  const isPaused = all.some(({ owed }) => {
+    const leftMs = (owed.notice.receipt?.retryAt ?? 0) - time;
+    return leftMs > 0 && leftMs <= limits.retryAfterMsMax;
+  });
+  const isBehind = (owed: Owed): boolean => {
+    const previous = judgedAfter(deps, owed);
+    return previous !== undefined && entries.has(previous);
+  };
+  return (isPaused ? [] : all)
     .filter(({ seenAt, nextAt }) => Math.max(seenAt + turn * turnMs, nextAt) <= now)
+    .filter(({ owed }) => owed.verdict !== undefined || !isBehind(owed))
     .toSorted((a, b) => a.tries - b.tries || a.owed.notice.since - b.owed.notice.since);
+}
+
+async function judge({ deps }: State, batch: readonly Entry[]): Promise<boolean> {
+  await mapConcurrent(batch, verdictsAtOnceMax, async (entry) => {
+    const owed = { ...entry.owed, verdict: await verdictOn(deps, entry.owed) };
+    if (owed.verdict.withheld === undefined) entry.owed = owed;
+    else await storeReceipts(deps, [owed], "delivered");
+  });
+  return true;
+}
+
+/**
+ * One message, or all that are due if the rate limit would not let them through one by one. News
+ * passes that limit, so that a job that floods the channel cannot bury another one.
+ */
+function choose(state: State, due: readonly Entry[]): readonly Entry[] {
+  const { deps, name } = state;
+  const now = deps.ports.clock.monotonic();
+  const spent = (fullAt: number) => Math.ceil(Math.max(0, fullAt - now) / limits.messageIntervalMs);
+  const tokens = limits.messageBurstMax - spent(state.fullAt);
   if (isQueueChannel(name)) return due.slice(0, outcomesMax);
-  return due.slice(0, due.length > tokens ? limits.summaryMessagesMax : 1);
+  if (due.length <= tokens) return due.slice(0, 1);
+  const news = due.filter(({ owed }) => isNews(state, owed));
+  const jobs = new Set(news.map(({ owed }) => jobOf(owed))).size;
+  // If more jobs fail at once, they have one cause.
+  if (jobs > 0 && jobs <= limits.newsBurstMax - spent(state.newsFullAt)) return news.slice(0, 1);
+  return tokens > 0 ? due.slice(0, limits.summaryMessagesMax) : [];
+}
+
+/** Undefined for an event that a summary reports well enough. */
+function jobOf({ record, notice: { event } }: Owed): string | undefined {
+  const { schedule, type, name } = record.decided.spec;
+  if (event !== "failure" && event !== "output") return undefined;
+  return JSON.stringify([event, schedule?.name ?? [type, name]]);
+}
+
+function isNews({ deps, heard }: State, owed: Owed): boolean {
+  const job = jobOf(owed);
+  const heardAt = job === undefined ? Infinity : (heard.get(job) ?? -Infinity);
+  return heardAt + newsAfterMs <= deps.ports.clock.monotonic();
+}
+
+function noteSent(state: State, batch: readonly Owed[]): void {
+  const { deps, heard } = state;
+  const { messageBurstMax: burst, messageIntervalMs: intervalMs } = limits;
+  const now = deps.ports.clock.monotonic();
+  const after = (fullAt: number): number => Math.max(fullAt, now) + intervalMs;
+  // A summary empties the bucket, so that the rest of the storm is summarised too.
+  if (batch.length > 1) state.fullAt = now + burst * intervalMs;
+  else if (after(state.fullAt) <= now + burst * intervalMs) state.fullAt = after(state.fullAt);
+  else state.newsFullAt = after(state.newsFullAt);
+  for (const job of batch.flatMap((owed) => jobOf(owed) ?? [])) {
+    heard.delete(job);
+    heard.set(job, now);
+  }
+  for (const [job, at] of heard) {
+    if (at + newsAfterMs > now) break;
+    heard.delete(job);
+  }
 }
 
 async function deliver(state: State, batch: readonly Entry[]): Promise<boolean> {
   const { deps, name } = state;
-  const { clock, metrics } = deps.ports;
+  const { metrics } = deps.ports;
   const owed = batch.map((entry) => entry.owed);
   // An open task's record does not show later that it was overdue or on a lost node.
   const fleeting = owed.filter(
@@ -116,20 +203,32 @@ async function deliver(state: State, batch: readonly Entry[]): Promise<boolean> 
   );
   await storeReceipts(deps, fleeting, "pending");
   const message = await compose(deps, owed);
+  // Each message of a summary may have reached other recipients before.
+  const reached = owed
+    .map(({ notice }) => notice.receipt?.reached?.split(" ") ?? [])
+    .reduce((all, own) => all.filter((one) => own.includes(one)));
+  let refusal: { readonly error: string } | undefined;
   try {
-    await sendMessage(deps, name, message);
+    await sendMessage(deps, name, message, reached);
   } catch (error) {
-    await noteFailure(state, batch, errorMessage(error));
-    return false;
+    const { isFinal, retryAfterMs, accepted = [] } = error instanceof Refusal ? error.terms : {};
+    reached.push(...accepted.map((address) => recipientHash(deps, address)));
+    refusal = { error: errorMessage(error) };
+    if (!isFinal) {
+      await noteFailure(state, batch, refusal.error, {
+        ...(retryAfterMs && { retryAt: Math.round(deps.members.time()) + retryAfterMs }),
+        ...(reached.length > 0 && { reached: reached.join(" ") }),
+      });
+      return false;
+    }
   }
-  // A summary empties the bucket, so that the rest of the storm is summarised too.
-  const now = clock.monotonic();
-  state.fullAt =
-    batch.length > 1
-      ? now + limits.messageBurstMax * limits.messageIntervalMs
-      : Math.max(state.fullAt, now) + limits.messageIntervalMs;
-  metrics.count("notifications_total", [name, "delivered"], batch.length);
-  await storeReceipts(deps, owed, "delivered", batch.length > 1 ? { summary: message.id } : {});
+  noteSent(state, owed);
+  if (refusal && reached.length === 0) await giveUp(state, owed, refusal.error);
+  else {
+    metrics.count("notifications_total", [name, "delivered"], batch.length);
+    const summary = batch.length > 1 && { summary: message.id };
+    await storeReceipts(deps, owed, "delivered", { ...summary, ...refusal });
+  }
   return true;
 }
 
@@ -148,7 +247,12 @@ async function publish(state: State, batch: readonly Entry[]): Promise<boolean> 
   return true;
 }
 
-async function noteFailure(state: State, batch: readonly Entry[], error: string): Promise<void> {
+async function noteFailure(
+  state: State,
+  batch: readonly Entry[],
+  error: string,
+  details: Pick<Receipt, "retryAt" | "reached"> = {},
+): Promise<void> {
   const { deps, name } = state;
   const { clock, log, metrics } = deps.ports;
   // The members of a summary get the same times, so that they are retried together.
@@ -159,9 +263,10 @@ async function noteFailure(state: State, batch: readonly Entry[], error: string)
   if (tries === 1)
     log.warn("failed to send a message; will retry", { channel: name, reason: error });
   const owed = batch.map((entry) => entry.owed);
-  const isNew = ({ notice }: Owed): boolean => tries === 1 || notice.receipt?.error !== error;
-  await giveUp(state, owed.filter(isTooOld(deps)), error);
-  await storeReceipts(deps, owed.filter(isNew), "pending", { error });
+  const isNew = ({ notice }: Owed): boolean =>
+    tries === 1 || notice.receipt?.error !== error || Object.keys(details).length > 0;
+  await giveUp(state, owed.filter(isTooOld(state)), error);
+  await storeReceipts(deps, owed.filter(isNew), "pending", { error, ...details });
 }
 
 function giveUpUnknown(state: State): Promise<void> {
@@ -170,13 +275,14 @@ function giveUpUnknown(state: State): Promise<void> {
   const known = [...entries.values()].flat().filter(({ seenAt }) => seenAt < seenBefore);
   return giveUp(
     state,
-    known.map(({ owed }) => owed).filter(isTooOld(deps)),
+    known.map(({ owed }) => owed).filter(isTooOld(state)),
     describeNoChannel(name),
   );
 }
 
-function isTooOld({ members }: ChannelQueueDeps): (owed: Owed) => boolean {
-  const oldest = members.time() - limits.messageAgeMsMax;
+function isTooOld({ deps, name }: State): (owed: Owed) => boolean {
+  const ageMsMax = isHeartbeat(deps, name) ? limits.heartbeatAgeMsMax : limits.messageAgeMsMax;
+  const oldest = deps.members.time() - ageMsMax;
   return ({ notice }) => notice.since < oldest;
 }
 

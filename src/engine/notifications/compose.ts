@@ -11,6 +11,7 @@ import {
   withLog,
 } from "../../core/notify/message.ts";
 import { type Notice, summaryId } from "../../core/notify/notices.ts";
+import type { SeriesFacts } from "../../core/notify/series.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
 import type { EnginePorts } from "../base/ports.ts";
 import { errorMessage } from "../base/session.ts";
@@ -28,6 +29,8 @@ export interface Owed {
   readonly id: string;
   readonly record: TaskRecord;
   readonly notice: Notice;
+  /** Set once the sender has judged whether it is worth sending. */
+  readonly verdict?: SeriesFacts | undefined;
 }
 
 /** One message in full, or a summary of several. */
@@ -37,7 +40,7 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
   if (only !== undefined && batch.length === 1) {
     const message = messageOf(deps, only);
     return typeof message.node === "string"
-      ? withLog(message, await logEnd(deps, only.record))
+      ? withLog(message, await logEnd(deps, only.record), logCharactersMax(only.record))
       : message;
   }
   return summaryMessage(
@@ -51,7 +54,10 @@ export async function compose(deps: ComposeDeps, batch: readonly Owed[]): Promis
   );
 }
 
-function messageOf({ ports, presenter }: ComposeDeps, { id, record, notice }: Owed): Message {
+function messageOf(
+  { ports, presenter }: ComposeDeps,
+  { id, record, notice, verdict }: Owed,
+): Message {
   const { missed } = notice;
   const { spec } = record.decided;
   if (missed !== undefined) return missedMessage(id, notice, spec.named?.name ?? "", missed);
@@ -59,12 +65,24 @@ function messageOf({ ports, presenter }: ComposeDeps, { id, record, notice }: Ow
   const task = presenter.show(record);
   const answer = `Run \`blanket approve ${record.id.slice(0, shortIdDigits)}\`, or \`reject\`.`;
   const reason = notice.event === "approval" ? `${describeQuestions(spec)} ${answer}` : task.reason;
-  return taskMessage(id, notice, { ...task, reason }, attemptDurationMs(record, ports.clock.now()));
+  return taskMessage(
+    id,
+    notice,
+    { ...task, reason },
+    attemptDurationMs(record, ports.clock.now()),
+    verdict?.failures,
+  );
+}
+
+function logCharactersMax({ decided }: TaskRecord): number {
+  const isWhole = decided.spec.notify?.on.includes("output") === true;
+  return isWhole ? limits.messageOutputCharactersMax : limits.messageLogCharactersMax;
 }
 
 /** A missing log must not delay the message. */
-function logEnd({ copies }: ComposeDeps, record: TaskRecord): Promise<string> {
+export function logEnd({ copies }: ComposeDeps, record: TaskRecord): Promise<string> {
+  // No character has more bytes than this, so a log that was cut here is also marked as cut.
   return copies
-    .logEnd(record)
+    .logEnd(record, 4 * logCharactersMax(record))
     .catch((error: unknown) => `[the log is not available: ${errorMessage(error)}]`);
 }

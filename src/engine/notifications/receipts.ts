@@ -2,7 +2,6 @@ import { compareData } from "../../core/compare.ts";
 import type { TaskId } from "../../core/ids.ts";
 import { limits } from "../../core/limits.ts";
 import { mapConcurrent } from "../../core/map-concurrent.ts";
-import { alarmReceipt } from "../../core/notify/alarms.ts";
 import { oneLine } from "../../core/notify/message.ts";
 import {
   type DeliveryState,
@@ -34,10 +33,10 @@ export async function storeReceipts(
   deps: ReceiptDeps,
   batch: readonly Owed[],
   state: DeliveryState,
-  { error, summary }: Pick<Receipt, "error" | "summary"> = {},
+  { error, ...details }: Pick<Receipt, "error" | "summary" | "retryAt" | "reached"> = {},
 ): Promise<void> {
   const now = Math.round(deps.members.time());
-  await mapConcurrent(batch, writesMax, async ({ record: { id }, notice }) => {
+  await mapConcurrent(batch, writesMax, async ({ record: { id }, notice, verdict }) => {
     const receipt: Receipt = {
       about: notice.about,
       advance: deliveryStates.indexOf(state),
@@ -46,10 +45,12 @@ export async function storeReceipts(
       node: deps.options.name,
       since: notice.since,
       ...(error === undefined ? {} : { error: oneLine(error, limits.messageLineCharactersMax) }),
-      ...(summary === undefined ? {} : { summary }),
+      ...(state === "pending" && notice.receipt?.reached && { reached: notice.receipt.reached }),
+      ...details,
+      ...verdict,
     };
     const failure = notice.event === "recovery" ? deps.noticeIndex.failureBefore(id) : undefined;
-    const field = receiptField(notice.alarm ? alarmReceipt : notice.event, notice.channel);
+    const field = receiptField(notice.receiptName ?? notice.event, notice.channel);
     await raiseFields(deps, id, { [field]: receipt });
     if (failure !== undefined) await raiseFields(deps, failure, recoveredFields(id));
   });

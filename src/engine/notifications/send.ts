@@ -15,14 +15,29 @@ export interface SendDeps {
   readonly submitter: Submitter;
 }
 
-/** Sends one message to a channel of this node, once. @throws if it was not accepted */
-export async function sendMessage(deps: SendDeps, name: string, message: Message): Promise<void> {
+/** Stands for an address in a receipt, which all nodes can read. */
+export function recipientHash({ ports }: SendDeps, address: string): string {
+  return ports.hash(address).slice(0, 8);
+}
+
+/**
+ * Sends one message to a channel of this node, once. It leaves out the recipients whose hashes are
+ * in `reached`. @throws if it was not accepted
+ */
+export async function sendMessage(
+  deps: SendDeps,
+  name: string,
+  message: Message,
+  reached: readonly string[] = [],
+): Promise<void> {
   const { channels = {}, name: node } = deps.options;
   const channel = Object.hasOwn(channels, name) ? channels[name] : undefined;
   if (channel === undefined) throw new Error(`${node} does not have the channel ${name}`);
   if (channel.kind === "task") return submitMessage(deps, name, channel, message);
   if (channel.kind === "queue") throw new Error("a queue takes only the outcomes of its tasks");
-  return deps.ports.courier.send(channel, message);
+  if (channel.kind !== "mail") return deps.ports.courier.send(channel, message);
+  const to = channel.to.filter((address) => !reached.includes(recipientHash(deps, address)));
+  if (to.length > 0) await deps.ports.courier.send({ ...channel, to }, message);
 }
 
 /** @throws DELIVERY_FAILED */

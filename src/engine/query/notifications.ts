@@ -1,7 +1,7 @@
 import { type Notice, noticesOf } from "../../core/notify/notices.ts";
 import { type NotificationView, toNotificationView } from "../../core/notify/view.ts";
 import type { TaskRecord } from "../../core/task/record.ts";
-import { channelNodes, type ChannelNodesDeps } from "../membership/channel-nodes.ts";
+import { channelNodes, type ChannelNodesDeps, isHeartbeat } from "../membership/channel-nodes.ts";
 import { claimedMembers } from "../replica/claimed-members.ts";
 import type { NoticeIndex } from "../replica/notice-index.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -20,6 +20,7 @@ export function currentNotices(deps: NoticesDeps, record: TaskRecord): readonly 
     followsFailure: deps.noticeIndex.failureBefore(record.id) !== undefined,
     claimedMembers: claimedMembers(deps.replica.rows, record),
     watch: deps.noticeIndex.watchOf(record.id),
+    isHeartbeat: (name) => isHeartbeat(deps, name),
     awayMs: deps.members.awayMs,
   });
 }

@@ -1,7 +1,14 @@
 import { sameData } from "../../core/compare.ts";
 import type { TaskId } from "../../core/ids.ts";
-import { isFailure, isMissedRun, isOwed, noFacts, noticesOf } from "../../core/notify/notices.ts";
-import { recoveredBy } from "../../core/notify/receipt.ts";
+import {
+  isFailure,
+  isMissedRun,
+  isOwed,
+  isRecentSuccess,
+  noFacts,
+  noticesOf,
+} from "../../core/notify/notices.ts";
+import { type Receipt, receiptsIn, recoveredBy } from "../../core/notify/receipt.ts";
 import { pinnedNode } from "../../core/schedule/runs.ts";
 import type { Watch } from "../../core/schedule/trouble.ts";
 import { firstPassing } from "../../core/sorted-list.ts";
@@ -27,6 +34,10 @@ export interface NoticeIndex {
   settle(id: TaskId): void;
   /** The failed task of which this successful one is the recovery. */
   failureBefore(id: TaskId): TaskId | undefined;
+  /** The task before this one in its series, if it failed. */
+  previousFailure(id: TaskId): TaskId | undefined;
+  /** Why the channel's latest message did not reach everybody, if it did not. */
+  lastError(channel: string): string | undefined;
   /** Whether deleting the task now could lose a message. */
   isNeeded(id: TaskId): boolean;
   /** What this node has seen of a schedule's trouble. Records do not have it. */
@@ -52,18 +63,23 @@ interface State {
   /** Oldest first. */
   readonly series: Map<string, Ending[]>;
   readonly watches: Map<TaskId, Watch>;
+  /** The newest receipt of a finished delivery, by channel. */
+  readonly deliveries: Map<string, Receipt>;
+  readonly now: () => number;
   readonly listeners: ((id: TaskId) => void)[];
 }
 
-export function createNoticeIndex(named: NamedIndex): NoticeIndex {
+export function createNoticeIndex(named: NamedIndex, now: () => number): NoticeIndex {
   const state: State = {
     unsettled: new Set(),
     endings: new Map(),
     series: new Map(),
     watches: new Map(),
+    deliveries: new Map(),
+    now,
     listeners: [],
   };
-  const { unsettled, endings, series, watches, listeners } = state;
+  const { unsettled, endings, series, watches, deliveries, listeners } = state;
   return {
     put: (record) => put(state, record),
     forget(id) {
@@ -74,6 +90,12 @@ export function createNoticeIndex(named: NamedIndex): NoticeIndex {
     unsettled: () => unsettled,
     settle: (id) => void unsettled.delete(id),
     failureBefore: (id) => failureBefore(state, id),
+    previousFailure(id) {
+      const ending = endings.get(id);
+      const before = ending && neighbour(state, ending, -1);
+      return before?.isFailure === true && !before.recoveredBy ? before.id : undefined;
+    },
+    lastError: (channel) => deliveries.get(channel)?.error,
     isNeeded(id) {
       const ending = endings.get(id);
       return (
@@ -88,7 +110,7 @@ export function createNoticeIndex(named: NamedIndex): NoticeIndex {
       unsettle(state, id);
     },
     reset() {
-      for (const each of [unsettled, endings, series, watches]) each.clear();
+      for (const each of [unsettled, endings, series, watches, deliveries]) each.clear();
     },
   };
 }
@@ -97,17 +119,26 @@ function put(state: State, record: TaskRecord): void {
   const { id, decided, removed } = record;
   if (decided.spec.notify === undefined) {
     const mayOwe = (decided.spec.named ?? decided.spec.publishTo) !== undefined;
+    if (mayOwe) noteDeliveries(state, record);
     const isOwing = mayOwe && noticesOf(record, noFacts).some(isOwed);
     if (isOwing || state.unsettled.has(id) || state.watches.has(id)) unsettle(state, id);
     return;
   }
+  noteDeliveries(state, record);
   removeEnding(state, id);
   const ending = endingOf(record);
   if (ending !== undefined) addEnding(state, ending);
   const facts = { ...noFacts, followsFailure: failureBefore(state, id) !== undefined };
   const isOpen = decided.value.phase !== "CLOSED" && !removed;
-  if (isOpen || state.unsettled.has(id) || noticesOf(record, facts).some(isOwed)) {
-    unsettle(state, id);
+  // Only the notifier knows which channels are heartbeats.
+  const mayOwe = isOpen || state.unsettled.has(id) || isRecentSuccess(record, state.now());
+  if (mayOwe || noticesOf(record, facts).some(isOwed)) unsettle(state, id);
+}
+
+function noteDeliveries({ deliveries }: State, record: TaskRecord): void {
+  for (const [channel, receipt] of receiptsIn(record)) {
+    const isSent = !isOwed({ receipt }) && receipt.withheld === undefined;
+    if (isSent && receipt.at > (deliveries.get(channel)?.at ?? 0)) deliveries.set(channel, receipt);
   }
 }
 
@@ -164,10 +195,10 @@ function failureBefore(state: State, id: TaskId): TaskId | undefined {
   return before?.isFailure === true && (before.recoveredBy ?? id) === id ? before.id : undefined;
 }
 
-/** Whether deleting this failure could lose a recovery, or cause a second one. */
+/** Whether deleting this failure could lose a recovery or a count, or cause a second recovery. */
 function decidesRecovery(state: State, named: NamedIndex, failure: Ending): boolean {
   const [before, next] = [neighbour(state, failure, -1), neighbour(state, failure, 1)];
-  if (next?.isFailure === false && state.unsettled.has(next.id)) return true;
+  if (next !== undefined && state.unsettled.has(next.id)) return true;
   // An earlier failure would look as if it had not recovered.
   if (failure.recoveredBy !== undefined) return before?.isFailure === true && !before.recoveredBy;
   // The next run of a rare schedule may come after the failure's retention.

@@ -153,8 +153,13 @@ export function approvalFindings(runs: readonly TaskView[]): readonly Finding[] 
 }
 
 /** Reports a channel that cannot deliver, since it cannot report that itself. */
-export function channelFindings({ name, pending, error }: ChannelView): readonly Finding[] {
+export function channelFindings({ name, nodes, pending, error }: ChannelView): readonly Finding[] {
   if (error === null) return [];
+  if (pending === 0 && nodes.length > 0) {
+    const refused = `the last message to the channel ${name} did not reach everybody: ${error}`;
+    return [findingOn("channel", name)("warning", "notify", refused)];
+  }
+  if (pending === 0) return [findingOn("channel", name)("bad", "notify", error)];
   const text = `the channel ${name} has ${counted(pending, "undelivered message")}: ${error}`;
   return [findingOn("channel", name)("bad", "notify", text)];
 }

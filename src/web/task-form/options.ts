@@ -240,6 +240,13 @@ const table = {
     inside: "notify",
     placeholder: "1h",
   },
+  afterFailures: {
+    label: "Failures in a row",
+    flag: "notify-after-failures",
+    kind: "integer",
+    inside: "notify",
+    placeholder: "1",
+  },
 } as const satisfies Record<string, Option>;
 
 export type OptionName = keyof typeof table;
@@ -267,6 +274,7 @@ export const refusedIfRestricted: readonly OptionName[] = [
   "to",
   "on",
   "overdue",
+  "afterFailures",
   ...resourceNames,
   ...driverNames,
 ];
@@ -290,5 +298,5 @@ export const sections = [
   { title: "Driver", names: driverNames },
   { title: "Dependencies", names: ["after", "afterAny", "afterFailure"] },
   { title: "Array", names: ["range", "each", "matrix", "maxParallel", "maxFailures", "everyNode"] },
-  { title: "Advanced", names: ["cwd", "stdin", "outputs", "to", "on", "overdue"] },
+  { title: "Advanced", names: ["cwd", "stdin", "outputs", "to", "on", "overdue", "afterFailures"] },
 ] as const satisfies readonly { title: string; names: readonly OptionName[] }[];

@@ -164,7 +164,13 @@ describe("an edit", () => {
   it("offers less for a group, and to a restricted token", () => {
     const group = { ...task, group: { kind: "array" } };
     const common = ["name", "notBefore", "expires", "labels"];
-    expect(editableOptions(group, false)).toEqual([...common, "to", "on", "overdue"]);
+    expect(editableOptions(group, false)).toEqual([
+      ...common,
+      "to",
+      "on",
+      "overdue",
+      "afterFailures",
+    ]);
     expect(editableOptions(group, true)).toEqual(common);
   });
 

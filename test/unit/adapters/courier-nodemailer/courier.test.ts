@@ -7,6 +7,8 @@ import { Webhook } from "standardwebhooks";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 
 import { createCourier } from "../../../../src/adapters/courier-nodemailer/courier-nodemailer.ts";
+import { proxyFor } from "../../../../src/client/proxy.ts";
+import { testMessage } from "../../../../src/core/notify/message.ts";
 import { makeCertificate } from "../../../support/certificate.ts";
 import { needs } from "../../../support/needs.ts";
 import { startHttpReceiver, startMailReceiver } from "../../../support/receivers.ts";
@@ -47,6 +49,89 @@ describe("a webhook", () => {
       expect(error.message).toContain(String(status));
       expect(error.message).not.toContain("T0KEN");
       expect(requests).toHaveLength(1);
+    },
+  );
+
+  test.each([
+    [429, "120", { isFinal: false, retryAfterMs: 120_000 }],
+    [503, "Thu, 01 Jan 2099 00:00:00 GMT", { retryAfterMs: 3_600_000 }],
+    [503, "soon", { retryAfterMs: 0 }],
+    [410, "", { isFinal: true }],
+  ])("passes on what %i with Retry-After %j asks for", async (status, after, terms) => {
+    const { channel } = await receiver((_path, response) =>
+      response.writeHead(status, { "retry-after": after }).end(),
+    );
+    await expect(courier.send(channel, message)).rejects.toMatchObject({ terms });
+  });
+
+  test("has the channel's headers, and a heartbeat has no body", async () => {
+    const { channel, requests } = await receiver();
+    const headers = { authorization: "Bearer x" };
+    await courier.send({ ...channel, headers }, message);
+    await courier.send({ kind: "heartbeat", url: channel.url, headers }, message);
+    expect(requests).toMatchObject([{ headers }, { headers, body: "" }]);
+  });
+
+  test("goes through the proxy that the variables name", async () => {
+    const { url: proxy, requests } = await receiver();
+    const proxied = createCourier({
+      clock,
+      proxyFor: (url) => proxyFor(url, { http_proxy: proxy }),
+    });
+    await proxied.send(
+      { kind: "webhook", url: "http://chat.invalid/T0KEN", format: "json" },
+      message,
+    );
+    expect(requests).toMatchObject([{ path: "http://chat.invalid/T0KEN" }]);
+  });
+
+  /** Each stand-in returns the text that its server would show, or false if it would refuse. */
+  const servers = {
+    slack: ({ text }) => text.length <= 2_000 && !/<|@here/.test(text) && text,
+    discord: ({ content, allowed_mentions: { parse } }) =>
+      content.length <= 2_000 && parse.length === 0 && content,
+    "google-chat": ({ text, ...unknown }) =>
+      Object.keys(unknown).length === 0 &&
+      Buffer.byteLength(text) <= 4_096 &&
+      !text.includes("<users") &&
+      text,
+    teams: ({ attachments: [{ content }] }, body) =>
+      Buffer.byteLength(body) <= 28_000 &&
+      content.type === "AdaptiveCard" &&
+      content.body.map(({ inlines }) => inlines[0].text).join("\n"),
+    ntfy: (_json, body, { title }) =>
+      Buffer.byteLength(body) <= 4_096 &&
+      Buffer.from(title.split("?")[3], "base64").toString() + body,
+  };
+
+  test.each(Object.keys(servers))(
+    "in the format %s fits its server, with the log's end",
+    async (format) => {
+      const { channel, requests } = await receiver();
+      const logs = ["", "1\n", "<users/all> @here ``` &", "ü✗😀", '"\\'].map(
+        (part) => `${part.repeat(9_000)}\nthe end`,
+      );
+      const crowded = "&".repeat(200);
+      const full = [
+        ...logs.map((log) => ({ ...message, log })),
+        { ...message, title: message.title + crowded, reason: crowded, command: crowded.repeat(5) },
+        testMessage("msg_1", 0, "größe ✗", "rabbit"),
+      ];
+      for (const one of full) await courier.send({ ...channel, format }, one);
+      const shown = requests.map(({ body, headers }) =>
+        servers[format](format === "ntfy" ? {} : JSON.parse(body), body, headers),
+      );
+      expect(shown).toEqual(
+        full.map((_, index) =>
+          expect.stringMatching(index < logs.length ? /größe ✗.*the end/s : /größe ✗/),
+        ),
+      );
+      expect(
+        shown.filter(
+          (text) => text.split("```").length > 3 && format !== "teams" && format !== "ntfy",
+        ),
+      ).toEqual([]);
+      expect(shown.at(-1).length).toBeGreaterThan(1_900);
     },
   );
 
@@ -104,10 +189,33 @@ describe("mail", () => {
     expect(logins).toEqual([]);
   });
 
-  test("fails if one recipient is refused", async () => {
+  test.each([
+    [["Ops <ops@example.org>", "Gone <nobody@Bücher.example>"], 1, true],
+    [["nobody@example.org"], 0, true],
+    [["ops@example.org", "nobody@example.org", "full@example.org"], 1, false],
+  ])(
+    "to %j says who has accepted it, and whether the rest ever will",
+    async (to, count, isFinal) => {
+      const { channel, mails } = await receiver();
+      await expect(courier.send({ ...channel, to }, message)).rejects.toMatchObject({
+        message: expect.stringContaining(`${to.length - count} of ${to.length}`),
+        terms: { accepted: to.slice(0, count), isFinal },
+      });
+      expect(mails).toHaveLength(count);
+    },
+  );
+
+  test("has more time for its confirmation than for the rest", async () => {
+    const onData = (stream, _session, done) =>
+      stream.resume().on("end", () => setTimeout(() => done(), 3_100));
+    const { channel } = await receiver({ onData });
+    await expect(createCourier({ clock }, 3_000).send(channel, message)).resolves.toBeUndefined();
+  });
+
+  test("says what to set for a local server with a self-signed certificate", async () => {
     const { channel } = await receiver();
-    const to = ["ops@example.org", "nobody@example.org"];
-    await expect(courier.send({ ...channel, to }, message)).rejects.toThrow(/1 of 2.*no such user/);
+    const local = { ...channel, tls: "auto", ca: undefined, login: undefined };
+    await expect(courier.send(local, message)).rejects.toThrow(/set ca.*tls = "none"/);
   });
 
   test("hides a password that the server quotes", async () => {

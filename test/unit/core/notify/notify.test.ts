@@ -5,7 +5,7 @@ import { parseChannels } from "../../../../src/contract/config/channels.ts";
 import { parseSchedule } from "../../../../src/contract/rest/schedule.ts";
 import { parseSubmission } from "../../../../src/contract/rest/submission.ts";
 import { BlanketError } from "../../../../src/core/errors.ts";
-import { slackPayload } from "../../../../src/core/notify/formats.ts";
+import { webhookBody } from "../../../../src/core/notify/chat.ts";
 import { withLog } from "../../../../src/core/notify/message.ts";
 import { joinExtensionFields } from "../../../../src/core/task/extension-fields.ts";
 
@@ -77,6 +77,12 @@ describe("a channel table", () => {
     [{ ...mail, host: "smtp://a:S3CRET@example.org" }, "host"],
     [{ ...mail, from: "a@example.org\nBcc: c@example.org" }, "from"],
     [{ kind: "task" }, "type"],
+    [{ ...hook, headers: { Authorization: "S3CRET\r\nHost: other" } }, "headers"],
+    [{ ...hook, headers: { "Bearer S3CRET": "" } }, "headers"],
+    [{ ...hook, headers: { "Content-Length": "1" } }, "headers"],
+    [{ ...hook, remind: "1h" }, "remind"],
+    [{ ...hook, fold: true, remind: "soon" }, "remind"],
+    [{ ...hook, kind: "heartbeat", fold: true }, "fold"],
   ])("refuses %j without quoting a secret", (table, key) => {
     const message = expect.not.stringContaining("S3CRET");
     expect(() => read(table)).toThrow(
@@ -93,7 +99,20 @@ describe("a channel table", () => {
   }
 
   test("is accepted or refused, whatever one key holds", () => {
-    const key = fc.constantFrom("kind", "url", "secret", "host", "port", "to", "from", "tls", "ca");
+    const key = fc.constantFrom(
+      "kind",
+      "url",
+      "secret",
+      "host",
+      "port",
+      "to",
+      "from",
+      "tls",
+      "ca",
+      "headers",
+      "fold",
+      "remind",
+    );
     fc.assert(
       fc.property(fc.constantFrom(hook, mail), key, fc.jsonValue(), (table, name, value) => {
         expect([table.kind, "CONFIG_INVALID"]).toContain(kindOrCode({ ...table, [name]: value }));
@@ -118,10 +137,17 @@ test("task text cannot leave its code block in chat, or mention anyone", () => {
   const texts = fc.array(pieces).map((all) => all.join(""));
   fc.assert(
     fc.property(texts, texts, (reason, log) => {
-      const { text } = slackPayload(
-        withLog(
-          { title: "failed", at: "", reason: reason.replaceAll("\0", "").replaceAll("\u001B", "") },
-          log,
+      const { text } = JSON.parse(
+        webhookBody(
+          "slack",
+          withLog(
+            {
+              title: "failed",
+              at: "",
+              reason: reason.replaceAll("\0", "").replaceAll("\u001B", ""),
+            },
+            log,
+          ),
         ),
       );
       expect(text.slice(3, -3)).not.toMatch(/``|[<>]|@here|&(?!amp;|lt;|gt;)|[^\P{Cc}\n]/u);

@@ -1,73 +1,12 @@
 import { describe, expect, test } from "vitest";
 
 import { limits } from "../../../../src/core/limits.ts";
-import { defaultEvents } from "../../../../src/core/notify/rule.ts";
-import { scheduleDefaults } from "../../../../src/core/schedule/schedule.ts";
 import { environmentOf } from "../../../sim/host/program.ts";
-import { startVirtualCluster } from "../../../support/virtual-cluster.ts";
+import { notify, startNotifying as start } from "../../../support/notifying-cluster.ts";
 
 const [second, minute, hour] = [1_000, 60_000, 3_600_000];
 const trio = ["rabbit", "otter", "badger"];
-const ops = { kind: "webhook", url: "http://127.0.0.1/", format: "json" };
-const notify = { on: defaultEvents, to: ["ops"] };
 const page = { limit: 1_000, offset: 0, newestFirst: false };
-
-/** Every node has the channel `ops`, unless `members` says otherwise. */
-async function start(names: string[], members = {}) {
-  const sent = [];
-  const tries = [];
-  /** The nodes from which the receiver cannot be reached. */
-  const broken = new Set<string>();
-  const courierOf = (sender: string) => ({
-    async send(_channel, message) {
-      tries.push({ ...message, sender });
-      if (broken.has(sender)) throw new Error("the receiver is down");
-      sent.push({ ...message, sender });
-    },
-  });
-  const cluster = await startVirtualCluster(
-    Object.fromEntries(
-      names.map((name) => [
-        name,
-        { slots: 8, tags: [name], channels: { ops }, courier: courierOf(name), ...members[name] },
-      ]),
-    ),
-  );
-  const at = (act, name = "rabbit") => cluster.ask(name, async (control) => act(control));
-  const submit = (exit: number, fields = {}, runMs = 10) =>
-    cluster.submit("rabbit", runMs, {
-      environment: environmentOf(runMs, [exit], false),
-      notify,
-      ...fields,
-    });
-  return {
-    cluster,
-    sent,
-    tries,
-    broken,
-    at,
-    submit,
-    events: () => sent.map(({ event }): string => event),
-    messagesOf: async (id: string, name?: string) =>
-      (await at((control) => control.find(id), name)).notifications,
-    async run(exit: number, fields = {}) {
-      const task = await submit(exit, fields);
-      await cluster.pass(2 * second);
-      return task;
-    },
-    async restart(name: string, afterMs = 0) {
-      cluster.machines[name].killDaemon();
-      await cluster.pass(afterMs);
-      await cluster.start(name);
-    },
-    schedule(fields = {}, exit = 0) {
-      const environment = environmentOf(10, [exit], false);
-      const task = { type: "plain", environment, tags: [], files: [], notify };
-      const definition = { ...scheduleDefaults, when: "@every 10s", task, ...fields };
-      return at((control) => control.setSchedule("job", { definition }, "test"));
-    },
-  };
-}
 
 test("a failure is sent once, after the last retry, and every node shows it", async () => {
   const { cluster, submit, sent, messagesOf, restart } = await start(trio);

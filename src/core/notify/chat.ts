@@ -1,0 +1,84 @@
+// A message in the form and the size that each chat server takes. Task text must stay text: it is
+// never markup, and mentions nobody. @see docs/notifications.md#chat-servers
+
+import { firstPassing } from "../sorted-list.ts";
+import type { WebhookChannel } from "./channel.ts";
+import { messageText } from "./formats.ts";
+import { endOf, type Message } from "./message.ts";
+
+interface ChatFormat {
+  body(text: string): string;
+  fits(body: string): boolean;
+}
+
+/** The address ending in `/slack` that Discord offers has Discord's limit. */
+const chatCharactersMax = 2_000;
+/** ntfy and Google Chat take 4,096. */
+const shortBytesMax = 4_000;
+/** Teams takes about 28 KB, which includes what it adds itself. */
+const teamsBytesMax = 20_000;
+
+const formats: Readonly<Record<Exclude<WebhookChannel["format"], "json">, ChatFormat>> = {
+  slack: {
+    body: (text) =>
+      JSON.stringify({ text: fenced(entities(text)), unfurl_links: false, unfurl_media: false }),
+    fits: (body) => (JSON.parse(body) as { text: string }).text.length <= chatCharactersMax,
+  },
+  discord: {
+    body: (text) => JSON.stringify({ content: fenced(text), allowed_mentions: { parse: [] } }),
+    fits: (body) => (JSON.parse(body) as { content: string }).content.length <= chatCharactersMax,
+  },
+  "google-chat": {
+    body: (text) => JSON.stringify({ text: fenced(text.replaceAll("<", "<\u200B")) }),
+    fits: (body) => bytesOf(body) <= shortBytesMax,
+  },
+  teams: {
+    body: (text) => JSON.stringify(adaptiveCard(text)),
+    fits: (body) => bytesOf(body) <= teamsBytesMax,
+  },
+  ntfy: { body: (text) => text, fits: (body) => bytesOf(body) <= shortBytesMax },
+};
+
+/** Shortens the log from its start until the body fits, and only then the rest. */
+export function webhookBody(format: WebhookChannel["format"], message: Message): string {
+  if (format === "json") return JSON.stringify(message);
+  const { body, fits } = formats[format];
+  const { title, log = "" } = message;
+  // ntfy gets the title in a header.
+  const head = format === "ntfy" ? "" : `${title}\n\n`;
+  const withEnd = (kept: number) => head + messageText({ ...message, log: endOf(log, kept) });
+  const longest = (max: number, textOf: (size: number) => string): string => {
+    const tooLong = firstPassing(0, max + 1, (size) => !fits(body(textOf(size))));
+    return textOf(Math.max(0, tooLong - 1));
+  };
+  if (fits(body(withEnd(log.length)))) return body(withEnd(log.length));
+  const bare = withEnd(0);
+  if (fits(body(bare))) return body(longest(log.length - 1, withEnd));
+  return body(longest(bare.length, (size) => `${bare.slice(0, size).toWellFormed()}…\n`));
+}
+
+function bytesOf(text: string): number {
+  return text.replaceAll(/[^\p{ASCII}]/gu, (one) => "x".repeat(one.length === 1 ? 3 : 4)).length;
+}
+
+/** Chat servers apply no markup in a code block. A zero-width space breaks fences and mentions. */
+function fenced(text: string): string {
+  return `\`\`\`\n${text.replaceAll(/[`@]/g, "$&\u200B")}\`\`\``;
+}
+
+function entities(text: string): string {
+  return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
+}
+
+/** Unlike a TextBlock, a TextRun is not Markdown. It still evaluates `{{DATE(…)}}`. */
+function adaptiveCard(text: string): object {
+  const lines = text.replaceAll("{", "{\u200B").trimEnd().split("\n");
+  const body = lines.map((line, index) => {
+    const style = index === 0 ? { weight: "Bolder" } : { fontType: "Monospace" };
+    const inlines = [{ type: "TextRun", text: line || " ", ...style }];
+    return { type: "RichTextBlock", spacing: "None", inlines };
+  });
+  const content = { type: "AdaptiveCard", version: "1.2", msteams: { width: "Full" }, body };
+  const contentType = "application/vnd.microsoft.card.adaptive";
+  return { type: "message", attachments: [{ contentType, content }] };
+}
