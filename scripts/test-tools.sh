@@ -1,5 +1,5 @@
 #!/bin/sh
-# Usage: test-tools.sh nginx|pbs|promtool|python|rocksdb|typescript...
+# Usage: test-tools.sh cron|nginx|pbs|promtool|python|rocksdb|typescript...
 # Installs third-party programs for the smoke tests into node_modules/.test-tools/NAME, unless they
 # are there. Debian packages are only unpacked, because installing them would enable their services.
 set -eu
@@ -30,6 +30,7 @@ for name; do
   mkdir -p "$tools/$name"
   cd "$tools/$name"
   case $name in
+  cron) debian usr/sbin/cron cron ;;
   nginx) debian usr/sbin/nginx nginx ;;
   pbs)
     # Slurm's qsub wrappers. Installed, they would conflict with Grid Engine's commands.

@@ -1,3 +1,4 @@
+import { parseHours } from "../core/schedule/imported.ts";
 import {
   linesOf,
   readStatements,
@@ -53,13 +54,13 @@ function entryOf(text: string, { START_HOURS_RANGE: range = "0-24" }: Variables)
     const advice = "use 1 to 3650 days, @daily, @weekly, @monthly or @yearly";
     return refused("bad period", `the period ${quoted(period)} is invalid; ${advice}.`);
   }
-  const startHour = Number(/^\s*(\d\d?)-\d\d?\s*$/.exec(range)?.[1]);
-  if (!(startHour < 24)) {
+  const hours = parseHours(range);
+  if (hours === undefined) {
     return refused("bad hour", `START_HOURS_RANGE is ${quoted(range)}; write it like 3-22.`);
   }
-  const minutes = startHour * 60 + Number(delay);
-  if (!/^\d+$/.test(delay) || minutes >= 24 * 60) {
-    const advice = `use 0 to ${(24 - startHour) * 60 - 1} minutes`;
+  const minutes = hours.from * 60 + Number(delay);
+  if (!/^\d+$/.test(delay) || minutes >= hours.to * 60) {
+    const advice = `use 0 to ${(hours.to - hours.from) * 60 - 1} minutes`;
     return refused("bad delay", `the delay ${quoted(delay)} is invalid; ${advice}.`);
   }
   if (command === "")
@@ -74,7 +75,9 @@ function scheduleOf(
   minutes: number,
 ): { schedule: string; warnings: string[] } {
   if (dates !== undefined) {
-    return { schedule: `${minutes % 60} ${Math.floor(minutes / 60)} ${dates}`, warnings: [] };
+    const weekly = "it is due on Sundays, whereas anacron counts seven days from the last run.";
+    const schedule = `${minutes % 60} ${Math.floor(minutes / 60)} ${dates}`;
+    return { schedule, warnings: dates.endsWith("0") ? [weekly] : [] };
   }
   const schedule = `@every ${days}d`;
   const warning = `"${schedule}" counts from the import, without a delay.`;

@@ -113,11 +113,19 @@ function refusalOf(action: () => unknown): BlanketError | undefined {
   }
 }
 
-function warningsOn({ name, value }: { name: string; value: string }): string[] {
-  if (name === "MAILTO" && value !== "") {
-    return ["MAILTO sends no mail; output goes to each run's log. Use notifications for failures."];
-  }
-  return [];
+/** Variables that cron or anacron acts on, and that are only variables here. */
+const ignoredVariables: Readonly<Record<string, string>> = {
+  MAILFROM: "the sender is that of the channel",
+  CONTENT_TYPE: "output is sent as plain text",
+  CONTENT_TRANSFER_ENCODING: "output is sent as plain text",
+  CRON_WITHIN: "a job starts within a minute of its time",
+  PREFERRED_HOUR: "use START_HOURS_RANGE",
+};
+
+function warningsOn({ name }: { name: string }): string[] {
+  return Object.hasOwn(ignoredVariables, name)
+    ? [`${name} is ignored: ${ignoredVariables[name]}.`]
+    : [];
 }
 
 function variableOf(text: string): Statement | undefined {
@@ -148,14 +156,32 @@ export function splitWords(text: string, count: number): { words: string[]; rest
 
 const cronFields = ["minute", "hour", "day-of-month", "month", "day-of-week"];
 
-function entryOf(text: string, format: "user" | "system"): Statement {
+/** cronie's `A~B` is a random value, which it chooses once. Either bound may be missing. */
+function withHashes(field: string, index: number): string {
+  const [min, max] =
+    [
+      [0, 59],
+      [0, 23],
+      [1, 28],
+      [1, 12],
+      [0, 6],
+    ][index] ?? [];
+  return field.replaceAll(/(\w*)~(\w*)/g, (whole, from: string, to: string) =>
+    whole === "~" ? "H" : `H(${from || min}-${to || max})`,
+  );
+}
+
+function entryOf(line: string, format: "user" | "system"): Statement {
+  // With a leading `-`, cronie does not write the start to syslog.
+  const text = line.replace(/^-(?=[\d*@~])/, "");
   if (/^export\s/.test(text)) {
     return refused(
       "bad minute",
       "a crontab is not a shell script; write NAME=VALUE without export.",
     );
   }
-  const { words, rest } = splitWords(text, text.startsWith("@") ? 1 : cronFields.length);
+  const { words: fields, rest } = splitWords(text, text.startsWith("@") ? 1 : cronFields.length);
+  const words = fields.map(withHashes);
   const error = scheduleError(words);
   if (error !== undefined) return error;
   const { words: users, rest: job } = splitWords(rest, format === "system" ? 1 : 0);
@@ -164,10 +190,10 @@ function entryOf(text: string, format: "user" | "system"): Statement {
     const advice = "if the file has no user column, omit --system";
     return refused("bad username", `${quoted(user)} is not a user name; ${advice}.`);
   }
-  const { command, stdin } = splitAtPercent(job);
+  const { command, stdin, isCut } = splitAtPercent(job);
   if (command.trim() === "") return refused("bad command", "it has no command; add one.");
   const entry = { schedule: words.join(" "), command, stdin, user };
-  return { kind: "entry", entry, warnings: warningsOnCommand(entry) };
+  return { kind: "entry", entry, warnings: warningsOnCommand(entry, isCut) };
 }
 
 function scheduleError(words: readonly string[]): Statement | undefined {
@@ -188,22 +214,36 @@ function scheduleError(words: readonly string[]): Statement | undefined {
 }
 
 /** An unescaped `%` ends the command. The rest is its input, in which `%` is a newline. */
-function splitAtPercent(job: string): Pick<CrontabEntry, "command" | "stdin"> {
+function splitAtPercent(
+  job: string,
+): Pick<CrontabEntry, "command" | "stdin"> & { readonly isCut: boolean } {
   const percent = [...job.matchAll(/\\.|%/gs)].find(([match]) => match === "%");
   const end = percent?.index ?? job.length;
   const command = job.slice(0, end).replaceAll(/\\([\\%])/g, "$1");
   const input = job
     .slice(end + 1)
     .replaceAll(/\\.|%/gs, (match) => ({ "%": "\n", "\\%": "%" })[match] ?? match);
-  if (input === "") return { command, stdin: null };
-  return { command, stdin: input.endsWith("\n") ? input : `${input}\n` };
+  const isCut = percent !== undefined && isUnintended(command, job.slice(end + 1));
+  if (input === "") return { command, stdin: null, isCut };
+  return { command, isCut, stdin: input.endsWith("\n") ? input : `${input}\n` };
 }
 
-function warningsOnCommand(entry: Pick<CrontabEntry, "command" | "stdin" | "user">): string[] {
-  const { command, stdin, user } = entry;
+/** Whether a cut leaves an open quote or bracket, or splits a word such as `+%F` or `a%20b`. */
+function isUnintended(command: string, input: string): boolean {
+  const unquoted = command.replaceAll(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|`[^`]*`/gs, "");
+  const count = (pattern: RegExp): number => unquoted.match(pattern)?.length ?? 0;
+  if (/['"`]/.test(unquoted) || count(/[({[]/g) > count(/[)}\]]/g)) return true;
+  return /[^\s'"]$/.test(command) && /^\S/.test(input);
+}
+
+function warningsOnCommand(
+  entry: Pick<CrontabEntry, "command" | "user">,
+  isCut: boolean,
+): string[] {
+  const { command, user } = entry;
   const suspicions: readonly (readonly [boolean, string])[] = [
     [command.endsWith("\\"), "it ends with \\, but cron has no continuation lines."],
-    [stdin !== null && /\+["']?$/.test(command), "% ends the command; write \\% to keep it."],
+    [isCut, "% ends the command; write \\% to keep it."],
     [/^[*?]\s/.test(command), "cron has five fields, so the sixth is a part of the command."],
     [
       command.includes("\u00A0"),

@@ -5,7 +5,9 @@ import { promisify } from "node:util";
 const root = join(import.meta.dirname, "../..");
 
 /** The directory of a third-party program. Installs it if necessary, and throws if that fails. */
-export async function testTool(name: "nginx" | "promtool" | "python" | "rocksdb" | "typescript") {
+export async function testTool(
+  name: "cron" | "nginx" | "promtool" | "python" | "rocksdb" | "typescript",
+) {
   await promisify(execFile)("sh", [join(root, "scripts/test-tools.sh"), name]);
   return join(root, "node_modules/.test-tools", name);
 }

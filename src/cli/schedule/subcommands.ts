@@ -10,5 +10,5 @@ export const scheduleCommands = {
   backfill: async () => (await import("./backfill.ts")).ScheduleBackfill,
   rm: async () => (await import("./change.ts")).ScheduleRm,
   next: async () => (await import("./next.ts")).ScheduleNext,
-  import: async () => (await import("./import.ts")).ScheduleImport,
+  import: async () => (await import("../crontab/import.ts")).ScheduleImport,
 };

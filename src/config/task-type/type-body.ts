@@ -38,7 +38,7 @@ export function parseTypeBody(text: string): { readonly toml: string; readonly u
   );
 }
 
-function tomlOf(keys: object): string {
+export function tomlOf(keys: object): string {
   try {
     return stringify(keys);
   } catch (cause) {

@@ -1,11 +1,21 @@
 /** @module-tag smoke */
-import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { createCli } from "../../support/cli.ts";
+import { eventually } from "../../support/eventually.ts";
+import { isAlive } from "../../support/keeper.ts";
 import { startTestNode } from "../../support/node.ts";
 
 let node;
@@ -13,7 +23,7 @@ let home;
 beforeAll(async () => {
   home = realpathSync(mkdtempSync(join(tmpdir(), "blanket-home-")));
   node = await startTestNode({
-    args: ["--name", "rabbit", "--slots", "8"],
+    args: ["--name", "rabbit", "--slots", "1"],
     environment: { HOME: home, SHELL: "/bin/false" },
   });
 });
@@ -85,6 +95,7 @@ test.concurrent("bad lines and other users' entries are named, and the rest impo
   const { code, err, entries, errors } = await imported(lines, "--system");
   expect([code, entries.length, errors.map(({ line }) => line)]).toEqual([2, 1, [2, 3]]);
   expect(err).toMatch(/stdin:2: .*stranger.*--ignore-user/);
+  expect(await imported(lines, "--system", "--dry-run")).toMatchObject({ code: 2, errors });
   await run(entries[0]);
   const forced = await imported([lines[1]], "--system", "--ignore-user");
   await run(forced.entries[0]);
@@ -104,10 +115,10 @@ test.concurrent("an anacron job catches up without a window", async () => {
 });
 
 test("importing again keeps the settings that a crontab cannot express", async () => {
-  const [{ name }] = (await imported(["OLD=1", "0 3 1 1 * echo kept"])).entries;
+  const [{ name }] = (await imported(["OLD=1", "0 3 1 1 * echo kept"], "--source", "kept")).entries;
   const edit = ["--notify", "ops", "--timeout", "2h", "--overlap", "skip"];
   await createCli(node.url).blanket("schedule", "edit", name, ...edit);
-  const again = await imported(["NEW=1", "0 4 1 1 * echo kept"]);
+  const again = await imported(["NEW=1", "0 4 1 1 * echo kept"], "--source", "kept");
   expect(again.entries).toMatchObject([{ name, result: "changed" }]);
   const { when, overlap, task } = await scheduleOf({ name });
   expect([when, overlap, task.timeout, task.notify.to]).toEqual([
@@ -117,4 +128,63 @@ test("importing again keeps the settings that a crontab cannot express", async (
     ["ops"],
   ]);
   expect([task.environment.OLD, task.environment.NEW]).toEqual([undefined, "1"]);
+});
+
+test("a job takes no slot, and its descendants outlive it and the tasks beside it", async () => {
+  const cli = createCli(node.url);
+  const hog = await cli.sleeping();
+  await node.reaches(hog, "RUNNING");
+  const { entries } = await imported([
+    "@yearly (sleep 60 >/dev/null 2>&1 & echo $! > marked)",
+    "@yearly (env -i setsid sleep 60 >/dev/null 2>&1 & echo $! > unmarked; sleep 0.2)",
+    "@yearly sleep 600 & echo $! > cancelled",
+  ]);
+  for (const entry of entries.slice(0, 2))
+    expect(await run(entry)).toMatchObject({ state: "SUCCESS", reason: null });
+  const [{ id }] = await json("POST", `/schedule/${entries[2].name}/run`);
+  await eventually("it has started", () => written("cancelled") !== "");
+  await cli.output("cancel", hog, id);
+  const pids = ["marked", "unmarked", "cancelled"].map((name) => Number(written(name)));
+  const alive = pids.map((pid) => isAlive(pid));
+  for (const pid of pids.filter((each) => isAlive(each))) process.kill(pid);
+  expect(alive).toEqual([true, true, false]);
+});
+
+test("a directory is imported file by file, and --prune follows its changes", async () => {
+  const directory = join(home, "cron.d");
+  mkdirSync(directory);
+  const write = (name, text) => writeFileSync(join(directory, name), text);
+  const { blanket } = createCli(node.url);
+  const importAll = async (...flags) => {
+    const { code, out, err } = await blanket("schedule", "import", directory, "--json", ...flags);
+    const count = (await json("GET", "/schedule/")).filter(({ name }) =>
+      name.includes("site"),
+    ).length;
+    return { code, err, count, stale: JSON.parse(out).stale.length };
+  };
+  for (const name of ["shop", "blog", "wiki", "shop.dpkg-old"]) write(name, "@yearly site");
+  expect(await importAll()).toMatchObject({ count: 3, err: expect.stringContaining("dpkg-old") });
+  write("shop", "@yearly site --new");
+  write("wiki", "@yearlyy site");
+  rmSync(join(directory, "blog"));
+  expect(await importAll("--prune", "--dry-run")).toMatchObject({ count: 3, stale: 2 });
+  expect(await importAll("--prune")).toMatchObject({ code: 2, count: 2, stale: 2 });
+  expect(await blanket("schedule", "import", "-", "--prune")).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("--source"),
+  });
+});
+
+test("--to writes type files that run the same jobs", async () => {
+  const [directory, { output }] = [join(home, "jobs"), createCli(node.url)];
+  const lines = ["WHO=world", `@yearly (echo "$WHO" '{{.Names}}'; cat) > typed%in`];
+  const { entries } = await imported(lines, "--to", directory);
+  expect((await node.request("GET", `/schedule/${entries[0].name}`)).status).toBe(404);
+  await output("apply", directory);
+  expect(await run(entries[0])).toMatchObject({ state: "SUCCESS", driver: "crontab" });
+  expect(written("typed")).toBe("world {{.Names}}\nin\n");
+  expect(await imported(lines, "--to", directory)).toMatchObject({
+    entries: [{ result: "unchanged" }],
+  });
+  expect(await imported(lines)).toMatchObject({ code: 2, entries: [] });
 });

@@ -45,7 +45,7 @@ test.each([
   "0 0 3 * * * backup",
   "@daily root backup",
   "@daily backup\u00A0--all",
-  "MAILTO=ops",
+  "MAILFROM=ops",
 ])("%s gets a warning", (text) => {
   expect(parseCrontab(text, "user")).toMatchObject({ errors: [], warnings: [{ line: 1 }] });
 });
@@ -97,4 +97,27 @@ test("every line that is not a comment or a variable becomes an entry or an erro
       }
     }),
   );
+});
+
+test.each([
+  ["sleep $((RANDOM % 60))", true],
+  ["curl localhost/a%20b", true],
+  ['echo "$(date +%F)"', true],
+  ["echo '50 % done'", true],
+  ["mail -s 'it is late' joe %Go home", false],
+  ['mail -s "a (b"%Hello', false],
+  [String.raw`date +\%F`, false],
+])("%j has a warning about its percent sign: %s", (command, isWarned) => {
+  expect(parseCrontab(`0 3 * * * ${command}`, "user").warnings).toHaveLength(Number(isWarned));
+});
+
+test("cronie's random values and its leading - are read", () => {
+  const { entries, errors } = parseCrontab("~ 2~5 * * * ~/a\n-~30 20~ * * * b", "user");
+  expect([errors, entries]).toMatchObject([
+    [],
+    [
+      { schedule: "H H(2-5) * * *", command: "~/a" },
+      { schedule: "H(0-30) H(20-23) * * *", command: "b" },
+    ],
+  ]);
 });

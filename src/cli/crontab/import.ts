@@ -1,0 +1,246 @@
+import { hostname } from "node:os";
+
+import { Command } from "@oclif/core/command";
+
+import { parseAnacrontab } from "../../calendar/anacrontab.ts";
+import { parseCrontab, type Crontab } from "../../calendar/crontab.ts";
+import type { Client } from "../../client/client.ts";
+import { BlanketError } from "../../core/errors.ts";
+import { counted } from "../../present/count.ts";
+import { harmless } from "../../present/harmless.ts";
+import { asJson } from "../actions/submit.ts";
+import { connect } from "../connect/connect.ts";
+import { connectionFlags, jsonFlag, type FlagTable, type GivenFlags } from "../flags/flag-table.ts";
+import { oclifFlags } from "../flags/oclif-flags.ts";
+import { readNames, refuseFlags } from "../flags/read-flag.ts";
+import { wordArgument } from "../flags/word-argument.ts";
+import { renderTable } from "../present/table.ts";
+import { readZone, zoneFlag } from "../schedule/zone.ts";
+import { readScreen } from "../terminal/screen.ts";
+import { outliveReaders, print, say } from "../terminal/terminal.ts";
+import type { ImportOptions } from "./crontab-schedules.ts";
+import {
+  byLine,
+  importEntries,
+  type Imported,
+  type SaveEntry,
+  saveAsSchedule,
+  type Target,
+} from "./import-entries.ts";
+import { onNode, sourceOf } from "./name-entries.ts";
+import { readCrontab } from "./read-crontab.ts";
+import { filesOf, identify, isDeletedFrom } from "./sources.ts";
+
+const importFlags = {
+  system: { kind: "switch", summary: "The file has a user column, as /etc/crontab does." },
+  anacron: { kind: "switch", summary: "The file is an anacrontab." },
+  "dry-run": {
+    kind: "switch",
+    summary: "Only list the entries and their problems. Needs no node.",
+  },
+  anywhere: {
+    kind: "switch",
+    summary:
+      "Let any node run the jobs. Otherwise they are pinned to the node that you connect to.",
+  },
+  "ignore-user": {
+    kind: "switch",
+    summary: "Run entries for other users as the node's task user, instead of refusing them.",
+  },
+  paused: { kind: "switch", summary: "Pause the schedules, for example while cron still runs." },
+  notify: {
+    kind: "texts",
+    value: "CHANNELS",
+    summary: "Send each run's output, as cron would mail it, and its failures to these channels.",
+  },
+  source: {
+    kind: "text",
+    value: "NAME",
+    summary: "Identify the crontab by this name instead of its path. Use it for a pipe.",
+  },
+  prune: { kind: "switch", summary: "Remove the schedules whose lines are gone." },
+  to: {
+    kind: "text",
+    value: "DIR",
+    summary: "Write a type file for each job, for `blanket apply`, and create no schedule.",
+  },
+  ...zoneFlag,
+  ...connectionFlags,
+  ...jsonFlag,
+} as const satisfies FlagTable;
+
+export class ScheduleImport extends Command {
+  static override summary = "Create schedules from a crontab.";
+  static override description = [
+    "The jobs behave as under cron: they run with /bin/sh in the home directory, take no slot, have no timeout, may overlap, and do not catch up. Importing a file again updates its schedules and makes no duplicates.",
+    "Each line that cannot be imported is named on stderr, and the exit code is 2. The other lines are still imported. See docs/schedules.md#import-a-crontab.",
+  ].join("\n\n");
+  static override usage = "schedule import FILE…";
+  static override examples = [
+    "crontab -l | blanket schedule import - --source mine --notify ops",
+    "blanket schedule import /etc/cron.d --system --prune",
+    "blanket schedule import /etc/crontab --system --dry-run --json",
+    "blanket schedule import /etc/anacrontab --anacron",
+  ];
+  static override args = {
+    file: wordArgument({
+      required: true,
+      multiple: true,
+      description: "A crontab, a directory of them, or - for stdin.",
+    }),
+  };
+  static override flags = oclifFlags(importFlags);
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(ScheduleImport);
+    const files = filesOf(args.file);
+    checkFlags(flags, files);
+    const crontabs = new Map<string, Crontab>();
+    for (const file of files) {
+      const text = await readCrontab(file);
+      const format = flags.system ? "system" : "user";
+      crontabs.set(file, flags.anacron ? parseAnacrontab(text) : parseCrontab(text, format));
+    }
+    outliveReaders();
+    const client = connect(flags);
+    const { results, stale } = await importAll(client, crontabs, args.file, flags);
+    const isPruned = flags.prune && !flags["dry-run"];
+    for (const name of isPruned ? stale : []) await client.removeSchedule(name);
+    await print(flags.json ? asJson(asListed(results, stale, flags)) : render(results, flags));
+    advise(results, stale, flags);
+    report(results);
+  }
+}
+
+type Flags = GivenFlags<typeof importFlags>;
+/** By the file's name, as it is shown. */
+type Results = ReadonlyMap<string, Imported>;
+
+function checkFlags(flags: Flags, files: readonly string[]): void {
+  if (flags.anacron) refuseFlags(flags, ["system"], "cannot be combined with --anacron");
+  if (flags.to !== undefined)
+    refuseFlags(flags, ["prune", "paused", "dry-run"], "cannot be combined with --to");
+  if (files.length > 1) refuseFlags(flags, ["source"], "names one crontab; import each on its own");
+  if (flags.source === "") refuseFlags(flags, ["source"], "is empty; pass a name");
+  if (files.some((file) => identify(file, flags.source).source === undefined))
+    refuseFlags(
+      flags,
+      ["prune"],
+      "cannot tell which schedules came from this pipe; add --source NAME",
+    );
+}
+
+async function importAll(
+  client: Client,
+  crontabs: ReadonlyMap<string, Crontab>,
+  paths: readonly string[],
+  flags: Flags,
+): Promise<{ readonly results: Results; readonly stale: readonly string[] }> {
+  const status = await client.status().catch((error: unknown) => {
+    const needsNode = flags.to === undefined ? !flags["dry-run"] || flags.prune : !flags.anywhere;
+    if (needsNode) throw error;
+  });
+  const { node = hostname(), taskUser } = status ?? {};
+  const isStored = status !== undefined && flags.to === undefined;
+  const list = async () => (isStored ? client.schedules() : []);
+  const results = new Map<string, Imported>();
+  // Two files may have the same command, and their type files need different names.
+  const taken = new Set<string>();
+  for (const [file, crontab] of crontabs) {
+    const options = { ...optionsOf(flags), ...identify(file, flags.source), node };
+    const target = { taskUser, existing: await list(), taken };
+    const imported = await importEntries(
+      crontab,
+      target,
+      options,
+      await saverFor(client, target, options, flags),
+    );
+    results.set(file === "-" ? "stdin" : file, imported);
+  }
+  const deleted = onNode(await list(), { node }).filter((one) =>
+    isDeletedFrom(paths, sourceOf(one)),
+  );
+  const stale = [...results.values()].flatMap((imported) => imported.stale);
+  return { results, stale: [...new Set([...stale, ...deleted.map(({ name }) => name)])] };
+}
+
+function optionsOf(flags: Flags): Omit<ImportOptions, "node" | "origin"> {
+  return {
+    timezone: readZone(flags.tz),
+    isAnywhere: flags.anywhere === true,
+    ignoresUser: flags["ignore-user"] === true,
+    channels: flags.notify && readNames("--notify", flags.notify),
+  };
+}
+
+async function saverFor(
+  client: Client,
+  target: Target,
+  options: ImportOptions,
+  flags: Flags,
+): Promise<SaveEntry> {
+  if (flags["dry-run"]) return async () => ({});
+  if (flags.to === undefined) return saveAsSchedule(client, target, options, flags.paused === true);
+  return (await import("./type-files.ts")).saveAsTypeFile(flags.to, options);
+}
+
+function asListed(results: Results, stale: readonly string[], flags: Flags): object {
+  const all = [...results];
+  const from = (file: string) => results.size > 1 && { file };
+  return {
+    entries: all.flatMap(([file, { entries }]) =>
+      entries.map((one) => ({ ...from(file), ...one })),
+    ),
+    errors: all.flatMap(([file, { errors }]) =>
+      errors.map(({ line, text, debian }) => ({ ...from(file), line, text, debian })),
+    ),
+    ...((!flags["dry-run"] || flags.prune) && { stale }),
+  };
+}
+
+function render(results: Results, flags: Flags): string {
+  const isDryRun = flags["dry-run"] === true;
+  const rows = [...results].flatMap(([file, { entries }]) =>
+    entries.map(({ name = "", result = "", line, schedule, zone, user, command }) => {
+      if (!isDryRun) return [name, result, schedule, command];
+      const when = zone === null ? schedule : `${schedule} (${zone})`;
+      return [results.size > 1 ? `${file}:${line}` : String(line), when, user ?? "-", command];
+    }),
+  );
+  if (rows.length === 0) return isDryRun ? "no entries\n" : "nothing was imported\n";
+  const headings = isDryRun ? ["LINE", "WHEN", "USER"] : ["NAME", "RESULT", "WHEN"];
+  return renderTable([...headings, "COMMAND"], rows, readScreen(process.env));
+}
+
+function advise(results: Results, stale: readonly string[], flags: Flags): void {
+  if (flags.prune) {
+    for (const name of stale) say(`${name} ${flags["dry-run"] ? "would be" : "was"} removed`);
+  } else if (stale.length > 0) {
+    const advice = `to remove them, pass --prune or run \`blanket schedule rm ${stale.join(" ")}\``;
+    say(`Some schedules of an earlier import match no entry now; ${advice}.`);
+  }
+  const entries = [...results.values()].flatMap((imported) => imported.entries);
+  if (flags.paused || !entries.some(({ result }) => result === "created")) return;
+  const start = flags.to === undefined ? "Remove" : `Run \`blanket apply ${flags.to}\`, and remove`;
+  const daemon = flags.anacron ? "anacron" : "cron";
+  say(harmless(`${start} the imported lines from ${daemon}, or they run twice.`));
+}
+
+/** A warning that holds for several lines is given for the first. @throws COMMAND_INVALID */
+function report(results: Results): void {
+  for (const [file, { errors, warnings }] of results) {
+    const repeated = Map.groupBy(warnings.toSorted(byLine), ({ message }) => message);
+    const notes = [...repeated].map(([message, [first, ...rest]]) => {
+      const lines = rest.map(({ line }) => line).join(", ");
+      const also =
+        rest.length === 0 ? "" : ` (also ${rest.length === 1 ? "line" : "lines"} ${lines})`;
+      return { line: first?.line ?? 0, message: `warning: ${message}${also}` };
+    });
+    for (const { line, message } of [...errors, ...notes].toSorted(byLine))
+      say(harmless(`${file}:${line}: ${message}`));
+  }
+  const failed = [...results].filter(([, { errors }]) => errors.length > 0);
+  if (failed.length === 0) return;
+  const counts = failed.map(([file, { errors }]) => `${counted(errors.length, "line")} of ${file}`);
+  throw new BlanketError("COMMAND_INVALID", `${counts.join(", ")} cannot be imported.`);
+}

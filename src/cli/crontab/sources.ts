@@ -1,0 +1,63 @@
+// The files of an import, and what identifies each of them.
+
+import { createHash } from "node:crypto";
+import { existsSync, readdirSync, statSync } from "node:fs";
+import { hostname } from "node:os";
+import { basename, dirname, join, resolve } from "node:path";
+
+import { orUndefined } from "../../core/errors.ts";
+import { limits } from "../../core/limits.ts";
+import { harmless } from "../../present/harmless.ts";
+import { say } from "../terminal/terminal.ts";
+import type { ImportOptions } from "./crontab-schedules.ts";
+
+/** Replaces each directory with the files that cron would read in it. */
+export function filesOf(paths: readonly string[]): readonly string[] {
+  const files = paths.flatMap((path) => {
+    const names = path === "-" ? undefined : orUndefined(() => readdirSync(path));
+    return names === undefined ? path : names.toSorted().flatMap((name) => cronFile(path, name));
+  });
+  return [...new Map(files.map((file) => [resolve(file), file])).values()];
+}
+
+/** Debian's cron skips names with a dot, such as `backup.dpkg-old`. */
+function cronFile(directory: string, name: string): readonly string[] {
+  const path = join(directory, name);
+  if (/^[\w-]+$/.test(name) && isFile(path)) return [path];
+  if (!name.startsWith(".")) say(harmless(`skipping ${path}, as cron does`));
+  return [];
+}
+
+function isFile(path: string): boolean {
+  return orUndefined(() => statSync(path).isFile()) === true;
+}
+
+export function identify(file: string, given?: string): Pick<ImportOptions, "origin" | "source"> {
+  if (given !== undefined) return { origin: given, source: given };
+  if (file === "-") return { origin: "stdin" };
+  const isPipe = !isFile(file) || /^\/dev\/(?:stdin$|fd\/)/.test(file);
+  const whole = `${hostname()}:${resolve(file)}`;
+  const fits = Buffer.byteLength(whole) <= limits.labelBytesMax && !/\p{Cc}/u.test(whole);
+  const source = fits ? whole : createHash("sha256").update(whole).digest("hex");
+  return { origin: basename(file), ...(!isPipe && { source }) };
+}
+
+/** Undefined unless the source is a file of this machine. */
+function pathOf(source: string): string | undefined {
+  return source.startsWith(`${hostname()}:/`) ? source.slice(hostname().length + 1) : undefined;
+}
+
+/** `known` is a file that exists, or a name. Another machine's file, or a pipe, is `unknown`. */
+export function fateOf(source: string | undefined): "known" | "gone" | "unknown" {
+  if (source === undefined) return "unknown";
+  const path = pathOf(source);
+  if (path !== undefined) return existsSync(path) ? "known" : "gone";
+  return source.includes(":/") ? "unknown" : "known";
+}
+
+/** Whether the source was a file in one of these directories, and has been deleted. */
+export function isDeletedFrom(directories: readonly string[], source = ""): boolean {
+  const path = pathOf(source);
+  if (path === undefined || existsSync(path)) return false;
+  return directories.some((directory) => resolve(directory) === dirname(path));
+}
